@@ -7,7 +7,7 @@ from collections.abc import Collection, Iterable, Mapping
 from typing import Any
 
 from minikafka.core.base.config_brokers import BROKER_KEYS
-from minikafka.core.base.config_unused import missing_part, unused_configs
+from minikafka.core.base.config_unused import unimplemented_feature_of_config, unused_configs
 from minikafka.core.wire.releases import get_release
 
 __all__ = ["coverage_document"]
@@ -226,7 +226,7 @@ def _parts(unused: Iterable[str]) -> str:
     """Return a table of the configs without effect, by the part that is missing."""
     parts: dict[str, list[str]] = defaultdict(list)
     for name in unused:
-        parts[missing_part(name) or ""].append(f"`{name}`")
+        parts[unimplemented_feature_of_config(name) or ""].append(f"`{name}`")
     return "".join(
         f"| {part} | {', '.join(names)} |\n" for part, names in sorted(parts.items())
     )

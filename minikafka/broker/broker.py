@@ -44,7 +44,7 @@ from minikafka.core.base.seeds import Seeds, random_id
 from minikafka.core.log.clean_shutdown import write_clean_shutdown
 from minikafka.core.log.log_memory import UNREAD_BYTES_MAX, DamagedRecords, LogMemory
 from minikafka.core.log.partition_log import LogObserver
-from minikafka.core.log.set_aside import expire_set_aside
+from minikafka.core.log.set_aside import delete_expired_set_aside_files
 from minikafka.core.log.storage import MemoryStorage, Storage
 from minikafka.core.log.stored_logs import StoredLogs
 from minikafka.core.metadata.image import MetadataImage
@@ -510,7 +510,7 @@ class Broker:
 
     def _run_retention(self) -> None:
         self.cleaner.run_retention()
-        expire_set_aside(self._storage, self.clock.wall_ms())
+        delete_expired_set_aside_files(self._storage, self.clock.wall_ms())
 
     def _flush_due_logs(self) -> None:
         self.flusher.flush_due_logs()  # loads its module

@@ -15,7 +15,10 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from minikafka.broker.requests.client_metric import PushedMetrics
-from minikafka.core.base.config_client_metrics import match_patterns, resolve_client_metrics
+from minikafka.core.base.config_client_metrics import (
+    parse_match_patterns,
+    resolve_client_metrics,
+)
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import short_id
 from minikafka.core.base.seeds import random_id
@@ -228,7 +231,7 @@ class ClientTelemetry:
 
 
 def _matches_client(match: object, instance_id: uuid.UUID, client: ClientIdentity) -> bool:
-    patterns = match_patterns(match if isinstance(match, tuple) else ())
+    patterns = parse_match_patterns(match if isinstance(match, tuple) else ())
     attributes = {
         "client_instance_id": short_id(instance_id),
         "client_id": client.client_id,

@@ -16,7 +16,11 @@ from minikafka.broker.requests.protocol_names import did_you_mean
 from minikafka.check.check_impossible import CheckImpossible, read_user_file
 from minikafka.core.base.config import config_text
 from minikafka.core.base.config_names import unknown_configs
-from minikafka.core.base.placeholders import PLACEHOLDERS, check_placeholders, names_in
+from minikafka.core.base.placeholders import (
+    PLACEHOLDERS,
+    check_placeholders,
+    placeholder_names_in,
+)
 from minikafka.harness.input_sources import TOPIC
 from minikafka.harness.passwords import make_value_masker, password_mask
 from minikafka.harness.template import from_template
@@ -257,7 +261,9 @@ class CheckOptions(Struct, frozen=True, kw_only=True):
             for text in self._texts_with_placeholders()
         ):
             raise CheckImpossible("{via:HOST:PORT} needs a fixed port, not a placeholder")
-        for name in filter(lambda name: ":" in name, names_in(self._texts_with_placeholders())):
+        for name in filter(
+            lambda name: ":" in name, placeholder_names_in(self._texts_with_placeholders())
+        ):
             match = _VIA.fullmatch(name)
             if match is None or not 0 < int(match[2]) < 65_536:
                 raise CheckImpossible(
@@ -272,7 +278,7 @@ class CheckOptions(Struct, frozen=True, kw_only=True):
 
     def uses_placeholder(self, placeholder: str) -> bool:
         """Return True if an argument, a variable, a file or a command has the placeholder."""
-        return placeholder in names_in(self._texts_with_placeholders())
+        return placeholder in placeholder_names_in(self._texts_with_placeholders())
 
     def password_mask(self, *, is_shared: bool = False) -> Callable[[str], str]:
         """Return a function that removes the passwords of these options from a text.
@@ -482,7 +488,9 @@ def _check_input(options: CheckOptions) -> None:
 
 
 def _check_placeholders(text: str, where: str, *, foreign: bool = False) -> None:
-    relays = [name for name in names_in([text]) if ":" in name]  # see `proxied_servers`
+    relays = [
+        name for name in placeholder_names_in([text]) if ":" in name
+    ]  # see `proxied_servers`
     try:
         check_placeholders(
             text, where, foreign=foreign, known=(*PLACEHOLDERS, "instance", *relays)

@@ -14,8 +14,8 @@ from minikafka.cluster.views.fetched_records import consumer_records
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.base.words import format_count, printable
 from minikafka.core.log.damage.damage_scan import valid_batches
-from minikafka.core.log.damage.own_files import is_own_file
-from minikafka.core.log.set_aside import set_aside_ms
+from minikafka.core.log.damage.own_files import is_partition_log_file
+from minikafka.core.log.set_aside import parse_set_aside_timestamp_ms
 from minikafka.system import expand_home
 
 
@@ -63,8 +63,10 @@ def _find_files_of_removed_records(
     """Yield partition, time, first offset and path of each file that has left a log."""
     for path in directory.resolve().rglob("*-*/*"):
         log_name = path.parent.name.lstrip("+")
-        at_ms = set_aside_ms(f"{path.parts[-3].lstrip('+')}/{log_name}/{path.name}")
-        if path.suffix == ".cut" and is_own_file(f"{log_name}/{path.name}"):
+        at_ms = parse_set_aside_timestamp_ms(
+            f"{path.parts[-3].lstrip('+')}/{log_name}/{path.name}"
+        )
+        if path.suffix == ".cut" and is_partition_log_file(f"{log_name}/{path.name}"):
             at_ms = int(path.stat().st_mtime * 1000)
         topic, _, number = log_name.rpartition("-")
         if at_ms is not None and number.isdecimal():

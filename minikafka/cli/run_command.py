@@ -30,7 +30,7 @@ from minikafka.cli.without_docker import is_this_machine
 from minikafka.cluster.cluster import AsyncCluster
 from minikafka.cluster.internals import security_of
 from minikafka.core.base.placeholders import (
-    address_values,
+    address_placeholder_values,
     check_placeholders,
     expand,
     is_used,
@@ -109,7 +109,7 @@ def _placeholder_values(started: StartedCluster, listener: str, folder: Path) ->
         free_port = server.getsockname()[1]
     (folder / "dir").mkdir()
     return {
-        **address_values(started.cluster.addresses(listener)), "registry": started.registry_url or "",
+        **address_placeholder_values(started.cluster.addresses(listener)), "registry": started.registry_url or "",
         "http": started.http_url or "", "dir": str(folder / "dir"), "run": "0",
         "free_port": str(free_port),
     }  # fmt: skip
@@ -118,7 +118,8 @@ def _placeholder_values(started: StartedCluster, listener: str, folder: Path) ->
 def local_listener(cluster: AsyncCluster, command: str) -> str:
     """Return the first listener for this machine: the others of a compose file are for containers."""
     hosts = {
-        name: address_values(cluster.addresses(name))["host"] for name in cluster.listeners
+        name: address_placeholder_values(cluster.addresses(name))["host"]
+        for name in cluster.listeners
     }
     for name in sorted(hosts, key=lambda name: not hosts[name].startswith(_LOOPBACK)):
         if is_this_machine(hosts[name].strip("[]")):

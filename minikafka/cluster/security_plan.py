@@ -16,7 +16,7 @@ from minikafka.core.base.addresses import ClientListener
 from minikafka.core.base.arguments import checks_arguments
 from minikafka.core.base.config import ConfigError, config_text
 from minikafka.core.base.config_keys import ConfigInput
-from minikafka.core.base.config_unused import concerns_security
+from minikafka.core.base.config_unused import has_security_config
 
 if TYPE_CHECKING:
     from minikafka.broker.net.tcp_channel import Opener
@@ -75,7 +75,7 @@ class SecurityPlan:
         is_plain = link is None and all(
             listener.protocol == "PLAINTEXT" for listener in listeners.first
         )
-        if is_plain and users is None and not concerns_security(user_config):
+        if is_plain and users is None and not has_security_config(user_config):
             return
         # Imported here because most clusters are plaintext.
         from minikafka.cluster.security.cluster_security import ClusterSecurity

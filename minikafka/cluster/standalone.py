@@ -32,7 +32,7 @@ from minikafka.core.base.clock import LoopClock
 from minikafka.core.base.config import NEWEST_RELEASE, BrokerConfig, ConfigError
 from minikafka.core.base.config_authorizer import authorizer_config
 from minikafka.core.base.config_listeners import secured_controller_listener
-from minikafka.core.base.config_unused import concerns_security
+from minikafka.core.base.config_unused import has_security_config
 from minikafka.core.base.errors import KafkaError
 from minikafka.core.base.ids import ZERO_ID, short_id
 from minikafka.core.base.seeds import Seeds, random_id
@@ -148,7 +148,7 @@ class StandaloneSecurity:
                 "there can read and change everything; give it SASL_SSL with "
                 "controller.listener.names and listener.security.protocol.map"
             )
-        if link is None and all(is_open) and not concerns_security(options.config):
+        if link is None and all(is_open) and not has_security_config(options.config):
             return
         try:
             self._set_up_security(

@@ -10,8 +10,8 @@ from urllib.parse import quote
 from msgspec import Struct
 
 from minikafka.harness.user_files import InvalidInput
-from minikafka.schema_registry.record_decoding import Decoder, Marked, decoder_of
-from minikafka.schema_registry.schema_limits import counting_steps
+from minikafka.schema_registry.record_decoding import Decoder, PayloadWithSchemaId, decoder_of
+from minikafka.schema_registry.schema_limits import enforce_step_limit
 from minikafka.schema_registry.whole_schema import WholeSchema
 
 HEADER_BYTES = 5
@@ -56,7 +56,7 @@ class RegistryClient:
         self._timeout_s = timeout_s
         self._decoders: dict[int | str, Decoder | str] = {}
 
-    async def decode(self, data: Marked) -> str:
+    async def decode(self, data: PayloadWithSchemaId) -> str:
         """Return the JSON text of a key or a value that names its schema.
 
         Raises:
@@ -76,7 +76,7 @@ class RegistryClient:
         decoder = self._decoders[name]
         if isinstance(decoder, str):
             raise ValueError(decoder)
-        with counting_steps():
+        with enforce_step_limit():
             return decoder(data.data)
 
     async def register(

@@ -19,14 +19,14 @@ from minikafka.http.structs import SchemaChoiceBody
 from minikafka.schema_registry.errors import RegistryError
 from minikafka.schema_registry.record_decoding import (
     Decoder,
-    Marked,
+    PayloadWithSchemaId,
     decoder_of,
     split_schema_id,
 )
 from minikafka.schema_registry.record_encoding import Misfit, NoJson, encoder_of
 from minikafka.schema_registry.records import StoredSchema
 from minikafka.schema_registry.registry_server import PausingThread
-from minikafka.schema_registry.schema_limits import counting_steps
+from minikafka.schema_registry.schema_limits import enforce_step_limit
 from minikafka.schema_registry.schema_reading import SchemaReader
 from minikafka.schema_registry.schema_topic import SCHEMAS_TOPIC, SchemaTopic
 from minikafka.schema_registry.state import RegistryState
@@ -114,7 +114,7 @@ class RecordSchemas:
 
         def describe_subject(state: RegistryState, subject: str) -> dict[str, Any]:
             versions = state.versions(subject)
-            config = state.setting_in_scope("CONFIG", subject) or {}
+            config = state.effective_setting("CONFIG", subject) or {}
             return {
                 "subject": subject,
                 "type": versions[-1].schema_type,
@@ -150,7 +150,7 @@ class RecordSchemas:
             raise HttpError(UNAVAILABLE, ErrorCode.LEADER_NOT_AVAILABLE, message) from error
 
     def _decode_keys_and_values(
-        self, state: RegistryState, parts: Sequence[Marked | None]
+        self, state: RegistryState, parts: Sequence[PayloadWithSchemaId | None]
     ) -> list[Any]:
         stored: dict[int | str, list[StoredSchema]] = {}
         decoders: dict[int | str, Decoder] = {}
@@ -174,7 +174,7 @@ class RecordSchemas:
             except (ValueError, RegistryError) as error:
                 return {**about, "error": f"cannot decode the data: {error!s:.300}"}
 
-        with counting_steps():
+        with enforce_step_limit():
             return [None if part is None else decode_part(*part) for part in parts]
 
 

@@ -27,10 +27,10 @@ from minikafka.schema_registry.avro_types import (
 )
 from minikafka.schema_registry.schema_limits import (
     PATH_LENGTH_MAX,
-    Comparing,
+    IncompatibilitySearch,
     TypePair,
     check_depth,
-    compare_deeply,
+    collect_nested_incompatibilities,
     count_steps,
     parse_json,
 )
@@ -49,67 +49,74 @@ _PROMOTED: Mapping[str, tuple[str, ...]] = {
 }
 
 
-def avro_text(kind: AvroType, defined: Iterable[str] = (), *, in_order: bool = False) -> str:
+def avro_text(
+    avro_type: AvroType, defined_names: Iterable[str] = (), *, in_order: bool = False
+) -> str:
     """Return the canonical text of a type.
 
     Args:
-        kind: the type.
-        defined: full names that are defined elsewhere.
+        avro_type: the type.
+        defined_names: full names that are defined elsewhere.
         in_order: sort aliases and properties, so that their order does not matter.
     """
-    return msgspec.json.encode(_Writer(set(defined), in_order).type_node(kind, "", 0)).decode()
+    return msgspec.json.encode(
+        _AvroJsonWriter(set(defined_names), in_order).type_node(avro_type, "", 0)
+    ).decode()
 
 
-class _Writer:
+class _AvroJsonWriter:
     def __init__(self, defined: set[str], in_order: bool) -> None:
         self._defined = defined
         self._in_order = in_order
 
-    def type_node(self, kind: AvroType, namespace: str, depth: int) -> Any:
+    def type_node(self, avro_type: AvroType, namespace: str, depth: int) -> Any:
         """Return the JSON node of a type inside a namespace."""
         check_depth(depth)
-        count_steps(4 + len(kind.name) // 20)
-        if not kind.name:
-            return self._unnamed_type_node(kind, namespace, depth + 1)
-        if kind.name in self._defined:
-            is_unambiguous = kind.namespace == namespace and kind.short_name not in PRIMITIVES
-            return kind.short_name if is_unambiguous else kind.name
-        self._defined.add(kind.name)
-        node: dict[str, Any] = {"type": kind.kind, "name": kind.short_name}
-        if kind.namespace != namespace:
-            node["namespace"] = kind.namespace
-        if kind.doc is not None:
-            node["doc"] = kind.doc
-        if kind.kind == "enum":
-            node["symbols"] = kind.symbols
-        elif kind.kind == "fixed":
-            node["size"] = kind.size
+        count_steps(4 + len(avro_type.name) // 20)
+        if not avro_type.name:
+            return self._unnamed_type_node(avro_type, namespace, depth + 1)
+        if avro_type.name in self._defined:
+            is_unambiguous = (
+                avro_type.namespace == namespace and avro_type.short_name not in PRIMITIVES
+            )
+            return avro_type.short_name if is_unambiguous else avro_type.name
+        self._defined.add(avro_type.name)
+        node: dict[str, Any] = {"type": avro_type.kind, "name": avro_type.short_name}
+        if avro_type.namespace != namespace:
+            node["namespace"] = avro_type.namespace
+        if avro_type.doc is not None:
+            node["doc"] = avro_type.doc
+        if avro_type.kind == "enum":
+            node["symbols"] = avro_type.symbols
+        elif avro_type.kind == "fixed":
+            node["size"] = avro_type.size
         else:
             node["fields"] = [
-                self._field_node(field, kind.namespace, depth + 1) for field in kind.fields
+                self._field_node(field, avro_type.namespace, depth + 1)
+                for field in avro_type.fields
             ]
-        if kind.default is not None:
-            node["default"] = kind.default
-        node |= self._normalize_properties(kind.properties)
-        if kind.aliases:
+        if avro_type.default is not None:
+            node["default"] = avro_type.default
+        node |= self._normalize_properties(avro_type.properties)
+        if avro_type.aliases:
             node["aliases"] = [
-                _relative_alias(alias, kind.namespace)
-                for alias in self._normalize_aliases(kind.aliases)
+                _relative_alias(alias, avro_type.namespace)
+                for alias in self._normalize_aliases(avro_type.aliases)
             ]
         return node
 
-    def _unnamed_type_node(self, kind: AvroType, namespace: str, depth: int) -> Any:
-        if kind.kind == "union":
-            return [self.type_node(part, namespace, depth) for part in kind.parts]
-        properties = self._normalize_properties(kind.properties)
-        if kind.parts:
-            part = "items" if kind.kind == "array" else "values"
+    def _unnamed_type_node(self, avro_type: AvroType, namespace: str, depth: int) -> Any:
+        if avro_type.kind == "union":
+            return [self.type_node(part, namespace, depth) for part in avro_type.parts]
+        properties = self._normalize_properties(avro_type.properties)
+        if avro_type.parts:
+            part = "items" if avro_type.kind == "array" else "values"
             return {
-                "type": kind.kind,
-                part: self.type_node(kind.parts[0], namespace, depth),
+                "type": avro_type.kind,
+                part: self.type_node(avro_type.parts[0], namespace, depth),
                 **properties,
             }
-        return {"type": kind.kind, **properties} if properties else kind.kind
+        return {"type": avro_type.kind, **properties} if properties else avro_type.kind
 
     def _field_node(self, field: AvroField, namespace: str, depth: int) -> dict[str, Any]:
         node: dict[str, Any] = {
@@ -182,34 +189,34 @@ class AvroSchema:
         return avro_text(self.root, self._defined)
 
     @cached_property
-    def normal_text(self) -> str:
+    def normalized_text(self) -> str:
         """The text with sorted aliases and properties."""
         return avro_text(self.root, self._defined, in_order=True)
 
     @cached_property
-    def whole_text(self) -> str:
+    def text_with_references_inlined(self) -> str:
         """The text with all definitions."""
         return avro_text(self.root)
 
     @property
     def comparable_text(self) -> str:
         """The normal text: Avro's library ignores the order of aliases and properties."""
-        return self.normal_text
+        return self.normalized_text
 
     def text_in_format(self, notation: str) -> str:
         """Return the text; with all definitions if the notation is "resolved"."""
-        return self.whole_text if notation == "resolved" else self.text
+        return self.text_with_references_inlined if notation == "resolved" else self.text
 
     def find_read_incompatibilities(
-        self, written: ParsedSchema, names: tuple[str, str]
+        self, writer_schema: ParsedSchema, names: tuple[str, str]
     ) -> list[str]:
         """Return why this schema cannot read all data of another one; see `ParsedSchema`."""
-        assert isinstance(written, AvroSchema)
+        assert isinstance(writer_schema, AvroSchema)
         return [
             f"{{errorType:'{problem.kind}', description:'{problem.sentence}', "
             f"additionalInfo:'{problem.detail}'}}"
-            for problem in compare_deeply(
-                _Comparison(*names).compare, TypePair(self.root, written.root, "")
+            for problem in collect_nested_incompatibilities(
+                _CompatibilityCheck(*names).compare, TypePair(self.root, writer_schema.root, "")
             )
         ]
 
@@ -220,7 +227,7 @@ class _Problem(msgspec.Struct, frozen=True):
     detail: str
 
 
-class _Comparison:
+class _CompatibilityCheck:
     """Compares the types of a reader and a writer. The context of a pair is its path."""
 
     def __init__(self, reader_name: str, writer_name: str) -> None:
@@ -228,7 +235,7 @@ class _Comparison:
         self._writer = writer_name
         self._branches: dict[int, dict[str, list[AvroType]]] = {}
 
-    def compare(self, pair: TypePair) -> Comparing:
+    def compare(self, pair: TypePair) -> IncompatibilitySearch:
         """Yield why the first type cannot read all data of the other one."""
         reader = pair.one
         writer = pair.other
@@ -252,7 +259,7 @@ class _Comparison:
             part = "items" if reader.kind == "array" else "values"
             yield from _compare_inner_types(reader.parts[0], writer.parts[0], f"{path}/{part}")
         elif reader.name:
-            yield from self._compare_named(reader, writer, path)
+            yield from self._compare_named_types(reader, writer, path)
             fields = {field.name: field for field in writer.fields}
             for number, field in enumerate(reader.fields):
                 yield from self._compare_field(field, fields, f"{path}/fields/{number}")
@@ -275,7 +282,9 @@ class _Comparison:
                     return True
         return False
 
-    def _compare_branches(self, reader: AvroType, writer: AvroType, path: str) -> Comparing:
+    def _compare_branches(
+        self, reader: AvroType, writer: AvroType, path: str
+    ) -> IncompatibilitySearch:
         for number, branch in enumerate(writer.parts):
             if reader.kind != "union":
                 yield from _compare_inner_types(reader, branch, path)
@@ -290,7 +299,7 @@ class _Comparison:
             f"reader union lacking writer type: {written.kind.upper()}",
         )
 
-    def _compare_named(
+    def _compare_named_types(
         self, reader: AvroType, writer: AvroType, path: str
     ) -> Iterator[_Problem]:
         count_steps(
@@ -321,7 +330,7 @@ class _Comparison:
 
     def _compare_field(
         self, field: AvroField, written: Mapping[str, AvroField], path: str
-    ) -> Comparing:
+    ) -> IncompatibilitySearch:
         names = (field.name, *field.aliases)
         count_steps(1 + len(names))
         other = next((written[name] for name in names if name in written), None)
@@ -336,7 +345,9 @@ class _Comparison:
             )
 
 
-def _compare_inner_types(reader: AvroType, writer: AvroType, path: str) -> Comparing:
+def _compare_inner_types(
+    reader: AvroType, writer: AvroType, path: str
+) -> IncompatibilitySearch:
     """Yield the problems of two inner types."""
     for problem in (yield TypePair(reader, writer, path)):  # noqa: UP028 - a list has no `send`
         yield problem

@@ -110,15 +110,15 @@ class AvroType(msgspec.Struct, eq=False):
         return self.name or self.kind
 
 
-def parse_avro(text: str, known: AvroTypes, *, is_new: bool) -> AvroType:
-    """Return the type that a text defines, and add its named types to `known`.
+def parse_avro(text: str, known_types: AvroTypes, *, is_new: bool) -> AvroType:
+    """Return the type that a text defines, and add its named types to `known_types`.
 
     Raises:
         InvalidSchema: the text is not a valid schema.
     """
     if "/" in text:
         text = _TEXT_OR_COMMENT.sub(_strip_comment, text)
-    return _Parser(known, is_new=is_new).parse_root(parse_json(text))
+    return _Parser(known_types, is_new=is_new).parse_root(parse_json(text))
 
 
 def _strip_comment(match: re.Match[str]) -> str:
@@ -157,14 +157,14 @@ class _Parser:
                 _check_defaults(kind)
         return root
 
-    def _resolve_name(self, kind: AvroType) -> AvroType:
+    def _resolve_name(self, avro_type: AvroType) -> AvroType:
         count_steps()
-        if kind.kind != _UNRESOLVED:
-            return self._known.get(kind.name, kind)
-        for name in kind.aliases:
+        if avro_type.kind != _UNRESOLVED:
+            return self._known.get(avro_type.name, avro_type)
+        for name in avro_type.aliases:
             if name in self._known:
                 return self._known[name]
-        raise InvalidSchema(f"Undefined schema: {kind.aliases[0]}")
+        raise InvalidSchema(f"Undefined schema: {avro_type.aliases[0]}")
 
     def _parse_type(self, node: Any, namespace: str, depth: int) -> AvroType:
         check_depth(depth)
@@ -197,9 +197,9 @@ class _Parser:
             )
         )
 
-    def _remember_type(self, kind: AvroType) -> AvroType:
-        self._parsed_types.append(kind)
-        return kind
+    def _remember_type(self, avro_type: AvroType) -> AvroType:
+        self._parsed_types.append(avro_type)
+        return avro_type
 
     def _look_up_name(self, name: str, namespace: str) -> AvroType:
         if name in PRIMITIVES:
@@ -209,18 +209,18 @@ class _Parser:
         return known or AvroType(_UNRESOLVED, aliases=names)
 
     def _parse_definition(
-        self, kind: str, node: dict[str, Any], outer: str, depth: int
+        self, type_name: str, node: dict[str, Any], outer_namespace: str, depth: int
     ) -> AvroType:
         name = _required_attribute(node, "name", str, "No name in schema")
         stated = _string_attribute(node, "namespace")
-        name = _full_name(name, outer if stated is None else stated)
-        named_type = AvroType(kind, name, _string_attribute(node, "doc"))
+        name = _full_name(name, outer_namespace if stated is None else stated)
+        named_type = AvroType(type_name, name, _string_attribute(node, "doc"))
         aliases = (
             _full_name(alias, named_type.namespace) for alias in self._parse_aliases(node)
         )
         named_type.aliases = tuple(dict.fromkeys(aliases))
         named_type.properties = _custom_properties(
-            node, _ENUM_ATTRIBUTES if kind == "enum" else _TYPE_ATTRIBUTES
+            node, _ENUM_ATTRIBUTES if type_name == "enum" else _TYPE_ATTRIBUTES
         )
         for full_name in (name, *named_type.aliases):
             for part in full_name.split("."):
@@ -231,9 +231,9 @@ class _Parser:
             raise InvalidSchema(f"Schemas may not be named after primitives: {name}")
         if self._known.setdefault(name, named_type) is not named_type:
             self._redefinitions.append(named_type)
-        if kind == "enum":
+        if type_name == "enum":
             self._fill_enum(named_type, node)
-        elif kind == "fixed":
+        elif type_name == "fixed":
             named_type.size = _required_attribute(node, "size", int, "Invalid or no size")
             if self._is_new and not 0 <= named_type.size <= _SIZE_MAX:
                 raise InvalidSchema(f"Invalid fixed size of {name}: it is 0 to {_SIZE_MAX}")
@@ -379,9 +379,9 @@ def _string_attribute(node: dict[str, Any], name: str) -> str | None:
     return value if isinstance(value, str) else None
 
 
-def _required_attribute(node: Any, name: str, kind: type, message: str) -> Any:
+def _required_attribute(node: Any, name: str, expected_type: type, message: str) -> Any:
     value = node.get(name) if isinstance(node, dict) else None
-    if not isinstance(value, kind) or isinstance(value, bool):
+    if not isinstance(value, expected_type) or isinstance(value, bool):
         raise InvalidSchema(f"{message}: {_json_excerpt(node)}")
     return value
 
@@ -395,25 +395,27 @@ def _json_excerpt(node: object) -> str:
     return text if len(text) <= 200 else f"{text[:200]}…"
 
 
-def _is_valid_default(value: Any, kind: AvroType, depth: int) -> bool:
+def _is_valid_default(value: Any, avro_type: AvroType, depth: int) -> bool:
     """Return whether a default value in JSON has the type."""
     check_depth(depth)  # the defaults of fields can lead to each other
     count_steps(2)
-    match kind.kind:
+    match avro_type.kind:
         case "int" | "long":
-            limit = 2**31 if kind.kind == "int" else 2**63
+            limit = 2**31 if avro_type.kind == "int" else 2**63
             return type(value) is int and -limit <= value < limit
         case "union":
-            return any(_is_valid_default(value, branch, depth + 1) for branch in kind.parts)
+            return any(
+                _is_valid_default(value, branch, depth + 1) for branch in avro_type.parts
+            )
         case "array" | "map":
-            fits = isinstance(value, list if kind.kind == "array" else dict)
+            fits = isinstance(value, list if avro_type.kind == "array" else dict)
             parts = value.values() if isinstance(value, dict) else value
             return fits and all(
-                _is_valid_default(item, kind.parts[0], depth + 1) for item in parts
+                _is_valid_default(item, avro_type.parts[0], depth + 1) for item in parts
             )
         case "record" | "error":
             return isinstance(value, dict) and all(
                 _is_valid_default(value.get(field.name, field.default), field.type, depth + 1)
-                for field in kind.fields
+                for field in avro_type.fields
             )
-    return type(value) in _PYTHON_TYPES.get(kind.kind, (str,))
+    return type(value) in _PYTHON_TYPES.get(avro_type.kind, (str,))

@@ -111,23 +111,23 @@ class RegistryCommands:
     def _register(
         self, subject: str, request: SchemaRequest, *, normalize: bool, force: bool
     ) -> Decision[StoredSchema]:
-        imports = self._check_mode(subject, request)
+        imports = self._check_mode_and_detect_import(subject, request)
         state = self._state
         live_versions = state.versions(subject)
-        config = self.config_in_scope(subject)
+        config = self.effective_config(subject)
         schema, parsed = self._prepare_schema(
             subject, request, is_new=not imports, normalize=normalize
         )
         wanted = request.version or 0
         if wanted <= 0:
-            same = self.find_equal(subject, schema)
+            same = self.find_equal_schema(subject, schema)
             if same is not None and request.id in (None, -1, same.id):
                 return Decision((), same)
         if not imports and not force:
             problems = incompatibilities(self.reader, config, parsed, schema, live_versions)
             if problems:
                 raise incompatible(subject, problems)
-        used = state.versions(subject, deleted=True)
+        used = state.versions(subject, include_deleted=True)
         version = used[-1].version + 1 if used else 1
         if wanted > 0 and wanted != version and not imports:
             raise invalid_schema("Version is not one more than previous version")
@@ -135,9 +135,11 @@ class RegistryCommands:
         new_id = self._choose_schema_id(context, schema, request)
         schema = replace(schema, version=wanted if wanted > 0 else version, id=new_id)
         _check_id_and_version_range(schema)
-        replaced = state.version(subject, schema.version, deleted=True)
+        replaced = state.version(subject, schema.version, include_deleted=True)
         if replaced is not None and replaced.content != schema.content:
-            self._check_unreferenced(SchemaKey(subject, schema.version), (), deleted=True)
+            self._check_unreferenced(
+                SchemaKey(subject, schema.version), (), include_deleted=True
+            )
         records: list[RegistryRecord] = []
         if context != DEFAULT_CONTEXT and context not in state.contexts:
             content = {"tenant": "default", "context": context}
@@ -147,7 +149,7 @@ class RegistryCommands:
             if (
                 old.deleted
                 and old.id == new_id
-                and not state.schemas_referencing(key, deleted=True)
+                and not state.schemas_referencing(key, include_deleted=True)
             ):
                 records.append(RegistryRecord(key, None))
         records.append(RegistryRecord(SchemaKey(subject, schema.version), schema))
@@ -157,7 +159,7 @@ class RegistryCommands:
         self,
         subject: str,
         request: SchemaRequest,
-        earlier: Sequence[StoredSchema],
+        earlier_versions: Sequence[StoredSchema],
         *,
         normalize: bool = False,
     ) -> list[str]:
@@ -168,7 +170,7 @@ class RegistryCommands:
             subject, request, is_new=True, normalize=normalize
         )
         return incompatibilities(
-            self.reader, self.config_in_scope(subject), parsed, schema, earlier
+            self.reader, self.effective_config(subject), parsed, schema, earlier_versions
         )
 
     def look_up(
@@ -177,7 +179,7 @@ class RegistryCommands:
         request: SchemaRequest,
         *,
         normalize: bool = False,
-        deleted: bool = False,
+        include_deleted: bool = False,
     ) -> StoredSchema | None:
         """Return the latest version of a subject that has the schema of a request, or None."""
         if not (request.schema or "").strip():
@@ -186,16 +188,16 @@ class RegistryCommands:
         stated = replace(
             filled, metadata=request.metadata or None, rule_set=request.rule_set or None
         )
-        match = self.find_equal(subject, stated, deleted=deleted)
+        match = self.find_equal_schema(subject, stated, include_deleted=include_deleted)
         if match is None and stated != filled:
-            return self.find_equal(subject, filled, deleted=deleted)
+            return self.find_equal_schema(subject, filled, include_deleted=include_deleted)
         return match
 
     def _prepare_schema(
         self, subject: str, request: SchemaRequest, *, is_new: bool, normalize: bool
     ) -> tuple[StoredSchema, ParsedSchema]:
         """Return the schema that a request would store, and the parsed schema."""
-        config = self.config_in_scope(subject)
+        config = self.effective_config(subject)
         candidate = self._schema_from_request(
             subject, request, self._state.versions(subject), config
         )
@@ -208,9 +210,9 @@ class RegistryCommands:
             normalize=normalize or bool(config.get("normalize")),
         )
 
-    def _check_mode(self, subject: str, request: SchemaRequest) -> bool:
+    def _check_mode_and_detect_import(self, subject: str, request: SchemaRequest) -> bool:
         """Raise an error if the mode forbids the request. Return True in import mode."""
-        mode = self.mode_in_scope(subject)
+        mode = self.effective_mode(subject)
         description = f"Subject {subject} in context {SubjectName.parse(subject).prefix}"
         if mode.startswith("READONLY"):
             raise not_permitted(f"{description} is in read-only mode")
@@ -247,14 +249,14 @@ class RegistryCommands:
         )
         return replace(candidate, metadata=metadata, rule_set=rules)
 
-    def find_equal(
-        self, subject: str, schema: StoredSchema, *, deleted: bool = False
+    def find_equal_schema(
+        self, subject: str, schema: StoredSchema, *, include_deleted: bool = False
     ) -> StoredSchema | None:
         """Return the latest version of a subject that has the same schema, or None.
 
         A schema without references is also equal to one that refers to the same definitions.
         """
-        versions = self._state.versions(subject, deleted=deleted)
+        versions = self._state.versions(subject, include_deleted=include_deleted)
         content = schema.content
         for old in reversed(versions):
             if old.content == content:
@@ -282,7 +284,7 @@ class RegistryCommands:
     def delete_subject(self, subject: str, *, permanent: bool) -> Decision[list[int]]:
         """Soft-delete or permanently delete a subject, and return its version numbers."""
         state = self._state
-        known = state.versions(subject, deleted=True)
+        known = state.versions(subject, include_deleted=True)
         live_versions = state.versions(subject)
         if not known:
             raise subject_not_found(subject)
@@ -295,7 +297,7 @@ class RegistryCommands:
         affected = known if permanent else live_versions
         for schema in affected:
             self._check_unreferenced(
-                SchemaKey(subject, schema.version), (subject,), deleted=permanent
+                SchemaKey(subject, schema.version), (subject,), include_deleted=permanent
             )
         if permanent and live_versions:
             raise RegistryError(
@@ -316,9 +318,9 @@ class RegistryCommands:
     def delete_version(self, subject: str, version: int, *, permanent: bool) -> Decision[int]:
         """Soft-delete or permanently delete a version, and return its number."""
         state = self._state
-        schema = state.version(subject, version, deleted=True)
+        schema = state.version(subject, version, include_deleted=True)
         if schema is None:
-            known = state.versions(subject, deleted=True)
+            known = state.versions(subject, include_deleted=True)
             raise version_not_found(version) if known else subject_not_found(subject)
         name = f"Subject '{subject}' Version {schema.version}"
         if schema.deleted and not permanent:
@@ -327,7 +329,7 @@ class RegistryCommands:
             )
         self._check_writable(subject)
         key = SchemaKey(subject, schema.version)
-        self._check_unreferenced(key, (), deleted=permanent)
+        self._check_unreferenced(key, (), include_deleted=permanent)
         if not permanent:
             hidden = replace(schema, deleted=True)
             return Decision((RegistryRecord(key, hidden),), schema.version)
@@ -336,20 +338,20 @@ class RegistryCommands:
                 40407, f"{name} was not deleted first before being permanently deleted"
             )
         records: tuple[RegistryRecord, ...] = (RegistryRecord(key, None),)
-        if len(state.versions(subject, deleted=True)) == 1:
+        if len(state.versions(subject, include_deleted=True)) == 1:
             records += self._settings_tombstones(subject)
         return Decision(records, schema.version)
 
     def _check_writable(self, subject: str) -> None:
-        if self.mode_in_scope(subject).startswith("READONLY"):
+        if self.effective_mode(subject).startswith("READONLY"):
             context = SubjectName.parse(subject).prefix
             raise not_permitted(f"Subject {subject} in context {context} is in read-only mode")
 
     def _check_unreferenced(
-        self, key: SchemaKey, removed: Collection[str], *, deleted: bool
+        self, key: SchemaKey, removed: Collection[str], *, include_deleted: bool
     ) -> None:
         """Raise an error if a schema outside of the `removed` subjects refers to a version."""
-        users = self._state.schemas_referencing(key, deleted=deleted)
+        users = self._state.schemas_referencing(key, include_deleted=include_deleted)
         if any(user.subject not in removed for user in users):
             raise RegistryError(
                 42206,
@@ -363,11 +365,11 @@ class RegistryCommands:
 
     # --- settings --------------------------------------------------------------------------
 
-    def config_in_scope(self, subject: str | None) -> Mapping[str, Any]:
+    def effective_config(self, subject: str | None) -> Mapping[str, Any]:
         """Return the settings that apply to a subject."""
         own = self._state.setting("CONFIG", subject)
         settings = (
-            own if own is not None else self._state.setting_in_scope("CONFIG", subject) or {}
+            own if own is not None else self._state.effective_setting("CONFIG", subject) or {}
         )
         shared = self._state.setting("CONFIG", None) or {}
         inherited = {
@@ -402,9 +404,9 @@ class RegistryCommands:
         key = SubjectKey("CONFIG", subject)
         return Decision((RegistryRecord(key, value),), _without_subject(value))
 
-    def mode_in_scope(self, subject: str | None) -> str:
+    def effective_mode(self, subject: str | None) -> str:
         """Return the mode that applies to a subject."""
-        setting = self._state.setting_in_scope("MODE", subject)
+        setting = self._state.effective_setting("MODE", subject)
         return "READWRITE" if setting is None else str(setting["mode"])
 
     def mode(self, subject: str | None) -> str | None:
@@ -416,16 +418,16 @@ class RegistryCommands:
 
     def set_mode(self, subject: str | None, mode: str, *, force: bool) -> Decision[str]:
         """Set the mode. Importing needs an empty subject, unless `force`."""
-        importing = mode == "IMPORT" and self.mode_in_scope(subject) != "IMPORT" and not force
+        importing = mode == "IMPORT" and self.effective_mode(subject) != "IMPORT" and not force
         records: list[RegistryRecord] = []
         if importing:
             if self._state.subjects_in(subject):
                 raise not_permitted("Cannot import since found existing subjects")
-            names = self._state.subjects_in(subject, deleted=True)
+            names = self._state.subjects_in(subject, include_deleted=True)
             for name in names:
-                for schema in self._state.versions(name, deleted=True):
+                for schema in self._state.versions(name, include_deleted=True):
                     self._check_unreferenced(
-                        SchemaKey(name, schema.version), names, deleted=True
+                        SchemaKey(name, schema.version), names, include_deleted=True
                     )
                     records.append(RegistryRecord(SchemaKey(name, schema.version), None))
             cleared = {} if subject is None else {"subject": subject}
@@ -435,12 +437,12 @@ class RegistryCommands:
         return Decision(tuple(records), mode)
 
     def remove_setting(
-        self, kind: str, subject: str | None, *, recursive: bool = False
+        self, setting_type: str, subject: str | None, *, recursive: bool = False
     ) -> Decision[None]:
         """Remove the config or the mode of a subject, which then follows its context.
 
         Args:
-            kind: CONFIG or MODE.
+            setting_type: CONFIG or MODE.
             subject: a subject or a context.
             recursive: for a context, also remove the setting of each of its subjects.
         """
@@ -449,17 +451,18 @@ class RegistryCommands:
         if recursive and not name:
             scopes += [
                 scope
-                for scope in self._state.scopes_with_setting(kind)
+                for scope in self._state.subjects_with_setting(setting_type)
                 if scope != subject and SubjectName.parse(scope).context == context
             ]
         return Decision(
-            tuple(RegistryRecord(SubjectKey(kind, scope), None) for scope in scopes), None
+            tuple(RegistryRecord(SubjectKey(setting_type, scope), None) for scope in scopes),
+            None,
         )
 
     def delete_context(self, context: str) -> Decision[None]:
         """Remove a context that has no subjects."""
         prefix = SubjectName(context, "").prefix
-        if self._state.subjects(prefix, deleted=True):
+        if self._state.subjects(prefix, include_deleted=True):
             raise RegistryError(42211, f"The specified context '{context}' is not empty.")
         return Decision((RegistryRecord(ContextKey(context), None),), None)
 
@@ -478,11 +481,15 @@ def _without_subject(config: Mapping[str, Any]) -> dict[str, Any]:
 
 
 def _merge_defaults_and_overrides(
-    config: Mapping[str, Any], part: str, stated: Mapping[str, Any] | None
+    config: Mapping[str, Any], field_name: str, request_value: Mapping[str, Any] | None
 ) -> dict[str, Any] | None:
     """Return metadata or rules with the defaults and the overrides of the config."""
     merged: dict[str, Any] = {}
-    for layer in (config.get(f"default{part}"), stated, config.get(f"override{part}")):
+    for layer in (
+        config.get(f"default{field_name}"),
+        request_value,
+        config.get(f"override{field_name}"),
+    ):
         for name, value in (layer or {}).items():
             old = merged.get(name)
             if isinstance(old, dict):

@@ -12,11 +12,18 @@ import unicodedata
 from collections.abc import Callable
 from typing import NoReturn, TypeAlias
 
-from minikafka.core.groups.re2 import PERL, POSIX, Part, Program, ProgramBuilder, RegexError
+from minikafka.core.groups.re2 import (
+    PERL,
+    POSIX,
+    Program,
+    ProgramBuilder,
+    RegexError,
+    RegexFragment,
+)
 from minikafka.schema_registry.parsed_schema import InvalidSchema
 from minikafka.schema_registry.schema_limits import count_steps
 
-_Class: TypeAlias = Callable[[str], bool]
+_CharacterClass: TypeAlias = Callable[[str], bool]
 
 _NEST_MAX = 100
 _ANY = -1  # the mask with all bits
@@ -38,8 +45,8 @@ _CHECKS: dict[str, Callable[[str, int], bool]] = {
     **dict.fromkeys(("^", r"\A", r"\G"), lambda _, at: at == 0),
     **dict.fromkeys(("$", r"\Z"), lambda text, at: text[at : at + 2] in ("", "\n")),
     r"\z": lambda text, at: at == len(text),
-    r"\b": lambda text, at: _is_word(text, at - 1) != _is_word(text, at),
-    r"\B": lambda text, at: _is_word(text, at - 1) == _is_word(text, at),
+    r"\b": lambda text, at: _is_word_char(text, at - 1) != _is_word_char(text, at),
+    r"\B": lambda text, at: _is_word_char(text, at - 1) == _is_word_char(text, at),
 }
 
 
@@ -81,19 +88,19 @@ def _search(program: Program, text: str, begin: int, *, anywhere: bool) -> bool:
     return False
 
 
-def _is_word(text: str, position: int) -> bool:
+def _is_word_char(text: str, position: int) -> bool:
     return 0 <= position < len(text) and (text[position].isalnum() or text[position] == "_")
 
 
-def _class_from_mask(mask: int) -> _Class:
+def _class_from_mask(mask: int) -> _CharacterClass:
     return lambda char: bool(mask >> ord(char) & 1)
 
 
-def _negate_class(members: _Class) -> _Class:
+def _negate_class(members: _CharacterClass) -> _CharacterClass:
     return lambda char: not members(char)
 
 
-_CLASSES: dict[str, _Class] = {
+_CLASSES: dict[str, _CharacterClass] = {
     "d": _class_from_mask(PERL["d"]),
     "w": _class_from_mask(PERL["w"]),
     "s": _class_from_mask(POSIX["space"]),
@@ -117,14 +124,14 @@ class _Parser:
         self._names: set[str] = set()
         self._unsupported = ""
 
-    def parse(self) -> Part:
+    def parse(self) -> RegexFragment:
         """Read the whole pattern."""
         part = self._parse_alternatives(0)
         if self._peek():
             self._fail("unmatched closing parenthesis")
         return part
 
-    def compile(self, part: Part) -> Program:
+    def compile(self, part: RegexFragment) -> Program:
         """Return the program of a part."""
         try:
             if self._unsupported:
@@ -145,7 +152,7 @@ class _Parser:
     def _peek(self) -> str:
         return self._text[self._at : self._at + 1]
 
-    def _skip(self, text: str) -> bool:
+    def _skip_if_next(self, text: str) -> bool:
         is_next = self._text.startswith(text, self._at)
         self._at += len(text) if is_next else 0
         return is_next
@@ -155,13 +162,13 @@ class _Parser:
         self._at = match.end() if match else self._at
         return match
 
-    def _parse_alternatives(self, depth: int) -> Part:
+    def _parse_alternatives(self, depth: int) -> RegexFragment:
         if depth > _NEST_MAX:
             self._fail(f"groups are nested more than {_NEST_MAX} levels deep")
-        sequences: list[list[Part]] = [[]]
+        sequences: list[list[RegexFragment]] = [[]]
         while self._peek() not in ("", ")"):
             count_steps(15)
-            if self._skip("|"):
+            if self._skip_if_next("|"):
                 sequences.append([])
             elif "x" in self._flags and self._peek() in "# \t\r\n":
                 end = self._text.find("\n", self._at) if self._peek() == "#" else self._at
@@ -170,16 +177,16 @@ class _Parser:
                 sequences[-1].append(self._parse_quantifier(atom))
         return self._build.alternation([self._build.sequence(parts) for parts in sequences])
 
-    def _parse_quantifier(self, part: Part) -> Part:
+    def _parse_quantifier(self, part: RegexFragment) -> RegexFragment:
         counts = self._consume_match(_COUNTS)
         if counts is None:
             if self._peek() == "{":
                 self._fail("illegal repetition; write \\{ for a brace")
             return part
-        if self._skip("+"):
+        if self._skip_if_next("+"):
             self._unsupported = "possessive repetitions"
         else:
-            self._skip("?")
+            self._skip_if_next("?")
         if counts[1] is None:
             return self._build.repeat(part, counts[0] == "+", 1 if counts[0] == "?" else None)
         low = int(counts[1])
@@ -188,19 +195,19 @@ class _Parser:
             self._fail("illegal repetition range")
         return self._build.repeat(part, low, high)
 
-    def _parse_atom(self, depth: int) -> Part | None:
+    def _parse_atom(self, depth: int) -> RegexFragment | None:
         """Read an atom, or return None if it only sets flags."""
         char = self._peek()
         if char == "{":
             return self._build.sequence([])  # Java repeats an empty text
         if char in "*+?":
             self._fail(f"dangling meta character {char}")
-        if self._skip("("):
+        if self._skip_if_next("("):
             return self._parse_group(depth)
         for mark in (char, self._text[self._at : self._at + 2]):
-            if mark in _CHECKS and self._skip(mark):
+            if mark in _CHECKS and self._skip_if_next(mark):
                 return self._build.assertion(_CHECKS[mark])
-        if self._skip("."):
+        if self._skip_if_next("."):
             ends = "" if "s" in self._flags else _LINE_ENDS
             return self._build_class_matcher(lambda char: char not in ends)
         if self._skip_unsupported_escape():
@@ -212,19 +219,23 @@ class _Parser:
         )
 
     def _skip_unsupported_escape(self) -> bool:
-        if self._skip("\\k<"):
+        if self._skip_if_next("\\k<"):
             end = self._text.find(">", self._at)
             if end < 0 or self._text[self._at : end] not in self._names:
                 self._fail("a named group does not exist")
             self._at = end + 1
             return True
-        return self._peek() == "\\" and any(self._skip(f"\\{char}") for char in "123456789RX")
+        return self._peek() == "\\" and any(
+            self._skip_if_next(f"\\{char}") for char in "123456789RX"
+        )
 
-    def _build_class_matcher(self, members: _Class) -> Part:
-        check = self._build.assertion(lambda text, at: at < len(text) and members(text[at]))
-        return self._build.sequence([check, self._build.char(_ANY)])
+    def _build_class_matcher(self, members: _CharacterClass) -> RegexFragment:
+        lookahead_matches = self._build.assertion(
+            lambda text, at: at < len(text) and members(text[at])
+        )
+        return self._build.sequence([lookahead_matches, self._build.char(_ANY)])
 
-    def _parse_group(self, depth: int) -> Part | None:
+    def _parse_group(self, depth: int) -> RegexFragment | None:
         outer = self._flags
         kind = None
         if self._peek() == "?":
@@ -240,31 +251,31 @@ class _Parser:
                 return None
         part = self._parse_alternatives(depth + 1)
         self._flags = outer
-        if not self._skip(")"):
+        if not self._skip_if_next(")"):
             self._fail("unclosed group")
         if kind in ("=", "!"):
-            return self._build_lookahead(part, wanted=kind == "=")
+            return self._build_lookahead(part, is_positive=kind == "=")
         if kind is not None:
             self._unsupported = "lookbehinds and atomic groups"
         return part
 
-    def _build_lookahead(self, part: Part, *, wanted: bool) -> Part:
+    def _build_lookahead(self, part: RegexFragment, *, is_positive: bool) -> RegexFragment:
         programs: list[Program] = []
 
-        def check(text: str, position: int) -> bool:
+        def lookahead_matches(text: str, position: int) -> bool:
             if not programs:
                 programs.append(self.compile(part))
-            return _search(programs[0], text, position, anywhere=False) == wanted
+            return _search(programs[0], text, position, anywhere=False) == is_positive
 
-        return self._build.assertion(check)
+        return self._build.assertion(lookahead_matches)
 
     # --- characters ------------------------------------------------------------------------
 
-    def _parse_character_or_class(self, depth: int) -> str | _Class:
+    def _parse_character_or_class(self, depth: int) -> str | _CharacterClass:
         """Read one character, or a class."""
-        if self._skip("["):
+        if self._skip_if_next("["):
             return self._parse_class(depth + 1)
-        is_escaped = self._skip("\\")
+        is_escaped = self._skip_if_next("\\")
         if is_escaped and (match := self._consume_match(_CODE)):
             return self._decode_character_escape(match)
         if is_escaped and (match := self._consume_match(_PROPERTY)):
@@ -290,7 +301,7 @@ class _Parser:
             code = 0x10000 + ((code - 0xD800) << 10) + int(low[3], 16) - 0xDC00
         return chr(code)
 
-    def _class_from_property(self, name: str) -> _Class:
+    def _class_from_property(self, name: str) -> _CharacterClass:
         category = name.removeprefix("Is")
         if _CATEGORY.fullmatch(category):
             return lambda char: unicodedata.category(char).startswith(category)
@@ -301,23 +312,23 @@ class _Parser:
         self._unsupported = f"the character property {name}"
         return lambda _: False
 
-    def _class_from_range(self, low: str, high: str) -> _Class:
+    def _class_from_range(self, low: str, high: str) -> _CharacterClass:
         if "i" not in self._flags:
             return lambda char: low <= char <= high
         return lambda char: (
             low <= char <= high or (char.isascii() and low <= char.swapcase() <= high)
         )
 
-    def _parse_class(self, depth: int) -> _Class:
+    def _parse_class(self, depth: int) -> _CharacterClass:
         """Read a class after its opening bracket."""
         if depth > _NEST_MAX:
             self._fail(f"classes are nested more than {_NEST_MAX} levels deep")
-        negated = self._skip("^")
+        negated = self._skip_if_next("^")
         begin = self._at
-        unions: list[list[_Class]] = [[]]  # `&&` intersects them
-        while self._at == begin or not self._skip("]"):
+        unions: list[list[_CharacterClass]] = [[]]  # `&&` intersects them
+        while self._at == begin or not self._skip_if_next("]"):
             count_steps(5)
-            if self._skip("&&"):
+            if self._skip_if_next("&&"):
                 unions.append([])
             else:
                 unions[-1].append(self._parse_class_member(depth))
@@ -331,11 +342,11 @@ class _Parser:
 
         return is_member
 
-    def _parse_class_member(self, depth: int) -> _Class:
+    def _parse_class_member(self, depth: int) -> _CharacterClass:
         low = self._parse_character_or_class(depth)
         if not isinstance(low, str):
             return low
-        if self._text.startswith(("-]", "-["), self._at) or not self._skip("-"):
+        if self._text.startswith(("-]", "-["), self._at) or not self._skip_if_next("-"):
             return self._class_from_range(low, low)
         high = self._parse_character_or_class(depth)
         if not isinstance(high, str) or high < low:

@@ -43,12 +43,12 @@ def _is_number(value: Any) -> bool:
     return type(value) in (int, float)
 
 
-def _list_validator(fits: Callable[[Any], bool]) -> Callable[[Any], bool]:
-    return lambda value: isinstance(value, list) and all(map(fits, value))
+def _list_validator(is_valid_item: Callable[[Any], bool]) -> Callable[[Any], bool]:
+    return lambda value: isinstance(value, list) and all(map(is_valid_item, value))
 
 
-def _object_validator(fits: Callable[[Any], bool]) -> Callable[[Any], bool]:
-    return lambda value: isinstance(value, dict) and all(map(fits, value.values()))
+def _object_validator(is_valid_item: Callable[[Any], bool]) -> Callable[[Any], bool]:
+    return lambda value: isinstance(value, dict) and all(map(is_valid_item, value.values()))
 
 
 _TEXT = _Shape("a text", lambda value: isinstance(value, str))
@@ -121,7 +121,7 @@ _KEYWORDS: Mapping[int, Mapping[str, _Shape]] = {
 _NEEDS = {"then": "if", "else": "if", "maxContains": "contains", "minContains": "contains"}
 
 
-def draft_of(root: Any) -> int:
+def detect_draft_version(root: Any) -> int:
     """Return the draft that `$schema` names: 4, 6, 7 or `MODERN`. The default is 7."""
     url = root.get("$schema") if isinstance(root, dict) else None
     return _DRAFTS_BY_URL.get(url.removesuffix("#"), 7) if isinstance(url, str) else 7
@@ -132,7 +132,7 @@ def valid_keywords(node: Mapping[str, Any], draft: int, *, strict: bool) -> Mapp
 
     Args:
         node: the schema.
-        draft: see `draft_of`.
+        draft: see `detect_draft_version`.
         strict: raise InvalidSchema for an invalid keyword, instead of leaving it out.
     """
     if draft != MODERN and "$ref" in node:

@@ -21,10 +21,10 @@ from minikafka.schema_registry.java_regex import JavaPattern
 from minikafka.schema_registry.json_types import ANYTHING, COMBINATIONS, JsonDocuments, JsonType
 from minikafka.schema_registry.schema_limits import (
     PATH_LENGTH_MAX,
-    Comparing,
+    IncompatibilitySearch,
     SchemaChange,
     TypePair,
-    compare_deeply,
+    collect_nested_incompatibilities,
     count_steps,
 )
 
@@ -51,11 +51,11 @@ class JsonSchema:
         return msgspec.json.encode(self._documents.root).decode()
 
     @property
-    def normal_text(self) -> str:
+    def normalized_text(self) -> str:
         """The text with sorted names."""
         return msgspec.json.encode(self._documents.root, order="sorted").decode()
 
-    whole_text = text
+    text_with_references_inlined = text
     comparable_text = text
 
     def text_in_format(self, notation: str) -> str:
@@ -63,15 +63,15 @@ class JsonSchema:
         return self.text
 
     def find_read_incompatibilities(
-        self, written: ParsedSchema, names: tuple[str, str]
+        self, writer_schema: ParsedSchema, names: tuple[str, str]
     ) -> list[str]:
         """Return why this schema cannot read all data of another one; see `ParsedSchema`."""
-        assert isinstance(written, JsonSchema)
+        assert isinstance(writer_schema, JsonSchema)
         reader, writer = names
         return [
             f'{{errorType:"{kind}", description:"the {reader} schema forbids values of the '
             f"{writer} one at path '{path}'\"}}"
-            for kind, path in forbidden_changes(written._documents, self._documents)
+            for kind, path in forbidden_changes(writer_schema._documents, self._documents)
         ]
 
 
@@ -80,17 +80,17 @@ _sorted_json = msgspec.json.Encoder(order="sorted").encode
 
 def forbidden_changes(old: JsonDocuments, new: JsonDocuments) -> list[SchemaChange]:
     """Return why `new` cannot read all data of `old`."""
-    forward = _Comparison(old, new)
-    changes = compare_deeply(_compare, forward.type_pair(old.root, new.root))
+    forward = _CompatibilityCheck(old, new)
+    changes = collect_nested_incompatibilities(_compare, forward.type_pair(old.root, new.root))
     return [SchemaChange(kind, f"#{path or '/'}") for kind, path in changes]
 
 
-def _compare(pair: TypePair) -> Comparing:
-    comparison: _Comparison = pair.context
+def _compare(pair: TypePair) -> IncompatibilitySearch:
+    comparison: _CompatibilityCheck = pair.context
     return comparison.compare(pair.one, pair.other)
 
 
-class _Comparison:
+class _CompatibilityCheck:
     """Compares schemas of two documents. Paths of changes are relative to the compared pair."""
 
     def __init__(self, old: JsonDocuments, new: JsonDocuments) -> None:
@@ -110,20 +110,20 @@ class _Comparison:
             yield SchemaChange(kind, f"/{path}{inner}"[:PATH_LENGTH_MAX])
         return bool(changes)
 
-    def compare(self, old: JsonType, new: JsonType) -> Comparing:
+    def compare(self, old: JsonType, new: JsonType) -> IncompatibilitySearch:
         """Yield the forbidden changes between two types."""
         if old.kind == "never" or new.kind == "any":
             return
         for one, other in _alternative_subschema_pairs(old, new):
             if not (yield self.type_pair(one, other)):
                 return
-        yield from self._compare_kinds(old, new)
+        yield from self._compare_schema_types(old, new)
 
-    def _compare_kinds(self, old: JsonType, new: JsonType) -> Comparing:
+    def _compare_schema_types(self, old: JsonType, new: JsonType) -> IncompatibilitySearch:
         if old.kind in COMBINATIONS and new.kind in COMBINATIONS:
             yield from self._compare_combinations(old, new)
         elif old.kind != new.kind:
-            if not (_is_connect_bytes(old) and _is_connect_bytes(new)):
+            if not (_is_kafka_connect_bytes_type(old) and _is_kafka_connect_bytes_type(new)):
                 yield SchemaChange("TYPE_CHANGED", "")
         elif old.kind in _PLAIN:
             yield from _PLAIN[old.kind](old, new)
@@ -134,14 +134,18 @@ class _Comparison:
         elif old.kind == "not":
             yield from self._compare_not_schemas(old, new)
 
-    def _compare_not_schemas(self, old: JsonType, new: JsonType) -> Comparing:
+    def _compare_not_schemas(self, old: JsonType, new: JsonType) -> IncompatibilitySearch:
         """Compare the schemas of two `not` keywords, in the opposite direction."""
-        if (yield _Comparison(self._new, self._old).type_pair(new.parts[0], old.parts[0])):
+        if (
+            yield _CompatibilityCheck(self._new, self._old).type_pair(
+                new.parts[0], old.parts[0]
+            )
+        ):
             yield SchemaChange("NOT_TYPE_EXTENDED", "/not")
 
     # --- combinations ----------------------------------------------------------------------
 
-    def _compare_combinations(self, old: JsonType, new: JsonType) -> Comparing:
+    def _compare_combinations(self, old: JsonType, new: JsonType) -> IncompatibilitySearch:
         single_old = len(old.parts) == 1
         single_new = len(new.parts) == 1
         is_wider = (
@@ -186,7 +190,7 @@ class _Comparison:
 
     # --- objects ---------------------------------------------------------------------------
 
-    def _compare_objects(self, old: JsonType, new: JsonType) -> Comparing:
+    def _compare_objects(self, old: JsonType, new: JsonType) -> IncompatibilitySearch:
         before, after = (side.keywords.get("properties", {}) for side in (old, new))
         formerly, required = (set(side.keywords.get("required", ())) for side in (old, new))
         count_steps(10 + (len(before) + len(after) + len(formerly) + len(required)) // 4)
@@ -235,29 +239,33 @@ class _Comparison:
         return None if patterns and rest is ANYTHING else rest
 
     def _compare_removed_member(
-        self, part: str, path: str, before: Any, rest: Any
-    ) -> Comparing:
-        """Compare a removed PROPERTY or ITEM with `rest`, the schema that now applies to it."""
-        if rest is None:
-            if before is not False:
-                yield SchemaChange(f"{part}_REMOVED_FROM_CLOSED_CONTENT_MODEL", f"/{path}")
-        elif (yield from self._compare_subschemas(path, before, rest)):
-            kind = f"{part}_REMOVED_NOT_COVERED_BY_PARTIALLY_OPEN_CONTENT_MODEL"
+        self, member_kind: str, path: str, old_schema: Any, fallback_schema: Any
+    ) -> IncompatibilitySearch:
+        """Compare a removed PROPERTY or ITEM with `fallback_schema`, the schema that now applies to it."""
+        if fallback_schema is None:
+            if old_schema is not False:
+                yield SchemaChange(
+                    f"{member_kind}_REMOVED_FROM_CLOSED_CONTENT_MODEL", f"/{path}"
+                )
+        elif (yield from self._compare_subschemas(path, old_schema, fallback_schema)):
+            kind = f"{member_kind}_REMOVED_NOT_COVERED_BY_PARTIALLY_OPEN_CONTENT_MODEL"
             yield SchemaChange(kind, f"/{path}")
 
     def _compare_added_property(
-        self, old: JsonType, after: Any, name: str, is_required: bool
-    ) -> Comparing:
+        self, old: JsonType, added_schema: Any, name: str, is_required: bool
+    ) -> IncompatibilitySearch:
         path = f"/properties/{name}"
         rest = self._schema_of_undeclared_property(old, name)
-        has_default = _has_default(after)
+        has_default = _has_default(added_schema)
         if rest is ANYTHING:
-            if not self._is_empty_schema(after):
+            if not self._is_empty_schema(added_schema):
                 part = "OPTIONAL" if not is_required else "REQUIRED"
                 part += "_PROPERTY_WITH_DEFAULT" if is_required and has_default else "_PROPERTY"
                 yield SchemaChange(f"{part}_ADDED_TO_OPEN_CONTENT_MODEL", path)
             return
-        if rest is not None and (yield from self._compare_subschemas(path[1:], rest, after)):
+        if rest is not None and (
+            yield from self._compare_subschemas(path[1:], rest, added_schema)
+        ):
             yield SchemaChange(
                 "PROPERTY_ADDED_NOT_COVERED_BY_PARTIALLY_OPEN_CONTENT_MODEL", path
             )
@@ -269,7 +277,7 @@ class _Comparison:
         json_type = self._new.type_of(schema)
         return json_type.kind == "any" and json_type.node is schema
 
-    def _compare_dependencies(self, old: JsonType, new: JsonType) -> Comparing:
+    def _compare_dependencies(self, old: JsonType, new: JsonType) -> IncompatibilitySearch:
         for keyword in ("dependencies", "dependentRequired", "dependentSchemas"):
             for name, needs in new.keywords.get(keyword, {}).items():
                 count_steps(3)
@@ -287,22 +295,22 @@ class _Comparison:
                     yield SchemaChange(f"DEPENDENCY_ARRAY_{part}", f"/{path}")
 
     def _compare_additional_schemas(
-        self, keyword: str, kind: str, old: JsonType, new: JsonType
-    ) -> Comparing:
+        self, keyword: str, member_kind: str, old: JsonType, new: JsonType
+    ) -> IncompatibilitySearch:
         """Compare the schemas for properties or items that have no schema of their own."""
         before, after = (_additional_keyword_value(side, keyword) for side in (old, new))
         if after is True or before is False:
             return
         if after is False:
-            yield SchemaChange(f"{kind}_REMOVED", f"/{keyword}")
+            yield SchemaChange(f"{member_kind}_REMOVED", f"/{keyword}")
         elif before is True:
-            yield SchemaChange(f"{kind}_NARROWED", f"/{keyword}")
+            yield SchemaChange(f"{member_kind}_NARROWED", f"/{keyword}")
         else:
             yield from self._compare_subschemas(keyword, before, after)
 
     # --- arrays ----------------------------------------------------------------------------
 
-    def _compare_arrays(self, old: JsonType, new: JsonType) -> Comparing:
+    def _compare_arrays(self, old: JsonType, new: JsonType) -> IncompatibilitySearch:
         old_items, before = _item_schemas(old)
         new_items, after = _item_schemas(new)
         if new_items is not None and old_items is None:
@@ -335,12 +343,16 @@ class _Comparison:
         if new.keywords.get("uniqueItems") and not old.keywords.get("uniqueItems"):
             yield SchemaChange("UNIQUE_ITEMS_ADDED", "/uniqueItems")
 
-    def _compare_added_item(self, path: str, old: JsonType, after: Any) -> Comparing:
+    def _compare_added_item(
+        self, path: str, old: JsonType, added_schema: Any
+    ) -> IncompatibilitySearch:
         rest = _schema_of_undeclared_members(old, "additionalItems", "unevaluatedItems")
         if rest is ANYTHING:
-            if not self._is_empty_schema(after):
+            if not self._is_empty_schema(added_schema):
                 yield SchemaChange("ITEM_ADDED_TO_OPEN_CONTENT_MODEL", f"/{path}")
-        elif rest is not None and (yield from self._compare_subschemas(path, rest, after)):
+        elif rest is not None and (
+            yield from self._compare_subschemas(path, rest, added_schema)
+        ):
             yield SchemaChange(
                 "ITEM_ADDED_NOT_COVERED_BY_PARTIALLY_OPEN_CONTENT_MODEL", f"/{path}"
             )
@@ -460,17 +472,21 @@ def _keywords_with_min_contains(schema: JsonType) -> Mapping[str, Any]:
     return {"minContains": 1, **schema.keywords} if counts else {}
 
 
-def _find_property_dependency(schema: JsonType, name: str, like: Any) -> Any:
-    """Return the names that a property needs if `like` is a list, else its schema; or None."""
+def _find_property_dependency(schema: JsonType, name: str, same_form_as: Any) -> Any:
+    """Return the names that a property needs if `same_form_as` is a list, else its schema; or None."""
     for keyword in ("dependencies", "dependentRequired", "dependentSchemas"):
         dependency = schema.keywords.get(keyword, {}).get(name)
-        if dependency is not None and isinstance(dependency, list) == isinstance(like, list):
-            count_steps(len(dependency) + len(like) if isinstance(dependency, list) else 0)
+        if dependency is not None and isinstance(dependency, list) == isinstance(
+            same_form_as, list
+        ):
+            count_steps(
+                len(dependency) + len(same_form_as) if isinstance(dependency, list) else 0
+            )
             return dependency
     return None
 
 
-def _is_connect_bytes(schema: JsonType) -> bool:
+def _is_kafka_connect_bytes_type(schema: JsonType) -> bool:
     return isinstance(schema.node, dict) and schema.node.get("connect.type") == "bytes"
 
 

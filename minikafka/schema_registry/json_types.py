@@ -14,7 +14,7 @@ import msgspec
 
 from minikafka.schema_registry.json_keywords import (
     MODERN,
-    draft_of,
+    detect_draft_version,
     inner_schemas,
     valid_keywords,
 )
@@ -80,7 +80,7 @@ ANYTHING = JsonType("any", {}, True)
 _NOTHING = JsonType("never", {}, False)
 
 
-class _Scope(NamedTuple):
+class _ReferenceBase(NamedTuple):
     """The surroundings of a schema: the URI that its `$ref` is relative to, and the draft."""
 
     base: str
@@ -104,14 +104,18 @@ class JsonDocuments:
     ) -> None:
         self.root = _parse_document(text)
         self._strict = strict
-        self._scopes: dict[int, _Scope] = {}
+        self._scopes: dict[int, _ReferenceBase] = {}
         self._by_uri: dict[str, Any] = {}
         self._by_name = {name: _parse_document(source) for name, source in references.items()}
-        draft = draft_of(self.root)
-        base = self._index_document(self.root, _Scope(_NO_BASE, draft))
+        draft = detect_draft_version(self.root)
+        base = self._index_document(self.root, _ReferenceBase(_NO_BASE, draft))
         for name, node in self._by_name.items():
-            own = draft_of(node) if isinstance(node, dict) and "$schema" in node else draft
-            self._index_document(node, _Scope(_join_uri(base, name), own))
+            own = (
+                detect_draft_version(node)
+                if isinstance(node, dict) and "$schema" in node
+                else draft
+            )
+            self._index_document(node, _ReferenceBase(_join_uri(base, name), own))
         self._types: dict[int, JsonType] = {id(True): ANYTHING, id(False): _NOTHING}
         self._targets: dict[int, Any] = {}
         self._parse_reachable_schemas()
@@ -129,39 +133,47 @@ class JsonDocuments:
         self._types |= dict.fromkeys(passed, json_type or ANYTHING)
         return json_type or ANYTHING
 
-    def _index_document(self, root: Any, scope: _Scope) -> str:
+    def _index_document(self, root: Any, reference_base: _ReferenceBase) -> str:
         """Record the scope and the URIs of each object in a document; return its base URI."""
-        self._by_uri.setdefault(scope.base, root)
-        waiting = [(root, scope, False)]
+        self._by_uri.setdefault(reference_base.base, root)
+        waiting = [(root, reference_base, False)]
         while waiting:
             count_steps(3)
-            node, scope, has_names = waiting.pop()
+            node, reference_base, has_names = waiting.pop()
             if isinstance(node, list):
                 waiting += [
-                    (child, scope, False) for child in node if isinstance(child, dict | list)
+                    (child, reference_base, False)
+                    for child in node
+                    if isinstance(child, dict | list)
                 ]
             elif isinstance(node, dict):
-                scope = self._scopes[id(node)] = self._register_ids_and_anchors(node, scope)
+                reference_base = self._scopes[id(node)] = self._register_ids_and_anchors(
+                    node, reference_base
+                )
                 waiting += [
-                    (child, scope, not has_names and name in _BY_NAME)
+                    (child, reference_base, not has_names and name in _BY_NAME)
                     for name, child in reversed(node.items())
                     if isinstance(child, dict | list) and (has_names or name not in _DATA)
                 ]
-        return self._scopes.get(id(root), scope).base
+        return self._scopes.get(id(root), reference_base).base
 
-    def _register_ids_and_anchors(self, node: dict[str, Any], scope: _Scope) -> _Scope:
+    def _register_ids_and_anchors(
+        self, node: dict[str, Any], reference_base: _ReferenceBase
+    ) -> _ReferenceBase:
         """Record the URIs that a schema gives itself, and return the scope inside it."""
         stated = node.get("$id", node.get("id"))
         if isinstance(stated, str):
             name, _, anchor = stated.partition("#")
-            uri = _join_uri(scope.base, name)
+            uri = _join_uri(reference_base.base, name)
             self._by_uri.setdefault(f"{uri}#{anchor}" if anchor else uri, node)
-            if ("id" if scope.draft == 4 else "$id") in node and not anchor.startswith("/"):
-                scope = _Scope(uri, scope.draft)
+            if ("id" if reference_base.draft == 4 else "$id") in node and not anchor.startswith(
+                "/"
+            ):
+                reference_base = _ReferenceBase(uri, reference_base.draft)
         for keyword in ("$anchor", "$dynamicAnchor"):
             if isinstance(node.get(keyword), str):
-                self._by_uri.setdefault(f"{scope.base}#{node[keyword]}", node)
-        return scope
+                self._by_uri.setdefault(f"{reference_base.base}#{node[keyword]}", node)
+        return reference_base
 
     def _parse_reachable_schemas(self) -> None:
         """Read each schema that the root leads to, so that an invalid one is reported now."""
@@ -173,12 +185,12 @@ class JsonDocuments:
                 continue
             if id(node) not in self._scopes:  # a reference into an example or a default
                 self._index_document(node, self._scopes[id(self.root)])
-            scope = self._scopes[id(node)]
-            keywords = valid_keywords(node, scope.draft, strict=self._strict)
-            waiting += inner_schemas(keywords, scope.draft)
-            parts: list[Any] = list(_split_into_types(node, keywords, scope.draft))
+            reference_base = self._scopes[id(node)]
+            keywords = valid_keywords(node, reference_base.draft, strict=self._strict)
+            waiting += inner_schemas(keywords, reference_base.draft)
+            parts: list[Any] = list(_split_into_types(node, keywords, reference_base.draft))
             if "$ref" in keywords:
-                target = self._resolve_reference(keywords["$ref"], scope)
+                target = self._resolve_reference(keywords["$ref"], reference_base)
                 waiting.append(target)
                 if not parts:
                     self._targets[id(node)] = target
@@ -187,15 +199,15 @@ class JsonDocuments:
             whole = JsonType("allOf" if parts else "any", keywords, node, tuple(parts))
             self._types[id(node)] = parts[0] if len(parts) == 1 else whole
 
-    def _resolve_reference(self, reference: str, scope: _Scope) -> Any:
+    def _resolve_reference(self, reference: str, reference_base: _ReferenceBase) -> Any:
         """Return the schema that `$ref` names."""
         name, _, fragment = reference.partition("#")
-        uri = _join_uri(scope.base, name)
+        uri = _join_uri(reference_base.base, name)
         node = self._by_uri.get(uri, self._by_name.get(name))
         if node is None:
             problem = f"has no schema: add it to the references, with the name {name!r:.200}"
         elif fragment and not fragment.startswith("/"):
-            base = self._scopes.get(id(node), scope).base
+            base = self._scopes.get(id(node), reference_base).base
             node = self._by_uri.get(f"{base}#{fragment}")
             problem = "names an anchor that does not exist"
         else:
@@ -243,24 +255,24 @@ def _split_into_types(node: Any, keywords: Mapping[str, Any], draft: int) -> Ite
     for kind in COMBINATIONS:
         if kind in keywords:
             yield JsonType(kind, keywords, node, tuple(keywords[kind]))
-    yield from _declared_or_implied_types(node, keywords, modern=draft == MODERN)
+    yield from _declared_or_implied_types(node, keywords, is_modern_draft=draft == MODERN)
 
 
 def _declared_or_implied_types(
-    node: Any, keywords: Mapping[str, Any], *, modern: bool
+    node: Any, keywords: Mapping[str, Any], *, is_modern_draft: bool
 ) -> Iterator[JsonType]:
     """Yield the part that `type` describes, or without it the kinds that keywords restrict."""
     stated = keywords.get("type")
     if stated is None:
         names = set(keywords)
-        if modern:  # json-sKema drops these keywords
+        if is_modern_draft:  # json-sKema drops these keywords
             names -= {
                 "format",
                 *(keyword for keyword in _BY_NAME if keywords.get(keyword) == {}),
             }
         for kind, restricting in _KEYWORDS.items():
             if not names.isdisjoint(restricting):
-                yield JsonType(kind, keywords, node, is_modern=modern)
+                yield JsonType(kind, keywords, node, is_modern=is_modern_draft)
         return
     kinds = tuple(
         JsonType(
@@ -269,7 +281,7 @@ def _declared_or_implied_types(
             node,
             (),
             type_name == "integer",
-            modern,
+            is_modern_draft,
         )
         for type_name in dict.fromkeys([stated] if isinstance(stated, str) else stated)
     )

@@ -15,7 +15,7 @@ from itertools import product
 from typing import Any
 
 from minikafka.schema_registry.java_regex import JavaPattern, UnsupportedPattern
-from minikafka.schema_registry.json_keywords import MODERN, draft_of
+from minikafka.schema_registry.json_keywords import MODERN, detect_draft_version
 from minikafka.schema_registry.schema_limits import count_steps
 from minikafka.schema_registry.whole_schema import WholeSchema, import_optional
 
@@ -33,14 +33,14 @@ def json_validator(schema: WholeSchema, *, is_bounded: bool) -> Any:
         ValueError: the schema is refused, or the library is missing.
     """
     root = json.loads(schema.text)
-    draft = MODERN if _implies_modern_draft(schema.text) else draft_of(root)
+    draft = MODERN if _implies_modern_draft(schema.text) else detect_draft_version(root)
     name = "202012" if draft == MODERN else str(draft)
     name = "201909" if draft == MODERN and "2019" in root.get("$schema", "") else name
     seen: set[str] = set()
 
     def strip_schema_keyword(node: dict[str, Any]) -> dict[str, Any]:
         # At a `$schema`, the library would change to a validator without the keywords below.
-        if isinstance(node.get("$schema"), str) and draft_of(node) == draft:
+        if isinstance(node.get("$schema"), str) and detect_draft_version(node) == draft:
             del node["$schema"]
         seen.update(key for key in node if key != "$schema" or isinstance(node[key], str))
         return node
@@ -68,7 +68,7 @@ def json_validator(schema: WholeSchema, *, is_bounded: bool) -> Any:
     base = getattr(validators, f"Draft{name}Validator")
     keywords = {
         **base.VALIDATORS,
-        **_OwnKeywords(base.VALIDATORS, is_bounded=is_bounded).by_name,
+        **_KeywordValidators(base.VALIDATORS, is_bounded=is_bounded).by_name,
     }
     counted = {keyword: _with_step_counting(validate) for keyword, validate in keywords.items()}
     return validators.extend(base, counted)(root, registry=registry)
@@ -98,15 +98,15 @@ def _implies_modern_draft(text: str) -> bool:
 
 def _with_step_counting(keyword: _Keyword) -> _Keyword:
     def count_and_validate(
-        validator: Any, wanted: Any, value: Any, schema: Any
+        validator: Any, keyword_value: Any, value: Any, schema: Any
     ) -> Iterable[Any] | None:
         count_steps(10)
-        return keyword(validator, wanted, value, schema)
+        return keyword(validator, keyword_value, value, schema)
 
     return count_and_validate
 
 
-class _OwnKeywords:
+class _KeywordValidators:
     """The keywords that replace the `usual` ones of the library; each is a `_Keyword`."""
 
     def __init__(self, usual: dict[str, _Keyword], *, is_bounded: bool) -> None:
@@ -130,37 +130,45 @@ class _OwnKeywords:
                 raise ValueError(f"{problem}; use minikafka produce --schema") from None
             return re.search(pattern, text) is not None
 
-    def _validate_pattern(self, _: Any, wanted: str, value: Any, __: Any) -> Iterator[Any]:
-        if isinstance(value, str) and not self._matches_pattern(wanted, value):
-            yield self._error(f"{value!r:.100} does not match {wanted!r}")
+    def _validate_pattern(
+        self, _: Any, keyword_value: str, value: Any, __: Any
+    ) -> Iterator[Any]:
+        if isinstance(value, str) and not self._matches_pattern(keyword_value, value):
+            yield self._error(f"{value!r:.100} does not match {keyword_value!r}")
 
     def _validate_pattern_properties(
-        self, validator: Any, wanted: Any, value: Any, _: Any
+        self, validator: Any, keyword_value: Any, value: Any, _: Any
     ) -> Any:
-        for name, pattern in product(value if isinstance(value, dict) else (), wanted):
+        for name, pattern in product(value if isinstance(value, dict) else (), keyword_value):
             if self._matches_pattern(pattern, name):
-                yield from validator.descend(value[name], wanted[pattern], path=name)
+                yield from validator.descend(value[name], keyword_value[pattern], path=name)
 
     def _validate_additional_properties(
-        self, validator: Any, wanted: Any, value: Any, schema: Any
+        self, validator: Any, keyword_value: Any, value: Any, schema: Any
     ) -> Any:
         pairs = product(
             value if isinstance(value, dict) else (), schema.get("patternProperties", ())
         )
         matched = (name for name, pattern in pairs if self._matches_pattern(pattern, name))
         known = {"properties": {*schema.get("properties", ()), *matched}}
-        return self._usual["additionalProperties"](validator, wanted, value, known)
+        return self._usual["additionalProperties"](validator, keyword_value, value, known)
 
     def _validate_multiple_of(
-        self, _: Any, wanted: float, value: Any, __: Any
+        self, _: Any, keyword_value: float, value: Any, __: Any
     ) -> Iterator[Any]:
-        if type(value) in (int, float) and Fraction(repr(value)) % Fraction(repr(wanted)):
-            yield self._error(f"{value!r} is not a multiple of {wanted}")
+        if type(value) in (int, float) and Fraction(repr(value)) % Fraction(
+            repr(keyword_value)
+        ):
+            yield self._error(f"{value!r} is not a multiple of {keyword_value}")
 
     def _validate_unique_items(
-        self, validator: Any, wanted: bool, value: Any, schema: Any
+        self, validator: Any, keyword_value: bool, value: Any, schema: Any
     ) -> Any:
         # The library compares each item with each other one, unless it can sort them.
-        if wanted and isinstance(value, list) and {*map(type, value)} not in ({str}, {int}):
+        if (
+            keyword_value
+            and isinstance(value, list)
+            and {*map(type, value)} not in ({str}, {int})
+        ):
             count_steps(len(value) ** 2 // 2)
-        return self._usual["uniqueItems"](validator, wanted, value, schema)
+        return self._usual["uniqueItems"](validator, keyword_value, value, schema)

@@ -19,12 +19,12 @@ class ParsedSchema(Protocol):
         ...
 
     @property
-    def normal_text(self) -> str:
+    def normalized_text(self) -> str:
         """A text that is also equal for schemas that differ in order or notation only."""
         ...
 
     @property
-    def whole_text(self) -> str:
+    def text_with_references_inlined(self) -> str:
         """The text with the definitions of all referenced schemas."""
         ...
 
@@ -38,12 +38,12 @@ class ParsedSchema(Protocol):
         ...
 
     def find_read_incompatibilities(
-        self, written: ParsedSchema, names: tuple[str, str]
+        self, writer_schema: ParsedSchema, names: tuple[str, str]
     ) -> list[str]:
         """Return why this schema cannot read all data of another one; empty if it can.
 
         Args:
-            written: a schema of the same type.
+            writer_schema: a schema of the same type.
             names: how messages call the two schemas: first this one, then the other one.
         """
         ...

@@ -61,7 +61,7 @@ def _file_descriptor_class() -> Any:
     pool.AddSerializedFile(pb.DESCRIPTOR.serialized_pb)
     file = parse_proto(_META)
     meta = pb.FileDescriptorProto(name="confluent/meta.proto")
-    _Writer(file, ProtobufTypes(file, {}), ()).fill_file(meta)
+    _DescriptorWriter(file, ProtobufTypes(file, {}), ()).fill_file(meta)
     pool.Add(meta)
     classes = message_factory.GetMessageClassesForFiles([pb.DESCRIPTOR.name, meta.name], pool)
     return classes["google.protobuf.FileDescriptorProto"]
@@ -70,7 +70,7 @@ def _file_descriptor_class() -> Any:
 # --- from a descriptor -----------------------------------------------------------------------
 
 
-def file_of_descriptor(text: str) -> ast.File | None:
+def parse_serialized_descriptor(text: str) -> ast.File | None:
     """Return the file that a descriptor in Base64 describes; None if the text is not a descriptor.
 
     The names in the file are not checked.
@@ -153,18 +153,20 @@ def _convert_message(descriptor: Any, is_proto3: bool) -> ast.Message:
     return ast.Message(_decode_string(descriptor.name), elements)
 
 
-def _convert_reserved(descriptor: Any, kind: Any, excluded: int) -> list[Any]:
-    ranges = [_range_text(number_range, excluded) for number_range in descriptor.reserved_range]
+def _convert_reserved(descriptor: Any, reserved_class: Any, end_adjustment: int) -> list[Any]:
+    ranges = [
+        _range_text(number_range, end_adjustment) for number_range in descriptor.reserved_range
+    ]
     both = (
-        kind(ranges, []),
-        kind([], [_decode_string(name) for name in descriptor.reserved_name]),
+        reserved_class(ranges, []),
+        reserved_class([], [_decode_string(name) for name in descriptor.reserved_name]),
     )
     return [statement for statement in both if statement.ranges or statement.names]
 
 
-def _range_text(number_range: Any, excluded: int) -> str:
+def _range_text(number_range: Any, end_adjustment: int) -> str:
     count_steps(5)
-    last = number_range.end - excluded
+    last = number_range.end - end_adjustment
     if last == number_range.start:
         return str(last)
     return f"{number_range.start} to {'max' if last >= _FIELD_NUMBER_MAX else last}"
@@ -272,13 +274,13 @@ def serialize_file(file: ast.File, types: ProtobufTypes, imported: Collection[st
     """
     descriptor = _file_descriptor_class()(name="default")
     try:
-        _Writer(file, types, imported).fill_file(descriptor)
+        _DescriptorWriter(file, types, imported).fill_file(descriptor)
     except (text_format.ParseError, UnicodeError) as error:
         raise InvalidSchema(f"the file has no descriptor: {error!s:.300}") from None
     return b64encode(descriptor.SerializePartialToString(deterministic=True)).decode()
 
 
-class _Writer:
+class _DescriptorWriter:
     def __init__(self, file: ast.File, types: ProtobufTypes, imported: Collection[str]) -> None:
         self._file = file
         self._types = types
@@ -288,7 +290,7 @@ class _Writer:
         """Fill the descriptor of the file."""
         if self._file.syntax:
             descriptor.syntax = self._file.syntax
-        scope = self._types.package
+        namespace = self._types.package
         for element in self._file.file_elements:
             if isinstance(element, ast.Package):
                 descriptor.package = element.name
@@ -297,7 +299,7 @@ class _Writer:
             elif isinstance(element, ast.Service):
                 _fill_service(descriptor.service.add(name=element.name), element)
             else:
-                self._add_definition(descriptor, descriptor.message_type, element, scope)
+                self._add_definition(descriptor, descriptor.message_type, element, namespace)
 
     def _add_import(self, descriptor: Any, declaration: ast.Import) -> None:
         count_steps(10)
@@ -312,12 +314,14 @@ class _Writer:
             descriptor.dependency.append(declaration.name)
 
     def _add_definition(
-        self, descriptor: Any, messages: Any, declaration: Any, scope: str
+        self, descriptor: Any, messages: Any, declaration: Any, namespace: str
     ) -> None:
         """Add a message, an enum, extensions or an option to a file or to a message."""
         count_steps(5)
         if isinstance(declaration, ast.Message):
-            self._fill_message(messages.add(name=declaration.name), declaration.elements, scope)
+            self._fill_message(
+                messages.add(name=declaration.name), declaration.elements, namespace
+            )
         elif isinstance(declaration, ast.Enum):
             _fill_enum(descriptor.enum_type.add(name=declaration.name), declaration)
         elif isinstance(declaration, ast.Extension):
@@ -326,13 +330,13 @@ class _Writer:
                     descriptor.extension.add(extendee=declaration.typeName),
                     field,
                     messages,
-                    scope,
+                    namespace,
                 )
         else:
             _set_options(descriptor, [declaration])
 
     def _fill_message(self, descriptor: Any, elements: list[Any], outer: str) -> None:
-        scope = f"{outer}.{descriptor.name}" if outer else descriptor.name
+        namespace = f"{outer}.{descriptor.name}" if outer else descriptor.name
         # The entries of maps come last, so that other messages have the positions of the text.
         for element in sorted(
             elements, key=lambda element: not isinstance(element, ast.Message)
@@ -342,13 +346,15 @@ class _Writer:
                 for member in element.elements:
                     if not isinstance(member, ast.Option):
                         field = descriptor.field.add(oneof_index=len(descriptor.oneof_decl) - 1)
-                        self._fill_field(field, member, descriptor.nested_type, scope)
+                        self._fill_field(field, member, descriptor.nested_type, namespace)
             elif isinstance(element, ast.Field | ast.MapField | ast.Group):
-                self._fill_field(descriptor.field.add(), element, descriptor.nested_type, scope)
+                self._fill_field(
+                    descriptor.field.add(), element, descriptor.nested_type, namespace
+                )
             elif isinstance(element, ast.Reserved | ast.ExtensionRange):
                 _add_ranges(descriptor, element, _FIELD_NUMBER_MAX, 1)
             else:
-                self._add_definition(descriptor, descriptor.nested_type, element, scope)
+                self._add_definition(descriptor, descriptor.nested_type, element, namespace)
         entries = {nested.name for nested in descriptor.nested_type if nested.options.map_entry}
         for field in descriptor.field:
             count_steps()
@@ -358,7 +364,7 @@ class _Writer:
                 field.oneof_index = len(descriptor.oneof_decl)
                 descriptor.oneof_decl.add(name=f"_{field.name}")
 
-    def _fill_field(self, descriptor: Any, field: Any, messages: Any, scope: str) -> None:
+    def _fill_field(self, descriptor: Any, field: Any, messages: Any, namespace: str) -> None:
         count_steps(5)
         descriptor.name = field.name
         descriptor.number = field.number
@@ -370,7 +376,9 @@ class _Writer:
                 (1, "key", field.key_type),
                 (2, "value", field.value_type),
             ):
-                self._fill_field(entry.field.add(), ast.Field(name, number, kind), None, scope)
+                self._fill_field(
+                    entry.field.add(), ast.Field(name, number, kind), None, namespace
+                )
             descriptor.label = _Field.LABEL_REPEATED
             descriptor.type = _Field.TYPE_MESSAGE
             descriptor.type_name = entry.name
@@ -382,20 +390,20 @@ class _Writer:
             ):
                 descriptor.proto3_optional = True
         if isinstance(field, ast.Group):
-            self._fill_message(messages.add(name=field.name), field.elements, scope)
+            self._fill_message(messages.add(name=field.name), field.elements, namespace)
             descriptor.name, descriptor.type_name = field.name.lower(), field.name
             descriptor.type = _Field.TYPE_GROUP
             return
         if isinstance(field, ast.Field):
-            self._set_type(descriptor, field.type, scope)
+            self._set_type(descriptor, field.type, namespace)
         _set_field_options(descriptor, field.options)
 
-    def _set_type(self, descriptor: Any, name: str, scope: str) -> None:
+    def _set_type(self, descriptor: Any, name: str, namespace: str) -> None:
         if name in _SCALARS:
             descriptor.type = _SCALARS[name]
             return
         descriptor.type_name = name
-        if (named_type := self._types.find(name, scope)) is not None:
+        if (named_type := self._types.find(name, namespace)) is not None:
             descriptor.type = _Field.TYPE_ENUM if named_type.is_enum else _Field.TYPE_MESSAGE
 
 
@@ -416,14 +424,16 @@ def _set_field_options(descriptor: Any, options: list[ast.Option]) -> None:
     _set_options(descriptor, options)
 
 
-def _add_ranges(descriptor: Any, declaration: Any, highest: int, excluded: int) -> None:
+def _add_ranges(
+    descriptor: Any, declaration: Any, max_number: int, end_adjustment: int
+) -> None:
     is_reserved = not isinstance(declaration, ast.ExtensionRange)
     for text in declaration.ranges:
         count_steps(5)
         first, _, last = text.partition(" to ")
-        end = highest if last == "max" else min(highest, int(last or first))
+        end = max_number if last == "max" else min(max_number, int(last or first))
         ranges = descriptor.reserved_range if is_reserved else descriptor.extension_range
-        added = ranges.add(start=int(first), end=end + excluded)
+        added = ranges.add(start=int(first), end=end + end_adjustment)
         _set_options(added, () if is_reserved else declaration.options)
     if is_reserved:
         descriptor.reserved_name.extend(name.encode().decode() for name in declaration.names)

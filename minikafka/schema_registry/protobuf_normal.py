@@ -90,7 +90,7 @@ def _map_entry_types(declaration: Any) -> tuple[str, str] | None:
 
 def normalize_file(file: ast.File, types: ProtobufTypes) -> ast.File:
     """Return the normal form of a file from `canonicalize_maps_and_reserved`. Unknown types keep their names."""
-    elements = _Rewriter(types, strict=False).normalize_elements(
+    elements = _Normalizer(types, strict=False).normalize_elements(
         file.file_elements, types.package
     )
     return ast.File(file.syntax, file.edition, elements)
@@ -99,15 +99,15 @@ def normalize_file(file: ast.File, types: ProtobufTypes) -> ast.File:
 def check_types(file: ast.File, types: ProtobufTypes) -> None:
     """Raise InvalidSchema if a file from `canonicalize_maps_and_reserved` uses a type that no file defines."""
     for element in file.file_elements:
-        _Rewriter(types, strict=True).normalize_elements([element], types.package)
+        _Normalizer(types, strict=True).normalize_elements([element], types.package)
 
 
-class _Rewriter:
+class _Normalizer:
     def __init__(self, types: ProtobufTypes, *, strict: bool) -> None:
         self._types = types
         self._strict = strict
 
-    def normalize_elements(self, elements: list[Any], scope: str) -> list[Any]:
+    def normalize_elements(self, elements: list[Any], namespace: str) -> list[Any]:
         """Return the normal declarations of a block. The text orders them by their kinds."""
         rewritten: list[Any] = []
         imports: dict[str, ast.Import] = {}
@@ -118,58 +118,61 @@ class _Rewriter:
                 imports.setdefault(element.name, element)
             elif isinstance(element, ast.Extension):
                 extended.setdefault(
-                    self._qualify_type_name(element.typeName, scope), []
+                    self._qualify_type_name(element.typeName, namespace), []
                 ).extend(element.elements)
             elif isinstance(element, ast.Reserved | ast.EnumReserved | ast.ExtensionRange):
-                rewritten += self._normalize_ranges(element, scope)
+                rewritten += self._normalize_ranges(element, namespace)
             elif not isinstance(element, ast.Option):
-                rewritten.append(self._normalize_element(element, scope))
+                rewritten.append(self._normalize_element(element, namespace))
         return [
             *(imports[name] for name in sorted(imports)),
             *self._normalize_options(
-                [element for element in elements if isinstance(element, ast.Option)], scope
+                [element for element in elements if isinstance(element, ast.Option)], namespace
             ),
             *sorted(
                 (element for element in rewritten if _sort_key(element) is not None),
                 key=_sort_key,  # type: ignore[arg-type]
             ),
             *(
-                ast.Extension(name, self.normalize_elements(fields, scope))
+                ast.Extension(name, self.normalize_elements(fields, namespace))
                 for name, fields in extended.items()
             ),
         ]
 
-    def _normalize_element(self, declaration: Any, scope: str) -> Any:
+    def _normalize_element(self, declaration: Any, namespace: str) -> Any:
         if isinstance(declaration, ast.Field):
-            kind = self._qualify_type_name(declaration.type, scope)
-            options = self._normalize_options(declaration.options, scope)
+            kind = self._qualify_type_name(declaration.type, namespace)
+            options = self._normalize_options(declaration.options, namespace)
             return ast.Field(
                 declaration.name, declaration.number, kind, declaration.cardinality, options
             )
         if isinstance(declaration, ast.MapField):
             declaration = replace(
-                declaration, value_type=self._qualify_type_name(declaration.value_type, scope)
+                declaration,
+                value_type=self._qualify_type_name(declaration.value_type, namespace),
             )
         if isinstance(declaration, ast.MapField | ast.EnumValue):
             return replace(
-                declaration, options=self._normalize_options(declaration.options, scope)
+                declaration, options=self._normalize_options(declaration.options, namespace)
             )
         if isinstance(declaration, ast.Method):
             taken, returned = (
-                replace(message_type, type=self._qualify_type_name(message_type.type, scope))
+                replace(
+                    message_type, type=self._qualify_type_name(message_type.type, namespace)
+                )
                 for message_type in (declaration.input_type, declaration.output_type)
             )
             declaration = replace(declaration, input_type=taken, output_type=returned)
         if isinstance(declaration, ast.Package):
             return declaration
         if isinstance(declaration, ast.Message | ast.Group):
-            scope = f"{scope}.{declaration.name}" if scope else declaration.name
+            namespace = f"{namespace}.{declaration.name}" if namespace else declaration.name
         return replace(
-            declaration, elements=self.normalize_elements(declaration.elements, scope)
+            declaration, elements=self.normalize_elements(declaration.elements, namespace)
         )
 
-    def _qualify_type_name(self, name: str, scope: str) -> str:
-        named_type = self._types.find(name, scope)
+    def _qualify_type_name(self, name: str, namespace: str) -> str:
+        named_type = self._types.find(name, namespace)
         if named_type is not None:
             count_steps(len(named_type.full_name) // 10)
             return f".{named_type.full_name}"
@@ -177,7 +180,7 @@ class _Rewriter:
             raise InvalidSchema(f"Could not resolve type: {name}")
         return name
 
-    def _normalize_ranges(self, declaration: Any, scope: str) -> list[Any]:
+    def _normalize_ranges(self, declaration: Any, namespace: str) -> list[Any]:
         ranges = []
         for text in declaration.ranges:
             count_steps(5)
@@ -186,11 +189,11 @@ class _Rewriter:
         if not isinstance(declaration, ast.ExtensionRange):
             return [type(declaration)(ranges, declaration.names)]
         return [
-            ast.ExtensionRange([text], self._normalize_options(declaration.options, scope))
+            ast.ExtensionRange([text], self._normalize_options(declaration.options, namespace))
             for text in ranges
         ]
 
-    def _normalize_options(self, options: list[ast.Option], scope: str) -> list[ast.Option]:
+    def _normalize_options(self, options: list[ast.Option], namespace: str) -> list[ast.Option]:
         """Return options by name. The parts of a custom option become one value."""
         if not options:
             return options
@@ -201,14 +204,14 @@ class _Rewriter:
             name = option.name
             value = option.value
             custom = _CUSTOM.fullmatch(name)
-            if custom and (known := self._types.find_extension(custom[1], scope)):
+            if custom and (known := self._types.find_extension(custom[1], namespace)):
                 name = f"({known[0]})"
                 merged.update(() if known[1] else (name,))
                 for part in reversed(custom[2].split(".")[1:]):
                     value = build_message_literal([(part, value)])
             by_name.setdefault(name, []).append(value)
         return [
-            ast.Option(name, self._normalize_value(value, scope))
+            ast.Option(name, self._normalize_value(value, namespace))
             for name in sorted(
                 by_name, key=lambda name: name.removeprefix("(").replace(")", "")
             )
@@ -217,19 +220,21 @@ class _Rewriter:
             )
         ]
 
-    def _normalize_value(self, value: Any, scope: str) -> Any:
+    def _normalize_value(self, value: Any, namespace: str) -> Any:
         count_steps(2)
         if isinstance(value, ast.Identifier):
             return ast.Identifier(_normalize_number(value.name))
         if isinstance(value, list):
-            values = [self._normalize_value(item, scope) for item in value]
+            values = [self._normalize_value(item, namespace) for item in value]
             return values[0] if len(values) == 1 else values
         if not isinstance(value, ast.MessageLiteral):
             return value
         entries = []
         for name, inner in _literal_entries(value):
-            known = self._types.find_extension(name[1:-1], scope) if name[0] == "[" else None
-            if (inner := self._normalize_value(inner, scope)) != []:
+            known = (
+                self._types.find_extension(name[1:-1], namespace) if name[0] == "[" else None
+            )
+            if (inner := self._normalize_value(inner, namespace)) != []:
                 entries.append((f"[{known[0]}]" if known else name, inner))
         return build_message_literal(sorted(entries, key=lambda entry: entry[0]))
 

@@ -101,11 +101,11 @@ class _Parser:
             if match[1] is None:
                 return taken
 
-    def _skip(self, token: str) -> bool:
+    def _skip_if_next(self, token: str) -> bool:
         return self._token == token and bool(self._take_token())
 
     def _expect(self, token: str) -> None:
-        if not self._skip(token):
+        if not self._skip_if_next(token):
             self._fail(repr(token))
 
     def _fail(self, expected: str) -> NoReturn:
@@ -130,22 +130,22 @@ class _Parser:
         self._take_token()
         return value
 
-    def _is_string(self) -> bool:
+    def _is_at_string(self) -> bool:
         return len(self._token) > 1 and self._token[0] in "\"'"
 
     def _parse_string(self) -> str:
         """Read a string; adjacent strings are one."""
-        if not self._is_string():
+        if not self._is_at_string():
             self._fail("a string")
         parts = []
-        while self._is_string():
+        while self._is_at_string():
             parts.append(unescape(self._take_token()[1:-1]).encode(errors="surrogateescape"))
         return b"".join(parts).decode(errors="surrogateescape")
 
-    def _parse_comma_separated(self, read: Callable[[], Any]) -> list[Any]:
-        items = [read()]
-        while self._skip(","):
-            items.append(read())
+    def _parse_comma_separated(self, parse_item: Callable[[], Any]) -> list[Any]:
+        items = [parse_item()]
+        while self._skip_if_next(","):
+            items.append(parse_item())
         return items
 
     def _iterate_bracketed_entries(
@@ -155,17 +155,17 @@ class _Parser:
         self._expect(begin)
         self._depth += 1
         check_depth(self._depth, BLOCK_LEVELS_MAX)
-        while not self._skip(end):
+        while not self._skip_if_next(end):
             if self._token in separators:
                 self._take_token()
             else:
                 yield
         self._depth -= 1
 
-    def _parse_block(self, read: Callable[[], Any]) -> list[Any]:
+    def _parse_block(self, parse_item: Callable[[], Any]) -> list[Any]:
         """Read declarations in braces; each kind of block can have options."""
         return [
-            self._parse_option_line() if self._skip("option") else read()
+            self._parse_option_line() if self._skip_if_next("option") else parse_item()
             for _ in self._iterate_bracketed_entries("{", "}", (";",))
         ]
 
@@ -183,35 +183,35 @@ class _Parser:
             self._expect("=")
             setattr(file, keyword, self._expect_semicolon_after(self._parse_string()))
         while self._token:
-            if not self._skip(";"):
+            if not self._skip_if_next(";"):
                 file.file_elements.append(self._parse_file_element())
         return file
 
     def _parse_file_element(self) -> Any:
-        if self._skip("package"):
+        if self._skip_if_next("package"):
             return self._expect_semicolon_after(ast.Package(self._parse_name(_FULL_NAME)))
-        if self._skip("import"):
-            public = self._skip("public")
-            weak = not public and self._skip("weak")
+        if self._skip_if_next("import"):
+            public = self._skip_if_next("public")
+            weak = not public and self._skip_if_next("weak")
             return self._expect_semicolon_after(
                 ast.Import(self._parse_string(), weak=weak, public=public)
             )
-        if self._skip("option"):
+        if self._skip_if_next("option"):
             return self._parse_option_line()
-        if self._skip("service"):
+        if self._skip_if_next("service"):
             return ast.Service(self._parse_name(), self._parse_block(self._parse_method))
         return self._parse_definition() or self._fail(
             "a message, an enum or another declaration"
         )
 
     def _parse_definition(self) -> Any:
-        if self._skip("message"):
+        if self._skip_if_next("message"):
             return ast.Message(
                 self._parse_name(), self._parse_block(self._parse_message_element)
             )
-        if self._skip("enum"):
+        if self._skip_if_next("enum"):
             return ast.Enum(self._parse_name(), self._parse_block(self._parse_enum_element))
-        if self._skip("extend"):
+        if self._skip_if_next("extend"):
             return ast.Extension(self._parse_name(_FULL_NAME), self._parse_fields())
         return None
 
@@ -219,13 +219,13 @@ class _Parser:
         return [self._parse_field() for _ in self._iterate_bracketed_entries("{", "}", (";",))]
 
     def _parse_message_element(self) -> Any:
-        if self._skip("oneof"):
+        if self._skip_if_next("oneof"):
             return ast.OneOf(
                 self._parse_name(), self._parse_block(lambda: self._parse_unlabeled_field(None))
             )
-        if self._skip("reserved"):
+        if self._skip_if_next("reserved"):
             return ast.Reserved(*self._parse_reserved())
-        if self._skip("extensions"):
+        if self._skip_if_next("extensions"):
             return self._expect_semicolon_after(
                 ast.ExtensionRange(
                     self._parse_comma_separated(self._parse_range), self._parse_options()
@@ -241,7 +241,7 @@ class _Parser:
     def _parse_unlabeled_field(self, label: ast.FieldCardinality | None) -> Any:
         count_steps(3)
         kind = self._parse_name(_FULL_NAME)
-        if kind == "map" and label is None and self._skip("<"):
+        if kind == "map" and label is None and self._skip_if_next("<"):
             key = self._parse_name(_FULL_NAME)
             self._expect(",")
             value = self._parse_name(_FULL_NAME)
@@ -261,7 +261,7 @@ class _Parser:
         return name, self._parse_integer()
 
     def _parse_enum_element(self) -> Any:
-        if self._skip("reserved"):
+        if self._skip_if_next("reserved"):
             return ast.EnumReserved(*self._parse_reserved())
         return self._expect_semicolon_after(
             ast.EnumValue(*self._parse_name_and_number(), self._parse_options())
@@ -273,7 +273,7 @@ class _Parser:
         self._parse_comma_separated(
             lambda: (
                 names.append(self._parse_string())
-                if self._is_string()
+                if self._is_at_string()
                 else ranges.append(self._parse_range())
             )
         )
@@ -282,9 +282,9 @@ class _Parser:
 
     def _parse_range(self) -> str:
         first = self._parse_integer()
-        if not self._skip("to"):
+        if not self._skip_if_next("to"):
             return str(first)
-        return f"{first} to {'max' if self._skip('max') else self._parse_integer()}"
+        return f"{first} to {'max' if self._skip_if_next('max') else self._parse_integer()}"
 
     def _parse_method(self) -> ast.Method:
         self._expect("rpc")
@@ -292,13 +292,13 @@ class _Parser:
         input_type = self._parse_message_type()
         self._expect("returns")
         method = ast.Method(name, input_type, self._parse_message_type())
-        if not self._skip(";"):
+        if not self._skip_if_next(";"):
             method.elements = self._parse_block(lambda: self._fail("an option"))
         return method
 
     def _parse_message_type(self) -> ast.MessageType:
         self._expect("(")
-        stream = self._skip("stream")
+        stream = self._skip_if_next("stream")
         message_type = ast.MessageType(self._parse_name(_FULL_NAME), stream)
         self._expect(")")
         return message_type
@@ -310,7 +310,7 @@ class _Parser:
 
     def _parse_options(self) -> Any:
         """Read the options in brackets, if there are any."""
-        if not self._skip("["):
+        if not self._skip_if_next("["):
             return _NO_OPTIONS
         options = self._parse_comma_separated(self._parse_option)
         self._expect("]")
@@ -318,8 +318,8 @@ class _Parser:
 
     def _parse_option(self) -> ast.Option:
         parts = [self._parse_option_name_part()]
-        while not self._skip("="):
-            if self._skip(".") or parts[-1].endswith("."):
+        while not self._skip_if_next("="):
+            if self._skip_if_next(".") or parts[-1].endswith("."):
                 parts.append(f".{self._parse_option_name_part()}")
             elif self._token.startswith("."):
                 parts.append(self._parse_option_name_part())
@@ -329,7 +329,7 @@ class _Parser:
 
     def _parse_option_name_part(self) -> str:
         """Read names with dots, or one name in parentheses."""
-        if not self._skip("("):
+        if not self._skip_if_next("("):
             if not _FULL_NAME.fullmatch(self._token.removesuffix(".")):
                 self._fail("the name of an option")
             return self._take_token()
@@ -338,7 +338,7 @@ class _Parser:
         return f"({name})"
 
     def _parse_value(self) -> Any:
-        if self._is_string():
+        if self._is_at_string():
             return self._parse_string()
         if self._token == "[":
             return [
@@ -357,10 +357,12 @@ class _Parser:
         return ast.Identifier(self._take_token())
 
     def _parse_literal_entry(self) -> tuple[str, Any]:
-        if self._skip("["):
+        if self._skip_if_next("["):
             name = self._parse_name(_FULL_NAME)
             name = (
-                f"[{name}/{self._parse_name(_FULL_NAME)}]" if self._skip("/") else f"[{name}]"
+                f"[{name}/{self._parse_name(_FULL_NAME)}]"
+                if self._skip_if_next("/")
+                else f"[{name}]"
             )
             self._expect("]")
         else:

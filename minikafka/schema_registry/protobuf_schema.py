@@ -15,7 +15,10 @@ from typing import TYPE_CHECKING, Any
 from proto_schema_parser import ast
 
 from minikafka.schema_registry.parsed_schema import InvalidSchema
-from minikafka.schema_registry.protobuf_descriptors import file_of_descriptor, serialize_file
+from minikafka.schema_registry.protobuf_descriptors import (
+    parse_serialized_descriptor,
+    serialize_file,
+)
 from minikafka.schema_registry.protobuf_normal import (
     canonicalize_maps_and_reserved,
     check_types,
@@ -31,10 +34,10 @@ from minikafka.schema_registry.protobuf_types import (
 )
 from minikafka.schema_registry.schema_limits import (
     PATH_LENGTH_MAX,
-    Comparing,
+    IncompatibilitySearch,
     SchemaChange,
     TypePair,
-    compare_deeply,
+    collect_nested_incompatibilities,
     count_steps,
 )
 
@@ -64,7 +67,7 @@ def parse_protobuf_schema(
 
 def _parse_text_or_descriptor(text: str) -> ast.File:
     """Return the file of a text or of a serialized descriptor."""
-    described = None if text.startswith("//") else file_of_descriptor(text)
+    described = None if text.startswith("//") else parse_serialized_descriptor(text)
     # A descriptor can have any names, so its text has to pass the parser.
     if described is not None:
         text = protobuf_text(described)
@@ -81,12 +84,12 @@ class ProtobufSchema:
     """
 
     def __init__(self, text: str, types: ProtobufTypes, imported: tuple[str, ...]) -> None:
-        self.text = self.whole_text = text
+        self.text = self.text_with_references_inlined = text
         self._types = types
         self._imported = imported
 
     @cached_property
-    def normal_text(self) -> str:
+    def normalized_text(self) -> str:
         """The text with full names, and with sorted imports, options and fields."""
         file = canonicalize_maps_and_reserved(parse_proto(self.text))
         return protobuf_text(normalize_file(file, self._types))
@@ -108,15 +111,15 @@ class ProtobufSchema:
         return self.text
 
     def find_read_incompatibilities(
-        self, written: ParsedSchema, names: tuple[str, str]
+        self, writer_schema: ParsedSchema, names: tuple[str, str]
     ) -> list[str]:
         """Return why this schema cannot read all data of another one; see `ParsedSchema`."""
-        assert isinstance(written, ProtobufSchema)
+        assert isinstance(writer_schema, ProtobufSchema)
         reader, writer = names
         return [
             f'{{errorType:"{kind}", description:"the {reader} schema reads data of the {writer} '
             f"one wrongly at path '{path}'\"}}"
-            for kind, path in find_incompatible_changes(written._types, self._types)
+            for kind, path in find_incompatible_changes(writer_schema._types, self._types)
         ]
 
 
@@ -199,12 +202,12 @@ def _check_label(field: ast.Field | ast.Group, *, is_proto3: bool) -> None:
         )
 
 
-def _check_unique(values: Iterable[Hashable], kind: str, block_name: str) -> None:
+def _check_unique(values: Iterable[Hashable], value_label: str, block_name: str) -> None:
     seen: set[Hashable] = set()
     for value in values:
         count_steps()
         if value in seen:
-            raise InvalidSchema(f"{block_name} has the {kind} {value} twice")
+            raise InvalidSchema(f"{block_name} has the {value_label} {value} twice")
         seen.add(value)
 
 
@@ -214,21 +217,23 @@ _TEXT = SCALARS["string"]
 
 def find_incompatible_changes(old: ProtobufTypes, new: ProtobufTypes) -> list[SchemaChange]:
     """Return why `new` cannot read all data of `old`."""
-    return compare_deeply(_Comparison(old, new).compare, TypePair(old, new))
+    return collect_nested_incompatibilities(
+        _CompatibilityCheck(old, new).compare, TypePair(old, new)
+    )
 
 
-class _Comparison:
+class _CompatibilityCheck:
     def __init__(self, old: ProtobufTypes, new: ProtobufTypes) -> None:
         self._old = old
         self._new = new
 
-    def compare(self, pair: TypePair) -> Comparing:
+    def compare(self, pair: TypePair) -> IncompatibilitySearch:
         """Yield the changes of two files, or of two messages with their path as the context."""
         if pair.context is None:
             return self._compare_files()
         return self._compare_messages(pair.one, pair.other, pair.context[:PATH_LENGTH_MAX])
 
-    def _compare_files(self) -> Comparing:
+    def _compare_files(self) -> IncompatibilitySearch:
         if self._old.package != self._new.package:
             yield SchemaChange("PACKAGE_CHANGED", "#/")
         for name, before in self._old.own.items():
@@ -242,7 +247,9 @@ class _Comparison:
             else:
                 yield from self._compare_messages(before, after, path)
 
-    def _compare_messages(self, before: NamedType, after: NamedType, path: str) -> Comparing:
+    def _compare_messages(
+        self, before: NamedType, after: NamedType, path: str
+    ) -> IncompatibilitySearch:
         yield from _find_moves_into_oneof(before, after, path)
         gone = _oneof_names(before.fields.values()) - _oneof_names(after.fields.values())
         gone -= _oneof_names(
@@ -250,35 +257,35 @@ class _Comparison:
         )
         for number in sorted({**before.fields, **after.fields}):
             count_steps(4)
-            former = before.fields.get(number)
+            old_field = before.fields.get(number)
             field = after.fields.get(number)
             parent_path = (
                 path if field is None or not field.one_of else f"{path}/{field.one_of}"
             )
-            if former is None:
+            if old_field is None:
                 if field is not None and field.label == "required":
                     yield SchemaChange("REQUIRED_FIELD_ADDED", f"{parent_path}/{number}")
             elif field is not None:
                 yield from self._compare_fields(
-                    former, field, before, after, f"{parent_path}/{number}"
+                    old_field, field, before, after, f"{parent_path}/{number}"
                 )
-            elif former.label == "required":
+            elif old_field.label == "required":
                 yield SchemaChange("REQUIRED_FIELD_REMOVED", f"{path}/{number}")
-            elif former.one_of and former.one_of not in gone:
-                yield SchemaChange("ONEOF_FIELD_REMOVED", f"{path}/{former.one_of}/{number}")
+            elif old_field.one_of and old_field.one_of not in gone:
+                yield SchemaChange("ONEOF_FIELD_REMOVED", f"{path}/{old_field.one_of}/{number}")
 
     def _compare_fields(
         self,
-        former: ProtobufField,
+        old_field: ProtobufField,
         field: ProtobufField,
         before: NamedType,
         after: NamedType,
         path: str,
-    ) -> Comparing:
-        pairs = [(former.type, field.type)]
-        if former.key_type and field.key_type:
-            pairs.insert(0, (former.key_type, field.key_type))
-        elif former.key_type or field.key_type:
+    ) -> IncompatibilitySearch:
+        pairs = [(old_field.type, field.type)]
+        if old_field.key_type and field.key_type:
+            pairs.insert(0, (old_field.key_type, field.key_type))
+        elif old_field.key_type or field.key_type:
             yield SchemaChange("FIELD_KIND_CHANGED", path)
             return
         for old_name, new_name in pairs:
@@ -294,7 +301,7 @@ class _Comparison:
                 )
             elif old_code != new_code:
                 yield SchemaChange("FIELD_SCALAR_KIND_CHANGED", path)
-            elif _labels_differ(former, field) and old_code != _TEXT:
+            elif _labels_differ(old_field, field) and old_code != _TEXT:
                 yield SchemaChange("FIELD_NUMERIC_LABEL_CHANGED", path)
 
     def _compare_message_types(
@@ -304,7 +311,7 @@ class _Comparison:
         new_name: str,
         new_type: NamedType | None,
         path: str,
-    ) -> Comparing:
+    ) -> IncompatibilitySearch:
         """Compare the messages of two fields."""
         if old_type is None or new_type is None:
             if old_name != new_name:
@@ -323,11 +330,11 @@ def _oneof_names(fields: Iterable[ProtobufField]) -> set[str]:
     return {field.one_of for field in fields if field.one_of}
 
 
-def _labels_differ(former: ProtobufField, field: ProtobufField) -> bool:
+def _labels_differ(old_field: ProtobufField, field: ProtobufField) -> bool:
     """Return True if both fields have a label and the labels differ."""
-    if former.key_type or not former.label or not field.label:
+    if old_field.key_type or not old_field.label or not field.label:
         return False
-    return former.label != field.label
+    return old_field.label != field.label
 
 
 def _wire_encoding(name: str, named_type: NamedType | None) -> int | None:
@@ -344,10 +351,10 @@ def _find_moves_into_oneof(
     groups: dict[str, set[object]] = {}
     moved: dict[str, int] = {}
     for number, field in after.fields.items():
-        former = before.fields.get(number)
-        if field.one_of and former is not None:
-            groups.setdefault(field.one_of, set()).add(former.one_of or number)
-            moved[field.one_of] = moved.get(field.one_of, 0) + (not former.one_of)
+        old_field = before.fields.get(number)
+        if field.one_of and old_field is not None:
+            groups.setdefault(field.one_of, set()).add(old_field.one_of or number)
+            moved[field.one_of] = moved.get(field.one_of, 0) + (not old_field.one_of)
     for name, origins in groups.items():
         if len(origins) > 1:
             several = moved[name] > 1

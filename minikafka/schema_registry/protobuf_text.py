@@ -37,8 +37,8 @@ def protobuf_text(file: ast.File) -> str:
         [f"import {_import_modifier(element)}{_quote(element.name)};" for element in imports],
         _format_options(elements),
         _format_types(elements),
-        _format_all(ast.Extension, _format_extension, elements),
-        _format_all(ast.Service, _format_service, elements),
+        _format_declarations_of_class(ast.Extension, _format_extension, elements),
+        _format_declarations_of_class(ast.Service, _format_service, elements),
     ]
     lines = head
     for section in sections:
@@ -51,16 +51,18 @@ def _import_modifier(statement: ast.Import) -> str:
 
 
 def _format_types(elements: Sequence[Any]) -> list[str]:
-    return _format_all(ast.Message, _format_message, elements) + _format_all(
-        ast.Enum, _format_enum, elements
-    )
+    return _format_declarations_of_class(
+        ast.Message, _format_message, elements
+    ) + _format_declarations_of_class(ast.Enum, _format_enum, elements)
 
 
-def _format_all(
-    kind: type[T], write: Callable[[T], list[str]], elements: Sequence[Any]
+def _format_declarations_of_class(
+    declaration_class: type[T], format_one: Callable[[T], list[str]], elements: Sequence[Any]
 ) -> list[str]:
     """Return the lines of all declarations of one kind."""
-    return _flatten_blocks(write(element) for element in elements if isinstance(element, kind))
+    return _flatten_blocks(
+        format_one(element) for element in elements if isinstance(element, declaration_class)
+    )
 
 
 def _flatten_blocks(blocks: Iterable[list[str]]) -> list[str]:
@@ -87,13 +89,13 @@ def _format_message(message: ast.Message) -> list[str]:
     elements = [element for element in message.elements if not isinstance(element, ast.Field)]
     return _format_block(
         f"message {message.name}",
-        _format_all(ast.Reserved, _format_reserved, elements),
+        _format_declarations_of_class(ast.Reserved, _format_reserved, elements),
         _format_options(elements),
         _format_fields(message.elements),
-        _format_all(ast.OneOf, _format_one_of, elements),
+        _format_declarations_of_class(ast.OneOf, _format_one_of, elements),
         _format_groups(elements),
-        _format_all(ast.ExtensionRange, _format_extension_range, elements),
-        _format_all(ast.Extension, _format_extension, elements),
+        _format_declarations_of_class(ast.ExtensionRange, _format_extension_range, elements),
+        _format_declarations_of_class(ast.Extension, _format_extension, elements),
         _format_types(elements),
     )
 
@@ -113,8 +115,8 @@ def _format_extension_range(statement: ast.ExtensionRange) -> list[str]:
 
 
 def _format_enum(enum: ast.Enum) -> list[str]:
-    reserved = _format_all(ast.EnumReserved, _format_reserved, enum.elements)
-    values = _format_all(ast.EnumValue, _format_enum_value, enum.elements)
+    reserved = _format_declarations_of_class(ast.EnumReserved, _format_reserved, enum.elements)
+    values = _format_declarations_of_class(ast.EnumValue, _format_enum_value, enum.elements)
     return _format_block(
         f"enum {enum.name}", [*reserved, *_format_options(enum.elements), *values]
     )
@@ -125,7 +127,7 @@ def _format_enum_value(value: ast.EnumValue) -> list[str]:
 
 
 def _format_groups(elements: Sequence[Any]) -> list[str]:
-    return _format_all(ast.Group, _format_group, elements)
+    return _format_declarations_of_class(ast.Group, _format_group, elements)
 
 
 def _format_group(group: ast.Group) -> list[str]:
@@ -146,7 +148,7 @@ def _format_extension(extension: ast.Extension) -> list[str]:
 
 
 def _format_service(service: ast.Service) -> list[str]:
-    methods = _format_all(ast.Method, _format_method, service.elements)
+    methods = _format_declarations_of_class(ast.Method, _format_method, service.elements)
     return _format_block(f"service {service.name}", _format_options(service.elements), methods)
 
 
@@ -179,7 +181,7 @@ def _format_reserved(statement: ast.Reserved | ast.EnumReserved) -> list[str]:
 
 
 def _format_options(elements: Sequence[Any]) -> list[str]:
-    return _format_all(
+    return _format_declarations_of_class(
         ast.Option,
         lambda option: _add_prefix_and_suffix("option ", _format_option(option), ";"),
         elements,

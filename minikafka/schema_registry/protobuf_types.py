@@ -105,29 +105,29 @@ class ProtobufTypes:
             self._extensions.update(_extension_fields(source.file_elements, package_of(source)))
         self.own = {named_type.local_name: named_type for named_type in types}
 
-    def find(self, name: str, scope: str) -> NamedType | None:
+    def find(self, name: str, namespace: str) -> NamedType | None:
         """Return the type that a name means inside a message; None for a scalar or unknown type."""
         if name in SCALARS:
             return None
-        return self._all.get(_resolve_name(name, scope, self._all))
+        return self._all.get(_resolve_name(name, namespace, self._all))
 
-    def find_extension(self, name: str, scope: str) -> tuple[str, bool] | None:
+    def find_extension(self, name: str, namespace: str) -> tuple[str, bool] | None:
         """Return the full name of a custom option and whether it is repeated, or None."""
-        full_name = _resolve_name(name, scope, self._extensions)
+        full_name = _resolve_name(name, namespace, self._extensions)
         return (full_name, self._extensions[full_name]) if full_name else None
 
 
-def _resolve_name(name: str, scope: str, known: Mapping[str, object]) -> str:
+def _resolve_name(name: str, namespace: str, known_names: Mapping[str, object]) -> str:
     """Return the full name in the innermost scope that has the name, or ""."""
     if name.startswith("."):
         name = name[1:]
-        scope = ""
+        namespace = ""
     while True:
-        full_name = f"{scope}.{name}" if scope else name
+        full_name = f"{namespace}.{name}" if namespace else name
         count_steps(1 + len(full_name) // 100)
-        if full_name in known or not scope:
-            return full_name if full_name in known else ""
-        scope = scope.rpartition(".")[0]
+        if full_name in known_names or not namespace:
+            return full_name if full_name in known_names else ""
+        namespace = namespace.rpartition(".")[0]
 
 
 def is_built_in_file(file_name: str) -> bool:
@@ -165,9 +165,9 @@ def package_of(file: ast.File) -> str:
     )
 
 
-def _extension_fields(elements: list[Any], scope: str) -> Iterator[tuple[str, bool]]:
+def _extension_fields(elements: list[Any], namespace: str) -> Iterator[tuple[str, bool]]:
     """Yield the full name of each field in an `extend`, and whether it is repeated."""
-    prefix = f"{scope}." if scope else ""
+    prefix = f"{namespace}." if namespace else ""
     for element in elements:
         count_steps()
         if isinstance(element, ast.Message):

@@ -25,9 +25,9 @@ if TYPE_CHECKING:
     from minikafka.schema_registry.avro_types import AvroType
 
 Decoder: TypeAlias = Callable[[bytes], str]
-"""Returns the JSON text for the data of a `Marked`, or raises ValueError.
+"""Returns the JSON text for the data of a `PayloadWithSchemaId`, or raises ValueError.
 
-Call it inside of `counting_steps`, because a few bytes can stand for billions of nulls.
+Call it inside of `enforce_step_limit`, because a few bytes can stand for billions of nulls.
 """
 
 _JSON = msgspec.json.Encoder(decimal_format="number")
@@ -36,7 +36,7 @@ _GUID_END = 17
 _HEADERS = {"key": "__key_schema_id", "value": "__value_schema_id"}
 
 
-class Marked(NamedTuple):
+class PayloadWithSchemaId(NamedTuple):
     """Data that names its schema by an id or a GUID."""
 
     schema: int | str
@@ -44,16 +44,16 @@ class Marked(NamedTuple):
 
 
 def split_schema_id(
-    part: str, data: bytes | None, headers: Iterable[tuple[str, bytes | None]]
-) -> Marked | None:
-    """Return the schema and the data of the `part` "key" or "value"; None if it names no schema."""
+    key_or_value: str, data: bytes | None, headers: Iterable[tuple[str, bytes | None]]
+) -> PayloadWithSchemaId | None:
+    """Return the schema and the data of the `key_or_value` "key" or "value"; None if it names no schema."""
     if data is None:
         return None
-    data = (dict(headers).get(_HEADERS[part]) or b"") + data if headers else data
+    data = (dict(headers).get(_HEADERS[key_or_value]) or b"") + data if headers else data
     if len(data) >= _ID_END and data[0] == 0:
-        return Marked(int.from_bytes(data[1:_ID_END]), data[_ID_END:])
+        return PayloadWithSchemaId(int.from_bytes(data[1:_ID_END]), data[_ID_END:])
     if len(data) >= _GUID_END and data[0] == 1:
-        return Marked(str(UUID(bytes=data[1:_GUID_END])), data[_GUID_END:])
+        return PayloadWithSchemaId(str(UUID(bytes=data[1:_GUID_END])), data[_GUID_END:])
     return None
 
 
@@ -64,12 +64,12 @@ def decoder_of(schema: WholeSchema) -> Decoder:
         ValueError: the schema is invalid, or a package is missing.
     """
     try:
-        read = _reader_of(schema)
+        read = _build_value_reader(schema)
     except InvalidSchema as error:
         raise ValueError(f"its schema is invalid: {error}") from None
 
     def decode(raw: bytes) -> str:
-        data = _Data(raw)
+        data = _ByteReader(raw)
         try:
             count_steps(5 + len(raw) // 100)
             value = read(data)
@@ -83,9 +83,9 @@ def decoder_of(schema: WholeSchema) -> Decoder:
     return decode
 
 
-def _reader_of(schema: WholeSchema) -> Callable[[_Data], Any]:
+def _build_value_reader(schema: WholeSchema) -> Callable[[_ByteReader], Any]:
     if schema.schema_type == "JSON":
-        return lambda data: json.loads(data.read(), parse_float=_keep_number_text)
+        return lambda data: json.loads(data.read(), parse_float=_number_as_raw_json)
     if schema.schema_type == "PROTOBUF":
         return _protobuf_reader(schema)
     root = schema.avro_type()
@@ -94,11 +94,11 @@ def _reader_of(schema: WholeSchema) -> Callable[[_Data], Any]:
     return lambda data: _read_avro_value(root, data)
 
 
-def _keep_number_text(number: str) -> msgspec.Raw:
+def _number_as_raw_json(number: str) -> msgspec.Raw:
     return msgspec.Raw(number.encode())
 
 
-class _Data(BytesIO):
+class _ByteReader(BytesIO):
     """Encoded data; each method raises ValueError if the data does not fit."""
 
     def read_exactly(self, size: int) -> bytes:
@@ -117,7 +117,7 @@ class _Data(BytesIO):
                 return (value >> 1) ^ -(value & 1)
         raise ValueError("it has a number of more than 64 bits")
 
-    def read_choice(self, choices: Sequence[Any]) -> Any:
+    def read_indexed_choice(self, choices: Sequence[Any]) -> Any:
         """Read an index, and return its choice."""
         if not 0 <= (index := self.read_varint()) < len(choices):
             raise ValueError(
@@ -126,77 +126,83 @@ class _Data(BytesIO):
         return choices[index]
 
 
-def _read_avro_value(kind: AvroType, data: _Data) -> Any:
+def _read_avro_value(avro_type: AvroType, data: _ByteReader) -> Any:
     """Read a value. fastavro could neither count its work nor limit its recursion."""
     count_steps(2)
-    if kind.kind in ("record", "error"):
-        return {field.name: _read_avro_value(field.type, data) for field in kind.fields}
-    if kind.kind == "union":
-        return _read_avro_value(data.read_choice(kind.parts), data)
-    if kind.kind not in ("array", "map"):
-        return _AVRO_SCALARS[kind.kind](kind, data)
+    if avro_type.kind in ("record", "error"):
+        return {field.name: _read_avro_value(field.type, data) for field in avro_type.fields}
+    if avro_type.kind == "union":
+        return _read_avro_value(data.read_indexed_choice(avro_type.parts), data)
+    if avro_type.kind not in ("array", "map"):
+        return _AVRO_SCALARS[avro_type.kind](avro_type, data)
     entries = []
     while count := data.read_varint():
         if count < 0:
             data.read_varint()  # the size of the block
         for _ in range(abs(count)):
-            key = data.read_exactly(data.read_varint()).decode() if kind.kind == "map" else None
-            entries.append((key, _read_avro_value(kind.parts[0], data)))
-    return dict(entries) if kind.kind == "map" else [value for _, value in entries]
+            key = (
+                data.read_exactly(data.read_varint()).decode()
+                if avro_type.kind == "map"
+                else None
+            )
+            entries.append((key, _read_avro_value(avro_type.parts[0], data)))
+    return dict(entries) if avro_type.kind == "map" else [value for _, value in entries]
 
 
-def _decode_float(code: str, raw: bytes) -> float | str:
-    (value,) = unpack(code, raw)
+def _decode_float(struct_format: str, raw: bytes) -> float | str:
+    (value,) = unpack(struct_format, raw)
     if not math.isfinite(value):
         return json.dumps(value)
-    if code == "<f" and abs(value) < 1e38:  # 0.1, not 0.10000000149011612
+    if struct_format == "<f" and abs(value) < 1e38:  # 0.1, not 0.10000000149011612
         forms = (float(f"{value:.{digits}g}") for digits in range(6, 10))
-        return next(form for form in forms if pack(code, form) == raw)
+        return next(form for form in forms if pack(struct_format, form) == raw)
     return float(value)
 
 
-def _decode_bytes_or_decimal(kind: AvroType, raw: bytes) -> Decimal | str:
+def _decode_bytes_or_decimal(avro_type: AvroType, raw: bytes) -> Decimal | str:
     """Return a decimal as a number; other bytes are characters of Latin-1, as in Avro's JSON."""
-    scale = decimal_scale(kind)
+    scale = decimal_scale(avro_type)
     if scale is None:
         return raw.decode("latin-1")
     return Decimal(f"{int.from_bytes(raw, signed=True)}e-{scale}")
 
 
-_AVRO_SCALARS: dict[str, Callable[[AvroType, _Data], Any]] = {
+_AVRO_SCALARS: dict[str, Callable[[AvroType, _ByteReader], Any]] = {
     "null": lambda _, __: None,
     "boolean": lambda _, data: data.read_exactly(1) != b"\0",
     "int": lambda _, data: data.read_varint(),
     "long": lambda _, data: data.read_varint(),
     "float": lambda _, data: _decode_float("<f", data.read_exactly(4)),
     "double": lambda _, data: _decode_float("<d", data.read_exactly(8)),
-    "bytes": lambda kind, data: _decode_bytes_or_decimal(
-        kind, data.read_exactly(data.read_varint())
+    "bytes": lambda avro_type, data: _decode_bytes_or_decimal(
+        avro_type, data.read_exactly(data.read_varint())
     ),
     "string": lambda _, data: data.read_exactly(data.read_varint()).decode(),
-    "fixed": lambda kind, data: _decode_bytes_or_decimal(kind, data.read_exactly(kind.size)),
-    "enum": lambda kind, data: data.read_choice(kind.symbols),
+    "fixed": lambda avro_type, data: _decode_bytes_or_decimal(
+        avro_type, data.read_exactly(avro_type.size)
+    ),
+    "enum": lambda avro_type, data: data.read_indexed_choice(avro_type.symbols),
 }
 
 
-def _protobuf_reader(schema: WholeSchema) -> Callable[[_Data], Any]:
+def _protobuf_reader(schema: WholeSchema) -> Callable[[_ByteReader], Any]:
     root, pool = schema.protobuf_file()
     class_of = import_optional("google.protobuf.message_factory").GetMessageClass
     json_format = import_optional("google.protobuf.json_format")
     errors = (import_optional("google.protobuf.message").Error, json_format.Error, TypeError)
 
-    def decode(data: _Data) -> Any:
+    def decode(data: _ByteReader) -> Any:
         count_steps(30)
         # The data begins with the path of its message in the file; 0 is the first message.
         length = data.read_varint()
         descriptor = (
-            data.read_choice(root.message_type)
+            data.read_indexed_choice(root.message_type)
             if length
-            else _Data(b"\0").read_choice(root.message_type)
+            else _ByteReader(b"\0").read_indexed_choice(root.message_type)
         )
         name = f"{root.package}.{descriptor.name}".lstrip(".")
         for _ in range(length - 1):
-            descriptor = data.read_choice(descriptor.nested_type)
+            descriptor = data.read_indexed_choice(descriptor.nested_type)
             name += f".{descriptor.name}"
         try:
             value = class_of(pool.FindMessageTypeByName(name)).FromString(data.read())

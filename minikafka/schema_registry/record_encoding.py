@@ -22,7 +22,7 @@ import msgspec
 from minikafka.schema_registry.avro_types import AvroType
 from minikafka.schema_registry.json_validation import json_validator
 from minikafka.schema_registry.parsed_schema import InvalidSchema
-from minikafka.schema_registry.schema_limits import count_steps, counting_steps
+from minikafka.schema_registry.schema_limits import count_steps, enforce_step_limit
 from minikafka.schema_registry.whole_schema import WholeSchema, decimal_scale, import_optional
 
 Encoder: TypeAlias = Callable[[str | bytes], bytes]
@@ -41,9 +41,9 @@ class Misfit(ValueError):
     """A value does not fit its schema."""
 
 
-def add_schema_id(number: int, data: bytes) -> bytes:
+def add_schema_id(schema_id: int, data: bytes) -> bytes:
     """Return data in the registry's wire format: a zero byte, the schema's id, and the data."""
-    return b"\0" + number.to_bytes(4, "big") + data
+    return b"\0" + schema_id.to_bytes(4, "big") + data
 
 
 def encoder_of(
@@ -77,7 +77,7 @@ def encoder_of(
         except (ValueError, ArithmeticError, RecursionError) as error:
             raise NoJson(str(error)) from None
         try:
-            with counting_steps():  # nested unions have exponentially many choices
+            with enforce_step_limit():  # nested unions have exponentially many choices
                 return add_schema_id(
                     schema.id, write(text if schema.schema_type == "JSON" else value)
                 )
@@ -114,54 +114,58 @@ def _avro_writer(schema: WholeSchema) -> Callable[[Any], bytes]:
     return lambda value: _encode_avro(root, value, "$")
 
 
-def _type_mismatch_error(kind: AvroType, value: Any, path: str, wanted: str = "") -> Misfit:
+def _type_mismatch_error(
+    avro_type: AvroType, value: Any, path: str, expected_type: str = ""
+) -> Misfit:
     shown = json.dumps(value, ensure_ascii=False, default=float)
-    return Misfit(f"{path} must be {wanted or f'of type {kind.kind}'}, not {shown:.60}")
+    return Misfit(
+        f"{path} must be {expected_type or f'of type {avro_type.kind}'}, not {shown:.60}"
+    )
 
 
-def _encode_avro(kind: AvroType, value: Any, path: str) -> bytes:
+def _encode_avro(avro_type: AvroType, value: Any, path: str) -> bytes:
     count_steps(3)
-    match kind.kind, value:
+    match avro_type.kind, value:
         case "union", _:
-            return _encode_avro_union(kind, value, path)
+            return _encode_avro_union(avro_type, value, path)
         case "record" | "error", dict():
-            return _encode_avro_record(kind, value, path)
+            return _encode_avro_record(avro_type, value, path)
         case "array", list():
             items = [
-                _encode_avro(kind.parts[0], item, f"{path}[{at}]")
+                _encode_avro(avro_type.parts[0], item, f"{path}[{at}]")
                 for at, item in enumerate(value)
             ]
         case "map", dict():
             items = [
                 _prefix_with_length(name.encode())
-                + _encode_avro(kind.parts[0], item, f"{path}.{name}")
+                + _encode_avro(avro_type.parts[0], item, f"{path}.{name}")
                 for name, item in value.items()
             ]
         case "bytes" | "fixed", _:
-            data = _encode_avro_bytes(kind, value, path)
-            return data if kind.kind == "fixed" else _prefix_with_length(data)
+            data = _encode_avro_bytes(avro_type, value, path)
+            return data if avro_type.kind == "fixed" else _prefix_with_length(data)
         case _:
-            return _encode_avro_scalar(kind, value, path)
+            return _encode_avro_scalar(avro_type, value, path)
     return (_encode_varint(len(items)) if items else b"") + b"".join(items) + b"\0"
 
 
-def _encode_avro_record(kind: AvroType, value: dict[str, Any], path: str) -> bytes:
-    names = dict.fromkeys(field.name for field in kind.fields)
+def _encode_avro_record(avro_type: AvroType, value: dict[str, Any], path: str) -> bytes:
+    names = dict.fromkeys(field.name for field in avro_type.fields)
     for name in value:
         if name not in names:
             raise Misfit(f"{path} has no field {name}; its fields are: {', '.join(names)}")
     parts = []
-    for field in kind.fields:
+    for field in avro_type.fields:
         if (given := value.get(field.name, field.default)) is msgspec.UNSET:
             raise Misfit(f"{path}.{field.name} is missing, and has no default")
         parts.append(_encode_avro(field.type, given, f"{path}.{field.name}"))
     return b"".join(parts)
 
 
-def _encode_avro_union(kind: AvroType, value: Any, path: str) -> bytes:
+def _encode_avro_union(avro_type: AvroType, value: Any, path: str) -> bytes:
     # A text fits bytes and a number fits float, but another branch would lose less.
     branches = sorted(
-        enumerate(kind.parts), key=lambda entry: entry[1].kind in ("bytes", "float")
+        enumerate(avro_type.parts), key=lambda entry: entry[1].kind in ("bytes", "float")
     )
     tries = [(index, branch, value) for index, branch in branches]
     if isinstance(value, dict) and len(value) == 1:
@@ -179,47 +183,47 @@ def _encode_avro_union(kind: AvroType, value: Any, path: str) -> bytes:
             errors += [] if branch.kind == "null" else [error]
     if len(errors) == 1 or len(tries) > len(branches) > 1:
         raise errors[-1]
-    names = " or ".join(branch.name or branch.kind for branch in kind.parts)
-    raise _type_mismatch_error(kind, value, path, f"of type {names}")
+    names = " or ".join(branch.name or branch.kind for branch in avro_type.parts)
+    raise _type_mismatch_error(avro_type, value, path, f"of type {names}")
 
 
-def _encode_avro_scalar(kind: AvroType, value: Any, path: str) -> bytes:
-    if kind.properties.get("logicalType") == "date" and isinstance(value, str):
+def _encode_avro_scalar(avro_type: AvroType, value: Any, path: str) -> bytes:
+    if avro_type.properties.get("logicalType") == "date" and isinstance(value, str):
         with suppress(ValueError):
             value = (date.fromisoformat(value) - date(1970, 1, 1)).days
-    match kind.kind, value:
+    match avro_type.kind, value:
         case "null", None:
             return b""
         case "boolean", bool():
             return bytes([value])
         case _, bool():
             pass
-        case "int" | "long", int() if value >> (_BITS[kind.kind] - 1) in (0, -1):
+        case "int" | "long", int() if value >> (_BITS[avro_type.kind] - 1) in (0, -1):
             return _encode_varint(value)
         case "float" | "double", _ if _is_number(value) or value in _NOT_FINITE:
             with suppress(OverflowError):
-                return pack("<f" if kind.kind == "float" else "<d", float(value))
+                return pack("<f" if avro_type.kind == "float" else "<d", float(value))
         case "string", str():
             return _prefix_with_length(value.encode())
         case "enum", _:
-            if value not in kind.symbols:
+            if value not in avro_type.symbols:
                 raise _type_mismatch_error(
-                    kind, value, path, f"one of {', '.join(kind.symbols)}"
+                    avro_type, value, path, f"one of {', '.join(avro_type.symbols)}"
                 )
-            return _encode_varint(kind.symbols.index(value))
-    raise _type_mismatch_error(kind, value, path)
+            return _encode_varint(avro_type.symbols.index(value))
+    raise _type_mismatch_error(avro_type, value, path)
 
 
 def _is_number(value: Any) -> bool:
     return isinstance(value, int | float | Decimal) and not isinstance(value, bool)
 
 
-def _encode_avro_bytes(kind: AvroType, value: Any, path: str) -> bytes:
+def _encode_avro_bytes(avro_type: AvroType, value: Any, path: str) -> bytes:
     """Return the bytes of a text in Latin-1, as in Avro's own JSON, or of a decimal."""
-    scale = decimal_scale(kind)
-    is_fixed = kind.kind == "fixed"
+    scale = decimal_scale(avro_type)
+    is_fixed = avro_type.kind == "fixed"
     if scale is not None:
-        precision = kind.properties["precision"]
+        precision = avro_type.properties["precision"]
         wanted = f"a number of at most {precision} digits, {scale} of them after the point"
         if _is_number(value):
             exact = Decimal(value)
@@ -227,17 +231,19 @@ def _encode_avro_bytes(kind: AvroType, value: Any, path: str) -> bytes:
                 units = Fraction(exact) * 10**scale
                 if units.denominator == 1 and abs(units) < 10**precision:
                     whole = int(units)
-                    size = kind.size if is_fixed else max(whole, ~whole).bit_length() // 8 + 1
+                    size = (
+                        avro_type.size if is_fixed else max(whole, ~whole).bit_length() // 8 + 1
+                    )
                     return whole.to_bytes(size, "big", signed=True)
-            raise _type_mismatch_error(kind, value, path, wanted)
+            raise _type_mismatch_error(avro_type, value, path, wanted)
         if isinstance(value, str) and re.fullmatch(r"-?\d+\.\d+", value):
-            raise _type_mismatch_error(kind, value, path, "a number without quotes")
-    if isinstance(value, str) and (not is_fixed or len(value) == kind.size):
+            raise _type_mismatch_error(avro_type, value, path, "a number without quotes")
+    if isinstance(value, str) and (not is_fixed or len(value) == avro_type.size):
         with suppress(UnicodeEncodeError):
             return value.encode("latin-1")
-    size_text = f"{kind.size} " if is_fixed else ""
+    size_text = f"{avro_type.size} " if is_fixed else ""
     raise _type_mismatch_error(
-        kind, value, path, f"a text of {size_text}characters up to \\u00ff"
+        avro_type, value, path, f"a text of {size_text}characters up to \\u00ff"
     )
 
 

@@ -181,14 +181,16 @@ def _decode_stored_schema(fields: dict[str, Any]) -> StoredSchema:
     return msgspec.convert(fields, StoredSchema)
 
 
-def _validate_stored_value(kind: str, content: dict[str, Any] | None) -> dict[str, Any] | None:
+def _validate_stored_value(
+    key_type: str, content: dict[str, Any] | None
+) -> dict[str, Any] | None:
     if content is None:
         return None
-    if kind == "MODE":
+    if key_type == "MODE":
         msgspec.convert(content.get("mode"), Literal[MODES])
-    elif kind == "DELETE_SUBJECT":
+    elif key_type == "DELETE_SUBJECT":
         msgspec.convert(content.get("version"), int)
-    elif kind == "CONFIG":
+    elif key_type == "CONFIG":
         valid = {}
         for name, value in content.items():
             with suppress(msgspec.ValidationError):

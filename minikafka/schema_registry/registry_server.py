@@ -31,7 +31,7 @@ from minikafka.broker.net.socket_server import stop_accepting
 from minikafka.core.base.addresses import address_text, reachable_host
 from minikafka.schema_registry.commands import RegistryCommands
 from minikafka.schema_registry.errors import RegistryError
-from minikafka.schema_registry.routes import RegistryCall, route_of
+from minikafka.schema_registry.routes import RegistryCall, route_request
 from minikafka.schema_registry.schema_limits import pause_between_steps
 from minikafka.schema_registry.schema_topic import SchemaCluster, SchemaTopic
 
@@ -263,7 +263,7 @@ class _Api:
         try:
             self._check_access(request)
             url = request.rel_url
-            call = route_of(
+            call = route_request(
                 request.method,
                 _replace_surrogates(url.raw_path),
                 _replace_surrogates(url.raw_query_string),

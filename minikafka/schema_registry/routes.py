@@ -108,7 +108,7 @@ class RegistryCall(NamedTuple):
         return Decision(decision.records, value)
 
 
-def route_of(method: str, path: str, query: str) -> RegistryCall:
+def route_request(method: str, path: str, query: str) -> RegistryCall:
     """Return the call for a path and a query that still have their percent signs.
 
     Raises:
@@ -172,10 +172,12 @@ class _Handlers:
         )
         return entries[max(offset, 0) :][: limit if limit > 0 else None]
 
-    def _decode_body(self, kind: type[T]) -> T:
+    def _decode_body(self, body_type: type[T]) -> T:
         if not self._call.body:
             raise RegistryError(422, "the request needs a body")
-        return msgspec.json.decode(self._call.body.removeprefix(b"\xef\xbb\xbf"), type=kind)
+        return msgspec.json.decode(
+            self._call.body.removeprefix(b"\xef\xbb\xbf"), type=body_type
+        )
 
     def _qualify_name(self, name: str) -> str:
         """Return a name in the context of the path, unless the name has a context."""
@@ -192,7 +194,7 @@ class _Handlers:
             return [subject]
         return [subject, *(f":{context}:{subject}" for context in sorted(self._state.contexts))]
 
-    def _settings_scope(self) -> str | None:
+    def _settings_subject(self) -> str | None:
         """Return the subject or the context of a setting; None for the default context."""
         return self._qualify_name(self._call.names.get("subject", "")) or None
 
@@ -245,10 +247,12 @@ class _Handlers:
             if value not in (None, ()) and name not in left_out
         }
 
-    def _subject_not_found_or(self, subject: str, inner: RegistryError) -> RegistryError:
+    def _subject_not_found_or(
+        self, subject: str, fallback_error: RegistryError
+    ) -> RegistryError:
         """Return the error for a missing part of a subject, which can be missing itself."""
-        known = self._state.versions(subject, deleted=self._query_flag("deleted"))
-        return inner if known else subject_not_found(subject)
+        known = self._state.versions(subject, include_deleted=self._query_flag("deleted"))
+        return fallback_error if known else subject_not_found(subject)
 
     # --- subjects --------------------------------------------------------------------------
 
@@ -261,7 +265,9 @@ class _Handlers:
             else EVERY_CONTEXT
         )
         only = self._query_flag("deletedOnly")
-        names = self._state.subjects(prefix, deleted=only or self._query_flag("deleted"))
+        names = self._state.subjects(
+            prefix, include_deleted=only or self._query_flag("deleted")
+        )
         kept = set(self._state.subjects(prefix) if only else ())
         return self._paginate([subject for subject in names if subject not in kept])
 
@@ -274,7 +280,7 @@ class _Handlers:
         for candidate in self._subjects_to_search(subject):
             try:
                 schema = self._commands.look_up(
-                    candidate, request, normalize=normalize, deleted=deleted
+                    candidate, request, normalize=normalize, include_deleted=deleted
                 )
             except RegistryError:
                 if candidate == subject:
@@ -290,7 +296,7 @@ class _Handlers:
         query = self._call.query
         wanted = dict(zip(query.get("key", ()), query.get("value", ()), strict=False))
         for schema in reversed(
-            self._state.versions(subject, deleted=self._query_flag("deleted"))
+            self._state.versions(subject, include_deleted=self._query_flag("deleted"))
         ):
             properties = (schema.metadata or {}).get("properties")
             if properties and wanted.items() <= properties.items():
@@ -309,7 +315,7 @@ class _Handlers:
         only = self._query_flag("deletedOnly")
         negative = self._query_flag("deletedAsNegative")
         schemas = self._state.versions(
-            subject, deleted=only or negative or self._query_flag("deleted")
+            subject, include_deleted=only or negative or self._query_flag("deleted")
         )
         if not schemas:
             raise subject_not_found(subject)
@@ -343,12 +349,14 @@ class _Handlers:
         """Return the text of a version."""
         return self._schema_text(self._find_requested_version()).encode()
 
-    def _find_requested_version(self, *, deleted: bool = False) -> StoredSchema:
+    def _find_requested_version(self, *, include_deleted: bool = False) -> StoredSchema:
         subject = self._requested_subject()
         version = self._requested_version()
         for candidate in self._subjects_to_search(subject):
             schema = self._state.version(
-                candidate, version, deleted=deleted or self._query_flag("deleted")
+                candidate,
+                version,
+                include_deleted=include_deleted or self._query_flag("deleted"),
             )
             if schema is not None:
                 return schema
@@ -364,9 +372,11 @@ class _Handlers:
 
     def list_referencing_ids(self) -> object:
         """List the ids of the schemas that refer to a version."""
-        schema = self._find_requested_version(deleted=True)
+        schema = self._find_requested_version(include_deleted=True)
         key = SchemaKey(schema.subject, schema.version)
-        users = self._state.schemas_referencing(key, deleted=self._query_flag("deleted"))
+        users = self._state.schemas_referencing(
+            key, include_deleted=self._query_flag("deleted")
+        )
         return self._paginate(sorted({user.id for user in users}))
 
     # --- schemas ---------------------------------------------------------------------------
@@ -377,13 +387,15 @@ class _Handlers:
         deleted = self._query_flag("deleted")
         aliases: dict[str, list[str]] = {}
         for name in (
-            self._state.scopes_with_setting("CONFIG") if self._query_flag("aliases") else ()
+            self._state.subjects_with_setting("CONFIG") if self._query_flag("aliases") else ()
         ):
             if (target := self._state.resolve_alias(name)) != name and has_prefix(name, prefix):
                 aliases.setdefault(target, []).append(name)
         schemas: list[StoredSchema] = []
-        for subject in sorted({*self._state.subjects(prefix, deleted=deleted), *aliases}):
-            versions = self._state.versions(subject, deleted=deleted)
+        for subject in sorted(
+            {*self._state.subjects(prefix, include_deleted=deleted), *aliases}
+        ):
+            versions = self._state.versions(subject, include_deleted=deleted)
             schemas += versions[-1:] if self._query_flag("latestOnly") else versions
         if rule_type := self._query_parameter("ruleType"):
             schemas = [schema for schema in schemas if rule_type in _rule_types(schema)]
@@ -490,8 +502,8 @@ class _Handlers:
 
     # --- settings --------------------------------------------------------------------------
 
-    def _validated_settings_scope(self) -> str | None:
-        scope = self._settings_scope()
+    def _validated_settings_subject(self) -> str | None:
+        scope = self._settings_subject()
         if scope is not None and not is_valid_subject(scope, for_settings=True):
             raise invalid_subject(scope)
         return scope
@@ -499,15 +511,15 @@ class _Handlers:
     def _defaults_to_global(self) -> bool:
         return (
             self._query_flag("defaultToGlobal")
-            or self._settings_scope() == f":{GLOBAL_CONTEXT}:"
+            or self._settings_subject() == f":{GLOBAL_CONTEXT}:"
         )
 
     def get_config(self) -> object:
         """Return the config of a subject or a context."""
-        scope = self._settings_scope()
+        scope = self._settings_subject()
         commands = self._commands
         config = (
-            commands.config_in_scope(scope)
+            commands.effective_config(scope)
             if self._defaults_to_global()
             else commands.config(scope)
         )
@@ -533,7 +545,7 @@ class _Handlers:
         for name, value in changes.items():
             if name not in _CONFIGS and value not in (None, _FIXED_CONFIGS.get(name)):
                 raise not_supported(f"the config {name:.100}={value!s:.100}")
-        decision = self._commands.update_config(self._validated_settings_scope(), changes)
+        decision = self._commands.update_config(self._validated_settings_subject(), changes)
         config = decision.result
         renamed = {
             name.replace("compatibilityLevel", "compatibility"): config[name] for name in config
@@ -542,7 +554,7 @@ class _Handlers:
 
     def delete_config(self) -> object:
         """Remove a config."""
-        scope = self._settings_scope()
+        scope = self._settings_subject()
         old = self._commands.config(scope)
         if old is None:
             raise subject_not_found(str(scope))
@@ -550,10 +562,10 @@ class _Handlers:
 
     def get_mode(self) -> object:
         """Return the mode of a subject or a context."""
-        scope = self._settings_scope()
+        scope = self._settings_subject()
         commands = self._commands
         mode = (
-            commands.mode_in_scope(scope)
+            commands.effective_mode(scope)
             if self._defaults_to_global()
             else commands.mode(scope)
         )
@@ -571,13 +583,13 @@ class _Handlers:
                 42204, "Invalid mode. Valid values are READWRITE, READONLY, IMPORT and FORWARD."
             )
         decision = self._commands.set_mode(
-            self._validated_settings_scope(), mode, force=self._query_flag("force")
+            self._validated_settings_subject(), mode, force=self._query_flag("force")
         )
         return Decision(decision.records, {"mode": mode})
 
     def delete_mode(self) -> object:
         """Remove a mode."""
-        scope = self._settings_scope()
+        scope = self._settings_subject()
         old = self._commands.mode(scope)
         if old is None:
             raise subject_not_found(str(scope))

@@ -4,7 +4,7 @@ Parsers and comparisons count their steps with `count_steps`. The count does not
 the machine, so a schema gets the same verdict everywhere.
 
 Types refer to each other by name, so a small schema can have cycles, long chains, and exponentially
-many paths to one type. `compare_deeply` therefore visits each pair of types once, without recursion.
+many paths to one type. `collect_nested_incompatibilities` therefore visits each pair of types once, without recursion.
 """
 
 from __future__ import annotations
@@ -41,7 +41,7 @@ _PAUSE: ContextVar[Callable[[], None] | None] = ContextVar("pause", default=None
 
 
 @contextmanager
-def counting_steps() -> Iterator[None]:
+def enforce_step_limit() -> Iterator[None]:
     """Allow `STEPS_MAX` steps in the block. Steps outside of such a block are not counted."""
     token = _COUNT.set(_Count())
     try:
@@ -146,18 +146,22 @@ class TypePair(NamedTuple):
     context: Any = None
 
 
-Comparing: TypeAlias = Generator[Any, Any, None]
+IncompatibilitySearch: TypeAlias = Generator[Any, Any, None]
 """The comparison of one pair. It yields its problems.
 
 For the problems of inner types it yields a `TypePair`, and receives their list.
 """
 
 
-def compare_deeply(compare: Callable[[TypePair], Comparing], first: TypePair) -> list[Any]:
+def collect_nested_incompatibilities(
+    compare: Callable[[TypePair], IncompatibilitySearch], root_pair: TypePair
+) -> list[Any]:
     """Return the problems of a pair. A cycle back to a pair adds no problem."""
     no_problems: list[Any] = []
-    problems_by_pair = {_pair_id(first): no_problems}
-    stack: list[tuple[TypePair, Comparing, list[Any]]] = [(first, compare(first), [])]
+    problems_by_pair = {_pair_id(root_pair): no_problems}
+    stack: list[tuple[TypePair, IncompatibilitySearch, list[Any]]] = [
+        (root_pair, compare(root_pair), [])
+    ]
     answer: list[Any] | None = None
     while stack:
         count_steps(2)

@@ -17,7 +17,7 @@ from minikafka.schema_registry.schema_limits import (
     LEVELS_MAX,
     REFERENCED_BYTES_MAX,
     SCHEMA_BYTES_MAX,
-    counting_steps,
+    enforce_step_limit,
 )
 from minikafka.schema_registry.subject_names import SubjectName
 
@@ -37,10 +37,10 @@ _KEPT_BYTES_MAX = 2 << 20
 
 
 @contextmanager
-def limited_work(schema: StoredSchema) -> Iterator[None]:
+def limit_parsing_steps(schema: StoredSchema) -> Iterator[None]:
     """Limit the work of a block, and report its InvalidSchema as a RegistryError."""
     try:
-        with counting_steps():
+        with enforce_step_limit():
             yield
     except InvalidSchema as error:
         message = f"Invalid schema of type {schema.schema_type}, details: {error!s:.2000}"
@@ -76,7 +76,7 @@ class SchemaReader:
             size += len(schema.schema) + 100
             while self._parsed and self._kept_bytes + size > _KEPT_BYTES_MAX:
                 self._kept_bytes -= self._parsed.pop(next(iter(self._parsed)))[1]
-            with limited_work(schema):
+            with limit_parsing_steps(schema):
                 self._parsed[key] = parser(schema.schema, references, is_new=is_new), size
             self._kept_bytes += size
         # Inserting the entry again marks it as the most recently used.
@@ -99,7 +99,9 @@ class SchemaReader:
         references = tuple(
             replace(
                 reference,
-                version=self._resolve_reference(schema, reference, deleted=not is_new).version,
+                version=self._resolve_reference(
+                    schema, reference, include_deleted=not is_new
+                ).version,
             )
             for reference in schema.references
         )
@@ -115,8 +117,8 @@ class SchemaReader:
                     ),
                 )
             )
-        with limited_work(schema):
-            text = parsed.normal_text if normalize else parsed.text
+        with limit_parsing_steps(schema):
+            text = parsed.normalized_text if normalize else parsed.text
         return replace(schema, schema=text, references=references), parsed
 
     def text_in_format(self, schema: StoredSchema, notation: str) -> str:
@@ -124,7 +126,7 @@ class SchemaReader:
         if not notation:
             return schema.schema
         parsed = self.parse(schema)
-        with limited_work(schema):
+        with limit_parsing_steps(schema):
             return parsed.text_in_format(notation)
 
     def is_equivalent(self, schema: StoredSchema, stored: StoredSchema) -> bool:
@@ -138,8 +140,10 @@ class SchemaReader:
         try:
             if stored.references and not schema.references:
                 one, other = self.parse(schema), self.parse(stored)
-                with limited_work(schema):
-                    return one.whole_text == other.whole_text
+                with limit_parsing_steps(schema):
+                    return (
+                        one.text_with_references_inlined == other.text_with_references_inlined
+                    )
             key = (stored.subject, stored.version)
             if schema.references != stored.references:
                 return False
@@ -152,7 +156,7 @@ class SchemaReader:
 
     def _digest(self, schema: StoredSchema) -> bytes:
         parsed = self.parse(schema)
-        with limited_work(schema):
+        with limit_parsing_steps(schema):
             return sha256(parsed.comparable_text.encode()).digest()
 
     def referenced_texts(self, schema: StoredSchema) -> dict[str, str]:
@@ -170,17 +174,17 @@ class SchemaReader:
                 raise invalid_schema(
                     f"the references are nested more than {LEVELS_MAX} levels deep"
                 )
-            target = self._resolve_reference(schema, reference, deleted=True)
+            target = self._resolve_reference(schema, reference, include_deleted=True)
             if reference.name not in seen:
                 seen.add(reference.name)
                 self._collect_referenced_texts(target, texts, seen, depth + 1)
                 texts[reference.name] = target.schema
 
     def _resolve_reference(
-        self, schema: StoredSchema, reference: SchemaReference, *, deleted: bool
+        self, schema: StoredSchema, reference: SchemaReference, *, include_deleted: bool
     ) -> StoredSchema:
         subject = SubjectName.parse(schema.subject).qualify(reference.subject)
-        target = self.state.version(subject, reference.version, deleted=deleted)
+        target = self.state.version(subject, reference.version, include_deleted=include_deleted)
         if target is None:
             raise invalid_schema(
                 f'Invalid schema, details: No schema reference found for subject "{subject}" '
@@ -214,7 +218,7 @@ def incompatibilities(
     config: Mapping[str, Any],
     new: ParsedSchema,
     schema: StoredSchema,
-    earlier: Sequence[StoredSchema],
+    earlier_versions: Sequence[StoredSchema],
 ) -> list[str]:
     """Return the reasons why a new schema is incompatible, or an empty list.
 
@@ -223,17 +227,19 @@ def incompatibilities(
         config: of the subject.
         new: the new schema, parsed.
         schema: the new schema.
-        earlier: the schemas to compare with, oldest first.
+        earlier_versions: the schemas to compare with, oldest first.
     """
     level = str(config["compatibilityLevel"]).upper()
     if level == "NONE":
         return []
     if (group := config.get("compatibilityGroup")) is not None:
         value = _metadata_property(schema, group)
-        earlier = [
-            version for version in earlier if _metadata_property(version, group) == value
+        earlier_versions = [
+            version
+            for version in earlier_versions
+            if _metadata_property(version, group) == value
         ]
-    compared = earlier if level.endswith("_TRANSITIVE") else earlier[-1:]
+    compared = earlier_versions if level.endswith("_TRANSITIVE") else earlier_versions[-1:]
     for old in reversed(compared):
         problems = _incompatibilities_with_version(
             level.partition("_")[0], reader, new, schema, old
@@ -255,10 +261,10 @@ def _incompatibilities_with_version(
     parsed = reader.parse(old)
     problems: list[str] = []
     if direction in ("FORWARD", "FULL"):
-        with limited_work(schema):
+        with limit_parsing_steps(schema):
             problems += parsed.find_read_incompatibilities(new, ("old", "new"))
     if direction in ("BACKWARD", "FULL"):
-        with limited_work(schema):
+        with limit_parsing_steps(schema):
             problems += new.find_read_incompatibilities(parsed, ("new", "old"))
     problems = [problem[:_LONGEST_TEXT] for problem in problems]
     if problems:

@@ -116,16 +116,16 @@ class SchemaTopic:
     async def _read_with_recovery(self) -> None:
         """Read the topic. Create it if it is missing, and reset an out-of-range offset."""
         try:
-            await self._read()
+            await self._read_new_records()
         except KafkaError as error:
             if error.code is ErrorCode.UNKNOWN_TOPIC_OR_PARTITION:
                 self._reset_state()
-                await self._create()
+                await self._create_topic()
             elif error.code is ErrorCode.OFFSET_OUT_OF_RANGE:
                 await self._seek_to_beginning()
             else:
                 raise
-            await self._read()
+            await self._read_new_records()
 
     async def _seek_to_beginning(self) -> None:
         """Continue at the first offset. The state stays if the topic only lost old records."""
@@ -152,7 +152,7 @@ class SchemaTopic:
             if self._last not in fetched.records:
                 self._reset_state()
 
-    async def _read(self) -> None:
+    async def _read_new_records(self) -> None:
         client = self._cluster.client()
         # A new leader serves fetches up to an old high watermark, but refuses this (KIP-207).
         end = await client.list_offsets(SCHEMAS_TOPIC, 0)
@@ -177,7 +177,7 @@ class SchemaTopic:
                 return
             await asyncio.sleep(0)  # the brokers run in the same loop
 
-    async def _create(self) -> None:
+    async def _create_topic(self) -> None:
         try:
             await self._cluster.create_topic(
                 SCHEMAS_TOPIC, config={"cleanup.policy": "compact"}

@@ -63,10 +63,10 @@ class RegistryState:
             if schema.version <= last_version:
                 self._add_version(replace(schema, deleted=True))
 
-    def _purge_deleted_versions(self, scope: str | None) -> None:
+    def _purge_deleted_versions(self, subject_or_context: str | None) -> None:
         """Remove the deleted versions of a subject or a context."""
-        for subject in self.subjects_in(scope, deleted=True):
-            for schema in self.versions(subject, deleted=True):
+        for subject in self.subjects_in(subject_or_context, include_deleted=True):
+            for schema in self.versions(subject, include_deleted=True):
                 if schema.deleted:
                     self._remove_version(SchemaKey(subject, schema.version))
 
@@ -94,46 +94,52 @@ class RegistryState:
 
     # --- schemas ---------------------------------------------------------------------------
 
-    def subjects(self, prefix: str = "", *, deleted: bool = False) -> list[str]:
+    def subjects(self, prefix: str = "", *, include_deleted: bool = False) -> list[str]:
         """Return the names that begin with a prefix, sorted.
 
         Args:
             prefix: begins with `:*:` for subjects of all contexts.
-            deleted: include subjects whose versions are all deleted.
+            include_deleted: include subjects whose versions are all deleted.
         """
         return sorted(
             subject
             for subject in self._subjects
             if has_prefix(subject, prefix)
             and (
-                deleted
+                include_deleted
                 or any(not schema.deleted for schema in self._subjects[subject].values())
             )
         )
 
-    def subjects_in(self, scope: str | None, *, deleted: bool = False) -> list[str]:
+    def subjects_in(
+        self, subject_or_context: str | None, *, include_deleted: bool = False
+    ) -> list[str]:
         """Return the subjects of a context, or the one with this name; None is the default context."""
-        if scope is None or not SubjectName.parse(scope).name:
-            return self.subjects(scope or "", deleted=deleted)
-        return [scope] if self.versions(scope, deleted=deleted) else []
+        if subject_or_context is None or not SubjectName.parse(subject_or_context).name:
+            return self.subjects(subject_or_context or "", include_deleted=include_deleted)
+        return (
+            [subject_or_context]
+            if self.versions(subject_or_context, include_deleted=include_deleted)
+            else []
+        )
 
-    def versions(self, subject: str, *, deleted: bool = False) -> list[StoredSchema]:
+    def versions(self, subject: str, *, include_deleted: bool = False) -> list[StoredSchema]:
         """Return the versions of a subject, oldest first."""
         by_version = self._subjects.get(subject, {})
         return [
             by_version[number]
             for number in sorted(by_version)
-            if deleted or not by_version[number].deleted
+            if include_deleted or not by_version[number].deleted
         ]
 
     def version(
-        self, subject: str, version: int, *, deleted: bool = False
+        self, subject: str, version: int, *, include_deleted: bool = False
     ) -> StoredSchema | None:
         """Return one version; -1 is the latest one that is not deleted."""
         if version == -1:
             return next(reversed(self.versions(subject)), None)
         schema = self._subjects.get(subject, {}).get(version)
-        return None if schema is None or (schema.deleted and not deleted) else schema
+        return None if schema is None or (schema.deleted and not include_deleted) else schema
 
     def find_by_id(self, context: str, schema_id: int) -> list[StoredSchema]:
         """Return all versions with an id, deleted ones too."""
@@ -153,31 +159,39 @@ class RegistryState:
         return max(1, self._last_ids.get(context, 0))
 
     def schemas_referencing(
-        self, key: SchemaKey, *, deleted: bool = False
+        self, key: SchemaKey, *, include_deleted: bool = False
     ) -> list[StoredSchema]:
         """Return the schemas that refer to a version."""
         return [
-            schema for schema in self._all_versions(deleted) if key in _referenced_keys(schema)
+            schema
+            for schema in self._all_versions(include_deleted)
+            if key in _referenced_keys(schema)
         ]
 
     def find_by_guid(self, guid: str) -> list[StoredSchema]:
         """Return the schemas with this hash, deleted ones too."""
-        return [schema for schema in self._all_versions(deleted=True) if schema.guid == guid]
+        return [
+            schema for schema in self._all_versions(include_deleted=True) if schema.guid == guid
+        ]
 
-    def _all_versions(self, deleted: bool) -> Iterator[StoredSchema]:
+    def _all_versions(self, include_deleted: bool) -> Iterator[StoredSchema]:
         for versions in self._subjects.values():
-            yield from (schema for schema in versions.values() if deleted or not schema.deleted)
+            yield from (
+                schema for schema in versions.values() if include_deleted or not schema.deleted
+            )
 
     # --- settings --------------------------------------------------------------------------
 
-    def setting(self, kind: str, subject: str | None) -> Mapping[str, Any] | None:
+    def setting(self, setting_type: str, subject: str | None) -> Mapping[str, Any] | None:
         """Return the setting of a subject or context itself, or None."""
-        return self._settings.get((kind, subject))
+        return self._settings.get((setting_type, subject))
 
-    def scopes_with_setting(self, kind: str) -> list[str]:
+    def subjects_with_setting(self, setting_type: str) -> list[str]:
         """Return the subjects and the named contexts that have a setting, sorted."""
         return sorted(
-            scope for setting_kind, scope in self._settings if setting_kind == kind and scope
+            subject_or_context
+            for setting_kind, subject_or_context in self._settings
+            if setting_kind == setting_type and subject_or_context
         )
 
     def resolve_alias(self, subject: str) -> str:
@@ -185,11 +199,13 @@ class RegistryState:
         alias = (self.setting("CONFIG", subject) or {}).get("alias")
         return SubjectName.parse(subject).qualify(alias) if alias else subject
 
-    def setting_in_scope(self, kind: str, subject: str | None) -> Mapping[str, Any] | None:
+    def effective_setting(
+        self, setting_type: str, subject: str | None
+    ) -> Mapping[str, Any] | None:
         """Return a subject's effective setting: its own, its context's, or the global one."""
         name = SubjectName.parse(subject or "")
-        for scope in (subject, name.prefix or None, f":{GLOBAL_CONTEXT}:"):
-            if (setting := self._settings.get((kind, scope))) is not None:
+        for subject_or_context in (subject, name.prefix or None, f":{GLOBAL_CONTEXT}:"):
+            if (setting := self._settings.get((setting_type, subject_or_context))) is not None:
                 return setting
         return None
 

@@ -55,19 +55,23 @@ def import_optional(name: str) -> Any:
         raise ValueError(message) from error
 
 
-def decimal_scale(kind: AvroType) -> int | None:
+def decimal_scale(avro_type: AvroType) -> int | None:
     """Return the scale of a decimal; None for other types. Avro ignores an invalid logical type."""
-    if kind.properties.get("logicalType") != "decimal":
+    if avro_type.properties.get("logicalType") != "decimal":
         return None
-    scale = kind.properties.get("scale", 0)
-    precision = kind.properties.get("precision")
+    scale = avro_type.properties.get("scale", 0)
+    precision = avro_type.properties.get("precision")
     if isinstance(scale, int) and isinstance(precision, int):
         return scale if 0 <= scale <= precision <= _DIGITS_MAX else None
     return None
 
 
 def _add_file_to_pool(
-    pool: Any, added: dict[str, Any], name: str, text: str | None, references: dict[str, str]
+    pool: Any,
+    added_files: dict[str, Any],
+    name: str,
+    text: str | None,
+    references: dict[str, str],
 ) -> Any:
     """Add a file after its imports; one without a text is a file of Google or Confluent."""
     from minikafka.schema_registry.protobuf_schema import parse_protobuf_schema
@@ -79,10 +83,10 @@ def _add_file_to_pool(
         raw = b64decode(parsed.text_in_format("serialized"))
     file = import_optional("google.protobuf.descriptor_pb2").FileDescriptorProto.FromString(raw)
     file.name = name
-    added[name] = file
+    added_files[name] = file
     for other in file.dependency:
-        if other not in added:
-            _add_file_to_pool(pool, added, other, references.get(other), references)
+        if other not in added_files:
+            _add_file_to_pool(pool, added_files, other, references.get(other), references)
     try:
         pool.Add(file)
     except TypeError as error:

@@ -10,7 +10,7 @@ import pytest
 from minikafka import AsyncCluster, ErrorCode, KafkaError
 from minikafka.broker.net.network import Transport
 from minikafka.core.base.ids import TopicPartition
-from minikafka.core.log.clean_shutdown import forget_clean_shutdown
+from minikafka.core.log.clean_shutdown import delete_clean_shutdown_file
 from tests.unit.broker.test_broker_observer import Watched
 
 ORDERS = TopicPartition("orders", 0)
@@ -39,7 +39,7 @@ async def crash(cluster: AsyncCluster, broker: int) -> None:
         await server.stop()
     await node.broker.stop()
     # No process that is killed has the time to say that it shut down cleanly.
-    forget_clean_shutdown(node._location.storage)
+    delete_clean_shutdown_file(node._location.storage)
 
 
 def whole(cluster: AsyncCluster) -> bool:

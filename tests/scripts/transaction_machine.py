@@ -12,7 +12,7 @@ from typing import Any
 from minikafka.core.base.decisions import Decision, Moment
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import TopicPartition
-from minikafka.core.transactions.marker_queue import MarkersOwed
+from minikafka.core.transactions.marker_queue import PendingMarkers
 from minikafka.core.transactions.transaction_commands import (
     AddPartitions,
     EndTransaction,
@@ -43,7 +43,7 @@ class TransactionMachine:
         self.next_id = 0
         self.log: list[TransactionRecord] = []
         self.held: Decision[Any] | None = None
-        self.owed: dict[str, MarkersOwed] = {}
+        self.owed: dict[str, PendingMarkers] = {}
         self.machine = self._new()
 
     def run(self, command: Command) -> list[str]:

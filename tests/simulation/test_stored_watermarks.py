@@ -58,6 +58,6 @@ def test_checkpointed_high_watermark_does_not_cover_records_of_a_later_epoch(
 ):
     """An unclean election can replace records between the checkpoint and the crash."""
     assert (
-        StoredWatermark(UUID(int=7), 10, 3).offset_for_log(EpochCache(epochs), log_end)
+        StoredWatermark(UUID(int=7), 10, 3).high_watermark_for_log(EpochCache(epochs), log_end)
         == expected
     )

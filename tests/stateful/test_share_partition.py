@@ -16,7 +16,7 @@ from minikafka.core.shares.share_partition import (
     SharePartition,
     Transition,
 )
-from minikafka.core.shares.state_batches import StateBatch, combine
+from minikafka.core.shares.state_batches import StateBatch, merge_state_batches
 
 _LIMIT, _LOCK_MS = 3, 10
 _members = st.sampled_from(["a", "b", "c"])
@@ -198,7 +198,7 @@ class SharePartitionMachine(RuleBasedStateMachine):
 
     def _write(self, batches: list[StateBatch]) -> None:
         self.start = max(self.start, self.share.start_offset)
-        self.written = combine(self.written, batches, self.start)
+        self.written = merge_state_batches(self.written, batches, self.start)
 
     @invariant()
     def holds(self) -> None:

@@ -24,7 +24,7 @@ from minikafka.core.quorum.effects import (
 from minikafka.core.quorum.epochs import Timing
 from minikafka.core.quorum.machine import QuorumMachine
 from minikafka.core.quorum.roles import Role
-from minikafka.core.quorum.snapshots import SnapshotId, snapshot_bytes
+from minikafka.core.quorum.snapshots import SnapshotId, encode_snapshot
 from minikafka.core.quorum.voter_changes import add_voter, remove_voter
 from minikafka.core.quorum.voters import Voter, VoterSet
 from tests.support.builders import open_log, quorum_machine
@@ -308,7 +308,9 @@ class QuorumNet:
     def _check_majority(self, machine: QuorumMachine) -> None:
         end, voters = machine.log.high_watermark, machine.voter_set
         for former in self.voter_sets:
-            assert former.differs_by(voters) <= 1 or former is not self.voter_sets[-1], "K13"
+            assert (
+                former.count_differing_voters(voters) <= 1 or former is not self.voter_sets[-1]
+            ), "K13"
         if not self.voter_sets or self.voter_sets[-1] != voters:
             self.voter_sets.append(voters)
         holders = [voter for voter in voters if self._held(voter) >= end]
@@ -391,7 +393,7 @@ class QuorumNet:
             return
         snapshot = SnapshotId(end, machine.log.epochs.epoch_of(end - 1))
         voters = voters_record(machine.history.voters_before(end), 0)
-        machine.snapshots.write(snapshot, snapshot_bytes([b"x"], snapshot, 0, [voters]))
+        machine.snapshots.write(snapshot, encode_snapshot([b"x"], snapshot, 0, [voters]))
         machine.clean(0, -1, 0)
         self.carry(node, machine.take_effects())
 

@@ -42,7 +42,7 @@ from minikafka.bench.run.cluster_watch import TIMEOUT_S, ClusterMonitor
 from minikafka.bench.run.clusters import BenchCluster, free_ports
 from minikafka.bench.run.ledger import Ledger
 from minikafka.core.base.ids import TopicPartition
-from minikafka.core.base.placeholders import address_values, expand
+from minikafka.core.base.placeholders import address_placeholder_values, expand
 
 if TYPE_CHECKING:
     from minikafka.sim.simulation import Simulation
@@ -292,7 +292,7 @@ class Load:
             return SimulatedClient(self._environment.host(client.name), task, report)
         if not plan.command:
             return LibraryProcess(task, report)
-        values = address_values(cluster.servers) | {
+        values = address_placeholder_values(cluster.servers) | {
             "registry": cluster.registry,
             "dir": str(self._environment),
             "name": client.name,

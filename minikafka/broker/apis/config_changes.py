@@ -59,7 +59,7 @@ async def change_configs(
         broker.image,
         command.resources,
         receiver,
-        replaces=command.replaces,
+        replaces_all=command.replaces,
         may_change_brokers=context.may(
             Operation.ALTER_CONFIGS, ResourceType.CLUSTER, CLUSTER_NAME
         ),

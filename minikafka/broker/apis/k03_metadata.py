@@ -47,7 +47,7 @@ from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import BrokerId, TopicId
 from minikafka.core.metadata.image import MetadataImage, TopicImage
 from minikafka.core.security.authorization import CLUSTER_NAME, Operation, ResourceType
-from minikafka.core.wire.codec import encode_once
+from minikafka.core.wire.codec import with_cached_encoding
 from minikafka.core.wire.shapes import Shape, build_response, optional
 from minikafka.core.wire.versions import ApiKey
 
@@ -100,7 +100,7 @@ def handle_metadata(request: MetadataRequest, context: RequestContext) -> Any:
     if context.authorizer is not None or not _is_worth_caching(topics):
         return shape
     version = context.api_version
-    answer = encode_once(
+    answer = with_cached_encoding(
         ApiKey.METADATA, version, build_response(ApiKey.METADATA, version, shape)
     )
     key = key or _cache_key(request, context, controller_id)

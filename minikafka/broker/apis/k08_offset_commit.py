@@ -51,7 +51,7 @@ def handle_offset_commit(
         return offsets.response()
     generation_id = optional(request, "generation_id_or_member_epoch", _NO_GENERATION)
     command = offsets.build_command(
-        generation_id, speaks_epochs=context.api_version >= _EPOCHS_FROM
+        generation_id, supports_member_epochs=context.api_version >= _EPOCHS_FROM
     )
     try:
         answer = context.broker.groups.write(

@@ -56,7 +56,7 @@ async def handle_txn_offset_commit(
         return offsets.response()
     command = offsets.build_command(
         optional(request, "generation_id", _NO_GENERATION),
-        speaks_epochs=context.api_version >= _EPOCHS_FROM,
+        supports_member_epochs=context.api_version >= _EPOCHS_FROM,
         producer=(request.producer_id, request.producer_epoch),
     )
     try:

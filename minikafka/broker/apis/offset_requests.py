@@ -68,7 +68,7 @@ class OffsetsInRequest:
         self,
         generation_id: int,
         *,
-        speaks_epochs: bool,
+        supports_member_epochs: bool,
         producer: tuple[ProducerId, int] | None = None,
     ) -> CommitOffsets:
         """Return the command that commits the offsets in `to_commit`."""
@@ -81,8 +81,10 @@ class OffsetsInRequest:
             optional(request, "group_instance_id", None),
             self.to_commit,
             -1 if retention is None else to_ms(retention),
-            ErrorCode.GROUP_ID_NOT_FOUND if speaks_epochs else ErrorCode.ILLEGAL_GENERATION,
-            speaks_epochs,
+            ErrorCode.GROUP_ID_NOT_FOUND
+            if supports_member_epochs
+            else ErrorCode.ILLEGAL_GENERATION,
+            supports_member_epochs,
             producer,
         )
 

@@ -11,7 +11,7 @@ from typing import cast
 from minikafka.core.base.deferred import Deferred, map_deferred
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.records.batch import MAGIC_POSITION, MAGIC_V2, Batch
-from minikafka.core.records.message_sets import batch_of, message_set
+from minikafka.core.records.message_sets import batches_to_message_set, message_set_to_batch
 from minikafka.core.wire.fetch import FetchResponse
 from minikafka.core.wire.produce import ProduceRequest
 
@@ -25,7 +25,7 @@ def up_convert_request(request: ProduceRequest) -> None:
             records = partition.records
             if records and len(records) > MAGIC_POSITION and records[MAGIC_POSITION] < MAGIC_V2:
                 try:
-                    partition.records = memoryview(batch_of(records).view)
+                    partition.records = memoryview(message_set_to_batch(records).view)
                 except KafkaError:
                     continue
 
@@ -40,7 +40,9 @@ def down_convert_response(
         for topic in response.topics:
             for partition in topic.partitions:
                 try:
-                    records = message_set(cast("list[Batch]", partition.batches), magic)
+                    records = batches_to_message_set(
+                        cast("list[Batch]", partition.batches), magic
+                    )
                 except KafkaError:
                     partition.error_code = ErrorCode.CORRUPT_MESSAGE
                     records = b""

@@ -12,7 +12,7 @@ from minikafka.core.groups.records.streams_group_records import (
     InternalTopic,
     TargetTasks,
     TaskId,
-    by_subtopology,
+    partitions_by_subtopology,
 )
 from minikafka.core.groups.streams.streams_commands import StreamsHeartbeatAnswer
 from minikafka.core.security.authorization import CLUSTER_NAME, Operation, ResourceType
@@ -92,5 +92,5 @@ def _build_task_id_fields(tasks: Iterable[TaskId]) -> list[Shape]:
     """Return tasks by subtopology."""
     return [
         {"subtopology_id": subtopology_id, "partitions": numbers}
-        for subtopology_id, numbers in by_subtopology(tasks).items()
+        for subtopology_id, numbers in partitions_by_subtopology(tasks).items()
     ]

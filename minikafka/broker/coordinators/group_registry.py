@@ -17,7 +17,7 @@ from minikafka.broker.services import BrokerServices
 from minikafka.core.base.config import ConfigError
 from minikafka.core.base.ids import BrokerId
 from minikafka.core.groups.assignable_topics import NO_TOPICS, Topic, Topics
-from minikafka.core.groups.state.group_limits import GroupLimits, GroupTimes
+from minikafka.core.groups.state.group_limits import GroupLimits, GroupTimeouts
 from minikafka.core.metadata.image import (
     GROUP_RESOURCE,
     MetadataDelta,
@@ -170,8 +170,8 @@ class GroupCoordinatorRegistry(CoordinatorRegistry["GroupCoordinator"]):
         self._observer = observer
         self._limits = GroupLimits.of(services.config)
         self._topics = GroupTopics()
-        self._times: Mapping[str, GroupTimes] = {}
-        self._default_times: GroupTimes | None = None
+        self._times: Mapping[str, GroupTimeouts] = {}
+        self._default_times: GroupTimeouts | None = None
         self._configs: object = None
         self.connected = ConnectedMembers()
         self.internal_topics = InternalTopicRequests()
@@ -186,7 +186,7 @@ class GroupCoordinatorRegistry(CoordinatorRegistry["GroupCoordinator"]):
         seeds = services.seeds.child(f"groups:{index}:{leader_epoch}")
         coordinator = GroupCoordinator(self._limits, seeds)
         coordinator.update_topics(self._topics.topics, ())
-        coordinator.set_group_times(self._times, self._default_times)
+        coordinator.set_group_timeouts(self._times, self._default_times)
         return GroupCoordinatorRunner(
             partition,
             coordinator,
@@ -236,11 +236,11 @@ class GroupCoordinatorRegistry(CoordinatorRegistry["GroupCoordinator"]):
             if kind != GROUP_RESOURCE:
                 continue
             try:
-                times[name] = GroupTimes.of(image.broker_config(), overrides)
+                times[name] = GroupTimeouts.of(image.broker_config(), overrides)
             except ConfigError:
                 # The controller accepted values outside the bounds of this broker.
                 continue
         self._times = times
-        self._default_times = GroupTimes.of(image.broker_config(), {})
+        self._default_times = GroupTimeouts.of(image.broker_config(), {})
         for runner in self.all():
-            runner.coordinator.set_group_times(self._times, self._default_times)
+            runner.coordinator.set_group_timeouts(self._times, self._default_times)

@@ -20,7 +20,7 @@ from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import BrokerId, LeaderEpoch, TopicPartition
 from minikafka.core.transactions.marker_queue import (
     MarkerOutcome,
-    MarkersOwed,
+    PendingMarkers,
     group_by_leader,
     outcome_of,
 )
@@ -40,7 +40,7 @@ class MarkerSender:
         self,
         services: BrokerServices,
         runner: CoordinatorRunner[TransactionCoordinator],
-        owed_markers: MarkersOwed,
+        owed_markers: PendingMarkers,
         coordinator_epoch: LeaderEpoch,
     ) -> None:
         self._services = services

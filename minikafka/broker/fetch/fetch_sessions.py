@@ -17,7 +17,7 @@ from minikafka.broker.replicas.replica_manager import ReplicaManager
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import TopicId
 from minikafka.core.replication.progress import SessionActivity
-from minikafka.core.wire.fetch import FetchPartition, next_epoch
+from minikafka.core.wire.fetch import FetchPartition, next_session_epoch
 
 if TYPE_CHECKING:
     import random
@@ -207,7 +207,7 @@ class FetchSession(Watcher):
 
     def _detach_from_partition(self, partition: Partition) -> None:
         if self.from_replica and partition.leader is not None:
-            partition.leader.on_session_left(self.activity)
+            partition.leader.on_removed_from_fetch_session(self.activity)
         self._keys.pop(partition, None)
         partition.log_end_moved.watchers.pop(self, None)
         partition.high_watermark_moved.watchers.pop(self, None)
@@ -269,7 +269,7 @@ class FetchSessionCache:
             raise KafkaError(ErrorCode.INVALID_FETCH_SESSION_EPOCH)
         if session.uses_topic_ids != uses_topic_ids:
             raise KafkaError(ErrorCode.FETCH_SESSION_TOPIC_ID_ERROR)
-        session.epoch = next_epoch(epoch)
+        session.epoch = next_session_epoch(epoch)
         return session
 
     def create(

@@ -22,7 +22,7 @@ from minikafka.core.metadata.metadata_records import decode_record, encode_recor
 from minikafka.core.quorum.batches import committed_batches
 from minikafka.core.quorum.control import kraft_version_record, voters_record
 from minikafka.core.quorum.machine import QuorumMachine
-from minikafka.core.quorum.snapshots import SnapshotId, snapshot_bytes, snapshot_payloads
+from minikafka.core.quorum.snapshots import SnapshotId, encode_snapshot, snapshot_payloads
 from minikafka.core.records.record_parser import DecodedRecord
 
 PARTITIONS_AT_ONCE = 50
@@ -263,7 +263,7 @@ class SnapshotKeeper:
             control.append(kraft_version_record(1, timestamp_ms))
             control.append(voters_record(voters, timestamp_ms))
         payloads = [encode_record(record) for record in image_records(image)]
-        data = snapshot_bytes(payloads, snapshot, timestamp_ms, control)
+        data = encode_snapshot(payloads, snapshot, timestamp_ms, control)
         machine.snapshots.write(snapshot, data)
         # Only whole segments can be deleted, so the snapshot starts a new one.
         machine.log.roll()

@@ -18,7 +18,7 @@ from minikafka.broker.services import BrokerServices
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import NO_LEADER_EPOCH, BrokerId, LeaderEpoch, Offset, TopicId
 from minikafka.core.log.damage.holes import Hole, placeholders
-from minikafka.core.log.file_batches import checked_batches
+from minikafka.core.log.file_batches import read_valid_batches
 from minikafka.core.log.storage import Storage
 from minikafka.core.records.batch import ATTRIBUTES_POSITION, Batch
 from minikafka.core.replication.follower import COPY_EPOCH
@@ -188,9 +188,9 @@ class HoleCopy:
         log = self._log
         end = self.end
         if self._gaps_below:
-            log.allow_gaps(min(self._gaps_below, end))
+            log.allow_compaction_gaps(min(self._gaps_below, end))
         # The file can have batches after `end`, which no matching epoch has confirmed.
-        stored = checked_batches(self._storage, self._file)
+        stored = read_valid_batches(self._storage, self._file)
         batches = takewhile(lambda batch: batch.base_offset < end, stored)
         # If compaction has removed the last batches of the log, an empty one keeps its end.
         last = placeholders(self._next if end == log.log_end_offset else end, end, log.epochs)

@@ -36,7 +36,7 @@ from minikafka.core.wire.fetch import (
     FetchResponse,
     FetchTopic,
     ForgottenTopic,
-    next_epoch,
+    next_session_epoch,
 )
 from minikafka.core.wire.versions import ApiKey
 
@@ -305,7 +305,7 @@ class ReplicaFetcher:
             topics=topics,
             forgotten=forgotten,
         )
-        self._session_epoch = next_epoch(self._session_epoch)
+        self._session_epoch = next_session_epoch(self._session_epoch)
         self._sent += 1
         self._in_flight += 1
         request_number = self._sent

@@ -29,10 +29,10 @@ from minikafka.core.log.checkpoint import DAMAGED_METADATA
 from minikafka.core.log.clean_shutdown import LogExtent
 from minikafka.core.log.damage.own_files import log_names
 from minikafka.core.log.directory import (
+    belongs_to_other_partition,
     claim_directory,
-    claimed_by,
-    is_foreign,
-    missing_records_file,
+    missing_records_marker_name,
+    owning_topic_id,
     set_directory_aside,
 )
 from minikafka.core.log.log_memory import LogMemory
@@ -339,7 +339,7 @@ class ReplicaManager:
 
     def mark_log_trusted(self, partition: Partition) -> None:
         """Let a doubtful log lead and serve consumers."""
-        self._storage.delete(missing_records_file(partition.log.name))
+        self._storage.delete(missing_records_marker_name(partition.log.name))
         partition.is_doubtful = partition.is_last_resort = False
 
     def log_extents(self) -> dict[str, LogExtent]:
@@ -405,7 +405,7 @@ class ReplicaManager:
         # partitions can return to this broker.
         self._stored_logs = None
         if self._log_observer is not None:
-            self._log_observer.strays_deleted(strays)
+            self._log_observer.stray_logs_deleted(strays)
 
     def _recompute_isrs_after_broker_change(self) -> None:
         """Recompute ISRs after a broker joined or left.
@@ -486,11 +486,11 @@ class ReplicaManager:
                 self.node_id in state.isr + state.elr + state.last_known_elr
             )
             if not has_all_committed_records(state, self.node_id, has_elr=image.has_elr):
-                log.remove_impossible_end(state.leader_epoch)
+                log.remove_last_batch_with_future_epoch(state.leader_epoch)
         return partition
 
     def _has_missing_records_file(self, partition: Partition) -> bool:
-        return self._storage.size(missing_records_file(partition.log.name)) > 0
+        return self._storage.size(missing_records_marker_name(partition.log.name)) > 0
 
     def _apply_role(self, partition: Partition, state: PartitionImage) -> None:
         if partition.is_doubtful:
@@ -511,7 +511,7 @@ class ReplicaManager:
             if self._has_missing_records_file(partition):
                 # This must precede the first fetch, with which the follower would join the ISR.
                 partition.log.truncate_fully(0)
-                self._storage.delete(missing_records_file(partition.log.name))
+                self._storage.delete(missing_records_marker_name(partition.log.name))
                 partition.is_held = False
         is_vouched = has_all_committed_records(state, self.node_id, has_elr=self._image.has_elr)
         if is_vouched and not self._has_missing_records_file(partition):
@@ -596,9 +596,9 @@ def delete_strays(
     strays = []
     for name in log_names(storage):
         topic = name.rpartition("-")[0]
-        topic_id = None if name in hosted else claimed_by(storage, name)
+        topic_id = None if name in hosted else owning_topic_id(storage, name)
         is_own = topic_id is not None and topic_names.get(topic_id, topic) == topic
-        if is_own and not is_foreign(storage, name, None):
+        if is_own and not belongs_to_other_partition(storage, name, None):
             set_directory_aside(storage, name, now_ms)
             strays.append(name)
     return strays

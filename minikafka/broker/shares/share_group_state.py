@@ -32,8 +32,8 @@ from minikafka.core.groups.group_coordinator import GroupCoordinator
 from minikafka.core.groups.share.share_heartbeat import check_share_heartbeat
 from minikafka.core.groups.share.share_state import (
     begin_alter_offsets,
-    begin_deletion,
-    end_deletion,
+    begin_state_deletion,
+    end_state_deletion,
     end_state_initialization,
     state_to_delete,
 )
@@ -136,7 +136,7 @@ class ShareGroupState:
             The topics that had share state, each with its error or None.
         """
         partitions = await self._write(
-            group_id, lambda table: begin_deletion(table, group_id, topic_ids)
+            group_id, lambda table: begin_state_deletion(table, group_id, topic_ids)
         )
         results: dict[TopicId, KafkaError | None] = {}
         for topic_id, numbers in partitions.items():
@@ -147,7 +147,7 @@ class ShareGroupState:
                 results[topic_id] = results[topic_id] or refused
         gone = [topic_id for topic_id, error in results.items() if error is None]
         if gone:
-            await self._write(group_id, lambda table: end_deletion(table, group_id, gone))
+            await self._write(group_id, lambda table: end_state_deletion(table, group_id, gone))
         return results
 
     async def _await_error(self, operation: Awaitable[None]) -> KafkaError | None:

@@ -18,7 +18,7 @@ from minikafka.broker.services import BrokerServices
 from minikafka.broker.shares.dead_letters import DeadLetters
 from minikafka.broker.shares.persister import Persister
 from minikafka.broker.shares.share_group_config import share_group_config, share_limits
-from minikafka.core.base.config_groups import duration_ms
+from minikafka.core.base.config_groups import parse_reset_duration_ms
 from minikafka.core.base.deferred import Deferred
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import LeaderEpoch, Offset
@@ -179,7 +179,7 @@ class SharePartitionRunner:
         reset = str(config["share.auto.offset.reset"])
         if reset == "earliest":
             return log.log_start_offset
-        ago_ms = duration_ms(reset)
+        ago_ms = parse_reset_duration_ms(reset)
         if ago_ms is None:
             return log.high_watermark
         since_ms = services.clock.wall_ms() - ago_ms

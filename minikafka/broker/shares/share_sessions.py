@@ -12,7 +12,7 @@ from typing import NamedTuple
 
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import TopicId
-from minikafka.core.wire.fetch import FINAL_EPOCH, INITIAL_EPOCH, next_epoch
+from minikafka.core.wire.fetch import FINAL_EPOCH, INITIAL_EPOCH, next_session_epoch
 
 PartitionKey = tuple[TopicId, int]
 """Topic id and partition index."""
@@ -36,7 +36,7 @@ class ShareSession:
 
     def __init__(self, key: SessionKey, partition_keys: Iterable[PartitionKey]) -> None:
         self.key = key
-        self.epoch = next_epoch(INITIAL_EPOCH)
+        self.epoch = next_session_epoch(INITIAL_EPOCH)
         self.partition_keys = dict.fromkeys(partition_keys, False)
 
     def update_partitions(
@@ -114,7 +114,7 @@ class ShareSessions:
             raise KafkaError(
                 ErrorCode.INVALID_SHARE_SESSION_EPOCH, "The share session epoch is invalid."
             )
-        session.epoch = next_epoch(session.epoch)
+        session.epoch = next_session_epoch(session.epoch)
         return session
 
     def remove(self, key: SessionKey) -> ShareSession | None:

@@ -18,7 +18,7 @@ from minikafka.check.process.program_process import ProcessTree
 from minikafka.check.process.relay import Relay
 from minikafka.cluster.cluster import AsyncCluster
 from minikafka.core.base.config_keys import ConfigInput
-from minikafka.core.base.placeholders import address_values, expand
+from minikafka.core.base.placeholders import address_placeholder_values, expand
 from minikafka.harness.registry_client import RegistryClient
 from minikafka.system import POLL_S, quote_for_shell
 
@@ -135,7 +135,7 @@ class RunContext:
         self.cluster = cluster
         addresses = cluster.bootstrap_servers.split(",")
         self.ports = [int(address.rpartition(":")[2]) for address in addresses]
-        self.values = address_values(cluster.bootstrap_servers)
+        self.values = address_placeholder_values(cluster.bootstrap_servers)
         self.values |= {"dir": folder, "run": run_id}
         self.registry: RegistryClient | None = None
         if has_registry:

@@ -53,7 +53,7 @@ from minikafka.check.simulated.result_topics import (
 from minikafka.check.simulated.vanished_results import find_loss_causes, merge_broker_steps
 from minikafka.check.step_recorder import OFFSET_APIS, StepRecorder
 from minikafka.core.base.errors import ErrorCode
-from minikafka.core.base.placeholders import address_values, expand
+from minikafka.core.base.placeholders import address_placeholder_values, expand
 from minikafka.core.wire.versions import ApiKey
 from minikafka.harness.registry_client import RegistryClient
 from minikafka.sim.engine.hosts import Host
@@ -122,7 +122,7 @@ def check_importable(setup: Mapping[str, Any]) -> None:
     """Import the application with its variables; raise ValueError if it cannot be simulated."""
     options = msgspec.convert(setup["options"], CheckOptions)
     host, port = options.fixed_address or _LOCAL
-    values = address_values(f"{host}:{port}")
+    values = address_placeholder_values(f"{host}:{port}")
     values |= {"registry": _REGISTRY, "run": "1", "free_port": "8000"}
     os.environ["KAFKA_BOOTSTRAP_SERVERS"] = values["address"]
     os.environ.update(

@@ -27,8 +27,8 @@ from minikafka.core.security.sasl.client_tokens import oauth_tokens
 from minikafka.core.security.sasl.login_modules import (
     SCRAM_MODULE,
     LoginModule,
-    login_module,
     module_name,
+    parse_login_module,
 )
 
 _PROTOCOLS = {
@@ -151,7 +151,7 @@ def _find_login_module(settings: Mapping[str, str], needed: str) -> LoginModule:
     """Return the module in `sasl.jaas.config`, or else in the JAAS file of `KAFKA_OPTS`."""
     text = settings.get("sasl.jaas.config")
     if text:
-        return login_module(text)
+        return parse_login_module(text)
     location = java_configs(os.environ).get(JAAS_FILE)
     modules = [] if location is None else read_jaas_file(location).get("KafkaClient", [])
     if not modules:

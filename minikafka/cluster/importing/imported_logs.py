@@ -26,7 +26,7 @@ from minikafka.core.base.ids import (
     TopicPartition,
 )
 from minikafka.core.log.log_memory import LogMemory
-from minikafka.core.log.opening import loaded_segments
+from minikafka.core.log.opening import open_segments
 from minikafka.core.log.partition_log import PartitionLog
 from minikafka.core.log.producer_state import AppendOrigin
 from minikafka.core.log.recovery import write_compaction_checkpoint, write_log_start
@@ -95,7 +95,7 @@ def load_log(
     write_compaction_checkpoint(storage, name, _EVERYWHERE, ())
     if files and directory.log_start_offset > files[0].base_offset:
         write_log_start(storage, name, directory.log_start_offset)
-    segments = loaded_segments(storage, name, memory, repair=False)
+    segments = open_segments(storage, name, memory, repair=False)
     _refuse_damaged_log(directory, segments, storage)
     segments.repair()
     return PartitionLog(

@@ -16,7 +16,7 @@ from minikafka.core.base.config import ConfigError
 from minikafka.core.base.properties import decoded_text
 from minikafka.core.security.listener_configs import ListenerConfigs
 from minikafka.core.security.sasl.bearer_tokens import SignatureCheck, UnknownKey
-from minikafka.core.security.sasl.login_modules import login_module
+from minikafka.core.security.sasl.login_modules import parse_login_module
 
 if TYPE_CHECKING:
     import ssl
@@ -111,12 +111,12 @@ class ProviderKeys:
             logger.warning("the former keys stay in use: %s", error)
 
     def _use_key_set(self, data: bytes) -> None:
-        from minikafka.core.security.sasl.json_web_keys import signature_check
+        from minikafka.core.security.sasl.json_web_keys import build_signature_verifier
 
         if data == self._data:
             return
         try:
-            self._check = signature_check(decoded_text(data))
+            self._check = build_signature_verifier(decoded_text(data))
             self._data = data
         except ValueError as error:
             hint = "; use the jwks_uri that it names" if b'"jwks_uri"' in data else ""
@@ -143,7 +143,7 @@ def _provider_tls_context(configs: ListenerConfigs) -> ssl.SSLContext:
     from minikafka.broker.net.tls.client_context import client_context
 
     text = configs.prefixed_text("sasl.jaas.config", "OAUTHBEARER")
-    options = {} if text is None else login_module(text).options
+    options = {} if text is None else parse_login_module(text).options
     return client_context(ListenerConfigs("PROVIDER", (options,)))
 
 

@@ -23,8 +23,8 @@ from minikafka.core.security.sasl.bearer_tokens import (
     BearerUser,
     TokenRejected,
     TokenRules,
-    check_signed,
-    check_unsecured,
+    verify_signed_token,
+    verify_unsecured_token,
 )
 from minikafka.core.security.sasl.exchange import (
     AuthenticationRefused,
@@ -32,7 +32,7 @@ from minikafka.core.security.sasl.exchange import (
     PlainExchange,
     SaslExchange,
 )
-from minikafka.core.security.sasl.login_modules import login_module
+from minikafka.core.security.sasl.login_modules import parse_login_module
 from minikafka.core.security.sasl.sasl_session import SaslRequest, SaslSession
 from minikafka.core.security.sasl.scram_exchange import (
     SCRAM_MECHANISMS,
@@ -115,7 +115,7 @@ def token_validation_rules(configs: ListenerConfigs, release: str) -> TokenRules
 
 def _unsecured_rules(configs: ListenerConfigs) -> TokenRules:
     text = configs.prefixed_text("sasl.jaas.config", _MECHANISM)
-    options = {} if text is None else login_module(text).options
+    options = {} if text is None else parse_login_module(text).options
 
     def jaas_option(name: str) -> str:
         return options.get(_OPTION + name, "").strip()
@@ -272,7 +272,7 @@ class SaslListener:
         try:
             if mechanism == "PLAIN":
                 text = configs.prefixed_text(_JAAS, mechanism)
-                self._passwords = {} if text is None else login_module(text).passwords
+                self._passwords = {} if text is None else parse_login_module(text).passwords
             elif mechanism == "OAUTHBEARER":
                 is_ready = self._keys is not None or key_set_url(configs) is None
                 release = self._broker().config.release
@@ -285,8 +285,8 @@ class SaslListener:
             if self._rules is None:
                 raise TokenRejected("OAUTHBEARER was not enabled when the broker started")
             if self._keys is None:
-                return check_unsecured(token, self._rules, wall_ms)
-            return check_signed(token, self._rules, wall_ms, self._keys.check)
+                return verify_unsecured_token(token, self._rules, wall_ms)
+            return verify_signed_token(token, self._rules, wall_ms, self._keys.check)
         except TokenRejected as error:
             # The client gets no reason.
             logger.info("rejected an OAuth token: %s", error)
@@ -301,9 +301,9 @@ class SaslListener:
             password = self._link_users[name].encode()
             return ScramAccount(name, scram_credential(mechanism, password, salt))
         if is_token:
-            from minikafka.core.metadata.delegation_tokens import token_account
+            from minikafka.core.metadata.delegation_tokens import scram_account_for_token
 
             salt = self._chance.randbytes(_SALT_LENGTH)
-            return token_account(image, name, mechanism, salt)
+            return scram_account_for_token(image, name, mechanism, salt)
         credential = image.scram_credentials.get((name, mechanism))
         return None if credential is None else ScramAccount(name, credential)

@@ -205,13 +205,13 @@ class SecureListener:
             return
         from minikafka.core.security.tls.certificate_names import (
             NoMatchingRule,
+            apply_principal_mapping_rules,
             distinguished_name,
-            mapped_name,
         )
 
         rules = self._configs.text("ssl.principal.mapping.rules") or "DEFAULT"
         try:
-            name = mapped_name(distinguished_name(certificate), rules)
+            name = apply_principal_mapping_rules(distinguished_name(certificate), rules)
         except NoMatchingRule as error:
             connection.refuse(str(error))
         else:

@@ -7,7 +7,7 @@ import os
 from collections.abc import Iterator
 from pathlib import Path
 
-from minikafka.core.log.damage.own_files import is_log_name, is_own_file
+from minikafka.core.log.damage.own_files import is_log_name, is_partition_log_file
 
 _DEPTH_MAX = 2
 """The deepest files of a broker are in `set-aside/<partition>/`. The limit also ends a loop."""
@@ -40,7 +40,7 @@ def _scan(path: str, prefix: str, targets: set[Path]) -> Iterator[tuple[str, int
 
 
 def _belongs_to_log(name: str) -> bool:
-    return is_log_name(name.lstrip("+")) or is_own_file(name.lstrip("+"))
+    return is_log_name(name.lstrip("+")) or is_partition_log_file(name.lstrip("+"))
 
 
 def _check_symlink(link: Path, name: str, targets: set[Path]) -> None:

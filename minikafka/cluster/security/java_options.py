@@ -11,7 +11,7 @@ from minikafka.cluster.listeners.provider_keys import path_of_url
 from minikafka.core.base.config import ConfigError
 from minikafka.core.base.config_own import ALLOWED_URLS, JAAS_FILE
 from minikafka.core.base.properties import decoded_text
-from minikafka.core.security.sasl.login_modules import LoginModule, jaas_sections
+from minikafka.core.security.sasl.login_modules import LoginModule, parse_jaas_sections
 
 
 def java_configs(environment: Mapping[str, str]) -> dict[str, str]:
@@ -41,7 +41,9 @@ def read_jaas_file(location: str) -> dict[str, list[LoginModule]]:
         reason = error.strerror if isinstance(error, OSError) else error
         raise ConfigError(f"cannot read {JAAS_FILE}={location}: {reason}") from error
     known = {"/": os.sep, "user.dir": os.getcwd(), "user.home": os.path.expanduser("~")}
-    return jaas_sections(text, f"the JAAS file {path}", known | _system_properties(os.environ))
+    return parse_jaas_sections(
+        text, f"the JAAS file {path}", known | _system_properties(os.environ)
+    )
 
 
 def _system_properties(environment: Mapping[str, str]) -> dict[str, str]:

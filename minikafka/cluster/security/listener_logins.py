@@ -23,8 +23,8 @@ from minikafka.core.security.sasl.login_modules import (
     PLAIN_MODULE,
     SCRAM_MODULE,
     LoginModule,
-    login_module,
     module_name,
+    parse_login_module,
 )
 from minikafka.core.security.sasl.scram_exchange import SCRAM_MECHANISMS
 
@@ -155,7 +155,7 @@ class LoginPlan:
         """Return the module in the listener's config, or else in the JAAS file."""
         name = configs.prefixed_name(_JAAS, mechanism)
         if name in self._given:
-            module = login_module(self._given[name], name)
+            module = parse_login_module(self._given[name], name)
             needed = module_name(mechanism)
             if module.name != needed and (
                 mechanism == "PLAIN" or module.name not in _KAFKA_MODULES

@@ -12,7 +12,7 @@ from minikafka.core.base.addresses import ClientListener
 from minikafka.core.base.config import BROKER_KEYS, ConfigError
 from minikafka.core.base.config_authorizer import AUTHORIZER_KEYS
 from minikafka.core.base.config_own import ALLOWED_URLS, JAAS_FILE
-from minikafka.core.base.config_unused import missing_part
+from minikafka.core.base.config_unused import unimplemented_feature_of_config
 from minikafka.core.security.listener_configs import MECHANISMS, ListenerConfigs
 
 _PREFIX = "listener.name."
@@ -141,14 +141,16 @@ def _concerns_security(name: str, text: str, user_config: Mapping[str, str]) -> 
     if name.startswith(_PREFIX):
         return (
             (".ssl." in name or ".sasl." in name)
-            and not missing_part(name)
+            and not unimplemented_feature_of_config(name)
             and _ends_with_security_config(name)
         )
     if name in ("ssl.endpoint.identification.algorithm", "sasl.mechanism.controller.protocol"):
         return False
     is_default = name in BROKER_KEYS and text == (BROKER_KEYS[name].default or "")
     is_known = name in BROKER_KEYS and name.startswith(("ssl.", "sasl."))
-    return name == JAAS_FILE or (is_known and not is_default and not missing_part(name))
+    return name == JAAS_FILE or (
+        is_known and not is_default and not unimplemented_feature_of_config(name)
+    )
 
 
 def _ends_with_security_config(name: str) -> bool:

@@ -22,11 +22,11 @@ from minikafka.core.log.storage import Storage
 from minikafka.core.metadata.controller import PRODUCER_ID_BLOCK_COUNT
 from minikafka.core.metadata.image import MetadataImage
 from minikafka.core.metadata.image_parts import PartitionImage, TopicImage
-from minikafka.core.metadata.leadership import fence_changes
+from minikafka.core.metadata.leadership import partition_changes_on_fence
 from minikafka.core.metadata.metadata_records import BrokerFenced, encode_record
 from minikafka.core.metadata.snapshot import image_records
 from minikafka.core.quorum.control import kraft_version_record, voters_record
-from minikafka.core.quorum.snapshots import SnapshotId, SnapshotStore, snapshot_bytes
+from minikafka.core.quorum.snapshots import SnapshotId, SnapshotStore, encode_snapshot
 from minikafka.core.quorum.state_store import ElectionState, QuorumStateStore
 from minikafka.core.quorum.voters import VoterSet
 from minikafka.core.records.record_parser import DecodedRecord
@@ -43,7 +43,9 @@ def fence_all_except(image: MetadataImage, running: Iterable[BrokerId]) -> Metad
     for broker_id, broker in sorted(image.brokers.items()):
         if broker_id not in alive and not broker.fenced:
             fenced = BrokerFenced(broker_id, broker.broker_epoch)
-            image, _ = image.apply([*fence_changes(image, broker_id), fenced], image.offset)
+            image, _ = image.apply(
+                [*partition_changes_on_fence(image, broker_id), fenced], image.offset
+            )
     return image
 
 
@@ -97,7 +99,7 @@ def metadata_checkpoint(
     if not voters.is_static:
         control = [kraft_version_record(1, timestamp_ms), voters_record(voters, timestamp_ms)]
     payloads = [encode_record(record) for record in image_records(image)]
-    return snapshot_bytes(payloads, SnapshotId(image.offset, epoch), timestamp_ms, control)
+    return encode_snapshot(payloads, SnapshotId(image.offset, epoch), timestamp_ms, control)
 
 
 def store_metadata(storage: Storage, end_offset: Offset, epoch: int, checkpoint: bytes) -> None:

@@ -20,7 +20,7 @@ S = TypeVar("S", bound=str)
 _CO_COROUTINE = 0x80
 
 
-def one_of(name: str, given: object, options: Sequence[S]) -> S:
+def one_of(name: str, value: object, options: Sequence[S]) -> S:
     """Return the option that is given, in any letter case and with `_` for `-`.
 
     Raises:
@@ -30,9 +30,9 @@ def one_of(name: str, given: object, options: Sequence[S]) -> S:
     'kafka-python'
     """
     for option in options:
-        if isinstance(given, str) and _normalize_option(given) == _normalize_option(option):
+        if isinstance(value, str) and _normalize_option(value) == _normalize_option(option):
             return option
-    raise ValueError(f"{name} must be {format_list(map(repr, options), 'or')}, not {given!r}")
+    raise ValueError(f"{name} must be {format_list(map(repr, options), 'or')}, not {value!r}")
 
 
 def is_async(function: Callable[..., Any]) -> bool:
@@ -50,7 +50,7 @@ def checks_arguments(target: C) -> C:
     The annotations define the types. Those that `_TYPES` does not list are not checked.
     """
     if isinstance(target, FunctionType):
-        return _wrap_with_checks(target, _checks_from_annotations(target))  # type: ignore[return-value]  # wraps it
+        return _wrap_with_type_checks(target, _type_checks_from_annotations(target))  # type: ignore[return-value]  # wraps it
     cls: Any = target
     members: dict[str, object] = {}
     for base in reversed(cls.__mro__[:-1]):
@@ -58,9 +58,11 @@ def checks_arguments(target: C) -> C:
     for name, method in members.items():
         if isinstance(method, FunctionType) and (name == "__init__" or name[0] != "_"):
             # A wrapper leaves the checks to the method that it calls.
-            checks = {} if hasattr(method, "__wrapped__") else _checks_from_annotations(method)
+            checks = (
+                {} if hasattr(method, "__wrapped__") else _type_checks_from_annotations(method)
+            )
             if checks:
-                setattr(cls, name, _wrap_with_checks(method, checks))
+                setattr(cls, name, _wrap_with_type_checks(method, checks))
     return target
 
 
@@ -122,22 +124,26 @@ _TYPES: Mapping[str, _Check] = {
 }
 
 
-def _checks_from_annotations(method: FunctionType) -> dict[str, _Check]:
+def _type_checks_from_annotations(method: FunctionType) -> dict[str, _Check]:
     """Return a check for each argument whose annotation is in `_TYPES`, perhaps with None."""
     checks = {}
     for name, annotation in method.__annotations__.items():
-        check = None if name == "return" else _TYPES.get(annotation.removesuffix(" | None"))
-        if check is not None:
-            checks[name] = check
+        check_argument_types = (
+            None if name == "return" else _TYPES.get(annotation.removesuffix(" | None"))
+        )
+        if check_argument_types is not None:
+            checks[name] = check_argument_types
     return checks
 
 
-def _wrap_with_checks(method: FunctionType, checks: Mapping[str, _Check]) -> Callable[..., Any]:
+def _wrap_with_type_checks(
+    method: FunctionType, checks: Mapping[str, _Check]
+) -> Callable[..., Any]:
     names = method.__code__.co_varnames[: method.__code__.co_argcount]
     nullable = [name for name in checks if method.__annotations__[name].endswith(" | None")]
 
-    def check(given: tuple[object, ...], named: Mapping[str, object]) -> None:
-        for name, value in (*zip(names, given, strict=False), *named.items()):
+    def check_argument_types(args: tuple[object, ...], kwargs: Mapping[str, object]) -> None:
+        for name, value in (*zip(names, args, strict=False), *kwargs.items()):
             if name in checks and not (value is None and name in nullable):
                 fits, wanted = checks[name]
                 if not fits(value):
@@ -147,14 +153,14 @@ def _wrap_with_checks(method: FunctionType, checks: Mapping[str, _Check]) -> Cal
 
         @wraps(method)
         async def async_wrapper(*given: Any, **named: Any) -> Any:
-            check(given, named)
+            check_argument_types(given, named)
             return await method(*given, **named)
 
         return async_wrapper
 
     @wraps(method)
     def sync_wrapper(*given: Any, **named: Any) -> Any:
-        check(given, named)
+        check_argument_types(given, named)
         return method(*given, **named)
 
     return sync_wrapper

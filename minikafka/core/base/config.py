@@ -26,7 +26,7 @@ from minikafka.core.base.config_keys import (
     ConfigType,
     ConfigValue,
     UpdateMode,
-    double_text,
+    format_java_double,
 )
 from minikafka.core.base.config_own import OWN_KEYS
 from minikafka.core.base.config_topics import (
@@ -34,7 +34,7 @@ from minikafka.core.base.config_topics import (
     TOPIC_KEYS,
     TOPIC_SYNONYMS,
     Synonym,
-    topic_keys,
+    topic_config_keys,
 )
 
 _JITTER = "log.roll.jitter.ms"
@@ -86,25 +86,25 @@ def _check_consistency(value: _Value) -> None:
     Raises:
         ConfigError: two configs contradict each other.
     """
-    if _int_value(value, _JITTER) < 0:
+    if _get_int_config(value, _JITTER) < 0:
         raise ConfigError(f"requirement failed: {_JITTER} must be greater than or equal to 0")
-    cleaners = _int_value(value, _CLEANERS)
+    cleaners = _get_int_config(value, _CLEANERS)
     if cleaners == 0:
         raise ConfigError("/ by zero")
-    if _int_value(value, _BUFFER) // cleaners <= _MIB:
+    if _get_int_config(value, _BUFFER) // cleaners <= _MIB:
         raise ConfigError(
             f"requirement failed: {_BUFFER} must be at least 1MB per cleaner thread."
         )
-    if 0 < _int_value(value, _QUEUED) < _int_value(value, _REQUEST):
+    if 0 < _get_int_config(value, _QUEUED) < _get_int_config(value, _REQUEST):
         raise ConfigError(
             f"requirement failed: {_QUEUED} must be larger or equal to {_REQUEST}"
         )
     _check_cordoned_log_dirs(value)
     _check_per_ip_limits(value)
     for low, name, high in _INTERVALS:
-        if _int_value(value, name) > _int_value(value, high):
+        if _get_int_config(value, name) > _get_int_config(value, high):
             raise ConfigError(f"{name} must be less than or equal to {high}")
-        if _int_value(value, name) < _int_value(value, low):
+        if _get_int_config(value, name) < _get_int_config(value, low):
             raise ConfigError(f"{name} must be greater than or equal to {low}")
 
 
@@ -137,7 +137,7 @@ def _check_per_ip_limits(value: _Value) -> None:
         )
 
 
-def _int_value(value: _Value, name: str) -> int:
+def _get_int_config(value: _Value, name: str) -> int:
     """Return an integer config; 0 if it is null."""
     number = value(name)
     return number if isinstance(number, int) else 0
@@ -152,7 +152,7 @@ def _parse_broker_value(name: str, text: str | None) -> ConfigValue:
 def config_text(value: str | int | float | bool) -> str:
     """Return a config value as Kafka writes it: `true`, not `True`."""
     if isinstance(value, float):
-        return double_text(value)
+        return format_java_double(value)
     return str(value).lower() if isinstance(value, bool) else str(value)
 
 
@@ -286,16 +286,20 @@ class BrokerConfig(Struct, frozen=True):
 
     @classmethod
     @lru_cache(maxsize=_CACHED_COUNT)
-    def _parse_cached(cls, explicit: tuple[tuple[str, str], ...], release: str) -> BrokerConfig:
+    def _parse_cached(
+        cls, explicit_configs: tuple[tuple[str, str], ...], release: str
+    ) -> BrokerConfig:
         values: dict[str, Any] = dict(_BROKER_DEFAULTS)
-        for name, text in explicit:
+        for name, text in explicit_configs:
             key = BROKER_KEYS.get(name) or OWN_KEYS.get(name)
             if key is None:
                 continue
             value = key.parse(text)
             if key.attribute in values:
                 values[key.attribute] = value
-        config = cls(explicit=MappingProxyType(dict(explicit)), release=release, **values)
+        config = cls(
+            explicit=MappingProxyType(dict(explicit_configs)), release=release, **values
+        )
         config._check_consistency()
         return config
 
@@ -436,7 +440,7 @@ class LogConfig(Struct, frozen=True):
         for name in overrides:
             if name not in TOPIC_KEYS and name not in FORMER_TOPIC_KEYS:
                 raise ConfigError(f"Unknown topic config name: {name}")
-        keys = topic_keys(broker.release)
+        keys = topic_config_keys(broker.release)
         values: dict[str, Any] = {}
         for name, newest in TOPIC_KEYS.items():
             given = overrides.get(name)

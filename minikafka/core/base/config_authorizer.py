@@ -29,32 +29,34 @@ class AuthorizerConfig(Struct, frozen=True):
     allow_everyone_if_no_acl_found: bool
 
 
-def authorizer_config(given: Mapping[str, str]) -> AuthorizerConfig | None:
+def authorizer_config(broker_configs: Mapping[str, str]) -> AuthorizerConfig | None:
     """Return the configs of the authorizer, or None if a broker has none.
 
     Args:
-        given: all configs of the broker that are set.
+        broker_configs: all configs of the broker that are set.
 
     Raises:
         ConfigError: the class is not Kafka's authorizer, or a super user is invalid.
     """
-    name = given.get(_CLASS, "").strip()
+    name = broker_configs.get(_CLASS, "").strip()
     if not name:
         return None
     if name not in (_STANDARD, _WITH_ZOOKEEPER):
         raise ConfigError(
             f"{_CLASS} must be {_STANDARD} or empty, not {name}: brokers run no Java classes"
         )
-    builder = given.get(_BUILDER, "").strip()
+    builder = broker_configs.get(_BUILDER, "").strip()
     if builder and not builder.endswith(".DefaultKafkaPrincipalBuilder"):
         raise ConfigError(
             f"{_BUILDER} must be left out, not {builder}: brokers run no Java classes"
         )
-    users = frozenset(filter(None, map(str.strip, given.get(_SUPER_USERS, "").split(";"))))
+    users = frozenset(
+        filter(None, map(str.strip, broker_configs.get(_SUPER_USERS, "").split(";")))
+    )
     for user in sorted(users):
         if ":" not in user:
             raise ConfigError(
                 f"{_SUPER_USERS}: expected a string in format principalType:principalName "
                 f"but got {user}"
             )
-    return AuthorizerConfig(users, given.get(_ALLOW, "").strip().lower() == "true")
+    return AuthorizerConfig(users, broker_configs.get(_ALLOW, "").strip().lower() == "true")

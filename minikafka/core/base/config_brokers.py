@@ -1,13 +1,13 @@
 """The broker configs of Apache Kafka 4.4: names, types, defaults, valid values.
 
-`config_keys.read_table` describes the format. Most of these configs have no effect here; they
+`config_keys.parse_config_key_table` describes the format. Most of these configs have no effect here; they
 are accepted and described so that configs and tools for Kafka work. Counterpart:
 kafka.server.KafkaConfig; kafka.server.DynamicBrokerConfig (KIP-226).
 """
 
 from __future__ import annotations
 
-from minikafka.core.base.config_keys import read_table
+from minikafka.core.base.config_keys import parse_config_key_table
 
 _TABLE = """
 remote.log.storage.system.enable BOOLEAN false R
@@ -402,8 +402,8 @@ follower.replication.throttled.rate LONG 9223372036854775807 C 0..
 replica.alter.log.dirs.io.max.bytes.per.second LONG 9223372036854775807 C 0..
 """
 
-BROKER_KEYS = read_table(_TABLE + _EARLIER)
+BROKER_KEYS = parse_config_key_table(_TABLE + _EARLIER)
 """All broker configs by name, in Kafka's order of definition, then some of earlier releases."""
 
-DYNAMIC_KEYS = read_table(_DYNAMIC)
+DYNAMIC_KEYS = parse_config_key_table(_DYNAMIC)
 """Broker configs that can only be set while the broker runs (KIP-73)."""

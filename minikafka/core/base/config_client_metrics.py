@@ -8,7 +8,7 @@ from __future__ import annotations
 import re
 from collections.abc import Mapping
 
-from minikafka.core.base.config_keys import ConfigError, ConfigValue, read_table
+from minikafka.core.base.config_keys import ConfigError, ConfigValue, parse_config_key_table
 
 _TABLE = """
 metrics LIST "" C unique
@@ -16,7 +16,7 @@ interval.ms INT 300000 C
 match LIST "" C unique
 """
 
-CLIENT_METRICS_KEYS = read_table(_TABLE)
+CLIENT_METRICS_KEYS = parse_config_key_table(_TABLE)
 """All configs of a subscription by name."""
 
 _INTERVAL = "interval.ms"
@@ -63,10 +63,10 @@ def check_client_metrics(name: str, overrides: Mapping[str, str]) -> None:
             f"Invalid value {values[_INTERVAL]} for {_INTERVAL}, interval must be between "
             f"{_INTERVAL_MS[0]} and {_INTERVAL_MS[-1]} (1 hour)"
         )
-    match_patterns(values[_MATCH])
+    parse_match_patterns(values[_MATCH])
 
 
-def match_patterns(match: ConfigValue) -> dict[str, re.Pattern[str]]:
+def parse_match_patterns(match: ConfigValue) -> dict[str, re.Pattern[str]]:
     """Return the pattern of each attribute in a `match` config.
 
     Raises:

@@ -13,7 +13,7 @@ from types import MappingProxyType
 
 from minikafka.core.base.config import BrokerConfig
 from minikafka.core.base.config_brokers import BROKER_KEYS
-from minikafka.core.base.config_keys import ConfigError, ConfigValue, read_table
+from minikafka.core.base.config_keys import ConfigError, ConfigValue, parse_config_key_table
 
 _TABLE = """
 consumer.session.timeout.ms INT 45000 C 1..
@@ -45,7 +45,7 @@ errors.deadletterqueue.topic.name STRING "" C
 errors.deadletterqueue.copy.record.enable BOOLEAN false C
 """
 
-GROUP_KEYS = read_table(_TABLE)
+GROUP_KEYS = parse_config_key_table(_TABLE)
 """All group configs by name, in Kafka's order."""
 
 _ASSIGNOR = "streams.assignor.name"
@@ -68,7 +68,7 @@ GROUP_SYNONYMS: Mapping[str, str] = MappingProxyType(
 """The broker config that is the default of a group config; some group configs have none."""
 
 
-def group_default(broker: BrokerConfig, name: str) -> str | None:
+def group_config_default(broker: BrokerConfig, name: str) -> str | None:
     """Return the text of a group config for groups that do not set it."""
     synonym = GROUP_SYNONYMS.get(name)
     text = GROUP_KEYS[name].default if synonym is None else broker.text(synonym)
@@ -86,18 +86,18 @@ def resolve_group_config(
     Raises:
         ConfigError: a name is not a group config, or a value is invalid.
     """
-    return _resolve_cached(broker, tuple(overrides.items()))
+    return _resolve_group_config_cached(broker, tuple(overrides.items()))
 
 
 @lru_cache(maxsize=_CACHED_COUNT)
-def _resolve_cached(
+def _resolve_group_config_cached(
     broker: BrokerConfig, overrides: tuple[tuple[str, str], ...]
 ) -> Mapping[str, ConfigValue]:
     given = _parse_overrides(dict(overrides))
     values: dict[str, ConfigValue] = {}
     for name, key in GROUP_KEYS.items():
         if name not in given:
-            values[name] = key.parse(group_default(broker, name))
+            values[name] = key.parse(group_config_default(broker, name))
             continue
         value = given[name]
         low, high = _allowed_bounds(broker, name)
@@ -109,19 +109,19 @@ def _resolve_cached(
     return MappingProxyType(values)
 
 
-def duration_ms(reset: str) -> int | None:
+def parse_reset_duration_ms(auto_offset_reset: str) -> int | None:
     """Return the duration in `share.auto.offset.reset`; None unless it is `by_duration:`.
 
     Counterpart: ShareGroupAutoOffsetResetStrategy.
 
     >>> (
-    ...     duration_ms("by_duration:P1DT2H"),
-    ...     duration_ms("by_duration:PT0.5S"),
-    ...     duration_ms("latest"),
+    ...     parse_reset_duration_ms("by_duration:P1DT2H"),
+    ...     parse_reset_duration_ms("by_duration:PT0.5S"),
+    ...     parse_reset_duration_ms("latest"),
     ... )
     (93600000, 500, None)
     """
-    match = _BY_DURATION.fullmatch(reset)
+    match = _BY_DURATION.fullmatch(auto_offset_reset)
     if match is None:
         return None
     parts = zip(match.groups(), _UNITS_MS, strict=True)

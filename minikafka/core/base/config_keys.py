@@ -63,10 +63,10 @@ _DIGITS_MAX = 1000
 """Bounds the time for reading a number."""
 
 
-def double_text(value: float) -> str:
+def format_java_double(value: float) -> str:
     """Return a number as Java's Double.toString writes it.
 
-    >>> [double_text(number) for number in (0.5, 1e7, 0.00012, float("inf"))]
+    >>> [format_java_double(number) for number in (0.5, 1e7, 0.00012, float("inf"))]
     ['0.5', '1.0E7', '1.2E-4', 'Infinity']
     """
     if not math.isfinite(value):
@@ -135,14 +135,14 @@ class ConfigKey(Struct, frozen=True):
         """True if the items of this list must be different and not empty."""
         return self.valid.endswith("unique") or "in:" in self.valid
 
-    def _convert_to_type(self, given: str) -> ConfigValue:
-        text = given.strip()
+    def _convert_to_type(self, raw_text: str) -> ConfigValue:
+        text = raw_text.strip()
         if self.type in _BITS:
             return self._parse_integer(text)
         if self.type is ConfigType.BOOLEAN:
             if text.lower() not in ("true", "false"):
                 raise self._invalid_value_error(
-                    given, "Expected value to be either true or false"
+                    raw_text, "Expected value to be either true or false"
                 )
             return text.lower() == "true"
         if self.type is ConfigType.DOUBLE:
@@ -173,7 +173,7 @@ class ConfigKey(Struct, frozen=True):
         if not rule:
             return
         if isinstance(value, tuple) and self._requires_unique_items:
-            self._check_items(value, rule)
+            self._check_list_items(value, rule)
         elif ".." in rule and isinstance(value, (int, float)):
             self._check_range(value, rule)
         elif "in:" in rule:
@@ -183,7 +183,7 @@ class ConfigKey(Struct, frozen=True):
                 f"Invalid value {value} for configuration {self.name}: String must be non-empty"
             )
         elif rule == "replicas" and isinstance(value, tuple):
-            self._check_replicas(value)
+            self._check_throttled_replicas(value)
 
     def _check_range(self, value: float, rule: str) -> None:
         bounds, _, special = rule.partition("|")
@@ -198,7 +198,7 @@ class ConfigKey(Struct, frozen=True):
         elif high and value > float(high):
             raise self._invalid_value_error(value, f"Value must be no more than {high}")
 
-    def _check_items(self, value: tuple[str, ...], rule: str) -> None:
+    def _check_list_items(self, value: tuple[str, ...], rule: str) -> None:
         choices = rule.partition("in:")[2].replace(",", ", ")
         if rule.startswith("!") and not value:
             wanted = f"[{choices}]" if choices else "any non-empty value"
@@ -221,7 +221,7 @@ class ConfigKey(Struct, frozen=True):
                 value, f"String must be one of{hint}: {', '.join(choices)}"
             )
 
-    def _check_replicas(self, value: tuple[str, ...]) -> None:
+    def _check_throttled_replicas(self, value: tuple[str, ...]) -> None:
         if value in ((), ("*",)):
             return
         for item in value:
@@ -234,11 +234,11 @@ class ConfigKey(Struct, frozen=True):
                 )
 
     def _invalid_value_error(self, value: object, reason: str) -> ConfigError:
-        value = double_text(value) if isinstance(value, float) else value
+        value = format_java_double(value) if isinstance(value, float) else value
         return ConfigError(f"Invalid value {value} for configuration {self.name}: {reason}")
 
 
-def read_table(table: str) -> Mapping[str, ConfigKey]:
+def parse_config_key_table(table: str) -> Mapping[str, ConfigKey]:
     """Parse a table with one config per line, `name type default mode [rule]`.
 
     As default, `~` is null, `!` is required and `""` is empty. The mode is a value of

@@ -35,40 +35,40 @@ class _Endpoint(Struct, frozen=True):
 
 
 def client_listeners(
-    given: Mapping[str, str], advertised_host: str | None = None
+    broker_configs: Mapping[str, str], advertised_host: str | None = None
 ) -> tuple[ClientListener, ...]:
     """Return the listeners for clients that these configs define.
 
     There are none if no config names a listener, and none on a node that is only a controller.
 
     Args:
-        given: the text of the configs that are set, by Kafka's names.
+        broker_configs: the text of the configs that are set, by Kafka's names.
         advertised_host: replaces the host that clients get from each listener.
 
     Raises:
         ConfigError: the configs are malformed or contradict each other.
     """
-    if not any(name in given for name in LISTENER_CONFIGS):
+    if not any(name in broker_configs for name in LISTENER_CONFIGS):
         return ()
-    listeners = _parse_listeners(given)
+    listeners = _parse_listeners(broker_configs)
     names = [endpoint.name for endpoint in listeners]
-    roles = _config_list(given, "process.roles")
-    for_controllers = _config_list(given, _CONTROLLERS)
-    if _LISTENERS in given:
-        _check_roles(roles, names, for_controllers)
-    for_brokers = _inter_broker_name(given)
+    roles = _parse_list_config(broker_configs, "process.roles")
+    controller_listener_names = _parse_list_config(broker_configs, _CONTROLLERS)
+    if _LISTENERS in broker_configs:
+        _check_process_roles(roles, names, controller_listener_names)
+    for_brokers = _inter_broker_listener_name(broker_configs)
     if roles == ["controller"]:
         return ()
     advertised_endpoints = {
-        endpoint.name: endpoint for endpoint in _parse_endpoints(given, _ADVERTISED)
+        endpoint.name: endpoint for endpoint in _parse_endpoints(broker_configs, _ADVERTISED)
     }
-    shown = advertised_endpoints.values() if _ADVERTISED in given else listeners
+    shown = advertised_endpoints.values() if _ADVERTISED in broker_configs else listeners
     advertised = {
         endpoint.name: endpoint.host
         for endpoint in shown
-        if endpoint.name not in for_controllers
+        if endpoint.name not in controller_listener_names
     }
-    _check_advertised(list(advertised), names, for_brokers)
+    _check_advertised_listeners(list(advertised), names, for_brokers)
     if advertised_host is None and "0.0.0.0" in advertised.values():
         raise ConfigError(
             "advertised.listeners cannot use the nonroutable meta-address 0.0.0.0. "
@@ -86,36 +86,43 @@ def client_listeners(
             endpoint.protocol,
             is_advertised=endpoint.name in advertised,
         )
-        if endpoint.name not in for_controllers:
+        if endpoint.name not in controller_listener_names:
             for_clients.append(listener)
     return tuple(for_clients)
 
 
-def controller_listener(given: Mapping[str, str]) -> tuple[str, int] | None:
+def controller_listener(broker_configs: Mapping[str, str]) -> tuple[str, int] | None:
     """Return host and port of the first listener for controllers, or None.
 
     Raises:
         ConfigError: the configs are malformed.
     """
-    for_controllers = _config_list(given, _CONTROLLERS)
+    controller_listener_names = _parse_list_config(broker_configs, _CONTROLLERS)
     ends = (
-        {endpoint.name: endpoint for endpoint in _parse_listeners(given)}
-        if _LISTENERS in given
+        {endpoint.name: endpoint for endpoint in _parse_listeners(broker_configs)}
+        if _LISTENERS in broker_configs
         else {}
     )
     return next(
-        ((ends[name].host, ends[name].port) for name in for_controllers if name in ends), None
+        (
+            (ends[name].host, ends[name].port)
+            for name in controller_listener_names
+            if name in ends
+        ),
+        None,
     )
 
 
-def secured_controller_listener(given: Mapping[str, str], host: str) -> ClientListener | None:
+def secured_controller_listener(
+    broker_configs: Mapping[str, str], host: str
+) -> ClientListener | None:
     """Return the first listener for controllers, at `host`, if it has TLS or SASL.
 
     Raises:
         ConfigError: the configs are malformed.
     """
-    name = next(iter(_config_list(given, _CONTROLLERS)), "").upper()
-    protocol = _parse_protocol_map(given).get(name) if name else "PLAINTEXT"
+    name = next(iter(_parse_list_config(broker_configs, _CONTROLLERS)), "").upper()
+    protocol = _parse_protocol_map(broker_configs).get(name) if name else "PLAINTEXT"
     if protocol is None:
         raise ConfigError(
             f"Controller listener with name {name} defined in {_CONTROLLERS} not found in "
@@ -128,41 +135,50 @@ def secured_controller_listener(given: Mapping[str, str], host: str) -> ClientLi
     )
 
 
-def has_secured_listener(given: Mapping[str, str]) -> bool:
+def has_secured_listener(broker_configs: Mapping[str, str]) -> bool:
     """Return True if `listeners` has a listener for clients with TLS or SASL, or of unknown kind.
 
     Raises:
         ConfigError: `listener.security.protocol.map` is malformed.
     """
-    protocols = _parse_protocol_map(given)
-    for_controllers = _config_list(given, _CONTROLLERS)
-    names = [item.partition(":")[0].upper() for item in _config_list(given, _LISTENERS)]
-    return _LISTENERS in given and any(
-        protocols.get(name) != "PLAINTEXT" for name in names if name not in for_controllers
+    protocols = _parse_protocol_map(broker_configs)
+    controller_listener_names = _parse_list_config(broker_configs, _CONTROLLERS)
+    names = [
+        item.partition(":")[0].upper()
+        for item in _parse_list_config(broker_configs, _LISTENERS)
+    ]
+    return _LISTENERS in broker_configs and any(
+        protocols.get(name) != "PLAINTEXT"
+        for name in names
+        if name not in controller_listener_names
     )
 
 
-def listener_protocols(given: Mapping[str, str]) -> dict[str, str]:
+def listener_protocols(broker_configs: Mapping[str, str]) -> dict[str, str]:
     """Return the security protocol of each of the `listeners`, by its name.
 
     Raises:
         ConfigError: the configs are malformed.
     """
-    return {endpoint.name: endpoint.protocol for endpoint in _parse_listeners(given)}
+    return {endpoint.name: endpoint.protocol for endpoint in _parse_listeners(broker_configs)}
 
 
-def _config_text(given: Mapping[str, str], name: str) -> str:
-    return given.get(name, BROKER_KEYS[name].default or "")
+def _get_config_text(broker_configs: Mapping[str, str], name: str) -> str:
+    return broker_configs.get(name, BROKER_KEYS[name].default or "")
 
 
-def _config_list(given: Mapping[str, str], name: str) -> list[str]:
-    return [item.strip() for item in _config_text(given, name).split(",") if item.strip()]
+def _parse_list_config(broker_configs: Mapping[str, str], name: str) -> list[str]:
+    return [
+        item.strip()
+        for item in _get_config_text(broker_configs, name).split(",")
+        if item.strip()
+    ]
 
 
-def _parse_protocol_map(given: Mapping[str, str]) -> dict[str, str]:
+def _parse_protocol_map(broker_configs: Mapping[str, str]) -> dict[str, str]:
     """Return the protocol of each listener name, both in upper case."""
     protocols = {}
-    for item in _config_list(given, _PROTOCOLS):
+    for item in _parse_list_config(broker_configs, _PROTOCOLS):
         name, colon, protocol = item.rpartition(":")
         if not colon:
             raise ConfigError(
@@ -173,39 +189,44 @@ def _parse_protocol_map(given: Mapping[str, str]) -> dict[str, str]:
         if protocol.upper() not in _SECURITY_PROTOCOLS:
             raise ConfigError(f"Invalid security protocol `{protocol}` defined in {_PROTOCOLS}")
         protocols[name.strip().upper()] = protocol.upper()
-    if _PROTOCOLS not in given:
+    if _PROTOCOLS not in broker_configs:
         # Listeners for controllers are plaintext if no listener is named after another protocol.
-        for_controllers = _config_list(given, _CONTROLLERS)
-        names = [item.partition(":")[0].upper() for item in _config_list(given, _LISTENERS)]
-        if not any(name in _SECURITY_PROTOCOLS[1:] for name in (*for_controllers, *names)):
-            protocols |= dict.fromkeys(for_controllers, "PLAINTEXT")
+        controller_listener_names = _parse_list_config(broker_configs, _CONTROLLERS)
+        names = [
+            item.partition(":")[0].upper()
+            for item in _parse_list_config(broker_configs, _LISTENERS)
+        ]
+        if not any(
+            name in _SECURITY_PROTOCOLS[1:] for name in (*controller_listener_names, *names)
+        ):
+            protocols |= dict.fromkeys(controller_listener_names, "PLAINTEXT")
     return protocols
 
 
-def _inter_broker_name(given: Mapping[str, str]) -> str:
+def _inter_broker_listener_name(broker_configs: Mapping[str, str]) -> str:
     """Return the name of the listener over which Kafka's brokers reach each other.
 
     DIVERGENCE(inter-broker-listener): this only checks it.
     """
-    name = given.get(_INTER_BROKER, "").upper()
+    name = broker_configs.get(_INTER_BROKER, "").upper()
     if not name:
-        return _config_text(given, _INTER_BROKER_PROTOCOL)
-    if _INTER_BROKER_PROTOCOL in given:
+        return _get_config_text(broker_configs, _INTER_BROKER_PROTOCOL)
+    if _INTER_BROKER_PROTOCOL in broker_configs:
         raise ConfigError(
             f"Only one of {_INTER_BROKER} and {_INTER_BROKER_PROTOCOL} should be set."
         )
-    if name not in _parse_protocol_map(given):
+    if name not in _parse_protocol_map(broker_configs):
         raise ConfigError(
             f"Listener with name {name} defined in {_INTER_BROKER} not found in {_PROTOCOLS}."
         )
     return name
 
 
-def _parse_endpoints(given: Mapping[str, str], config: str) -> list[_Endpoint]:
-    text = _config_text(given, config)
-    protocols = _parse_protocol_map(given)
+def _parse_endpoints(broker_configs: Mapping[str, str], config: str) -> list[_Endpoint]:
+    text = _get_config_text(broker_configs, config)
+    protocols = _parse_protocol_map(broker_configs)
     endpoints = []
-    for item in _config_list(given, config):
+    for item in _parse_list_config(broker_configs, config):
         parts = _URI.fullmatch(item)
         reason = f"Unable to parse {item} to a broker endpoint"
         if parts is not None:
@@ -223,12 +244,12 @@ def _parse_endpoints(given: Mapping[str, str], config: str) -> list[_Endpoint]:
     return endpoints
 
 
-def _parse_listeners(given: Mapping[str, str]) -> list[_Endpoint]:
-    endpoints = _parse_endpoints(given, _LISTENERS)
+def _parse_listeners(broker_configs: Mapping[str, str]) -> list[_Endpoint]:
+    endpoints = _parse_endpoints(broker_configs, _LISTENERS)
     for port in dict.fromkeys(endpoint.port for endpoint in endpoints if endpoint.port):
         hosts = [endpoint.host for endpoint in endpoints if endpoint.port == port]
         if len(hosts) > 1:
-            _check_shared_port(port, hosts, _config_text(given, _LISTENERS))
+            _check_shared_port(port, hosts, _get_config_text(broker_configs, _LISTENERS))
     return endpoints
 
 
@@ -254,15 +275,17 @@ def _check_shared_port(port: int, hosts: list[str], text: str) -> None:
         )
 
 
-def _check_roles(roles: list[str], names: list[str], for_controllers: list[str]) -> None:
+def _check_process_roles(
+    roles: list[str], names: list[str], controller_listener_names: list[str]
+) -> None:
     """Check that a node has listeners for controllers exactly if it is a controller."""
-    listed = [name for name in for_controllers if name in names]
+    listed = [name for name in controller_listener_names if name in names]
     if "controller" in roles and not listed:
         raise ConfigError(
             f"{_CONTROLLERS} must contain at least one value appearing in the 'listeners' "
             "configuration when running the KRaft controller role"
         )
-    if "controller" in roles and listed != for_controllers:
+    if "controller" in roles and listed != controller_listener_names:
         raise ConfigError(
             f"{_CONTROLLERS} must only contain values appearing in the 'listeners' configuration "
             "when running the KRaft controller role"
@@ -279,7 +302,9 @@ def _check_roles(roles: list[str], names: list[str], for_controllers: list[str])
         )
 
 
-def _check_advertised(advertised: list[str], names: list[str], for_brokers: str) -> None:
+def _check_advertised_listeners(
+    advertised: list[str], names: list[str], for_brokers: str
+) -> None:
     """Check that clients and other brokers get addresses of listeners that exist."""
     if not advertised:
         raise ConfigError(

@@ -74,9 +74,9 @@ def _is_listener_config(name: str) -> bool:
     return rest in BROKER_KEYS or rest.partition(".")[2] in BROKER_KEYS
 
 
-def _closest_name(name: str, known: Iterable[str]) -> str | None:
+def _closest_name(name: str, known_names: Iterable[str]) -> str | None:
     plain = name.strip().lower().replace("_", ".").replace("-", ".")
-    names = list(known)
+    names = list(known_names)
     if plain in names:
         return plain
     near = get_close_matches(plain, names, n=1, cutoff=_RESEMBLANCE)

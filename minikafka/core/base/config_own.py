@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from minikafka.core.base.config_keys import read_table
+from minikafka.core.base.config_keys import parse_config_key_table
 
 # System properties of Java. The command line takes them from KAFKA_OPTS.
 JAAS_FILE = "java.security.auth.login.config"
@@ -17,7 +17,7 @@ LIKE_ZOOKEEPER = "zookeeper.errors.enable"
 COMPARES_REPLICAS = "replica.comparison.enable"
 """False lets a broker that starts from files lead and vote with them unchecked, as in Kafka."""
 
-OWN_KEYS = read_table(f"""
+OWN_KEYS = parse_config_key_table(f"""
 log.memory.max.bytes LONG ~ R 0..
 {REGISTERS} BOOLEAN true R
 {LIKE_ZOOKEEPER} BOOLEAN false R

@@ -3,7 +3,7 @@
 `config` resolves them. Counterpart: org.apache.kafka.storage.internals.log.LogConfig,
 ServerTopicConfigSynonyms.
 
-`topic_keys` returns the configs of one release, so that a cluster with an older `version`
+`topic_config_keys` returns the configs of one release, so that a cluster with an older `version`
 rejects the topic configs that this release lacks.
 """
 
@@ -15,7 +15,7 @@ from types import MappingProxyType
 
 from msgspec import Struct
 
-from minikafka.core.base.config_keys import ConfigKey, read_table
+from minikafka.core.base.config_keys import ConfigKey, parse_config_key_table
 
 _TABLE = """
 segment.bytes INT 1073741824 T 1048576..
@@ -58,9 +58,9 @@ errors.deadletterqueue.group.enable BOOLEAN false T
 internal.segment.bytes INT ~ Ti
 """
 
-TOPIC_KEYS = read_table(_TABLE)
+TOPIC_KEYS = parse_config_key_table(_TABLE)
 """All topic configs by name, in Kafka's order of definition."""
-FORMER_TOPIC_KEYS = read_table("""
+FORMER_TOPIC_KEYS = parse_config_key_table("""
 message.format.version STRING 3.0-IV1 T
 message.timestamp.difference.max.ms LONG 9223372036854775807 T 0..
 message.downconversion.enable BOOLEAN true T
@@ -68,7 +68,10 @@ message.downconversion.enable BOOLEAN true T
 """The topic configs that Kafka 4.0 removed (KIP-724, KIP-937). They have no effect."""
 
 # KIP-1030 raised the lowest value in 4.0.
-_BEFORE_4_0 = {**FORMER_TOPIC_KEYS, **read_table("segment.bytes INT 1073741824 T 14..")}
+_BEFORE_4_0 = {
+    **FORMER_TOPIC_KEYS,
+    **parse_config_key_table("segment.bytes INT 1073741824 T 14.."),
+}
 
 # Topic configs by the first release that has them.
 _ADDED = {
@@ -142,7 +145,7 @@ TOPIC_SYNONYMS: Mapping[str, tuple[Synonym, ...]] = MappingProxyType(_SYNONYMS)
 
 
 @cache
-def topic_keys(release: str) -> Mapping[str, ConfigKey]:
+def topic_config_keys(release: str) -> Mapping[str, ConfigKey]:
     """Return the topic configs of a release by name, in the order of definition.
 
     internal.segment.bytes, with which tests get small segments, is in all of them.

@@ -114,7 +114,7 @@ _PATTERNS = tuple(
 )
 
 
-def concerns_security(names: Iterable[str]) -> bool:
+def has_security_config(names: Iterable[str]) -> bool:
     """Return True if one of the configs may be for TLS, SASL or an authorizer."""
     begins = ("ssl.", "sasl.", "listener.name.", "java.security.", "super.", "allow.everyone.")
     return any(name.startswith(begins) for name in names)
@@ -126,13 +126,13 @@ def unused_configs(names: Iterable[str]) -> list[str]:
     >>> unused_configs(["ssl.provider", "num.partitions", "num.io.threads"])
     ['ssl.provider', 'num.io.threads']
     """
-    return [name for name in names if missing_part(name)]
+    return [name for name in names if unimplemented_feature_of_config(name)]
 
 
-def missing_part(name: str) -> str | None:
+def unimplemented_feature_of_config(name: str) -> str | None:
     """Return the part of Kafka that a config without effect belongs to; None for other names.
 
-    >>> missing_part("listener.name.external.ssl.provider")
+    >>> unimplemented_feature_of_config("listener.name.external.ssl.provider")
     'TLS and SASL of Java, and between brokers'
     """
     if "listener.name." in name:

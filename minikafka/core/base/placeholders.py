@@ -29,10 +29,10 @@ _CODE_OPTION = re.compile(
 _CODE = re.compile(r"""[\s(;'"]""")
 
 
-def address_values(servers: str) -> dict[str, str]:
+def address_placeholder_values(servers: str) -> dict[str, str]:
     """Return the values of the placeholders for brokers.
 
-    >>> address_values("a:1,b:2")
+    >>> address_placeholder_values("a:1,b:2")
     {'address': 'a:1', 'addresses': 'a:1,b:2', 'host': 'a', 'port': '1'}
     """
     address = servers.partition(",")[0].strip()
@@ -57,7 +57,7 @@ def expand(
     '-b a:1 ${port} {dir} {other}'
     """
 
-    def substitute(match: re.Match[str]) -> str:
+    def substitute_placeholder(match: re.Match[str]) -> str:
         if match[2] in values:
             return quote(values[match[2]], text[: match.start()])
         if match[1] is None:
@@ -65,10 +65,10 @@ def expand(
         is_known = match[1] in (*PLACEHOLDERS, *values) or ":" in match[1]
         return match[0] if foreign and not is_known else match[0][1:-1]
 
-    return _PLACEHOLDER.sub(substitute, text)
+    return _PLACEHOLDER.sub(substitute_placeholder, text)
 
 
-def names_in(texts: Iterable[str | None]) -> list[str]:
+def placeholder_names_in(texts: Iterable[str | None]) -> list[str]:
     """Return the names of the placeholders in some texts, each once."""
     matches = (match for text in texts for match in _PLACEHOLDER.finditer(text or ""))
     return list(dict.fromkeys(match[2] for match in matches if match[2]))
@@ -76,14 +76,14 @@ def names_in(texts: Iterable[str | None]) -> list[str]:
 
 def is_used(name: str, texts: Iterable[str | None]) -> bool:
     """Return True if one of the texts has the placeholder. `{{name}}` and `${name}` do not count."""
-    return name in names_in(texts)
+    return name in placeholder_names_in(texts)
 
 
 def placeholder_warnings(arguments: Sequence[str]) -> Iterator[str]:
     """Yield a sentence for each placeholder in inline code, and for each misspelt placeholder."""
     for previous, text in zip(["", *arguments], arguments, strict=False):
         is_code = _CODE.search(text) and any(map(_CODE_OPTION.match, (f"{previous} ", text)))
-        for name in names_in([text]):
+        for name in placeholder_names_in([text]):
             if name in (*PLACEHOLDERS, "instance") and is_code:
                 yield (
                     f"the placeholder {{{name}}} was replaced in the program's inline code; "

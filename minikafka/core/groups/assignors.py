@@ -45,7 +45,7 @@ class GroupSpec(Struct, frozen=True):
 Assignor: TypeAlias = Callable[[GroupSpec], dict[str, Partitions]]
 
 
-class _Ranges:
+class _PartitionRanges:
     """Divides the partitions of one topic into ranges, from the first partition on."""
 
     def __init__(self, partition_count: int, member_count: int) -> None:
@@ -74,7 +74,7 @@ def assign_ranges(spec: GroupSpec) -> dict[str, Partitions]:
         topic_id for member in spec.members.values() for topic_id in member.topic_ids
     )
     ranges = {
-        topic_id: _Ranges(spec.partition_counts[topic_id], count)
+        topic_id: _PartitionRanges(spec.partition_counts[topic_id], count)
         for topic_id, count in subscriber_counts.items()
     }
     return {

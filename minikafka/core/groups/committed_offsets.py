@@ -217,7 +217,7 @@ def commit_offsets(
     Raises:
         KafkaError: `unknown_group_error`, and as `ClassicGroup.check_commit`.
     """
-    _check_committer(table, command, now)
+    _check_may_commit(table, command, now)
     results: list[PartitionResult] = []
     records: list[OffsetCommitted] = []
     expire_ms = (
@@ -236,7 +236,7 @@ def commit_offsets(
     return Decision(tuple(written), tuple(results), producer=producer)
 
 
-def _check_committer(table: GroupTable, command: CommitOffsets, now: Moment) -> None:
+def _check_may_commit(table: GroupTable, command: CommitOffsets, now: Moment) -> None:
     """Check that the member may commit; raises KafkaError as `commit_offsets`."""
     group = table.groups.get(command.group_id)
     consumers = table.consumers.get(command.group_id)
@@ -250,7 +250,7 @@ def _check_committer(table: GroupTable, command: CommitOffsets, now: Moment) -> 
             _check_member(consumers, streams, command)
         except KafkaError as error:
             # Before TxnOffsetCommit 6, producers support only the errors of the classic protocol.
-            if command.speaks_epochs or error.code is not ErrorCode.STALE_MEMBER_EPOCH:
+            if command.supports_member_epochs or error.code is not ErrorCode.STALE_MEMBER_EPOCH:
                 raise
             raise KafkaError(ErrorCode.ILLEGAL_GENERATION) from error
     elif group is None:
@@ -277,12 +277,12 @@ def _check_member(
 ) -> None:
     member_id = command.member_id
     epoch = command.generation_id
-    speaks = command.speaks_epochs or command.producer is not None
+    speaks = command.supports_member_epochs or command.producer is not None
     if consumers is not None:
-        consumers.check_commit(member_id, epoch, command.offsets, speaks_epochs=speaks)
+        consumers.check_commit(member_id, epoch, command.offsets, supports_member_epochs=speaks)
     elif streams is not None:
         partitions = [(offset.topic, offset.partition) for offset in command.offsets]
-        streams.check_commit(member_id, epoch, partitions, speaks_epochs=speaks)
+        streams.check_commit(member_id, epoch, partitions, supports_member_epochs=speaks)
 
 
 def _is_txn_commit_without_member(command: CommitOffsets) -> bool:
@@ -301,17 +301,17 @@ def _utf16_length(metadata: str | None) -> int:
 
 
 def _offset_commit_record(
-    group_id: str, requested: OffsetToCommit, now: Moment, expire_ms: int
+    group_id: str, requested_offset: OffsetToCommit, now: Moment, expire_ms: int
 ) -> OffsetCommitted:
     value = CommittedOffset(
-        requested.offset,
-        requested.leader_epoch,
-        requested.metadata or "",
+        requested_offset.offset,
+        requested_offset.leader_epoch,
+        requested_offset.metadata or "",
         now.timestamp_ms,
         expire_ms,
-        requested.topic_id,
+        requested_offset.topic_id,
     )
-    return OffsetCommitted(group_id, requested.topic, requested.partition, value)
+    return OffsetCommitted(group_id, requested_offset.topic, requested_offset.partition, value)
 
 
 def delete_offsets(
@@ -371,7 +371,7 @@ def expired_offsets(
     unstable = offsets.unstable_partitions(group_id)
     if not committed:
         return (), not unstable
-    if not _may_expire(group):
+    if not _may_expire_offsets(group):
         return (), False
     retention_ms = table.limits.offsets_retention_ms
     expired = tuple(
@@ -379,12 +379,12 @@ def expired_offsets(
         for (topic, partition), value in committed.items()
         if not group.is_subscribed_to(topic)
         and (topic, partition) not in unstable
-        and _is_expired(group, value, now.timestamp_ms, retention_ms)
+        and _is_offset_expired(group, value, now.timestamp_ms, retention_ms)
     )
     return expired, len(expired) == len(committed) and not unstable
 
 
-def _may_expire(group: _Committing) -> bool:
+def _may_expire_offsets(group: _Committing) -> bool:
     if not isinstance(group, ClassicGroup):
         return True
     if group.protocol_type is None or group.state is GroupState.EMPTY:
@@ -396,7 +396,7 @@ def _may_expire(group: _Committing) -> bool:
     )
 
 
-def _is_expired(
+def _is_offset_expired(
     group: _Committing, value: CommittedOffset, timestamp_ms: int, retention_ms: int
 ) -> bool:
     if value.expire_timestamp_ms != NO_TIMESTAMP:

@@ -62,7 +62,7 @@ def read_assignment(data: bytes) -> EmbeddedAssignment | None:
         return None
 
 
-def assignment_bytes(version: int, topics: Iterable[tuple[str, tuple[int, ...]]]) -> bytes:
+def encode_assignment(version: int, topics: Iterable[tuple[str, tuple[int, ...]]]) -> bytes:
     """Return a ConsumerProtocolAssignment in the version that the member reads."""
     assigned = tuple(topics)
     parts = [INT16.pack(version), INT32.pack(len(assigned))]

@@ -39,11 +39,11 @@ def fence_members(
     if isinstance(group, ConsumerGroup) and may_downgrade(table, group, member_ids):
         converted = downgrade_records(table, group, member_ids, now)
 
-    def on_commit(error: ErrorCode, then: Moment) -> None:
+    def on_commit(error: ErrorCode, committed_at: Moment) -> None:
         if error is not ErrorCode.NONE:
-            _restart_missing_sessions(table, group_id, member_ids, then)
+            _restart_missing_sessions(table, group_id, member_ids, committed_at)
         elif converted is not None:
-            resume_downgraded_group(table, group_id, then)
+            resume_downgraded_group(table, group_id, committed_at)
 
     if converted is not None:
         return Decision(converted, answer, on_commit, replays=True)
@@ -100,7 +100,7 @@ def schedule_member_timeouts(table: GroupTable, group: HeartbeatGroup, now: Mome
 
 def schedule_fencing(
     table: GroupTable,
-    kind: str,
+    timer_kind: str,
     group_id: str,
     member_id: str,
     deadline_ms: int,
@@ -108,11 +108,13 @@ def schedule_fencing(
 ) -> None:
     """Remove a member at a deadline, unless it has another epoch by then."""
 
-    def expire(then: Moment) -> Decision[None]:
+    def fence_on_timeout(fired_at: Moment) -> Decision[None]:
         group = table.modern_group(group_id)
         member = None if group is None else group.members.get(member_id)
         if group is None or member is None or epoch not in (None, member.epoch):
             return NOTHING
-        return fence_members(table, group, (member_id,), then, None)
+        return fence_members(table, group, (member_id,), fired_at, None)
 
-    table.timers.schedule_until_committed((kind, group_id, member_id), deadline_ms, expire)
+    table.timers.schedule_until_committed(
+        (timer_kind, group_id, member_id), deadline_ms, fence_on_timeout
+    )

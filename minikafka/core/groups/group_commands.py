@@ -148,7 +148,7 @@ class CommitOffsets(Struct, frozen=True):
     """Stores the offsets of a group. The sender is a member, or any client with generation -1.
 
     `retention_ms` is -1 unless the request sets it (OffsetCommit 2 to 4). `unknown_group_error` is
-    the error for a missing group in this API version. `speaks_epochs` is true if this version
+    the error for a missing group in this API version. `supports_member_epochs` is true if this version
     supports the member epochs of the consumer protocol.
     """
 
@@ -159,7 +159,7 @@ class CommitOffsets(Struct, frozen=True):
     offsets: tuple[OffsetToCommit, ...]
     retention_ms: int = -1
     unknown_group_error: ErrorCode = ErrorCode.ILLEGAL_GENERATION
-    speaks_epochs: bool = False
+    supports_member_epochs: bool = False
     producer: tuple[ProducerId, int] | None = None
     """The producer of the transaction (KIP-98). Then the offsets are valid after its commit."""
 

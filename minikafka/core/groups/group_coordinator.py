@@ -76,7 +76,7 @@ from minikafka.core.groups.state.classic_group import (
     GroupState,
 )
 from minikafka.core.groups.state.consumer_group import ConsumerGroup
-from minikafka.core.groups.state.group_limits import GroupLimits, GroupTimes
+from minikafka.core.groups.state.group_limits import GroupLimits, GroupTimeouts
 from minikafka.core.groups.state.group_table import GroupTable
 from minikafka.core.groups.state.group_timers import TimerKey
 from minikafka.core.groups.state.modern_group import replay_record
@@ -98,14 +98,14 @@ _REBALANCES = ("join", "sync", "revocation")
 _SESSIONS = ("heartbeat", "session")  # of classic members, and of all others
 
 
-def _is_empty(table: GroupTable, group_id: str) -> bool:
+def _is_group_empty(table: GroupTable, group_id: str) -> bool:
     modern = table.modern_group(group_id)
     if modern is not None:
         return not modern.members
     return table.groups[group_id].state is GroupState.EMPTY
 
 
-def _tombstones(table: GroupTable, group_id: str) -> tuple[GroupRecord, ...]:
+def _group_tombstones(table: GroupTable, group_id: str) -> tuple[GroupRecord, ...]:
     modern = table.modern_group(group_id)
     if modern is not None:
         return modern.tombstones()
@@ -207,8 +207,8 @@ class GroupCoordinator:
         for modern in self._table.modern_groups():
             schedule_member_timeouts(self._table, modern, now)
 
-    def set_group_times(
-        self, times: Mapping[str, GroupTimes], default: GroupTimes | None = None
+    def set_group_timeouts(
+        self, times: Mapping[str, GroupTimeouts], default: GroupTimeouts | None = None
     ) -> None:
         """Set the intervals of groups that have configs of their own, and those of all others."""
         self._table.times = times
@@ -255,14 +255,16 @@ class GroupCoordinator:
             for group_id, group in groups.items():
                 yield from ((group_id, member_id) for member_id in group.members)
 
-    def end_sessions(self, is_gone: Callable[[tuple[str, ...]], bool], now: Moment) -> None:
+    def end_sessions(
+        self, is_member_gone: Callable[[tuple[str, ...]], bool], now: Moment
+    ) -> None:
         """Expire the sessions of some members; `tick` removes them.
 
         Args:
-            is_gone: gets the group id and member id of each member, and of each pending one.
+            is_member_gone: gets the group id and member id of each member, and of each pending one.
         """
         self._table.timers.make_due_now(
-            lambda key: key[0] in _SESSIONS and is_gone(key[1:]), now.ms
+            lambda key: key[0] in _SESSIONS and is_member_gone(key[1:]), now.ms
         )
 
     def schedule_expiry_check_now(self, now: Moment) -> None:
@@ -270,9 +272,9 @@ class GroupCoordinator:
         self._table.timers.schedule(_CLEANUP, now.ms, self._expire_offsets_and_groups)
 
     def prepare_clock_skip(
-        self, ms: int, connected: Container[TimerKey], *, first: bool
+        self, skip_ms: int, connected: Container[TimerKey], *, first: bool
     ) -> None:
-        """Prepare for a clock that is about to skip `ms`, in several steps.
+        """Prepare for a clock that is about to skip `skip_ms`, in several steps.
 
         The caller ends with `schedule_expiry_check_now`, so the periodic check needs no steps.
         Connected members keep their sessions, because their clients would have sent heartbeats.
@@ -280,7 +282,7 @@ class GroupCoordinator:
         timeout does not pass either.
 
         Args:
-            ms: the time that is left to skip, in this step and the later ones.
+            skip_ms: the time that is left to skip, in this step and the later ones.
             connected: group id and member id of each member with a connected client.
             first: True for the first step.
         """
@@ -291,7 +293,7 @@ class GroupCoordinator:
             return key == _CLEANUP or (not first and key[0] in _REBALANCES)
 
         since = 0 if first else self._skipped
-        self._skipped = self._table.timers.postpone(ms, should_postpone, since)
+        self._skipped = self._table.timers.postpone(skip_ms, should_postpone, since)
 
     # --- members ---------------------------------------------------------------------------
 
@@ -440,12 +442,12 @@ class GroupCoordinator:
         for group_id in dict.fromkeys(group_ids):
             if not self._table.has_group(group_id):
                 error = ErrorCode.GROUP_ID_NOT_FOUND
-            elif not _is_empty(self._table, group_id):
+            elif not _is_group_empty(self._table, group_id):
                 error = ErrorCode.NON_EMPTY_GROUP
             else:
                 error = ErrorCode.NONE
                 records += committed_offsets.tombstones(self._written, group_id)
-                records += _tombstones(self._table, group_id)
+                records += _group_tombstones(self._table, group_id)
             results.append((group_id, error))
         return Decision(tuple(records), tuple(results))
 
@@ -545,8 +547,8 @@ class GroupCoordinator:
         for group in groups:
             gone, empty = committed_offsets.expired_offsets(table, self._written, group, now)
             records += gone
-            if empty and _is_empty(table, group.group_id):
-                records += _tombstones(table, group.group_id)
+            if empty and _is_group_empty(table, group.group_id):
+                records += _group_tombstones(table, group.group_id)
         return Decision(tuple(records), None)
 
     def check_invariants(self) -> None:

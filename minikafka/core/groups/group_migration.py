@@ -27,7 +27,7 @@ from minikafka.core.groups.classic.rebalance import (
     schedule_heartbeat_timeout,
 )
 from minikafka.core.groups.embedded_protocol import (
-    assignment_bytes,
+    encode_assignment,
     read_assignment,
     read_subscription,
 )
@@ -56,7 +56,7 @@ from minikafka.core.groups.state.consumer_group import ConsumerGroup, ConsumerMe
 from minikafka.core.groups.state.group_table import GroupTable
 
 
-def upgrade(
+def upgrade_to_consumer_group(
     table: GroupTable, classic: ClassicGroup, records: list[GroupRecord]
 ) -> ConsumerGroup:
     """Return a classic group with members as a consumer group, with its records.
@@ -73,9 +73,9 @@ def upgrade(
         raise _upgrade_error(classic, "the group does not use the consumer embedded protocol.")
     if len(classic.members) > limits.max_size:
         raise _upgrade_error(classic, "the group size exceeds the consumer group maximum size.")
-    taken: set[tuple[TopicId, int]] = set()
+    owned_partitions: set[tuple[TopicId, int]] = set()
     members = [
-        _to_consumer_member(classic, member, table.topics, taken)
+        _to_consumer_member(classic, member, table.topics, owned_partitions)
         for member in classic.members.values()
     ]
     group_id = classic.group_id
@@ -111,7 +111,7 @@ def _to_consumer_member(
     classic: ClassicGroup,
     member: ClassicGroupMember,
     topics: Topics,
-    taken: set[tuple[TopicId, int]],
+    owned_partitions: set[tuple[TopicId, int]],
 ) -> ConsumerMember:
     # The first generation chooses the protocol. Until then, any of them has the subscription.
     name = classic.protocol_name or member.protocols[0].name
@@ -139,7 +139,7 @@ def _to_consumer_member(
         client_host=member.client_host,
         topic_names=tuple(sorted(set(subscription.topics))),
         assigned=_drop_duplicate_partitions(
-            partitions_by_topic_id(assignment.partitions, topics), taken
+            partitions_by_topic_id(assignment.partitions, topics), owned_partitions
         ),
         classic=ClassicMemberMetadata(
             member.session_timeout_ms,
@@ -160,14 +160,14 @@ def partitions_by_topic_id(
 
 
 def _drop_duplicate_partitions(
-    partitions: Partitions, taken: set[tuple[TopicId, int]]
+    partitions: Partitions, owned_partitions: set[tuple[TopicId, int]]
 ) -> Partitions:
     """Remove partitions that another member has, because a client-side assignor can repeat them.
 
     DIVERGENCE(server-errors): Kafka fails on it.
     """
-    unowned = [pair for pair in partition_pairs(partitions) if pair not in taken]
-    taken.update(unowned)
+    unowned = [pair for pair in partition_pairs(partitions) if pair not in owned_partitions]
+    owned_partitions.update(unowned)
     return partitions_from_pairs(unowned)
 
 
@@ -175,21 +175,26 @@ def _drop_duplicate_partitions(
 
 
 def may_downgrade(
-    table: GroupTable, group: ConsumerGroup, leaving: Collection[str], joining: int = 0
+    table: GroupTable,
+    group: ConsumerGroup,
+    leaving_member_ids: Collection[str],
+    joining_count: int = 0,
 ) -> bool:
     """Return whether the group can become a classic one: only classic members remain.
 
     Args:
-        leaving: the ids of members that leave, all of them members of the consumer protocol.
-        joining: the number of members that replace them.
+        leaving_member_ids: the ids of members that leave, all of them members of the consumer protocol.
+        joining_count: the number of members that replace them.
     """
     remaining = [
-        member for member_id, member in group.members.items() if member_id not in leaving
+        member
+        for member_id, member in group.members.items()
+        if member_id not in leaving_member_ids
     ]
-    size = len(remaining) + joining
+    size = len(remaining) + joining_count
     return (
         all(member.classic is not None for member in remaining)
-        and all(group.members[member_id].classic is None for member_id in leaving)
+        and all(group.members[member_id].classic is None for member_id in leaving_member_ids)
         and 0 < size <= table.limits.group_max_size
         and table.limits.consumer.downgrades
     )
@@ -254,7 +259,7 @@ def _encode_assignment(
 ) -> bytes:
     subscription = read_subscription(member.metadata(protocol))
     version = 0 if subscription is None else subscription.version
-    return assignment_bytes(version, partitions_by_topic_name(target, table.topics).items())
+    return encode_assignment(version, partitions_by_topic_name(target, table.topics).items())
 
 
 def partitions_by_topic_name(

@@ -125,7 +125,7 @@ _SIZE = 128
 ALL = (1 << _SIZE) - 1
 
 
-def mask_of(low: int, high: int | None = None) -> int:
+def char_range_mask(low: int, high: int | None = None) -> int:
     """Return the bits of the characters from `low` to `high`, both inclusive."""
     last = min(low if high is None else high, _SIZE - 1)
     return ((1 << (last + 1)) - (1 << low)) if low <= last else 0
@@ -140,9 +140,9 @@ def fold_case(mask: int) -> int:
     return mask | (mask & _UPPER) << 32 | (mask & _LOWER) >> 32
 
 
-_DIGIT = mask_of(48, 57)
-_UPPER = mask_of(65, 90)
-_LOWER = mask_of(97, 122)
+_DIGIT = char_range_mask(48, 57)
+_UPPER = char_range_mask(65, 90)
+_LOWER = char_range_mask(97, 122)
 _ALPHA = _UPPER | _LOWER
 _WORD = _ALPHA | _DIGIT | _mask_of_chars("_")
 PERL: Mapping[str, int] = MappingProxyType(
@@ -155,16 +155,16 @@ POSIX: Mapping[str, int] = MappingProxyType(
         "alpha": _ALPHA,
         "ascii": ALL,
         "blank": _mask_of_chars("\t "),
-        "cntrl": mask_of(0, 31) | mask_of(127),
+        "cntrl": char_range_mask(0, 31) | char_range_mask(127),
         "digit": _DIGIT,
-        "graph": mask_of(33, 126),
+        "graph": char_range_mask(33, 126),
         "lower": _LOWER,
-        "print": mask_of(32, 126),
-        "punct": mask_of(33, 126) & ~(_ALPHA | _DIGIT),
+        "print": char_range_mask(32, 126),
+        "punct": char_range_mask(33, 126) & ~(_ALPHA | _DIGIT),
         "space": _mask_of_chars("\t\n\v\f\r "),
         "upper": _UPPER,
         "word": _WORD,
-        "xdigit": _DIGIT | mask_of(65, 70) | mask_of(97, 102),
+        "xdigit": _DIGIT | char_range_mask(65, 70) | char_range_mask(97, 102),
     }
 )
 # Unicode's general categories: the second letters for each first letter.
@@ -192,7 +192,7 @@ _SCRIPTS = [
 ]
 
 
-def unicode_class(name: str) -> int | None:
+def unicode_class_mask(name: str) -> int | None:
     """Return the bits of a general category or a script, or None if its name is unknown."""
     if name == "Any":
         return ALL
@@ -268,7 +268,7 @@ class CharacterReader:
         if name.startswith("^"):
             name = name[1:]
             negated = not negated
-        mask = unicode_class(name)
+        mask = unicode_class_mask(name)
         if mask is None:
             raise RegexError(INVALID_RANGE)
         return ALL & ~mask if negated else mask
@@ -347,7 +347,7 @@ class CharacterReader:
             high = self._read_class_char()
             if high < low:
                 raise RegexError(INVALID_RANGE)
-        return mask_of(low, high)
+        return char_range_mask(low, high)
 
     def _read_class_char(self) -> int:
         if not self.has_more():
@@ -371,12 +371,12 @@ _NEST_MAX = 100
 """The limit of nested groups and repetitions, because the compiler is recursive."""
 TOO_DEEP = "expression nests too deeply"
 
-Part: TypeAlias = Callable[[int], int]
+RegexFragment: TypeAlias = Callable[[int], int]
 """Adds the steps of a part of an expression before a given step, and returns the first one."""
 
 
-def _too_large_error(limit: int, things: str) -> RegexError:
-    return RegexError(f"expression too large: the limit is {limit:,} {things}")
+def _too_large_error(limit: int, unit_name: str) -> RegexError:
+    return RegexError(f"expression too large: the limit is {limit:,} {unit_name}")
 
 
 class ProgramBuilder:
@@ -388,7 +388,7 @@ class ProgramBuilder:
         self._expanded = 0
         self._depth = 0
 
-    def program(self, part: Part) -> Program:
+    def program(self, part: RegexFragment) -> Program:
         """Return the program of a whole expression; raises RegexError if it exceeds a limit."""
         self._steps = []
         start = part(self._add_step(Step()))
@@ -403,55 +403,59 @@ class ProgramBuilder:
         self._steps.append(step)
         return len(self._steps) - 1
 
-    def char(self, mask: int) -> Part:
+    def char(self, mask: int) -> RegexFragment:
         """Return a part that reads one of some characters."""
-        return lambda to: self._add_step(Step(reads=True, mask=mask, to=(to,)))
+        return lambda next_step: self._add_step(Step(reads=True, mask=mask, to=(next_step,)))
 
-    def assertion(self, check: Assertion) -> Part:
+    def assertion(self, check: Assertion) -> RegexFragment:
         """Return a part that matches without reading, if an assertion holds."""
-        return lambda to: self._add_step(Step(check=check, to=(to,)))
+        return lambda next_step: self._add_step(Step(check=check, to=(next_step,)))
 
-    def sequence(self, parts: list[Part]) -> Part:
+    def sequence(self, parts: list[RegexFragment]) -> RegexFragment:
         """Return a part that matches one part after the other."""
 
-        def emit_steps(to: int) -> int:
+        def emit_steps(next_step: int) -> int:
             for part in reversed(parts):
-                to = self._expand(part, to)
-            return to
+                next_step = self._emit_fragment(part, next_step)
+            return next_step
 
         return emit_steps
 
-    def alternation(self, parts: list[Part]) -> Part:
+    def alternation(self, parts: list[RegexFragment]) -> RegexFragment:
         """Return a part that matches if one of the parts does."""
         if len(parts) == 1:
             return parts[0]
-        return lambda to: self._add_step(Step(to=tuple(part(to) for part in parts)), len(parts))
+        return lambda next_step: self._add_step(
+            Step(to=tuple(part(next_step) for part in parts)), len(parts)
+        )
 
-    def repeat(self, part: Part, low: int, high: int | None) -> Part:
+    def repeat(self, part: RegexFragment, low: int, high: int | None) -> RegexFragment:
         """Return a part that matches `low` to `high` times; None is no limit."""
 
-        def emit_steps(to: int) -> int:
-            first = to
+        def emit_steps(next_step: int) -> int:
+            first = next_step
             if high is None:
                 loop = Step()
                 first = self._add_step(loop, 1)
-                loop.to = (self._expand(part, first), to)
+                loop.to = (self._emit_fragment(part, first), next_step)
             for _ in range(0 if high is None else high - low):
-                first = self._add_step(Step(to=(self._expand(part, first), to)), 1)
+                first = self._add_step(
+                    Step(to=(self._emit_fragment(part, first), next_step)), 1
+                )
             for _ in range(low):
-                first = self._expand(part, first)
+                first = self._emit_fragment(part, first)
             return first
 
         return emit_steps
 
-    def _expand(self, part: Part, to: int) -> int:
+    def _emit_fragment(self, part: RegexFragment, next_step: int) -> int:
         self._expanded += 1
         if self._expanded > _EXPANSION_MAX:
             raise _too_large_error(_EXPANSION_MAX, "parts after the expansion of repetitions")
         if self._depth > 2 * _NEST_MAX:  # each group can have a repetition
             raise RegexError(TOO_DEEP)
         self._depth += 1
-        first = part(to)
+        first = part(next_step)
         self._depth -= 1
         return first
 
@@ -485,15 +489,15 @@ class _Parser(CharacterReader):
 
     # --- the grammar -----------------------------------------------------------------------
 
-    def parse_alternatives(self, flags: _Flags) -> Part:
+    def parse_alternatives(self, flags: _Flags) -> RegexFragment:
         """Read to the end, or to the closing parenthesis."""
         self._depth += 1
         if self._depth > _NEST_MAX:
             raise RegexError(TOO_DEEP)
         outer = self._flags
         self._flags = flags
-        parts: list[Part] = []
-        sequence: list[Part] = []
+        parts: list[RegexFragment] = []
+        sequence: list[RegexFragment] = []
         while self.has_more() and self._peek() != ")":
             if self._skip_prefix("|"):
                 parts.append(self._build.sequence(sequence))
@@ -505,14 +509,14 @@ class _Parser(CharacterReader):
         self._depth -= 1
         return self._build.alternation(parts)
 
-    def _parse_repeated_atom(self, sequence: list[Part]) -> None:
+    def _parse_repeated_atom(self, sequence: list[RegexFragment]) -> None:
         """Read an atom and its repetition."""
         if self._skip_prefix(r"\Q"):
             literal = self._read_until(r"\E")
             if literal is None:
                 literal = self._text[self._at :]
                 self._at = len(self._text)
-            sequence += [self._char_matcher(mask_of(ord(char))) for char in literal]
+            sequence += [self._char_matcher(char_range_mask(ord(char))) for char in literal]
             if not literal:
                 return
         else:
@@ -526,7 +530,7 @@ class _Parser(CharacterReader):
         if sequence:
             self._parse_repetition(sequence)
 
-    def _parse_repetition(self, sequence: list[Part]) -> None:
+    def _parse_repetition(self, sequence: list[RegexFragment]) -> None:
         bounds = self._parse_repeat_bounds()
         if bounds is None:
             return
@@ -571,7 +575,7 @@ class _Parser(CharacterReader):
             return None
         return int(digits) if len(digits) < 6 else _REPEAT_MAX + 1
 
-    def _parse_atom(self) -> Part | None:
+    def _parse_atom(self) -> RegexFragment | None:
         """Read an atom, or return None if it only sets flags."""
         if self._peek() in ("*", "+", "?") or (
             self._peek() == "{" and self._is_at_repetition()
@@ -583,13 +587,21 @@ class _Parser(CharacterReader):
         if char == "[":
             return self._build.char(self._read_char_class(folds=self._flags.fold))
         if char == ".":
-            newline = 0 if self._flags.dot_newline else mask_of(10)
+            newline = 0 if self._flags.dot_newline else char_range_mask(10)
             return self._build.char(ALL & ~newline)
         if char == "^":
-            return self._build.assertion(_at_begin if self._flags.one_line else _at_line_begin)
+            return self._build.assertion(
+                _is_at_text_start if self._flags.one_line else _at_line_begin
+            )
         if char == "$":
-            return self._build.assertion(_at_end if self._flags.one_line else _at_line_end)
-        return self._parse_escape() if char == "\\" else self._char_matcher(mask_of(ord(char)))
+            return self._build.assertion(
+                _is_at_text_end if self._flags.one_line else _at_line_end
+            )
+        return (
+            self._parse_escape()
+            if char == "\\"
+            else self._char_matcher(char_range_mask(ord(char)))
+        )
 
     def _is_at_repetition(self) -> bool:
         begin = self._at
@@ -597,10 +609,10 @@ class _Parser(CharacterReader):
         self._at = begin
         return bounds is not None
 
-    def _char_matcher(self, mask: int) -> Part:
+    def _char_matcher(self, mask: int) -> RegexFragment:
         return self._build.char(fold_case(mask) if self._flags.fold else mask)
 
-    def _parse_group(self) -> Part | None:
+    def _parse_group(self) -> RegexFragment | None:
         flags = self._flags
         if self._skip_prefix("?"):
             if self._skip_prefix("P<") or self._skip_prefix("<"):
@@ -647,14 +659,21 @@ class _Parser(CharacterReader):
 
     # --- escapes ---------------------------------------------------------------------------
 
-    def _parse_escape(self) -> Part:
+    def _parse_escape(self) -> RegexFragment:
         char = self._peek()
-        checks = {"A": _at_begin, "z": _at_end, "b": _at_word_edge, "B": _not_at_word_edge}
+        checks = {
+            "A": _is_at_text_start,
+            "z": _is_at_text_end,
+            "b": _at_word_edge,
+            "B": _not_at_word_edge,
+        }
         if char in checks:
             self._at += 1
             return self._build.assertion(checks[char])
         mask = self._read_escaped_class()
-        return self._char_matcher(mask_of(self._read_escaped_char()) if mask is None else mask)
+        return self._char_matcher(
+            char_range_mask(self._read_escaped_char()) if mask is None else mask
+        )
 
 
 def _with_flag(flags: _Flags, char: str, value: bool) -> _Flags:
@@ -665,11 +684,11 @@ def _with_flag(flags: _Flags, char: str, value: bool) -> _Flags:
     return replace(flags, one_line=not value) if char == "m" else flags
 
 
-def _at_begin(text: str, position: int) -> bool:
+def _is_at_text_start(text: str, position: int) -> bool:
     return position == 0
 
 
-def _at_end(text: str, position: int) -> bool:
+def _is_at_text_end(text: str, position: int) -> bool:
     return position == len(text)
 
 

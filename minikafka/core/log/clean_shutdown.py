@@ -74,6 +74,6 @@ def _checksum(broker_epoch: int, logs: Mapping[str, LogExtent]) -> int:
     return crc32c(memoryview(msgspec.json.encode((broker_epoch, logs))))
 
 
-def forget_clean_shutdown(storage: Storage) -> None:
+def delete_clean_shutdown_file(storage: Storage) -> None:
     """Delete the record, because the broker runs again."""
     storage.delete(_FILE)

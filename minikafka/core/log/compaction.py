@@ -20,7 +20,7 @@ from minikafka.core.base.ids import Offset, ProducerId
 from minikafka.core.log.partition_log import PartitionLog
 from minikafka.core.log.segment import Segment
 from minikafka.core.records.batch import Batch
-from minikafka.core.records.batch_builder import keep_records
+from minikafka.core.records.batch_builder import rebuild_with_records
 from minikafka.core.records.record_parser import (
     RecordKey,
     decode_records,
@@ -121,7 +121,7 @@ class Compaction:
                 for batch in segment.all_batches():
                     self._index_keys(batch)
                     yield batch.size
-        yield from self._find_last_batches()
+        yield from self._find_last_producer_batches()
         # Then rewrite the segments. Merging them up to segment.bytes avoids many tiny files.
         sources: list[Segment] = []
         kept: list[Batch] = []
@@ -132,7 +132,10 @@ class Compaction:
                 compacted = self._compact_batch(batch)
                 if compacted is not None:
                     left.append(compacted)
-            if sources and _size(kept) + _size(left) > self._log.config.segment_bytes:
+            if (
+                sources
+                and _total_bytes(kept) + _total_bytes(left) > self._log.config.segment_bytes
+            ):
                 if not self._log.replace(sources, kept):
                     return
                 sources = []
@@ -150,7 +153,7 @@ class Compaction:
             if key is not None:
                 self._newest[key] = offset
 
-    def _find_last_batches(self) -> Iterator[int]:
+    def _find_last_producer_batches(self) -> Iterator[int]:
         """Find the last batch of each producer: its sequence number must stay known."""
         for segment in tuple(self._log.segments):
             for batch in segment.all_batches():
@@ -182,7 +185,7 @@ class Compaction:
         if expired and batch.next_offset < self._log.log_end_offset:
             return None
         # A follower must be able to reach the log end offset, so the last batch stays.
-        return compacted or keep_records(batch, (), now_timestamp_ms=self._now_ms)
+        return compacted or rebuild_with_records(batch, (), now_timestamp_ms=self._now_ms)
 
     def _compact_marker(self, batch: Batch) -> Batch | None:
         """Return the compacted control batch; a marker is removed later than its transaction.
@@ -205,7 +208,7 @@ class Compaction:
             return batch
         horizon_ms = batch.delete_horizon_ms
         if horizon_ms is None:
-            return keep_records(
+            return rebuild_with_records(
                 batch,
                 decode_records(batch),
                 now_timestamp_ms=self._now_ms,
@@ -215,12 +218,12 @@ class Compaction:
             return batch
         if batch.next_offset < self._log.log_end_offset:
             return None
-        return keep_records(batch, (), now_timestamp_ms=self._now_ms)
+        return rebuild_with_records(batch, (), now_timestamp_ms=self._now_ms)
 
 
 def compact_batch(
     batch: Batch,
-    newest: Mapping[bytes, Offset],
+    newest_offsets: Mapping[bytes, Offset],
     now_timestamp_ms: int,
     delete_retention_ms: int,
 ) -> Batch | None:
@@ -230,7 +233,7 @@ def compact_batch(
     consumer that reads the whole log within that time sees the deletion (KAFKA-8522).
 
     Args:
-        newest: offset of the newest record of each key; keys that only occur in records
+        newest_offsets: offset of the newest record of each key; keys that only occur in records
             compacted before may be missing.
     """
     if not batch.record_count:
@@ -238,13 +241,13 @@ def compact_batch(
     records = scan_keys(batch)
     horizon_ms = batch.delete_horizon_ms
     expired = horizon_ms is not None and now_timestamp_ms >= horizon_ms
-    kept = [record for record in records if _should_retain(record, newest, expired)]
+    kept = [record for record in records if _should_retain(record, newest_offsets, expired)]
     if not kept:
         return None
     marked = horizon_ms is None and any(is_tombstone for _, _, is_tombstone, _ in kept)
     if len(kept) == len(records) and not marked:
         return batch
-    return keep_records(
+    return rebuild_with_records(
         batch,
         records_at(batch, (position for _, _, _, position in kept)),
         now_timestamp_ms=now_timestamp_ms,
@@ -252,14 +255,16 @@ def compact_batch(
     )
 
 
-def _should_retain(record: RecordKey, newest: Mapping[bytes, Offset], expired: bool) -> bool:
+def _should_retain(
+    record: RecordKey, newest_offsets: Mapping[bytes, Offset], expired: bool
+) -> bool:
     key, offset, is_tombstone, _ = record
     if key is None:  # written before the topic was compacted
         return False
-    if offset < newest.get(key, offset):
+    if offset < newest_offsets.get(key, offset):
         return False
     return not (is_tombstone and expired)
 
 
-def _size(batches: Sequence[Batch]) -> int:
+def _total_bytes(batches: Sequence[Batch]) -> int:
     return sum(batch.size for batch in batches)

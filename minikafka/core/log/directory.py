@@ -38,33 +38,40 @@ def claim_directory(
     Raises:
         DamagedFile: the file with the topic id is not readable.
     """
-    if has_label(storage, log_name, topic_id):
+    if is_labelled_with_topic_id(storage, log_name, topic_id):
         return
-    if is_foreign(storage, log_name, topic_id):
+    if belongs_to_other_partition(storage, log_name, topic_id):
         set_directory_aside(storage, log_name, now_ms)
     write_checkpoint(storage, f"{log_name}/{_FILE}", _encode_label(log_name, topic_id))
 
 
-def has_label(storage: Storage, log_name: str, topic_id: TopicId) -> bool:
+def is_labelled_with_topic_id(storage: Storage, log_name: str, topic_id: TopicId) -> bool:
     """Return True if a directory has exactly the label that `claim_directory` writes."""
     return read_checkpoint(storage, f"{log_name}/{_FILE}") == _encode_label(log_name, topic_id)
 
 
 def _encode_label(log_name: str, topic_id: TopicId) -> str:
-    return encode_partition_metadata(topic_id) + _partition_line(log_name)
+    return encode_partition_metadata(topic_id) + _format_partition_label_line(log_name)
 
 
-def is_foreign(storage: Storage, log_name: str, topic_id: TopicId | None) -> bool:
+def belongs_to_other_partition(
+    storage: Storage, log_name: str, topic_id: TopicId | None
+) -> bool:
     """Return True if a directory has the log of another partition, or of another topic id."""
-    claimed = claimed_by(storage, log_name)
+    claimed = owning_topic_id(storage, log_name)
     is_other_topic = topic_id is not None and not is_same_topic(claimed, topic_id)
-    return is_other_topic or labelled_partition(storage, log_name) not in (None, log_name)
+    return is_other_topic or read_partition_from_label(storage, log_name) not in (
+        None,
+        log_name,
+    )
 
 
 def set_directory_aside(storage: Storage, log_name: str, now_ms: int) -> None:
     """Empty a directory whose log this broker does not host there, and keep its batches."""
-    owner = labelled_partition(storage, log_name) or log_name
-    of_topic = f"{owner} with the topic id {short_id(claimed_by(storage, log_name) or ZERO_ID)}"
+    owner = read_partition_from_label(storage, log_name) or log_name
+    of_topic = (
+        f"{owner} with the topic id {short_id(owning_topic_id(storage, log_name) or ZERO_ID)}"
+    )
     files = [(name, None) for name in files_with_records(storage, log_name)]
     if where := set_aside(storage, owner, files, now_ms):
         logger.warning(
@@ -73,18 +80,18 @@ def set_directory_aside(storage: Storage, log_name: str, now_ms: int) -> None:
     delete_log(storage, log_name)
 
 
-def labelled_partition(storage: Storage, log_name: str) -> str | None:
+def read_partition_from_label(storage: Storage, log_name: str) -> str | None:
     """Return the partition in the label; None if that line is damaged, or older than 0.4.0."""
     text = read_checkpoint(storage, f"{log_name}/{_FILE}") or ""
     match = re.search(r"\npartition: (\S+) [0-9]+", text)
-    return match[1] if match and match[0] == _partition_line(match[1]) else None
+    return match[1] if match and match[0] == _format_partition_label_line(match[1]) else None
 
 
-def _partition_line(log_name: str) -> str:
+def _format_partition_label_line(log_name: str) -> str:
     return f"\npartition: {log_name} {crc32c(memoryview(log_name.encode()))}"
 
 
-def claimed_by(storage: Storage, log_name: str) -> TopicId | None:
+def owning_topic_id(storage: Storage, log_name: str) -> TopicId | None:
     """Return the topic that a log directory belongs to, or None if it is new.
 
     Raises:
@@ -113,20 +120,20 @@ def read_topic_id(text: str, name: str) -> TopicId:
     return decode_partition_metadata(text, name) if old is None else UUID(old[1])
 
 
-def is_same_topic(claimed: TopicId | None, topic_id: TopicId) -> bool:
-    """Return True if a directory with the id `claimed` can belong to the topic.
+def is_same_topic(stored_topic_id: TopicId | None, topic_id: TopicId) -> bool:
+    """Return True if a directory with the id `stored_topic_id` can belong to the topic.
 
     Topic ids are random. So an id that differs in one character is damaged, and not the id of an
     earlier topic.
     """
-    if claimed is None or claimed == topic_id:
+    if stored_topic_id is None or stored_topic_id == topic_id:
         return True
-    texts = encode_partition_metadata(claimed), encode_partition_metadata(topic_id)
+    texts = encode_partition_metadata(stored_topic_id), encode_partition_metadata(topic_id)
     is_random = topic_id.int.bit_length() > _RESERVED_BITS
     return is_random and sum(one != other for one, other in zip(*texts, strict=True)) == 1
 
 
-def missing_records_file(log_name: str) -> str:
+def missing_records_marker_name(log_name: str) -> str:
     """Return the name of the file that `mark_missing_records` writes."""
     return f"{log_name}/missing-records"
 
@@ -137,4 +144,4 @@ def mark_missing_records(storage: Storage, log_name: str, reason: str) -> None:
     Such a log may lack records anywhere. A follower therefore copies it again from the start, and a
     leader first catches up with the other replicas. The mark stays until then, also across a restart.
     """
-    write_checkpoint(storage, missing_records_file(log_name), f"{log_name} {reason}\n")
+    write_checkpoint(storage, missing_records_marker_name(log_name), f"{log_name} {reason}\n")

@@ -45,7 +45,7 @@ class FailStopStorage:
         try:
             return self._storage.append(name, data)
         except OSError as error:
-            raise self._fail(error) from error
+            raise self._mark_failed(error) from error
 
     def read(self, name: str, position: int, size: int) -> list[memoryview]:
         """See `Storage`."""
@@ -89,9 +89,9 @@ class FailStopStorage:
         try:
             return call(*args)
         except OSError as error:
-            raise self._fail(error) from error
+            raise self._mark_failed(error) from error
 
-    def _fail(self, error: OSError) -> KafkaError:
+    def _mark_failed(self, error: OSError) -> KafkaError:
         self._failed = True
         self._on_failure(error)
         return KafkaError(ErrorCode.KAFKA_STORAGE_ERROR, str(error))

@@ -11,21 +11,21 @@ from minikafka.core.records.batch import PREFIX_BYTES, Batch, batch_size, check_
 _PART_BYTES = 4 << 20
 
 
-def framed_batches(
-    storage: Storage, name: str, position: int, end: int, part_bytes: int = _PART_BYTES
+def read_batches_without_crc_check(
+    storage: Storage, name: str, position: int, end: int, chunk_bytes: int = _PART_BYTES
 ) -> Iterator[Batch]:
     """Yield the batches from `position` to `end`, up to the first with an invalid length or magic.
 
     The checksums are not checked.
 
     Args:
-        part_bytes: how much to read at a time; a larger batch is read whole.
+        chunk_bytes: how much to read at a time; a larger batch is read whole.
     """
     while position < end:
         left = end - position
         rest = memoryview(b"")
         framed_bytes = 0
-        for piece in storage.read(name, position, min(part_bytes, left)):
+        for piece in storage.read(name, position, min(chunk_bytes, left)):
             # MemoryStorage returns whole batches, without a copy; other storages may split them.
             rest = piece if not rest else memoryview(bytes(rest) + piece)
             while rest:
@@ -41,17 +41,19 @@ def framed_batches(
                 framed_bytes += size
                 rest = rest[size:]
         if not framed_bytes:
-            if part_bytes >= left or _declared_size(rest) > left:
+            if chunk_bytes >= left or _declared_batch_size(rest) > left:
                 return
-            part_bytes = max(_declared_size(rest), 2 * part_bytes)
+            chunk_bytes = max(_declared_batch_size(rest), 2 * chunk_bytes)
         position += framed_bytes
 
 
-def checked_batches(
-    storage: Storage, name: str, position: int = 0, part_bytes: int = _PART_BYTES
+def read_valid_batches(
+    storage: Storage, name: str, position: int = 0, chunk_bytes: int = _PART_BYTES
 ) -> Iterator[Batch]:
     """Yield the batches of a file from `position` up to the first that is torn or corrupt."""
-    for batch in framed_batches(storage, name, position, storage.size(name), part_bytes):
+    for batch in read_batches_without_crc_check(
+        storage, name, position, storage.size(name), chunk_bytes
+    ):
         try:
             check_crc(batch)
         except KafkaError:
@@ -59,6 +61,6 @@ def checked_batches(
         yield batch
 
 
-def _declared_size(start: memoryview) -> int:
+def _declared_batch_size(header_bytes: memoryview) -> int:
     """Return the size that the first bytes of a batch state."""
-    return PREFIX_BYTES + int.from_bytes(start[8:PREFIX_BYTES], signed=True)
+    return PREFIX_BYTES + int.from_bytes(header_bytes[8:PREFIX_BYTES], signed=True)

@@ -21,7 +21,7 @@ def check_log(
     log_start_offset: Offset,
     high_watermark: Offset,
     log_end_offset: Offset,
-    gaps_below: Offset = 0,
+    compacted_end_offset: Offset = 0,
 ) -> None:
     """Raise BrokerBug if an invariant of a log does not hold."""
     start = log_start_offset
@@ -32,24 +32,24 @@ def check_log(
     )
     first = segments[0].base_offset
     _require(start >= first, f"log start {start} before its first segment {first}")
-    check_segments(segments, end, gaps_below)
-    check_epochs(epochs, segments, start, end, gaps_below)
+    check_segments(segments, end, compacted_end_offset)
+    check_epochs(epochs, segments, start, end, compacted_end_offset)
 
 
 def check_segments(
-    segments: Sequence[Segment], log_end_offset: Offset, gaps_below: Offset = 0
+    segments: Sequence[Segment], log_end_offset: Offset, compacted_end_offset: Offset = 0
 ) -> None:
-    """Raise BrokerBug unless the segments have all offsets from `gaps_below` to the log end."""
+    """Raise BrokerBug unless the segments have all offsets from `compacted_end_offset` to the log end."""
     expected = segments[0].base_offset
     epoch = NO_LEADER_EPOCH
     for segment in segments:
-        if expected < segment.base_offset <= gaps_below:
+        if expected < segment.base_offset <= compacted_end_offset:
             expected = segment.base_offset
         _require(segment.base_offset == expected, f"segment {segment.name} at {expected}")
         size = 0
         for batch in segment.all_batches():
             size += batch.size
-            if expected < batch.base_offset <= gaps_below:
+            if expected < batch.base_offset <= compacted_end_offset:
                 expected = batch.base_offset
             # Build messages only on failure: one for each batch would take most of the time.
             if batch.base_offset != expected:
@@ -67,22 +67,22 @@ def check_epochs(
     segments: Sequence[Segment],
     log_start_offset: Offset,
     log_end_offset: Offset,
-    gaps_below: Offset = 0,
+    compacted_end_offset: Offset = 0,
 ) -> None:
     """Raise BrokerBug unless the epoch cache agrees with the batches.
 
     The last epoch may start at the log end offset, if its leader has not written yet. Below
-    `gaps_below`, compaction may have removed the first batches of an epoch, or all of them.
+    `compacted_end_offset`, compaction may have removed the first batches of an epoch, or all of them.
     """
     expected: list[tuple[LeaderEpoch, Offset]] = []
-    began_below = [entry[0] for entry in epochs.entries if entry[1] < gaps_below]
+    began_below = [entry[0] for entry in epochs.entries if entry[1] < compacted_end_offset]
     epoch = max(began_below, default=NO_LEADER_EPOCH)
     for segment in segments:
         for batch in segment.all_batches():
             if batch.last_offset < log_start_offset:
                 continue
             start = max(batch.base_offset, log_start_offset)
-            if start < gaps_below:
+            if start < compacted_end_offset:
                 known = epochs.epoch_of(start)
                 if known != batch.leader_epoch:
                     raise BrokerBug(f"{batch!r} in epoch {known}")
@@ -93,7 +93,7 @@ def check_epochs(
     entries = [
         entry
         for entry in epochs.entries
-        if entry[1] != log_end_offset and entry[1] >= gaps_below
+        if entry[1] != log_end_offset and entry[1] >= compacted_end_offset
     ]
     _require(entries == expected, f"epochs {epochs.entries}, batches say {expected}")
 
@@ -102,7 +102,7 @@ def check_producers(
     producers: ProducerStates,
     batches: Iterable[Batch],
     log_start_offset: Offset,
-    gaps_below: Offset = 0,
+    compacted_end_offset: Offset = 0,
 ) -> None:
     """Raise BrokerBug unless the producer state agrees with the batches.
 
@@ -112,7 +112,7 @@ def check_producers(
     Args:
         batches: of the log, from the log start offset on.
     """
-    start = max(log_start_offset, gaps_below)
+    start = max(log_start_offset, compacted_end_offset)
     replayed = ProducerStates(batches)
     replayed_entries = replayed.entries
     known = producers.entries
@@ -126,8 +126,8 @@ def check_producers(
             assert have is not None
             wrong = f"producer {producer_id} is known as {have}, batches say {entry}"
             _require(
-                _producer_state_from(have, entry, start)
-                == _producer_state_from(entry, entry, start),
+                _comparable_producer_state(have, entry, start)
+                == _comparable_producer_state(entry, entry, start),
                 wrong,
             )
     aborted = producers.transactions.aborted
@@ -143,7 +143,7 @@ def check_producers(
     )
 
 
-def _producer_state_from(
+def _comparable_producer_state(
     entry: ProducerEntry, replayed_entries: ProducerEntry, start: Offset
 ) -> tuple[object, ...]:
     """Return the producer state to compare, from `start` on; earlier batches may be lost."""
@@ -158,6 +158,6 @@ def _producer_state_from(
     )
 
 
-def _require(holds: bool, message: str) -> None:
-    if not holds:
+def _require(condition: bool, message: str) -> None:
+    if not condition:
         raise BrokerBug(message)

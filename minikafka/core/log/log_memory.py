@@ -38,7 +38,7 @@ class DamagedRecords(KafkaError):
         self.position = position
 
 
-class MemoryUser(Protocol):
+class CachingSegment(Protocol):
     """A segment with batches in memory."""
 
     @property
@@ -86,12 +86,12 @@ class LogMemory:
         self.on_damage: Callable[[DamagedRecords], None] = lambda damage: None
         # The segment of each batch in memory, in the order of the appends. After a truncation, it
         # has more entries than batches; another batch of the segment is then dropped early.
-        self._appended: deque[MemoryUser] = deque()
+        self._appended: deque[CachingSegment] = deque()
 
-    def reserve_for_batch(self, segment: MemoryUser, size: int) -> None:
+    def reserve_for_batch(self, segment: CachingSegment, size: int) -> None:
         """Count a batch that is appended to `segment`; drop older ones first if there is no room."""
         if self.used_bytes > self.max_bytes:
-            self._drop_oldest()
+            self._evict_oldest_batches()
         self.used_bytes += size + BATCH_BYTES
         self._appended.append(segment)
 
@@ -99,10 +99,10 @@ class LogMemory:
         """Subtract `count` batches of `size` bytes together, which have left memory."""
         self.used_bytes -= size + count * BATCH_BYTES
 
-    def _drop_oldest(self) -> None:
+    def _evict_oldest_batches(self) -> None:
         """Drop batches until an eighth of the memory is free."""
         left = self.used_bytes - self.max_bytes * 7 // 8
-        dropped: dict[MemoryUser, int] = {}
+        dropped: dict[CachingSegment, int] = {}
         while left > 0 and self._appended:
             segment = self._appended.popleft()
             count = dropped.get(segment, 0)

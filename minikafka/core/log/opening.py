@@ -30,7 +30,7 @@ class OpenedLog(NamedTuple):
     producers: ProducerStates
 
 
-def loaded_segments(
+def open_segments(
     storage: Storage, name: str, memory: LogMemory | None, *, repair: bool = True
 ) -> Segments:
     """Load the segments of a log; without `memory`, all records stay in memory."""
@@ -67,11 +67,13 @@ def open_log(storage: Storage, name: str, segments: Segments) -> OpenedLog | Off
     # DIVERGENCE(producer-state): Kafka's snapshots also have producers whose batches are gone.
     batches = _apply_to_producers(batches_from(segments, read_from), producers, segments.holes)
     epochs = recover_epochs(batches, start, end, known_epochs)
-    segments.allow_gaps(min(segments.gaps_below, end), epochs)
+    segments.allow_compaction_gaps(min(segments.gaps_below, end), epochs)
     # Compacted records were committed, so they are readable at once.
     watermark = max(start, segments.gaps_below, min(segments.committed_below, end))
     if segments.stored_watermark is not None:
-        watermark = max(watermark, segments.stored_watermark.offset_for_log(epochs, end))
+        watermark = max(
+            watermark, segments.stored_watermark.high_watermark_for_log(epochs, end)
+        )
     producers.transactions.on_log_start(start)
     producers.transactions.on_high_watermark(watermark)
     return OpenedLog(start, end, watermark, epochs, producers)
@@ -93,5 +95,5 @@ def _apply_to_producers(
         if batch.producer_id >= 0:
             producers.apply_batch(batch)
         elif holes and any(hole.start <= batch.base_offset < hole.end for hole in holes):
-            producers.transactions.keep_open_unstable()
+            producers.transactions.keep_open_transactions_unstable()
         yield batch

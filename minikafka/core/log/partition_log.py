@@ -35,8 +35,8 @@ from minikafka.core.log.damage.holes import (
 from minikafka.core.log.damage.own_files import delete_log
 from minikafka.core.log.epoch_cache import EpochCache
 from minikafka.core.log.log_memory import LogMemory
-from minikafka.core.log.opening import OpenedLog, batches_from, loaded_segments
-from minikafka.core.log.producer_state import AppendOrigin, KeptBatch, ProducerStates
+from minikafka.core.log.opening import OpenedLog, batches_from, open_segments
+from minikafka.core.log.producer_state import AppendOrigin, BatchMetadata, ProducerStates
 from minikafka.core.log.recovery import write_log_start
 from minikafka.core.log.repairing import RepairableLog
 from minikafka.core.log.saved_log import SavedLog, saved_log
@@ -83,7 +83,7 @@ class LogObserver(Protocol):
         """The log was deleted: its topic was, or the replica moved to another broker."""
         ...
 
-    def strays_deleted(self, names: Sequence[str]) -> None:
+    def stray_logs_deleted(self, names: Sequence[str]) -> None:
         """These logs, named by directory, were deleted without being opened."""
         ...
 
@@ -150,7 +150,7 @@ class PartitionLog(RepairableLog):
         saved = saved_log(storage, name, topic_id)
         if saved is None:
             self._segments = (
-                loaded_segments(storage, name, memory) if segments is None else segments
+                open_segments(storage, name, memory) if segments is None else segments
             )
             self._open()
         else:
@@ -168,7 +168,7 @@ class PartitionLog(RepairableLog):
         self._segment_bytes = config.segment_bytes
         self._log_append_time = config.log_append_time
         self._flush_messages = config.flush_messages
-        self._segments.active.limit_age(config.max_segment_ms)
+        self._segments.active.set_roll_deadline(config.max_segment_ms)
 
     # --- append: the hot path ---
 
@@ -233,7 +233,9 @@ class PartitionLog(RepairableLog):
             base_offset, batch.last_offset, log_append_time_ms, self.log_start_offset
         )
 
-    def append_as_follower(self, batches: Sequence[Batch], committed_below: Offset = 0) -> None:
+    def append_as_follower(
+        self, batches: Sequence[Batch], leader_high_watermark: Offset = 0
+    ) -> None:
         """Append batches of the leader; the first one starts at the log end offset.
 
         There are two exceptions. The first batch of an empty log may start below it, because
@@ -241,7 +243,7 @@ class PartitionLog(RepairableLog):
         gaps between them, which compaction leaves.
 
         Args:
-            committed_below: the leader's high watermark, exclusive.
+            leader_high_watermark: the leader's high watermark, exclusive.
 
         Raises:
             BrokerBug: offsets have a gap or overlap, or a leader epoch decreases.
@@ -249,7 +251,9 @@ class PartitionLog(RepairableLog):
         for batch in batches:
             base_offset = batch.base_offset
             if base_offset != self.log_end_offset:
-                self._accept_gap(batch, min(committed_below, batches[-1].base_offset))
+                self._accept_compaction_gap(
+                    batch, min(leader_high_watermark, batches[-1].base_offset)
+                )
             segment = self._segments.active
             if (
                 segment.size + batch.size > self._segment_bytes
@@ -310,7 +314,7 @@ class PartitionLog(RepairableLog):
         self.log_start_offset = offset
         self.epochs.truncate_from_start(offset)
         self.producers.transactions.on_log_start(offset)
-        self._drop_below_start()
+        self._delete_segments_below_log_start()
         self._clip_holes()
 
     def skip_hole(self, offset: Offset) -> None:
@@ -342,7 +346,7 @@ class PartitionLog(RepairableLog):
             self.durable_end_offset = min(self.durable_end_offset, end)
             self.epochs.truncate_from_end(end)
             self.compacted_to = min(self.compacted_to, end)
-            self._segments.allow_gaps(min(self.gaps_below, end), self.epochs)
+            self._segments.allow_compaction_gaps(min(self.gaps_below, end), self.epochs)
             if self.log_start_offset > end:
                 self.log_start_offset = end
                 self._save_log_start()
@@ -356,7 +360,7 @@ class PartitionLog(RepairableLog):
         if self._observer is not None:
             self._observer.truncated(self, old_end)
 
-    def remove_impossible_end(self, leader_epoch: LeaderEpoch) -> None:
+    def remove_last_batch_with_future_epoch(self, leader_epoch: LeaderEpoch) -> None:
         """Remove the last batch if it alone has an epoch that the partition has not reached.
 
         No checksum covers the epoch, and this damage would make the log the best copy.
@@ -405,7 +409,7 @@ class PartitionLog(RepairableLog):
         self.producers.clear()
         self.log_start_offset = self.high_watermark = self.log_end_offset = new_start
         self.durable_end_offset = self.compacted_to = new_start
-        self._segments.allow_gaps(0, self.epochs)
+        self._segments.allow_compaction_gaps(0, self.epochs)
         self._save_log_start()
         self.unverified_below = self._producers_incomplete_below = 0
         self._clip_holes()
@@ -419,7 +423,7 @@ class PartitionLog(RepairableLog):
             self._segments.add(self.log_end_offset)
             self._active_since_ms = self._wall_ms()
             self._schedule_recovery_point()
-            self._drop_below_start()
+            self._delete_segments_below_log_start()
 
     def replace(self, sources: Sequence[Segment], batches: Sequence[Batch]) -> bool:
         """Replace consecutive closed, committed segments by their compacted `batches`.
@@ -437,7 +441,7 @@ class PartitionLog(RepairableLog):
             sources = [segment.loaded() for segment in sources]
         # Store the limit first, or a start after a crash would take the new gaps for damage.
         gaps_below = max(self.gaps_below, items[first + count].base_offset)
-        self._segments.allow_gaps(gaps_below, self.epochs)
+        self._segments.allow_compaction_gaps(gaps_below, self.epochs)
         self._segments.replace(first, count, batches)
         self._segments.save_indexes(first, self.producers)
         if self._observer is not None:
@@ -488,7 +492,9 @@ class PartitionLog(RepairableLog):
 
     # --- inside ---
 
-    def _validate_producer_batch(self, batch: Batch, origin: AppendOrigin) -> KeptBatch | None:
+    def _validate_producer_batch(
+        self, batch: Batch, origin: AppendOrigin
+    ) -> BatchMetadata | None:
         """Run `ProducerStates.validate`, unless the producer's last batch may be in a hole."""
         if self.awaits_copy:
             entry = self.producers.entries.get(batch.producer_id)
@@ -505,7 +511,7 @@ class PartitionLog(RepairableLog):
 
     def _open(self) -> None:
         """Load the storage's files, or start at offset 0."""
-        opened = self._read_state(has_point=True)
+        opened = self._load_log_state(has_recovery_point=True)
         if isinstance(opened, int):
             self._restart_empty(opened)
             return
@@ -549,7 +555,7 @@ class PartitionLog(RepairableLog):
             self.roll()
             segment = self._segments.active
         if not segment.size:
-            segment.limit_age(max_ms, batch)
+            segment.set_roll_deadline(max_ms, batch)
         segment.written_ms = now_ms
         return segment
 
@@ -560,14 +566,14 @@ class PartitionLog(RepairableLog):
         if leader_epoch != NO_LEADER_EPOCH:
             self.epochs.assign(leader_epoch, start_offset)
 
-    def _accept_gap(self, batch: Batch, committed_below: Offset) -> None:
+    def _accept_compaction_gap(self, batch: Batch, leader_high_watermark: Offset) -> None:
         """Accept a batch beyond the log end if compaction may have left the gap before it."""
-        if not self.log_end_offset < batch.base_offset <= committed_below:
-            self._start_inside_batch(batch)
+        if not self.log_end_offset < batch.base_offset <= leader_high_watermark:
+            self._start_empty_log_inside_batch(batch)
         elif batch.base_offset > self.gaps_below:
-            self._segments.allow_gaps(committed_below, self.epochs)
+            self._segments.allow_compaction_gaps(leader_high_watermark, self.epochs)
 
-    def _start_inside_batch(self, batch: Batch) -> None:
+    def _start_empty_log_inside_batch(self, batch: Batch) -> None:
         """Let an empty log start inside `batch`, at its current end offset."""
         end = self.log_end_offset
         if self.log_start_offset != end or not batch.base_offset < end <= batch.last_offset:
@@ -576,13 +582,13 @@ class PartitionLog(RepairableLog):
         self.log_start_offset = self.high_watermark = end
         self._save_log_start()
 
-    def _drop_below_start(self) -> None:
+    def _delete_segments_below_log_start(self) -> None:
         """Delete the segments that lie entirely below the log start offset.
 
         DIVERGENCE(segments-deleted-at-once): Kafka does this in its next check.
         """
         self._save_log_start()  # first, or after a crash the segments would count as lost
-        self._segments.drop_first(self._segments.index_of(self.log_start_offset))
+        self._segments.delete_oldest_segments(self._segments.index_of(self.log_start_offset))
 
     def _save_log_start(self) -> None:
         """Store the log start offset, which a start needs to notice that a file is missing."""

@@ -127,7 +127,7 @@ class AppendOrigin(Enum):
 _Kept: TypeAlias = tuple[int, int, Offset, Offset, int]
 
 
-class KeptBatch(NamedTuple):
+class BatchMetadata(NamedTuple):
     """The offsets and sequence numbers by which a duplicate batch is recognized."""
 
     first_sequence: int
@@ -141,7 +141,7 @@ class ProducerEntry:
     """The state of one producer id in one log.
 
     Attributes:
-        batches: of this epoch, oldest first, each a `KeptBatch` as a plain tuple, which is
+        batches: of this epoch, oldest first, each a `BatchMetadata` as a plain tuple, which is
             cheaper: every append adds one, and they are seldom read.
         last_sequence: of the last record, -1 if this epoch has none.
         coordinator_epoch: of the last marker, -1 without any.
@@ -181,13 +181,13 @@ class ProducerEntry:
         other.restored_offset = self.last_offset
         return other
 
-    def duplicate_of(self, batch: Batch) -> KeptBatch | None:
+    def duplicate_of(self, batch: Batch) -> BatchMetadata | None:
         """Return the batch that `batch` repeats, or None if it is new."""
         if batch.producer_epoch == self.producer_epoch:
             last_sequence = last_sequence_of(batch)
             for kept in self.batches:
                 if kept[:2] == (batch.base_sequence, last_sequence):
-                    return KeptBatch(*kept)
+                    return BatchMetadata(*kept)
         return None
 
     def is_next_in_sequence(self, batch: Batch) -> bool:
@@ -245,7 +245,7 @@ class Verification:
         elif batch.producer_epoch == self.producer_epoch:
             self.lowest_sequence = min(self.lowest_sequence, batch.base_sequence)
 
-    def check_first(self, batch: Batch, entry: ProducerEntry | None) -> None:
+    def check_first_batch_sequence(self, batch: Batch, entry: ProducerEntry | None) -> None:
         """Raise if a batch must not be the first one of its transaction.
 
         Raises:
@@ -301,7 +301,7 @@ class ProducerStates:
             has_own_epochs=has_own_epochs,
         )
 
-    def validate(self, batch: Batch, origin: AppendOrigin) -> KeptBatch | None:
+    def validate(self, batch: Batch, origin: AppendOrigin) -> BatchMetadata | None:
         """Check whether a leader may append a batch with a producer id; change nothing.
 
         An unknown producer may start with any sequence number: it is new, or its records are
@@ -331,7 +331,7 @@ class ProducerStates:
             message = f"{_describe_producer(batch)} is fenced by epoch {entry.producer_epoch}"
             raise RecordsRefused(ErrorCode.INVALID_PRODUCER_EPOCH, message)
         if batch.attributes & CONTROL_BIT:
-            _check_coordinator(batch, entry)
+            _check_coordinator_epoch(batch, entry)
             return None
         if origin is AppendOrigin.CLIENT:
             _check_sequence(batch, entry)
@@ -353,7 +353,7 @@ class ProducerStates:
             batch.producer_epoch < entry.producer_epoch or entry.duplicate_of(batch) is not None
         ):
             return
-        verification.check_first(batch, entry)
+        verification.check_first_batch_sequence(batch, entry)
 
     def apply_batch(self, batch: Batch) -> None:
         """Update the state with an appended batch that has a producer id."""
@@ -469,7 +469,7 @@ def last_sequence_of(batch: Batch) -> int:
     return (first + batch.last_offset - batch.base_offset) & _SEQUENCE_MAX
 
 
-def _check_coordinator(batch: Batch, entry: ProducerEntry) -> None:
+def _check_coordinator_epoch(batch: Batch, entry: ProducerEntry) -> None:
     """Raise if a marker comes from an outdated coordinator."""
     marker = decode_marker(batch)
     if marker is not None and marker.coordinator_epoch < entry.coordinator_epoch:

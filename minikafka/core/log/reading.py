@@ -121,13 +121,13 @@ class ReadableLog:
             if hole.start <= offset < hole.end:
                 raise _unreadable_error(hole)
             if offset < hole.start < end_offset:
-                return self._read_up_to(hole, offset, max_bytes, at_least_one)
+                return self._read_up_to_hole(hole, offset, max_bytes, at_least_one)
         segment = self._segments.active
         if offset >= segment.base_offset:
             return segment.read(offset, max_bytes, end_offset, at_least_one)
         return self._segments.read(offset, max_bytes, end_offset, at_least_one)
 
-    def _read_up_to(
+    def _read_up_to_hole(
         self, hole: Hole, offset: Offset, max_bytes: int, at_least_one: bool
     ) -> Slice:
         records = self._segments.read(offset, max_bytes, hole.start, at_least_one)

@@ -22,7 +22,7 @@ from msgspec import Struct
 from minikafka.core.base.ids import NO_LEADER_EPOCH, LeaderEpoch, Offset, TopicPartition
 from minikafka.core.log.checkpoint import DamagedFile, read_checkpoint, write_checkpoint
 from minikafka.core.log.epoch_cache import EpochCache
-from minikafka.core.log.file_batches import checked_batches
+from minikafka.core.log.file_batches import read_valid_batches
 from minikafka.core.log.files.offset_checkpoints import (
     decode_offset_checkpoint,
     encode_offset_checkpoint,
@@ -42,7 +42,7 @@ _COMPACTED_FILE_OF_0_1 = "leader-epoch-checkpoint"
 _Epochs: TypeAlias = Sequence[tuple[LeaderEpoch, Offset]]
 
 
-class LostPart(Struct, frozen=True):
+class DiscardedTail(Struct, frozen=True):
     """The end of a file that recovery removes, because it is torn, corrupt or does not follow."""
 
     file: str
@@ -55,18 +55,18 @@ class LostPart(Struct, frozen=True):
 def load_segments(
     storage: Storage,
     log_name: str,
-    gaps_below: Offset,
+    compacted_end_offset: Offset,
     new_segment: Callable[[Offset], Segment],
-) -> tuple[list[Segment], list[LostPart]]:
+) -> tuple[list[Segment], list[DiscardedTail]]:
     """Return the valid segments of the log, oldest first, and the parts that do not belong to it.
 
-    Delete the new file of an unfinished compaction. `remove_lost_parts` removes the other parts.
+    Delete the new file of an unfinished compaction. `remove_discarded_tails` removes the other parts.
 
     Args:
         new_segment: returns an empty segment with a base offset.
     """
     segments: list[Segment] = []
-    lost: list[LostPart] = []
+    lost: list[DiscardedTail] = []
     sound = True
     last_epoch = NO_LEADER_EPOCH
     for name in storage.list(f"{log_name}/"):
@@ -76,27 +76,29 @@ def load_segments(
                 storage.delete(name)
             continue
         end = segments[-1].next_offset if segments else base_offset
-        if sound and base_offset < end <= gaps_below:
+        if sound and base_offset < end <= compacted_end_offset:
             continue  # compacted into the segment before it
-        if not sound or (base_offset != end and not end < base_offset <= gaps_below):
+        if not sound or (base_offset != end and not end < base_offset <= compacted_end_offset):
             sound = False
-            lost.append(LostPart(name, 0, storage.size(name), end, is_torn=False))
+            lost.append(DiscardedTail(name, 0, storage.size(name), end, is_torn=False))
             continue
         segment = new_segment(base_offset)
-        last_epoch = load_batches(storage, segment, last_epoch, gaps_below)
+        last_epoch = load_batches(storage, segment, last_epoch, compacted_end_offset)
         size = storage.size(name)
         if segment.size < size:
             sound = False
             is_torn = not _is_followed_by_valid_batch(storage, name, segment.size)
             lost.append(
-                LostPart(name, segment.size, size - segment.size, segment.next_offset, is_torn)
+                DiscardedTail(
+                    name, segment.size, size - segment.size, segment.next_offset, is_torn
+                )
             )
         segments.append(segment)
     return segments, lost
 
 
-def remove_lost_parts(
-    storage: Storage, log_name: str, segments: Sequence[Segment], lost: Iterable[LostPart]
+def remove_discarded_tails(
+    storage: Storage, log_name: str, segments: Sequence[Segment], lost: Iterable[DiscardedTail]
 ) -> None:
     """Make the files agree with the segments: truncate a torn tail, delete the other segments."""
     kept = {segment.name for segment in segments}
@@ -116,14 +118,17 @@ def _is_followed_by_valid_batch(storage: Storage, name: str, position: int) -> b
     after = position + PREFIX_BYTES + int.from_bytes(head[8:12], signed=True)
     if after <= position:
         return False
-    return next(checked_batches(storage, name, after), None) is not None
+    return next(read_valid_batches(storage, name, after), None) is not None
 
 
 def recover_epochs(
-    batches: Iterable[Batch], log_start_offset: Offset, end_offset: Offset, stored: _Epochs
+    batches: Iterable[Batch],
+    log_start_offset: Offset,
+    end_offset: Offset,
+    stored_epochs: _Epochs,
 ) -> EpochCache:
     """Return the epochs of a log: those stored by compaction, and those of its batches."""
-    epochs = EpochCache(stored)
+    epochs = EpochCache(stored_epochs)
     epochs.truncate_from_end(end_offset)
     for batch in batches:
         if batch.leader_epoch > epochs.latest_epoch:
@@ -200,8 +205,8 @@ def read_compaction_checkpoint(storage: Storage, log_name: str) -> tuple[Offset,
 
 def _parse_compaction_checkpoint(text: str, name: str) -> tuple[Offset, _Epochs]:
     try:
-        gaps_below, *numbers = map(int, text.split())
-        return gaps_below, list(zip(numbers[::2], numbers[1::2], strict=True))
+        compacted_end_offset, *numbers = map(int, text.split())
+        return compacted_end_offset, list(zip(numbers[::2], numbers[1::2], strict=True))
     except ValueError:
         reason = "is damaged: it must have an offset, and then pairs of epoch and offset"
         fix = "Restore it, or delete it: then this broker asks other replicas about each gap."
@@ -209,28 +214,28 @@ def _parse_compaction_checkpoint(text: str, name: str) -> tuple[Offset, _Epochs]
 
 
 def write_compaction_checkpoint(
-    storage: Storage, log_name: str, gaps_below: Offset, epochs: _Epochs
+    storage: Storage, log_name: str, compacted_end_offset: Offset, epochs: _Epochs
 ) -> None:
     """Store the values for `read_compaction_checkpoint` durably; offset 0 means no gaps."""
     name = f"{log_name}/{_COMPACTED_FILE}"
-    if not gaps_below:
+    if not compacted_end_offset:
         storage.delete(name)
         return
     lines = [f"{epoch} {start}" for epoch, start in epochs]
-    write_checkpoint(storage, name, "\n".join([str(gaps_below), *lines]))
+    write_checkpoint(storage, name, "\n".join([str(compacted_end_offset), *lines]))
 
 
 def load_batches(
-    storage: Storage, segment: Segment, last_epoch: LeaderEpoch, gaps_below: Offset
+    storage: Storage, segment: Segment, last_epoch: LeaderEpoch, compacted_end_offset: Offset
 ) -> LeaderEpoch:
     """Append the file's valid batches that the segment lacks; return the epoch of the last one."""
     if segment.last_header is not None:
         last_epoch = segment.last_header.leader_epoch
-    for batch in checked_batches(storage, segment.name, segment.size):
+    for batch in read_valid_batches(storage, segment.name, segment.size):
         end = segment.next_offset
         base_offset = batch.base_offset
         # The checksum covers neither the base offset nor the epoch, so check them separately.
-        follows = base_offset == end or end < base_offset <= gaps_below
+        follows = base_offset == end or end < base_offset <= compacted_end_offset
         if not follows or batch.last_offset < base_offset or batch.leader_epoch < last_epoch:
             break
         last_epoch = batch.leader_epoch

@@ -34,7 +34,7 @@ from minikafka.core.log.files.unreadable_file import UnreadableFile
 from minikafka.core.log.producer_state import ProducerEntry, ProducerStates
 from minikafka.core.log.segment import segment_name
 from minikafka.core.log.storage import Storage
-from minikafka.core.log.stored_aborts import read_aborted
+from minikafka.core.log.stored_aborts import read_aborted_transactions
 
 _MARKER = -1
 _SEQUENCE_MAX = 2**31 - 1
@@ -116,7 +116,7 @@ class RecoveryPoint(NamedTuple):
     producers: ProducerStates
 
 
-def latest_point(
+def read_latest_recovery_point(
     storage: Storage, log_name: str, end_offset: Offset | None = None
 ) -> RecoveryPoint | None:
     """Return the last readable recovery point up to `end_offset`, or None."""
@@ -126,7 +126,7 @@ def latest_point(
         if end_offset is not None and offset > end_offset:
             continue
         try:
-            return _read(storage, log_name, offset, names)
+            return _read_recovery_point(storage, log_name, offset, names)
         except UnreadableFile as error:
             if str(error) != reported:
                 reported = str(error)
@@ -135,7 +135,7 @@ def latest_point(
     return None
 
 
-def write_point(
+def write_recovery_point(
     storage: Storage,
     log_name: str,
     offset: Offset,
@@ -151,7 +151,7 @@ def write_point(
     write_checkpoint(storage, segment_name(log_name, offset, _SNAPSHOT), data)
 
 
-def delete_points(
+def delete_recovery_points(
     storage: Storage, log_name: str, from_offset: Offset, to_offset: Offset | None = None
 ) -> None:
     """Delete the recovery points from one offset on, up to another one, inclusive."""
@@ -171,10 +171,12 @@ def delete_orphan_indexes(
                 storage.delete(segment_name(log_name, offset, suffix))
 
 
-def _read(storage: Storage, log_name: str, offset: Offset, names: list[str]) -> RecoveryPoint:
+def _read_recovery_point(
+    storage: Storage, log_name: str, offset: Offset, names: list[str]
+) -> RecoveryPoint:
     name = segment_name(log_name, offset, _SNAPSHOT)
     entries = decode_producer_snapshot(file_content(storage, name), name)
-    aborted = read_aborted(
+    aborted = read_aborted_transactions(
         storage, log_name, list(offsets_in_file_names(names, ".log")), offset
     )
     name = f"{log_name}/{_EPOCHS}"

@@ -22,7 +22,7 @@ from minikafka.core.base.ids import (
 )
 from minikafka.core.log.damage.holes import (
     Hole,
-    clip_holes,
+    clip_holes_to_log_range,
     close_holes,
     is_placeholder,
     placeholders,
@@ -86,10 +86,10 @@ class RepairableLog(ReadableLog):
         batches = iter(batches)
         for head in islice(batches, 1):
             batches = chain([head], batches)
-            self._lower_guessed_epochs(hole.start, head.leader_epoch)
+            self._cap_epochs_of_holes(hole.start, head.leader_epoch)
         before = placeholders(hole.start, first, self.epochs)
         rest = placeholders(after, hole.end, self.epochs)
-        self._splice(hole, chain(before, batches, rest), first)
+        self._write_batches_into_hole(hole, chain(before, batches, rest), first)
         if first < hole.start:  # the first segment has another name now
             self._segments.save_indexes(0, self.producers)
         close_holes(self.storage, self.name, hole.start, after)
@@ -97,29 +97,31 @@ class RepairableLog(ReadableLog):
         self._reload_holes()
         self._rebuild_state()
 
-    def _lower_guessed_epochs(self, end: Offset, epoch: LeaderEpoch) -> None:
+    def _cap_epochs_of_holes(self, end: Offset, epoch: LeaderEpoch) -> None:
         """Give the holes before an offset at most the epoch that a copy has at that offset."""
         capped = EpochCache(
             [(min(epoch, guessed), start) for guessed, start in self.epochs.entries]
         )
         for hole in self.holes:
             if hole.end <= end and self.epochs.epoch_of(hole.end - 1) > epoch:
-                self._splice(hole, placeholders(hole.start, hole.end, capped), hole.start)
+                self._write_batches_into_hole(
+                    hole, placeholders(hole.start, hole.end, capped), hole.start
+                )
 
-    def allow_gaps(self, offset: Offset) -> None:
+    def allow_compaction_gaps(self, offset: Offset) -> None:
         """Accept gaps below an offset, because another replica has compacted its log so far."""
-        self._segments.allow_gaps(max(self.gaps_below, offset), self.epochs)
+        self._segments.allow_compaction_gaps(max(self.gaps_below, offset), self.epochs)
 
     def _repair_file(self, segment: Segment, end: Offset) -> None:
-        from minikafka.core.log.damage.damage_scan import KnownFile
-        from minikafka.core.log.damage.mending import set_damage_aside
+        from minikafka.core.log.damage.damage_scan import SegmentFileBounds
+        from minikafka.core.log.damage.mending import replace_damage_with_placeholders
 
         base = segment.base_offset
-        expected = KnownFile(
+        expected = SegmentFileBounds(
             self.gaps_below, end, end, self.epochs, end if self.epochs.entries else 0
         )
         first = expected.start(base, self._segments.epoch_before(segment))
-        if set_damage_aside(self.storage, segment.name, first, expected):
+        if replace_damage_with_placeholders(self.storage, segment.name, first, expected):
             self.awaits_copy = True
         else:
             self.storage.fsync(segment.name)  # before its indexes
@@ -127,11 +129,13 @@ class RepairableLog(ReadableLog):
             logger.warning(
                 "%s.index or .timeindex does not match the log, and is rebuilt", stem
             )
-        self._reload(segment, base)
+        self._reload_segment(segment, base)
         self._reload_holes()
 
-    def _splice(self, hole: Hole, batches: Iterable[Batch], first: Offset) -> None:
-        from minikafka.core.log.damage.mending import Splice, splice
+    def _write_batches_into_hole(
+        self, hole: Hole, batches: Iterable[Batch], first: Offset
+    ) -> None:
+        from minikafka.core.log.damage.mending import Splice, replace_file_parts
 
         segment = self._segments.items[self._segments.index_of(hole.start)]
         for offset in (hole.start, hole.end):
@@ -139,16 +143,18 @@ class RepairableLog(ReadableLog):
         part = Splice(segment.position_of(hole.start), segment.position_of(hole.end), batches)
         base = min(first, segment.base_offset)
         end = segment.next_offset
-        splice(self.storage, segment.name, [part], segment_name(self.name, base))
-        self._reload(segment, base, end)
+        replace_file_parts(self.storage, segment.name, [part], segment_name(self.name, base))
+        self._reload_segment(segment, base, end)
 
-    def _reload(self, segment: Segment, base_offset: Offset, end: Offset | None = None) -> None:
+    def _reload_segment(
+        self, segment: Segment, base_offset: Offset, end: Offset | None = None
+    ) -> None:
         """Read a segment from its file; if it ends before `end`, repair it."""
         index = self._segments.index_of(segment.base_offset)
         segment = self._segments.reload(index, base_offset)
         if end is not None and segment.size < self.storage.size(segment.name):
             self._repair_file(segment, end)
-        self._segments.active.limit_age(self.config.max_segment_ms)
+        self._segments.active.set_roll_deadline(self.config.max_segment_ms)
         self._schedule_recovery_point()
 
     def _retry_after_repair(self, action: Callable[[], T]) -> T:
@@ -172,7 +178,7 @@ class RepairableLog(ReadableLog):
                 batches = [
                     batch for part in parts for batch in placeholders(*part, self.epochs)
                 ]
-                self._splice(hole, batches, hole.start)
+                self._write_batches_into_hole(hole, batches, hole.start)
 
     def _close_filled_holes(self) -> None:
         """Close the holes whose records are in the files again."""
@@ -194,7 +200,9 @@ class RepairableLog(ReadableLog):
 
     def _clip_holes(self) -> None:
         if holes := self.holes:
-            clip_holes(self.storage, self.name, self.log_start_offset, self.log_end_offset)
+            clip_holes_to_log_range(
+                self.storage, self.name, self.log_start_offset, self.log_end_offset
+            )
             self._reload_holes()
             if self.holes != holes:
                 self._rebuild_state()
@@ -203,7 +211,7 @@ class RepairableLog(ReadableLog):
         """Read the epochs and the producers again, if they were read from a log with holes."""
         if not self._producers_incomplete_below:
             return
-        opened = self._read_state()
+        opened = self._load_log_state()
         assert not isinstance(opened, int), "an open log has segments"
         for epoch, start in self.epochs.entries:
             if start == self.log_end_offset:
@@ -211,15 +219,15 @@ class RepairableLog(ReadableLog):
         self.epochs, self.producers = opened[3:]
         self.producers.transactions.on_high_watermark(self.high_watermark)
 
-    def _read_state(self, *, has_point: bool = False) -> OpenedLog | Offset:
+    def _load_log_state(self, *, has_recovery_point: bool = False) -> OpenedLog | Offset:
         """Return the result of `open_log`, from the last recovery point."""
         segments = self._segments
 
         def read() -> OpenedLog | Offset:
-            nonlocal has_point
-            if not has_point:
+            nonlocal has_recovery_point
+            if not has_recovery_point:
                 segments.point = segments.recovery_point_before(segments.active.next_offset)
-            has_point = False  # each read changes the producers of its point
+            has_recovery_point = False  # each read changes the producers of its point
             return open_log(self.storage, self.name, segments)
 
         opened = self._retry_after_repair(read)

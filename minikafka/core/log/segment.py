@@ -150,7 +150,7 @@ class Segment:
             self.max_timestamp_ms = batch.max_timestamp_ms
         self._max_timestamps.append(self.max_timestamp_ms)
 
-    def limit_age(self, segment_ms: int, first: Batch | None = None) -> None:
+    def set_roll_deadline(self, segment_ms: int, first: Batch | None = None) -> None:
         """Make the segment roll at a batch `segment_ms` or more later than its first one.
 
         Args:
@@ -210,7 +210,7 @@ class Segment:
             return Slice([], 0)
         return Slice(batches[first:stop], ends[stop - 1] - start)
 
-    def batches_since(self, timestamp_ms: int) -> Iterable[Batch]:
+    def batches_since_timestamp(self, timestamp_ms: int) -> Iterable[Batch]:
         """Return the batches from the first one with a record at or after `timestamp_ms`."""
         return self.batches[bisect_left(self._max_timestamps, timestamp_ms) :]
 

@@ -20,7 +20,7 @@ from minikafka.core.log.recovery import (
     load_batches,
     load_segments,
     read_compaction_checkpoint,
-    remove_lost_parts,
+    remove_discarded_tails,
     write_compaction_checkpoint,
 )
 from minikafka.core.log.segment import REPLACEMENT_SUFFIX, Segment, Slice
@@ -97,7 +97,7 @@ class Segments:
 
     def repair(self) -> None:
         """Remove the parts of the files that `lost` names."""
-        remove_lost_parts(self._storage, self._log_name, self.items, self.lost)
+        remove_discarded_tails(self._storage, self._log_name, self.items, self.lost)
 
     def copy(self, storage: Storage) -> Segments:
         """Return segments with the same batches, for a copy of the files in `storage`."""
@@ -207,7 +207,7 @@ class Segments:
         Later files are moved, so the caller must remove these batches from the log next.
         """
         # This comes first, because a point beyond a log's end is a sign of damage.
-        self._delete_points_beyond_end(offset)
+        self._delete_recovery_points_beyond_end(offset)
         first, *later = self.items[self.index_of(offset) :]
         position = first.position_of(max(offset, first.base_offset))
         parts = [*((segment.name, None) for segment in reversed(later)), (first.name, position)]
@@ -219,27 +219,27 @@ class Segments:
         The first segment stays, even if it becomes empty.
         """
         index = self.index_of(offset)
-        self._delete_points_beyond_end(offset)
+        self._delete_recovery_points_beyond_end(offset)
         # Delete from the end, so that a crash in between leaves a log without a gap.
         while len(self.items) > index + 1:
             self._delete(self.items.pop())
             self._base_offsets.pop()
         self.active = active = self.items[-1]
         active.truncate_to(offset)
-        self._delete_points_beyond_end(active.next_offset)
+        self._delete_recovery_points_beyond_end(active.next_offset)
         self._storage.truncate(active.name, active.size)
         return active.next_offset
 
-    def _delete_points_beyond_end(self, end_offset: Offset) -> None:
+    def _delete_recovery_points_beyond_end(self, end_offset: Offset) -> None:
         """Delete the recovery points that are beyond the end of the log."""
 
-    def drop_first(self, count: int) -> None:
+    def delete_oldest_segments(self, count: int) -> None:
         """Delete the `count` oldest segments."""
         for segment in self.items[:count]:
             self._delete(segment)
         del self.items[:count], self._base_offsets[:count]
 
-    def allow_gaps(self, gaps_below: Offset, epochs: EpochCache) -> None:
+    def allow_compaction_gaps(self, gaps_below: Offset, epochs: EpochCache) -> None:
         """Store durably the offset below which gaps are legitimate, and the epochs up to there."""
         entries = [entry for entry in epochs.entries if entry[1] < gaps_below]
         # A follower stores the offset first, and copies the epochs below it afterwards.
@@ -277,7 +277,7 @@ class Segments:
 
     def restart_at(self, base_offset: Offset) -> None:
         """Delete all segments and start one at `base_offset`."""
-        self.drop_first(len(self.items))
+        self.delete_oldest_segments(len(self.items))
         self.add(base_offset)
 
     def close(self) -> None:

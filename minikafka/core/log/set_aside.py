@@ -58,15 +58,15 @@ def set_aside(
     return f" They are in {directory}, and `minikafka recover` prints them."
 
 
-def set_aside_ms(name: str) -> int | None:
+def parse_set_aside_timestamp_ms(name: str) -> int | None:
     """Return the time at which a file was set aside; None for any other file."""
     match = re.fullmatch(rf"{DIRECTORY}/[^/]+/([0-9]{{13}})-[0-9]{{6}}\.log", name)
     return None if match is None else int(match[1])
 
 
-def expire_set_aside(storage: Storage, now_ms: int) -> None:
+def delete_expired_set_aside_files(storage: Storage, now_ms: int) -> None:
     """Delete the files that are too old, and the oldest ones while all of them are too large."""
-    dated = ((set_aside_ms(name), name) for name in storage.list(DIRECTORY))
+    dated = ((parse_set_aside_timestamp_ms(name), name) for name in storage.list(DIRECTORY))
     files = sorted((at_ms, name) for at_ms, name in dated if at_ms is not None)
     size = sum(storage.size(name) for _, name in files)
     for at_ms, name in files:

@@ -122,14 +122,14 @@ class MemoryStorage:
         The storages share the appended buffers, so the cost depends on their number, not their size.
         """
         for name, file in source._files.items():
-            self._add(name, file.copy())
+            self._add_file(name, file.copy())
 
     def replace_directory(self, directory: str, source: MemoryStorage) -> None:
         """Replace the files of a directory, whose name ends with `/`, by those in `source`."""
         for name in self.list(directory):
             self.delete(name)
         for name in source.list(directory):
-            self._add(name, source._files[name].copy())
+            self._add_file(name, source._files[name].copy())
 
     def clear(self) -> None:
         """Delete all files, and so free their memory even if the storage is still referenced."""
@@ -141,7 +141,7 @@ class MemoryStorage:
         """Keep a reference to `data`; see `Storage`."""
         file = self._files.get(name)
         if file is None:
-            file = self._add(name, _File())
+            file = self._add_file(name, _File())
         position = file.size
         size = len(data)
         if size:
@@ -189,7 +189,7 @@ class MemoryStorage:
         file = self._files.get(name)
         if file is None or not 0 <= size <= file.size:
             raise BrokerBug(f"cannot truncate {name} to {size} bytes: it has {self.size(name)}")
-        self._cut(file, size)
+        self._truncate_file(file, size)
 
     def rename(self, old: str, new: str) -> None:
         """Rename the file; see `Storage`."""
@@ -198,7 +198,7 @@ class MemoryStorage:
             raise BrokerBug(f"cannot rename {old}: it does not exist")
         self.delete(old)
         self.delete(new)
-        self._add(new, file)
+        self._add_file(new, file)
 
     def delete(self, name: str) -> None:
         """Delete the file; see `Storage`."""
@@ -230,16 +230,16 @@ class MemoryStorage:
             if file.durable_size < 0 and not survives:
                 self.delete(name)
             else:
-                self._cut(file, survives)
+                self._truncate_file(file, survives)
                 file.durable_size = survives
 
-    def _cut(self, file: _File, size: int) -> None:
+    def _truncate_file(self, file: _File, size: int) -> None:
         self.size_bytes -= file.size - size
         self.piece_count -= len(file.pieces)
         file.cut(size)
         self.piece_count += len(file.pieces)
 
-    def _add(self, name: str, file: _File) -> _File:
+    def _add_file(self, name: str, file: _File) -> _File:
         self._files[name] = file
         self.size_bytes += file.size
         self.piece_count += len(file.pieces)

@@ -25,7 +25,7 @@ from minikafka.core.records.batch import crc32c
 _CHECKSUMS = "aborts-checkpoint"
 
 
-def read_aborted(
+def read_aborted_transactions(
     storage: Storage, log_name: str, base_offsets: Sequence[Offset], end: Offset
 ) -> list[AbortedTransaction]:
     """Return the aborted transactions whose markers lie before `end`.
@@ -36,7 +36,7 @@ def read_aborted(
     Raises:
         UnreadableFile: a file is not the one that the broker has written, or is missing.
     """
-    checksums = _checksums(storage, log_name)
+    checksums = _read_checksums(storage, log_name)
     first = min(base_offsets, default=end)
     if checksums is None:
         raise UnreadableFile(f"{log_name}/{_CHECKSUMS}", "is missing or incomplete")
@@ -51,7 +51,7 @@ def read_aborted(
     return [transaction for transaction in aborted if transaction.last_offset < end]
 
 
-def write_aborted(
+def write_aborted_transactions(
     storage: Storage,
     log_name: str,
     base_offsets: Sequence[Offset],
@@ -67,7 +67,7 @@ def write_aborted(
     data = encode_aborted_transactions(aborted)
     if data != file_content(storage, name):
         write_checkpoint(storage, name, data)
-    stored = _checksums(storage, log_name)
+    stored = _read_checksums(storage, log_name)
     wanted = {base: stored[base] for base in base_offsets if base in stored} if stored else {}
     if (checksum := _checksum(data)) is None:
         wanted.pop(base_offset, None)
@@ -78,7 +78,7 @@ def write_aborted(
         write_checkpoint(storage, f"{log_name}/{_CHECKSUMS}", f"files: {len(wanted)}\n{text}")
 
 
-def _checksums(storage: Storage, log_name: str) -> dict[Offset, int] | None:
+def _read_checksums(storage: Storage, log_name: str) -> dict[Offset, int] | None:
     """Return the checksums by base offset, or None if lines are missing; 0.3.0 wrote no count."""
     text = read_checkpoint(storage, f"{log_name}/{_CHECKSUMS}") or "files"
     lines = re.findall(r"(?m)^([0-9]+) ([0-9]+)$", text)

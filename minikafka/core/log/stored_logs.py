@@ -22,16 +22,16 @@ from minikafka.core.log.checkpoint import DAMAGED_METADATA, METADATA_FIX, Damage
 from minikafka.core.log.clean_shutdown import (
     UNKNOWN_EPOCH,
     LogExtent,
-    forget_clean_shutdown,
+    delete_clean_shutdown_file,
     read_clean_shutdown,
 )
 from minikafka.core.log.damage.own_files import log_names
 from minikafka.core.log.directory import (
-    claimed_by,
-    has_label,
-    is_foreign,
+    belongs_to_other_partition,
+    is_labelled_with_topic_id,
     is_same_topic,
     mark_missing_records,
+    owning_topic_id,
     set_directory_aside,
 )
 from minikafka.core.log.log_memory import LogMemory
@@ -79,36 +79,44 @@ class StoredLogs:
             known = {name: extent for name, extent in known.items() if name in names}
         is_whole = _METADATA_LOG in names or not storage.list(f"{DAMAGED_METADATA}/")
         if is_whole:
-            self._check_metadata(storage, known.get(_METADATA_LOG), names)
+            self._require_cluster_metadata(storage, known.get(_METADATA_LOG), names)
         for name in sorted((names | known.keys()) - {_METADATA_LOG}):
-            if not self._load(storage, name, memory, known.get(name)):
+            if not self._try_load_log(storage, name, memory, known.get(name)):
                 is_whole = False
-        forget_clean_shutdown(storage)
+        delete_clean_shutdown_file(storage)
         self.previous_broker_epoch = (
             shutdown.broker_epoch if shutdown is not None and is_whole else UNKNOWN_EPOCH
         )
 
-    def _load(
-        self, storage: Storage, name: str, memory: LogMemory | None, known: LogExtent | None
+    def _try_load_log(
+        self,
+        storage: Storage,
+        name: str,
+        memory: LogMemory | None,
+        extent_at_shutdown: LogExtent | None,
     ) -> bool:
         """Load one log; return False if it may have lost offsets."""
         from minikafka.core.log.checking.mended_start import (
             StartupRepair,  # a new broker has no logs
         )
 
-        topic_id = None if known is None else known.topic_id
-        is_labelled = topic_id is not None and has_label(storage, name, topic_id)
-        if not is_labelled and is_foreign(storage, name, topic_id):
-            if known is None:
+        topic_id = None if extent_at_shutdown is None else extent_at_shutdown.topic_id
+        is_labelled = topic_id is not None and is_labelled_with_topic_id(
+            storage, name, topic_id
+        )
+        if not is_labelled and belongs_to_other_partition(storage, name, topic_id):
+            if extent_at_shutdown is None:
                 # Perhaps a user's copy, which stays unless a partition needs its name.
                 return True
             set_directory_aside(storage, name, self._now_ms)
-        start = StartupRepair(storage, name, memory, known)
+        start = StartupRepair(storage, name, memory, extent_at_shutdown)
         segments = self._segments[name] = start.segments
-        self._topic_ids[name] = topic_id if is_labelled else claimed_by(storage, name)
-        if known is not None:
-            segments.committed_below = known.high_watermark
-        changed = _describe_change(known, segments, is_mended=start.is_mended)
+        self._topic_ids[name] = topic_id if is_labelled else owning_topic_id(storage, name)
+        if extent_at_shutdown is not None:
+            segments.committed_below = extent_at_shutdown.high_watermark
+        changed = _describe_change_since_shutdown(
+            extent_at_shutdown, segments, was_repaired=start.is_mended
+        )
         if changed:
             mark_missing_records(storage, name, changed)
         if changed and not segments.lost:
@@ -118,10 +126,10 @@ class StoredLogs:
                 changed,
             )
         is_intact = not (changed or start.is_mended or segments.lost)
-        if known is not None and is_intact:
-            self.unopened[name] = known
+        if extent_at_shutdown is not None and is_intact:
+            self.unopened[name] = extent_at_shutdown
             segments.is_flushed = True
-        return is_intact or (known is not None and not changed)
+        return is_intact or (extent_at_shutdown is not None and not changed)
 
     def take(self, name: str, topic_id: TopicId) -> Segments | None:
         """Return the segments of a log once; None if it was not on the disk or of another topic."""
@@ -132,16 +140,16 @@ class StoredLogs:
             stored.stored_watermark = watermark
         return stored if is_same_topic(self._topic_ids.get(name), topic_id) else None
 
-    def _check_metadata(
-        self, storage: Storage, known: LogExtent | None, names: Collection[str]
+    def _require_cluster_metadata(
+        self, storage: Storage, extent_at_shutdown: LogExtent | None, names: Collection[str]
     ) -> None:
         """Refuse to start without the metadata that this broker had."""
         read_log_start(storage, _METADATA_LOG)
         segments = Segments(storage, _METADATA_LOG, repair=False)
         lost = segments.lost[0] if segments.lost else None
-        if lost is not None and (known is not None or not lost.is_torn):
+        if lost is not None and (extent_at_shutdown is not None or not lost.is_torn):
             raise DamagedFile(lost.file, f"is damaged at byte {lost.position}", METADATA_FIX)
-        changed = _describe_change(known, segments)
+        changed = _describe_change_since_shutdown(extent_at_shutdown, segments)
         if changed:
             raise DamagedFile(_METADATA_LOG, changed, METADATA_FIX)
         has_snapshot = any(
@@ -156,22 +164,25 @@ class StoredLogs:
         self._segments[_METADATA_LOG] = segments
 
 
-def _describe_change(
-    known: LogExtent | None, segments: Segments, *, is_mended: bool = False
+def _describe_change_since_shutdown(
+    extent_at_shutdown: LogExtent | None, segments: Segments, *, was_repaired: bool = False
 ) -> str:
     """Describe how a log has changed since the last clean shutdown; "" if it has not.
 
     Args:
-        is_mended: the log has got a hole, which changes its bytes and not its offsets.
+        was_repaired: the log has got a hole, which changes its bytes and not its offsets.
     """
-    if known is None:
+    if extent_at_shutdown is None:
         return ""
     end = segments.active.next_offset if segments else 0
-    if known.log_end_offset != end:
-        return f"ended at offset {known.log_end_offset}, and now at {end}"
-    if is_mended:
+    if extent_at_shutdown.log_end_offset != end:
+        return f"ended at offset {extent_at_shutdown.log_end_offset}, and now at {end}"
+    if was_repaired:
         return ""
     last = segments.last_header
-    if (known.size, known.checksum) != (segments.size_bytes, 0 if last is None else last.crc):
-        return f"had {known.size} bytes, and has {segments.size_bytes} others now"
+    if (extent_at_shutdown.size, extent_at_shutdown.checksum) != (
+        segments.size_bytes,
+        0 if last is None else last.crc,
+    ):
+        return f"had {extent_at_shutdown.size} bytes, and has {segments.size_bytes} others now"
     return ""

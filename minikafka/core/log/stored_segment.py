@@ -13,7 +13,7 @@ from typing import NamedTuple
 from minikafka.core.base.errors import KafkaError
 from minikafka.core.base.ids import NO_LEADER_EPOCH, NO_TIMESTAMP, Offset
 from minikafka.core.log.epoch_cache import EpochCache
-from minikafka.core.log.file_batches import framed_batches
+from minikafka.core.log.file_batches import read_batches_without_crc_check
 from minikafka.core.log.log_memory import DamagedRecords, LogMemory
 from minikafka.core.log.segment import Segment, Slice
 from minikafka.core.log.segment_index import IndexCheck, IndexEntry, SegmentIndex
@@ -84,7 +84,7 @@ class StoredSegment(Segment):
             return NO_TIMESTAMP
         if self._first_timestamp_ms is None:
             try:
-                _, header = next(self._headers(0, self.size))
+                _, header = next(self._read_batch_headers(0, self.size))
             except DamagedRecords as damage:
                 self._memory.on_damage(damage)
                 return NO_TIMESTAMP
@@ -121,13 +121,13 @@ class StoredSegment(Segment):
         self._start = self._ends[count - 1]
         self._start_offset = last.next_offset
         self._start_timestamp_ms = self._max_timestamps[count - 1]
-        self._last_header = _header(last.view)
+        self._last_header = _parse_batch_header(last.view)
         for entries in (self.batches, self._base_offsets, self._ends, self._max_timestamps):
             del entries[:count]
 
     def close(self) -> None:
         """Release the memory of a segment that has left the log; it has no batches then."""
-        self._drop_all()
+        self._evict_cached_batches()
         self._start = 0
         self._start_offset = self.base_offset
         self.truncate(0)
@@ -155,14 +155,16 @@ class StoredSegment(Segment):
         """Return the first batch that ends at or after `offset`, perhaps without its records."""
         if offset >= self._start_offset or not self._start:
             return super().header_of(offset)
-        return next(self._headers(self._locate(offset).position, self.size))[1]
+        return next(self._read_batch_headers(self._locate_offset(offset).position, self.size))[
+            1
+        ]
 
     def position_of(self, offset: Offset) -> int:
         """Return the file position of the first batch that ends at or after `offset`."""
         if offset >= self._start_offset:
             return super().position_of(offset)
         try:
-            return self._locate(offset).position
+            return self._locate_offset(offset).position
         except DamagedRecords as damage:
             return damage.position
 
@@ -195,7 +197,7 @@ class StoredSegment(Segment):
         )
         return Slice(batches + more.batches, size + more.size)
 
-    def batches_since(self, timestamp_ms: int) -> Iterator[Batch]:
+    def batches_since_timestamp(self, timestamp_ms: int) -> Iterator[Batch]:
         """Yield the batches from the first one with a record at or after `timestamp_ms`."""
         if self._start_timestamp_ms >= timestamp_ms:
             offset = self._index.offset_before(timestamp_ms)
@@ -203,12 +205,12 @@ class StoredSegment(Segment):
                 if batch.max_timestamp_ms >= timestamp_ms and batch.record_count:
                     yield batch
             return
-        yield from super().batches_since(timestamp_ms)
+        yield from super().batches_since_timestamp(timestamp_ms)
 
     def check_truncation(self, offset: Offset) -> None:
         """Raise DamagedRecords if `truncate_to` would read a damaged part of the file."""
         for boundary in (offset - 1, offset):
-            self._locate(boundary, self.size)
+            self._locate_offset(boundary, self.size)
 
     def truncate_to(self, offset: Offset) -> None:
         """Remove the batches that reach `offset` or follow it. Call `check_truncation` first."""
@@ -219,11 +221,11 @@ class StoredSegment(Segment):
             self.truncate(index)
             self._reindex_tail()
             return
-        self._drop_all()
-        self._reset_to_size(self._locate(offset).position)
+        self._evict_cached_batches()
+        self._reset_to_size(self._locate_offset(offset).position)
         self._epochs_below = min(self._epochs_below, self.next_offset)
 
-    def _drop_all(self) -> None:
+    def _evict_cached_batches(self) -> None:
         if self.batches:
             self.drop(len(self.batches))
 
@@ -255,7 +257,7 @@ class StoredSegment(Segment):
             index.index_max_timestamp()
         contents = index.offsets, index.times
         for suffix, data, known in zip(_INDEXES, contents, self._saved, strict=True):
-            self._write_rest(self._sibling_file(suffix), data, known)
+            self._append_unwritten_bytes(self._sibling_file(suffix), data, known)
         self._saved = len(index.offsets), len(index.times)
 
     def reopen(self, end_offset: Offset, epochs: EpochCache) -> None:
@@ -270,7 +272,7 @@ class StoredSegment(Segment):
         self._index = SegmentIndex(self.base_offset, interval_bytes, offsets, times)
         self._saved = len(self._index.offsets), len(self._index.times)
         try:
-            self._reset_to_size(self._position_of_end(end_offset))
+            self._reset_to_size(self._position_of_end_offset(end_offset))
         except DamagedRecords:
             self._index = SegmentIndex(self.base_offset, interval_bytes)
             self._saved = (0, 0)
@@ -288,14 +290,14 @@ class StoredSegment(Segment):
     def _read_file(self, name: str) -> bytes:
         return b"".join(self._storage.read(name, 0, self._storage.size(name)))
 
-    def _write_rest(self, name: str, data: bytearray, known: int) -> None:
-        """Write `data` durably to a file that already has the first `known` bytes of it."""
+    def _append_unwritten_bytes(self, name: str, data: bytearray, written_bytes: int) -> None:
+        """Write `data` durably to a file that already has the first `written_bytes` bytes of it."""
         size = self._storage.size(name)
-        if size == len(data) == known:
+        if size == len(data) == written_bytes:
             return
-        if size > known:
-            self._storage.truncate(name, known)
-        self._storage.append(name, bytes(data[min(size, known) :]))
+        if size > written_bytes:
+            self._storage.truncate(name, written_bytes)
+        self._storage.append(name, bytes(data[min(size, written_bytes) :]))
         self._storage.fsync(name)
 
     # --- inside ---
@@ -304,10 +306,12 @@ class StoredSegment(Segment):
         self, offset: Offset, max_bytes: int = _PART_BYTES
     ) -> Iterator[Batch]:
         """Yield the batches that are only in the file, from the one that contains `offset` on."""
-        position, expected = self._locate(offset)
+        position, expected = self._locate_offset(offset)
         end = self._start
         part_bytes = min(max(max_bytes, HEADER_BYTES), _PART_BYTES)
-        for batch in framed_batches(self._storage, self.name, position, end, part_bytes):
+        for batch in read_batches_without_crc_check(
+            self._storage, self.name, position, end, part_bytes
+        ):
             self._check_batch_offsets(batch, expected, position)
             if batch.last_offset < self._epochs_below:
                 epoch = self._epochs.epoch_of(batch.base_offset)
@@ -323,7 +327,7 @@ class StoredSegment(Segment):
         if position < end:
             raise DamagedRecords(self.name, position)
 
-    def _locate(self, offset: Offset, end: int | None = None) -> _Location:
+    def _locate_offset(self, offset: Offset, end: int | None = None) -> _Location:
         """Return the location of the first batch that ends at or after `offset`.
 
         Args:
@@ -332,7 +336,9 @@ class StoredSegment(Segment):
         entry = self._index.floor_entry(offset)
         expected = self.base_offset
         end = self._start if end is None else end
-        for position, header in self._headers(self._position(entry, end), end):
+        for position, header in self._read_batch_headers(
+            self._position_of_index_entry(entry, end), end
+        ):
             if entry is not None and position == entry.position:
                 if header.last_offset != entry.offset:
                     raise DamagedRecords(self.name, position)
@@ -343,12 +349,12 @@ class StoredSegment(Segment):
             expected = header.next_offset
         return _Location(self._start, self._start_offset)
 
-    def _position_of_end(self, end_offset: Offset) -> int:
+    def _position_of_end_offset(self, end_offset: Offset) -> int:
         """Return the file position after the batches that end at or before `end_offset`."""
         entry = self._index.floor_entry(end_offset - 1)
         end = self._storage.size(self.name)
-        start = self._position(entry, end)
-        for position, header in self._headers(start, end):
+        start = self._position_of_index_entry(entry, end)
+        for position, header in self._read_batch_headers(start, end):
             if entry is not None and position == start and header.last_offset != entry.offset:
                 raise DamagedRecords(self.name, position)
             if header.base_offset >= end_offset:
@@ -357,13 +363,13 @@ class StoredSegment(Segment):
                 return position + header.size  # what follows may be torn
         return end
 
-    def _position(self, entry: IndexEntry | None, end: int) -> int:
+    def _position_of_index_entry(self, entry: IndexEntry | None, end: int) -> int:
         """Return the position of an entry of the index, which must lie before `end`."""
         if entry is not None and not 0 <= entry.position < end:
             raise DamagedRecords(self.name, 0)
         return 0 if entry is None else entry.position
 
-    def _headers(self, position: int, end: int) -> Iterator[tuple[int, Batch]]:
+    def _read_batch_headers(self, position: int, end: int) -> Iterator[tuple[int, Batch]]:
         """Yield the position and the header of each batch between two positions of the file."""
         while position < end:
             size = min(_HEADERS_BYTES, end - position)
@@ -393,13 +399,15 @@ class StoredSegment(Segment):
         offsets, times = self._saved
         self._saved = min(offsets, len(self._index.offsets)), min(times, len(self._index.times))
         last = None
-        for position, header in self._headers(self._position(entry, self.size), self.size):
+        for position, header in self._read_batch_headers(
+            self._position_of_index_entry(entry, self.size), self.size
+        ):
             timestamp_ms = header.max_timestamp_ms if header.record_count else NO_TIMESTAMP
             self._index.index_batch(header.last_offset, position, header.size, timestamp_ms)
             last = header
-        return None if last is None else _header(last.view)
+        return None if last is None else _parse_batch_header(last.view)
 
 
-def _header(view: memoryview | bytes) -> Batch:
+def _parse_batch_header(view: memoryview | bytes) -> Batch:
     """Return a batch without its records, which does not keep their memory."""
     return Batch(memoryview(bytes(view[:HEADER_BYTES])))

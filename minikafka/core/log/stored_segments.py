@@ -13,14 +13,14 @@ from minikafka.core.log.producer_state import ProducerStates
 from minikafka.core.log.recovery_point import (
     RecoveryPoint,
     delete_orphan_indexes,
-    delete_points,
-    latest_point,
-    write_point,
+    delete_recovery_points,
+    read_latest_recovery_point,
+    write_recovery_point,
 )
 from minikafka.core.log.segment import Segment
 from minikafka.core.log.segments import Segments
 from minikafka.core.log.storage import Storage
-from minikafka.core.log.stored_aborts import write_aborted
+from minikafka.core.log.stored_aborts import write_aborted_transactions
 from minikafka.core.log.stored_segment import StoredSegment
 
 # A recovery point is worth its flushes if it saves reading 1/32 of `unread_bytes_max`.
@@ -46,13 +46,13 @@ class StoredSegments(Segments):
         super().__init__(storage, log_name, repair=repair)
 
     def _load(self) -> None:
-        self.point = latest_point(self._storage, self._log_name)
+        self.point = read_latest_recovery_point(self._storage, self._log_name)
         self._point_epochs = EpochCache(() if self.point is None else self.point.epochs)
         super()._load()
         end = self.items[-1].next_offset if self.items else 0
         # A point beyond the valid end describes batches that the log no longer has.
         if self.point is not None and self.point.offset > end:
-            self.point = latest_point(self._storage, self._log_name, end)
+            self.point = read_latest_recovery_point(self._storage, self._log_name, end)
         if self.point is not None:
             offset = self.point.offset
             self._unread = offset, self.items[self.index_of(offset)].position_of(offset)
@@ -61,7 +61,7 @@ class StoredSegments(Segments):
         """Remove the parts of the files that `lost` names, and indexes and points without records."""
         super().repair()
         end = self.items[-1].next_offset if self.items else 0
-        delete_points(self._storage, self._log_name, end + 1)
+        delete_recovery_points(self._storage, self._log_name, end + 1)
         delete_orphan_indexes(self._storage, self._log_name, self._base_offsets)
 
     def _reopen_segment(self, base_offset: Offset) -> Segment:
@@ -77,36 +77,38 @@ class StoredSegments(Segments):
 
     def recovery_point_before(self, offset: Offset) -> RecoveryPoint | None:
         """Return the last recovery point up to `offset`, or None."""
-        return latest_point(self._storage, self._log_name, offset)
+        return read_latest_recovery_point(self._storage, self._log_name, offset)
 
-    def _delete_points_beyond_end(self, end_offset: Offset) -> None:
-        delete_points(self._storage, self._log_name, end_offset + 1)
+    def _delete_recovery_points_beyond_end(self, end_offset: Offset) -> None:
+        delete_recovery_points(self._storage, self._log_name, end_offset + 1)
         self._unread = min(self._unread, (end_offset, 0))
 
-    def drop_first(self, count: int) -> None:
+    def delete_oldest_segments(self, count: int) -> None:
         """Delete the `count` oldest segments, and the recovery points in them."""
-        super().drop_first(count)
+        super().delete_oldest_segments(count)
         if count and self.items:
-            delete_points(self._storage, self._log_name, 0, self.items[0].base_offset - 1)
+            delete_recovery_points(
+                self._storage, self._log_name, 0, self.items[0].base_offset - 1
+            )
 
     def restart_at(self, base_offset: Offset) -> None:
         """Delete all segments and start one at `base_offset`."""
-        delete_points(self._storage, self._log_name, 0)
+        delete_recovery_points(self._storage, self._log_name, 0)
         self._unread = (base_offset, 0)
         super().restart_at(base_offset)
 
     @property
     def is_recovery_point_due(self) -> bool:
         """True if a new recovery point would save the next start enough reading."""
-        return self._unread_bytes > self._memory.unread_bytes_max // _LITTLE_PART
+        return self._bytes_since_recovery_point > self._memory.unread_bytes_max // _LITTLE_PART
 
     @property
     def bytes_to_next_recovery_point(self) -> int:
         """The number of bytes to append until the log needs another recovery point."""
-        return max(0, self._memory.unread_bytes_max - self._unread_bytes)
+        return max(0, self._memory.unread_bytes_max - self._bytes_since_recovery_point)
 
     @property
-    def _unread_bytes(self) -> int:
+    def _bytes_since_recovery_point(self) -> int:
         """How many bytes of the log a start would have to read."""
         offset, size = self._unread
         index = self.index_of(offset)
@@ -120,10 +122,10 @@ class StoredSegments(Segments):
         last = self._unread[0]
         for index in range(self.index_of(last), len(self.items)):
             self.save_indexes(index, producers)
-        write_point(self._storage, self._log_name, offset, epochs.entries, producers)
+        write_recovery_point(self._storage, self._log_name, offset, epochs.entries, producers)
         # Points at segment boundaries stay, so that a truncation need not replay the whole log.
         if last not in self._base_offsets and last < offset:
-            delete_points(self._storage, self._log_name, last, last)
+            delete_recovery_points(self._storage, self._log_name, last, last)
         self._unread = offset, self.active.size
 
     def save_indexes(self, index: int, producers: ProducerStates) -> None:
@@ -136,4 +138,6 @@ class StoredSegments(Segments):
         in_segment = [
             transaction for transaction in aborted if start <= transaction.last_offset < end
         ]
-        write_aborted(self._storage, self._log_name, self._base_offsets, start, in_segment)
+        write_aborted_transactions(
+            self._storage, self._log_name, self._base_offsets, start, in_segment
+        )

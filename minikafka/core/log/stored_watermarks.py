@@ -28,7 +28,7 @@ class StoredWatermark(msgspec.Struct, frozen=True, array_like=True, gc=False):
     offset: Offset
     leader_epoch: LeaderEpoch
 
-    def offset_for_log(self, epochs: EpochCache, log_end_offset: Offset) -> Offset:
+    def high_watermark_for_log(self, epochs: EpochCache, log_end_offset: Offset) -> Offset:
         """Return the high watermark of a reopened log; 0 if the log has other records now."""
         if log_end_offset < self.offset:  # a power loss has removed the end
             return log_end_offset if epochs.latest_epoch <= self.leader_epoch else 0

@@ -30,7 +30,7 @@ def offset_for_timestamp(
     """Return the first record at or after `timestamp_ms`; None if not below `end_offset`."""
     record = _find_timestamp(log.segments, timestamp_ms, log.log_start_offset)
     if record is None or (log.holes and record.offset > log.holes[0].start):
-        _check_complete(log)
+        _check_no_records_missing(log)
     return None if record is None or record.offset >= end_offset else record
 
 
@@ -40,12 +40,12 @@ def max_timestamp(log: PartitionLog, end_offset: Offset) -> TimestampOffset | No
     Return None if that record is not below `end_offset`, even if earlier records are, as Kafka
     does.
     """
-    _check_complete(log)
+    _check_no_records_missing(log)
     record = _find_max_timestamp(log.segments)
     return None if record is None or record.offset >= end_offset else record
 
 
-def _check_complete(log: PartitionLog) -> None:
+def _check_no_records_missing(log: PartitionLog) -> None:
     """Raise KafkaError if the answer may be a record that the log has yet to get back."""
     if log.awaits_copy:
         raise KafkaError(ErrorCode.KAFKA_STORAGE_ERROR)
@@ -64,7 +64,7 @@ def _find_timestamp(
     for segment in segments:
         if segment.max_timestamp_ms < timestamp_ms:
             continue
-        for batch in segment.batches_since(timestamp_ms):
+        for batch in segment.batches_since_timestamp(timestamp_ms):
             if batch.max_timestamp_ms < timestamp_ms or batch.last_offset < from_offset:
                 continue
             for record in decode_records(batch):
@@ -85,7 +85,7 @@ def _find_max_timestamp(segments: Iterable[Segment]) -> TimestampOffset | None:
     latest = max(filled, key=lambda segment: segment.max_timestamp_ms, default=None)
     if latest is None:
         return None
-    batch = next(iter(latest.batches_since(latest.max_timestamp_ms)), None)
+    batch = next(iter(latest.batches_since_timestamp(latest.max_timestamp_ms)), None)
     if batch is None:
         return None
     for record in decode_records(batch):

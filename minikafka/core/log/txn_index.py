@@ -56,7 +56,7 @@ class TransactionIndex:
         self.aborted = list(aborted)
         self._last_offsets = [transaction.last_offset for transaction in self.aborted]
 
-    def keep_open_unstable(self) -> None:
+    def keep_open_transactions_unstable(self) -> None:
         """Keep the open transactions unstable, because their markers may be in a hole."""
         self._held = min([self._held, *self._open[:1]])
 
@@ -87,13 +87,13 @@ class TransactionIndex:
 
     def on_high_watermark(self, high_watermark: Offset) -> None:
         """Mark transactions as stable whose markers are below the high watermark."""
-        self._keep_unreplicated(high_watermark, NEVER)
+        self._retain_unreplicated_transactions_between(high_watermark, NEVER)
 
     def on_log_start(self, log_start_offset: Offset) -> None:
         """Remove transactions that ended before the log start offset."""
         count = bisect_left(self._last_offsets, log_start_offset)
         del self.aborted[:count], self._last_offsets[:count]
-        self._keep_unreplicated(log_start_offset, NEVER)
+        self._retain_unreplicated_transactions_between(log_start_offset, NEVER)
 
     def remove_aborted(self, marker_offset: Offset) -> None:
         """Remove an aborted transaction of which compaction left nothing but the marker.
@@ -115,7 +115,7 @@ class TransactionIndex:
         count = bisect_left(self._last_offsets, end_offset)
         del self.aborted[count:], self._last_offsets[count:]
         self._open = sorted(still_open)
-        self._keep_unreplicated(0, end_offset)
+        self._retain_unreplicated_transactions_between(0, end_offset)
 
     def aborted_within(
         self, offset: Offset, end_offset: Offset
@@ -142,7 +142,9 @@ class TransactionIndex:
                 return transaction.first_offset <= offset
         return False
 
-    def _keep_unreplicated(self, from_marker: Offset, to_marker: Offset) -> None:
+    def _retain_unreplicated_transactions_between(
+        self, from_marker: Offset, to_marker: Offset
+    ) -> None:
         self.unreplicated = {
             first: marker
             for first, marker in self.unreplicated.items()

@@ -16,7 +16,7 @@ from minikafka.core.metadata.image import MetadataImage
 from minikafka.core.metadata.metadata_records import AclCreated, AclRemoved
 from minikafka.core.security.acl import WILDCARD, Acl, AclFilter, PatternType, Permission
 from minikafka.core.security.authorization import CLUSTER_NAME, Operation, ResourceType
-from minikafka.core.security.host_patterns import check_range
+from minikafka.core.security.host_patterns import check_cidr_range
 
 CHANGES_MAX = 10_000
 """Kafka's limit for the records of one request."""
@@ -98,7 +98,7 @@ def _check_host(image: MetadataImage, host: str) -> None:
             "CIDR-based ACL host patterns require metadata version 4.4-IV1 or higher.",
         )
     try:
-        check_range(host)
+        check_cidr_range(host)
     except ValueError as error:
         raise invalid_request(f"Invalid CIDR notation '{host}': {error}") from error
 
@@ -147,9 +147,9 @@ def describe_acls(image: MetadataImage, acl_filter: AclFilter) -> tuple[Acl, ...
     return tuple(sorted(acl for acl in image.acls or () if acl_filter.matches(acl)))
 
 
-def _enum_or_unknown(kind: type[E], number: int) -> E:
+def _enum_or_unknown(enum_class: type[E], code: int) -> E:
     """Return the member with this number; the first one, UNKNOWN, if there is none."""
     try:
-        return kind(number)
+        return enum_class(code)
     except ValueError:
-        return kind(0)
+        return enum_class(0)

@@ -30,26 +30,30 @@ _CLUSTER_WIDE = ("max.connections", "max.connection.creation.rate", "num.network
 _STORES = ("ssl.key.", "ssl.keystore.", "ssl.truststore.")
 
 
-def check_broker_change(
-    image: MetadataImage, resource: ConfigResource, receiver: BrokerId | None, *, replaces: bool
+def check_broker_config_change(
+    image: MetadataImage,
+    resource: ConfigResource,
+    receiving_broker: BrokerId | None,
+    *,
+    replaces_all: bool,
 ) -> None:
     """Check that the broker `resource.name`, or all brokers if it is "", can change this way.
 
     Args:
         image: of the node that checks.
         resource: the changes; their names are different.
-        receiver: the broker that received the client's request; None on the controller.
-        replaces: the configs that are set now and not in `resource` are removed.
+        receiving_broker: the broker that received the client's request; None on the controller.
+        replaces_all: the configs that are set now and not in `resource` are removed.
 
     Raises:
         KafkaError: INVALID_REQUEST, or INVALID_CONFIG for an operation on a config that is not a
             list.
     """
     if resource.name:
-        _check_broker_id(resource.name, receiver)
+        _check_broker_id(resource.name, receiving_broker)
     for op in resource.ops:
         _check_operation(op)
-    present = {} if replaces else image.configs.get((BROKER_RESOURCE, resource.name), {})
+    present = {} if replaces_all else image.configs.get((BROKER_RESOURCE, resource.name), {})
     new_configs = _apply_operations(present, resource.ops)
     _check_dynamically_updatable(new_configs)
     try:
@@ -65,19 +69,21 @@ def check_broker_change(
                 [name for name in new_configs if _is_per_broker(name)],
             )
         after = _config_after_change(image, resource.name, new_configs)
-        if receiver is not None:
+        if receiving_broker is not None:
             check_reconfiguration(image.broker_config(), after)
     except ConfigError as error:
         raise invalid_request(str(error)) from error
 
 
-def _check_broker_id(name: str, receiver: BrokerId | None) -> None:
+def _check_broker_id(name: str, receiving_broker: BrokerId | None) -> None:
     try:
         broker_id = int(name)
     except ValueError:
         raise invalid_request(f"Node id must be an integer, but it is: {name}") from None
-    if receiver is not None and broker_id != receiver:
-        raise invalid_request(f"Unexpected broker id, expected {receiver}, but received {name}")
+    if receiving_broker is not None and broker_id != receiving_broker:
+        raise invalid_request(
+            f"Unexpected broker id, expected {receiving_broker}, but received {name}"
+        )
 
 
 def _check_operation(op: ConfigOp) -> None:
@@ -93,9 +99,11 @@ def _check_operation(op: ConfigOp) -> None:
         raise invalid_config(f"Config value {word} is not allowed for config key: {op.name}")
 
 
-def _apply_operations(present: Mapping[str, str], ops: Iterable[ConfigOp]) -> dict[str, str]:
+def _apply_operations(
+    current_configs: Mapping[str, str], ops: Iterable[ConfigOp]
+) -> dict[str, str]:
     """Return the configs of the resource after `ops`."""
-    new_configs = dict(present)
+    new_configs = dict(current_configs)
     for op in ops:
         if op.op == OpType.DELETE:
             new_configs.pop(op.name, None)
@@ -108,9 +116,9 @@ def _apply_operations(present: Mapping[str, str], ops: Iterable[ConfigOp]) -> di
     return new_configs
 
 
-def apply_list_operation(before: str, op: ConfigOp) -> str:
+def apply_list_operation(current_value: str, op: ConfigOp) -> str:
     """Return the text of a list after its items were appended or subtracted."""
-    parts = [part for part in before.split(",") if part]
+    parts = [part for part in current_value.split(",") if part]
     for item in (op.value or "").split(","):
         if op.op == OpType.APPEND and item not in parts:
             parts.append(item)

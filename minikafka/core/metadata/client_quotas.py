@@ -216,12 +216,12 @@ def describe_client_quotas(
     ]
 
 
-def _check_filter(quota_filter: QuotaFilter, earlier: Mapping[str, str | None]) -> None:
+def _check_filter(quota_filter: QuotaFilter, earlier_filters: Mapping[str, str | None]) -> None:
     kind = quota_filter.entity_type
     match = quota_filter.match
     if not kind:
         raise invalid_request("Invalid empty entity type.")
-    if kind in earlier:
+    if kind in earlier_filters:
         raise invalid_request(f"Entity type {kind} cannot appear more than once in the filter.")
     if kind not in _ENTITY_TYPES:
         raise KafkaError(ErrorCode.UNSUPPORTED_VERSION, f"Unsupported entity type {kind}")
@@ -241,7 +241,7 @@ def _check_filter(quota_filter: QuotaFilter, earlier: Mapping[str, str | None]) 
 
 
 def _matches_filters(
-    entity: QuotaEntity, wanted: Mapping[str, str | None], *, strict: bool
+    entity: QuotaEntity, filters: Mapping[str, str | None], *, strict: bool
 ) -> bool:
     """Return True if the entity has all wanted types, with the names that are not None."""
     names = {
@@ -249,8 +249,9 @@ def _matches_filters(
         for kind, attribute in _ENTITY_TYPES.items()
         if (name := getattr(entity, attribute)) is not None
     }
-    if strict and len(names) != len(wanted):
+    if strict and len(names) != len(filters):
         return False
     return all(
-        kind in names and (name is None or names[kind] == name) for kind, name in wanted.items()
+        kind in names and (name is None or names[kind] == name)
+        for kind, name in filters.items()
     )

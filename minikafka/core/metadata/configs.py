@@ -20,7 +20,7 @@ from minikafka.core.base.config import (
     LogConfig,
 )
 from minikafka.core.base.config_groups import check_group_config
-from minikafka.core.base.config_topics import topic_keys
+from minikafka.core.base.config_topics import topic_config_keys
 from minikafka.core.base.decisions import Decision
 from minikafka.core.base.errors import ErrorCode, KafkaError, invalid_config, invalid_request
 from minikafka.core.base.ids import BrokerId
@@ -72,7 +72,7 @@ def check_topic_configs(broker: BrokerConfig, overrides: Mapping[str, str]) -> L
         KafkaError: INVALID_CONFIG for an unknown name, an invalid value, or contradictory
             values.
     """
-    keys = topic_keys(broker.release)
+    keys = topic_config_keys(broker.release)
     for name in overrides:
         if name not in keys:
             raise invalid_config(f"Unknown topic config name: {name}")
@@ -96,10 +96,10 @@ def check_topic_configs(broker: BrokerConfig, overrides: Mapping[str, str]) -> L
 
 def bootstrap_configs(image: MetadataImage) -> tuple[ConfigChanged, ...]:
     """Return the dynamic configs that every cluster needs and `image` lacks."""
-    return elr_configs(image) if image.has_elr else ()
+    return min_isr_changes_for_elr(image) if image.has_elr else ()
 
 
-def elr_configs(image: MetadataImage) -> tuple[ConfigChanged, ...]:
+def min_isr_changes_for_elr(image: MetadataImage) -> tuple[ConfigChanged, ...]:
     """Return the changes with which all brokers use the same min.insync.replicas (KIP-966).
 
     The value of the controller becomes the default of all brokers, and theirs are removed.
@@ -119,9 +119,9 @@ def elr_configs(image: MetadataImage) -> tuple[ConfigChanged, ...]:
 def prevalidate_changes(
     image: MetadataImage,
     resources: Iterable[ConfigResource],
-    receiver: BrokerId | None = None,
+    receiving_broker: BrokerId | None = None,
     *,
-    replaces: bool = False,
+    replaces_all: bool = False,
     may_change_brokers: bool = True,
 ) -> list[ConfigRefusal | None]:
     """Return an error for each resource whose changes are malformed, and None for the others.
@@ -131,9 +131,9 @@ def prevalidate_changes(
     Args:
         image: of the node that checks.
         resources: in the order of the request.
-        receiver: the broker that received the client's request: a BROKER resource must have its
+        receiving_broker: the broker that received the client's request: a BROKER resource must have its
             id, or the name "". None on the controller, which does not have the receiver's id.
-        replaces: as in `AlterConfigs`.
+        replaces_all: as in `AlterConfigs`.
         may_change_brokers: False if the client has no permission to do so.
     """
     resources = list(resources)
@@ -146,10 +146,10 @@ def prevalidate_changes(
             _check_names(resource)
             if not may_change_brokers and (
                 resource.resource_type == BROKER_RESOURCE
-                or (resource.resource_type == BROKER_LOGGER_RESOURCE and not replaces)
+                or (resource.resource_type == BROKER_LOGGER_RESOURCE and not replaces_all)
             ):
                 raise KafkaError(ErrorCode.CLUSTER_AUTHORIZATION_FAILED)
-            _check_type_and_operations(image, resource, receiver, replaces)
+            _check_type_and_operations(image, resource, receiving_broker, replaces_all)
         except KafkaError as error:
             refusals.append(ConfigRefusal(error.code, error.message))
         else:
@@ -167,7 +167,7 @@ def alter_configs(
     """
     records: list[MetadataRecord] = []
     results = []
-    refusals = prevalidate_changes(image, command.resources, replaces=command.replaces)
+    refusals = prevalidate_changes(image, command.resources, replaces_all=command.replaces)
     for resource, refusal in zip(command.resources, refusals, strict=True):
         if refusal is None:
             try:
@@ -182,20 +182,20 @@ def alter_configs(
 
 
 def _alter_resource(
-    image: MetadataImage, resource: ConfigResource, replaces: bool
+    image: MetadataImage, resource: ConfigResource, replaces_all: bool
 ) -> list[ConfigChanged]:
     """Return the records of one resource; raises KafkaError if any change is invalid."""
     current = image.configs.get((resource.resource_type, resource.name), {})
     new_configs = dict(current)
     records = []
     ops = resource.ops
-    if replaces:
+    if replaces_all:
         named = {op.name for op in ops}
         ops += tuple(
             ConfigOp(name, OpType.DELETE, None) for name in current if name not in named
         )
     for op in ops:
-        value = _new_value(image, resource, op, current.get(op.name))
+        value = _value_after_operation(image, resource, op, current.get(op.name))
         if resource.resource_type == BROKER_RESOURCE and op.name == _MIN_ISR and image.has_elr:
             _check_min_isr(resource.name, value)
         # Like Kafka, write unchanged broker configs again: brokers then reload files they name.
@@ -245,7 +245,7 @@ def _check_client_metrics(name: str, new_configs: Mapping[str, str]) -> None:
 
 
 def _check_min_isr(broker: str, value: str | None) -> None:
-    """Keep the invariant of `elr_configs`: all brokers have one value, and it is always set."""
+    """Keep the invariant of `min_isr_changes_for_elr`: all brokers have one value, and it is always set."""
     if broker:
         raise invalid_config(f"Broker-level {_MIN_ISR} cannot be altered while ELR is enabled.")
     if value is None:
@@ -254,7 +254,7 @@ def _check_min_isr(broker: str, value: str | None) -> None:
         )
 
 
-def _new_value(
+def _value_after_operation(
     image: MetadataImage, resource: ConfigResource, op: ConfigOp, current: str | None
 ) -> str | None:
     """Return the text after `op`, or None if the config is removed."""
@@ -287,17 +287,20 @@ def _check_names(resource: ConfigResource) -> None:
 
 
 def _check_type_and_operations(
-    image: MetadataImage, resource: ConfigResource, receiver: BrokerId | None, replaces: bool
+    image: MetadataImage,
+    resource: ConfigResource,
+    receiving_broker: BrokerId | None,
+    replaces_all: bool,
 ) -> None:
     """Raise KafkaError if the request is invalid whatever the state of the resource."""
     if resource.resource_type == BROKER_RESOURCE:
-        from minikafka.core.metadata.broker_configs import check_broker_change
+        from minikafka.core.metadata.broker_configs import check_broker_config_change
 
-        check_broker_change(image, resource, receiver, replaces=replaces)
+        check_broker_config_change(image, resource, receiving_broker, replaces_all=replaces_all)
     elif (
         resource.resource_type == BROKER_LOGGER_RESOURCE
-        and receiver is not None
-        and not replaces
+        and receiving_broker is not None
+        and not replaces_all
     ):
         return  # The levels of its loggers are no metadata: `broker/loggers.py` changes them.
     elif resource.resource_type not in _KINDS:

@@ -58,12 +58,15 @@ from minikafka.core.metadata.controller_commands import (
     ProducerIdBlock,
     RegisterBroker,
     ResourceResult,
-    no_charge,
+    charge_no_quota,
 )
 from minikafka.core.metadata.elections import ElectionCounts, ElectionTimer
 from minikafka.core.metadata.image import MetadataImage
 from minikafka.core.metadata.image_parts import BrokerImage, MetadataDelta
-from minikafka.core.metadata.leadership import fence_changes, unfence_changes
+from minikafka.core.metadata.leadership import (
+    partition_changes_on_fence,
+    partition_changes_on_unfence,
+)
 from minikafka.core.metadata.metadata_records import (
     BrokerFenced,
     BrokerRegistered,
@@ -84,13 +87,18 @@ CHECKS_PER_SESSION = 8
 """How often the controller looks for expired sessions within one session timeout."""
 
 
-def is_clean_shutdown(former: BrokerImage | None, previous_broker_epoch: int) -> bool:
+def is_clean_shutdown(
+    previous_registration: BrokerImage | None, previous_broker_epoch: int
+) -> bool:
     """Return True if a broker that registers again shut down cleanly, and so lost no records.
 
     After a clean shutdown it sends its last broker epoch. If that is not the epoch of its last
     registration, the shutdown counts as unclean (KIP-966).
     """
-    return former is not None and former.broker_epoch == previous_broker_epoch
+    return (
+        previous_registration is not None
+        and previous_registration.broker_epoch == previous_broker_epoch
+    )
 
 
 class _Session(Struct):
@@ -193,7 +201,7 @@ class Controller:
         self._timers = self._election_timers()
         self._active = False
         self.election_counts = ElectionCounts()
-        self._reseed_generators()
+        self._reseed_random_generators()
 
     @property
     def image(self) -> MetadataImage:
@@ -215,7 +223,7 @@ class Controller:
         Every unfenced broker gets a new session, because its heartbeats went to the previous
         controller. The returned records initialize a new cluster.
         """
-        self._reseed_generators()
+        self._reseed_random_generators()
         self._liveness = Liveness(self._config.broker_session_timeout_ms)
         self._timers = self._election_timers()
         for timer in self._timers:
@@ -223,7 +231,7 @@ class Controller:
             timer.begin(now_ms)
         self._active = True
         self.election_counts = ElectionCounts()
-        self._open_sessions(now_ms)
+        self._open_broker_sessions(now_ms)
         return Decision(configs.bootstrap_configs(self._image), None)
 
     def _election_timers(self) -> tuple[ElectionTimer, ...]:
@@ -236,14 +244,14 @@ class Controller:
         )
         return (preferred, unclean) if config.auto_leader_rebalance_enable else (unclean,)
 
-    def _reseed_generators(self) -> None:
+    def _reseed_random_generators(self) -> None:
         # The offset makes the seeds unique: a controller that is active again must not generate
         # the same topic ids.
         offset = self._image.offset
         self._placement = self._seeds.generator(f"placement:{offset}")
         self._topic_ids = self._seeds.generator(f"topic-ids:{offset}")
 
-    def _open_sessions(self, now_ms: int) -> None:
+    def _open_broker_sessions(self, now_ms: int) -> None:
         for broker_id, broker in sorted(self._image.brokers.items()):
             if not broker.fenced and broker_id not in self._liveness:
                 self._liveness.heartbeat(broker_id, now_ms)
@@ -281,7 +289,9 @@ class Controller:
         if resumes:
             self._liveness.heartbeat(command.broker_id, now_ms)
         elif not same:
-            records += fence_changes(self._image, command.broker_id, lost_records=not clean)
+            records += partition_changes_on_fence(
+                self._image, command.broker_id, lost_records=not clean
+            )
             if old is not None and not old.fenced:
                 # C7: the old incarnation is fenced before the new one is registered.
                 records.append(BrokerFenced(old.broker_id, old.broker_epoch))
@@ -317,7 +327,7 @@ class Controller:
             )
         self._liveness.close(broker_id)
         gone = BrokerUnregistered(broker_id, broker.broker_epoch)
-        return Decision((*fence_changes(self._image, broker_id), gone), None)
+        return Decision((*partition_changes_on_fence(self._image, broker_id), gone), None)
 
     def heartbeat(self, command: BrokerHeartbeat, now_ms: int) -> Decision[HeartbeatResult]:
         """Extend the broker's session, and fence, unfence or shut it down if due.
@@ -345,7 +355,7 @@ class Controller:
             return Decision((), result)
         records: tuple[MetadataRecord, ...] = (
             BrokerShuttingDown(broker_id, broker.broker_epoch),
-            *fence_changes(self._image, broker_id),
+            *partition_changes_on_fence(self._image, broker_id),
         )
         self._liveness.begin_shutdown(broker_id, self._image.offset + len(records) - 1)
         return Decision(records, result)
@@ -360,7 +370,7 @@ class Controller:
         self._liveness.heartbeat(broker.broker_id, now_ms, command.current_metadata_offset)
         records: tuple[MetadataRecord, ...] = (
             BrokerUnfenced(broker.broker_id, broker.broker_epoch),
-            *unfence_changes(self._image, broker.broker_id),
+            *partition_changes_on_unfence(self._image, broker.broker_id),
         )
         return Decision(records, HeartbeatResult(caught_up, False, False))
 
@@ -385,7 +395,7 @@ class Controller:
         if broker.fenced:
             return ()
         return (
-            *fence_changes(self._image, broker.broker_id),
+            *partition_changes_on_fence(self._image, broker.broker_id),
             BrokerFenced(broker.broker_id, broker.broker_epoch),
         )
 
@@ -397,7 +407,7 @@ class Controller:
         Fences only one broker, so that each decision sees the effects of the previous one: call
         again while `next_deadline_ms()` is not later than now. The result is the fenced broker.
         """
-        self._open_sessions(now_ms)
+        self._open_broker_sessions(now_ms)
         for broker_id in self._liveness.expired(now_ms):
             self._liveness.close(broker_id)
             broker = self._image.brokers.get(broker_id)
@@ -424,30 +434,32 @@ class Controller:
     # --- topics, partitions, configs -------------------------------------------------------
 
     def create_topics(
-        self, command: CreateTopics, charge: Charge = no_charge
+        self, command: CreateTopics, charge_quota: Charge = charge_no_quota
     ) -> Decision[tuple[NewTopicResult, ...]]:
         """See `topic_creation.create_topics`."""
         from minikafka.core.metadata import topic_creation  # brokers start without it
 
         return topic_creation.create_topics(
-            self._image, command, self._placement, self._new_topic_id, charge
+            self._image, command, self._placement, self._new_topic_id, charge_quota
         )
 
     def delete_topics(
-        self, command: DeleteTopics, charge: Charge = no_charge
+        self, command: DeleteTopics, charge_quota: Charge = charge_no_quota
     ) -> Decision[tuple[DeletedTopic, ...]]:
         """See `deletion.delete_topics`."""
         from minikafka.core.metadata import deletion
 
-        return deletion.delete_topics(self._image, command, charge)
+        return deletion.delete_topics(self._image, command, charge_quota)
 
     def create_partitions(
-        self, command: CreatePartitions, charge: Charge = no_charge
+        self, command: CreatePartitions, charge_quota: Charge = charge_no_quota
     ) -> Decision[tuple[NewPartitionsResult, ...]]:
         """See `topic_creation.create_partitions`."""
         from minikafka.core.metadata import topic_creation
 
-        return topic_creation.create_partitions(self._image, command, self._placement, charge)
+        return topic_creation.create_partitions(
+            self._image, command, self._placement, charge_quota
+        )
 
     def alter_configs(self, command: AlterConfigs) -> Decision[tuple[ResourceResult, ...]]:
         """See `configs.alter_configs`; the records include the effects on partitions."""

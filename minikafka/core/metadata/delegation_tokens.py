@@ -51,7 +51,7 @@ def token_hmac(config: BrokerConfig, token_id: str) -> bytes:
     return hmac.digest(secret.encode(), token_id.encode(), "sha512")
 
 
-def token_account(
+def scram_account_for_token(
     image: MetadataImage, token_id: str, mechanism: int, salt: bytes
 ) -> ScramAccount | None:
     """Return the account with which the holder of a token logs in; None if there is no such token.
@@ -99,12 +99,12 @@ def create_token(
 
 
 def renew_token(
-    image: MetadataImage, proof: bytes, user: Principal, period_ms: int, now_ms: int
+    image: MetadataImage, presented_hmac: bytes, user: Principal, period_ms: int, now_ms: int
 ) -> Decision[int]:
     """Move the time at which a token expires; the result is the new time.
 
     Args:
-        proof: the HMAC of the token.
+        presented_hmac: the HMAC of the token.
         user: must be the owner or a renewer.
         period_ms: from now; 0 or less is `delegation.token.expiry.time.ms`.
 
@@ -112,7 +112,7 @@ def renew_token(
         KafkaError: DELEGATION_TOKEN_AUTH_DISABLED, DELEGATION_TOKEN_NOT_FOUND,
             DELEGATION_TOKEN_EXPIRED or DELEGATION_TOKEN_OWNER_MISMATCH.
     """
-    token_id, token = _find_token_by_hmac(image, proof)
+    token_id, token = _find_token_by_hmac(image, presented_hmac)
     if _has_expired(token, now_ms):
         raise KafkaError(ErrorCode.DELEGATION_TOKEN_EXPIRED)
     _check_renewer(token, user)
@@ -122,13 +122,13 @@ def renew_token(
 
 
 def expire_token(
-    image: MetadataImage, proof: bytes, user: Principal, period_ms: int, now_ms: int
+    image: MetadataImage, presented_hmac: bytes, user: Principal, period_ms: int, now_ms: int
 ) -> Decision[int]:
     """Let a token expire after a period, or delete it at once if the period is negative.
 
     The arguments, the result and the errors are those of `renew_token`.
     """
-    token_id, token = _find_token_by_hmac(image, proof)
+    token_id, token = _find_token_by_hmac(image, presented_hmac)
     _check_renewer(token, user)
     if period_ms < 0:
         return Decision((DelegationTokenRemoved(token_id),), now_ms)
@@ -173,12 +173,14 @@ def _check_enabled(config: BrokerConfig) -> None:
         raise KafkaError(ErrorCode.DELEGATION_TOKEN_AUTH_DISABLED)
 
 
-def _find_token_by_hmac(image: MetadataImage, proof: bytes) -> tuple[str, DelegationToken]:
+def _find_token_by_hmac(
+    image: MetadataImage, presented_hmac: bytes
+) -> tuple[str, DelegationToken]:
     """Return the token with this HMAC, and its id."""
     config = image.static_config
     _check_enabled(config)
     for token_id, token in image.delegation_tokens.items():
-        if hmac.compare_digest(token_hmac(config, token_id), proof):
+        if hmac.compare_digest(token_hmac(config, token_id), presented_hmac):
             return token_id, token
     raise KafkaError(ErrorCode.DELEGATION_TOKEN_NOT_FOUND)
 

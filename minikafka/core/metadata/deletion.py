@@ -15,7 +15,7 @@ from minikafka.core.metadata.controller_commands import (
     DeletedTopic,
     DeleteTopics,
     TopicRef,
-    no_charge,
+    charge_no_quota,
 )
 from minikafka.core.metadata.image import MetadataImage
 from minikafka.core.metadata.image_parts import TopicImage
@@ -23,14 +23,14 @@ from minikafka.core.metadata.metadata_records import TopicRemoved
 
 
 def delete_topics(
-    image: MetadataImage, command: DeleteTopics, charge: Charge = no_charge
+    image: MetadataImage, command: DeleteTopics, charge_quota: Charge = charge_no_quota
 ) -> Decision[tuple[DeletedTopic, ...]]:
     """Decide which topics to delete; results have the order of the request.
 
     A topic that is named twice, by name or by id, is not deleted: INVALID_REQUEST.
 
     Args:
-        charge: called with the number of partitions of each topic.
+        charge_quota: called with the number of partitions of each topic.
 
     Raises:
         KafkaError: TOPIC_DELETION_DISABLED if delete.topic.enable is false.
@@ -59,7 +59,7 @@ def delete_topics(
     records = []
     for topic_id, ref in by_id.items():
         try:
-            charge(len(image.topics[image.topic_names[topic_id]].partitions))
+            charge_quota(len(image.topics[image.topic_names[topic_id]].partitions))
         except KafkaError as error:
             results[ref] = DeletedTopic(results[ref].name, topic_id, error.code, error.message)
         else:

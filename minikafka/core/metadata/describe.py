@@ -23,8 +23,8 @@ from minikafka.core.base.config import (
 )
 from minikafka.core.base.config_brokers import DYNAMIC_KEYS
 from minikafka.core.base.config_client_metrics import CLIENT_METRICS_KEYS
-from minikafka.core.base.config_groups import GROUP_KEYS, GROUP_SYNONYMS, group_default
-from minikafka.core.base.config_topics import topic_keys
+from minikafka.core.base.config_groups import GROUP_KEYS, GROUP_SYNONYMS, group_config_default
+from minikafka.core.base.config_topics import topic_config_keys
 from minikafka.core.metadata.controller_commands import ConfigEntry, ConfigSynonym
 from minikafka.core.metadata.image import MetadataImage
 from minikafka.core.metadata.image_parts import (
@@ -55,7 +55,7 @@ _FAMILY = {name: family for family in _FAMILIES for name in family} | {
 }
 
 
-class _Sources:
+class _ConfigSources:
     """The config layers of one broker, highest precedence first."""
 
     def __init__(self, image: MetadataImage) -> None:
@@ -105,9 +105,9 @@ def effective_topic_configs(
             DescribeConfigs shows the parsed values.
     """
     broker = image.broker_config()
-    sources = _Sources(image)
+    sources = _ConfigSources(image)
     entries = []
-    for name, key in topic_keys(broker.release).items():
+    for name, key in topic_config_keys(broker.release).items():
         given = overrides.get(name)
         if key.internal and given is None:
             continue
@@ -126,14 +126,16 @@ def describe_group(image: MetadataImage, name: str) -> list[ConfigEntry]:
     """Return the configs of a group, even if it does not exist."""
     overrides = image.configs.get((GROUP_RESOURCE, name), {})
     broker = image.broker_config()
-    sources = _Sources(image)
+    sources = _ConfigSources(image)
     entries = []
     for config, key in GROUP_KEYS.items():
         given = overrides.get(config)
         synonym = GROUP_SYNONYMS.get(config)
         if key.internal and given is None and synonym not in broker.explicit:
             continue
-        value = _format_value(key, group_default(broker, config) if given is None else given)
+        value = _format_value(
+            key, group_config_default(broker, config) if given is None else given
+        )
         if synonym is None:
             synonyms = [ConfigSynonym(config, key.default, DEFAULT_SOURCE)]
         else:
@@ -160,7 +162,7 @@ def describe_client_metrics(image: MetadataImage, name: str) -> list[ConfigEntry
 def describe_broker(image: MetadataImage) -> list[ConfigEntry]:
     """Return all configs of the broker of `image`, dynamic ones included."""
     config = image.broker_config()
-    sources = _Sources(image)
+    sources = _ConfigSources(image)
     entries = []
     for name, key in BROKER_KEYS.items():
         if key.internal and name not in config.explicit:
@@ -177,7 +179,7 @@ def describe_broker(image: MetadataImage) -> list[ConfigEntry]:
 
 def describe_all_brokers(image: MetadataImage) -> list[ConfigEntry]:
     """Return the dynamic defaults of all brokers; only those that are set."""
-    sources = _Sources(image)
+    sources = _ConfigSources(image)
     entries = []
     for name, text in image.configs.get((BROKER_RESOURCE, ""), {}).items():
         key = BROKER_KEYS.get(name)
@@ -208,7 +210,7 @@ def _config_entry(
     )
 
 
-def _nonstandard_config_entry(name: str, sources: _Sources) -> ConfigEntry:
+def _nonstandard_config_entry(name: str, sources: _ConfigSources) -> ConfigEntry:
     """Return the entry of a config that is not in `BROKER_KEYS`.
 
     Like Kafka, hide the value of an unknown config, which may be a secret.

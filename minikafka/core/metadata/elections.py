@@ -118,37 +118,43 @@ def elect_leaders(
     results = []
     # For partitions named twice: a second election would not see the result of the first.
     done: dict[tuple[str, int], None] = {}
-    existing = ((topic_image.name, number) for topic_image, number, _ in all_partitions(image))
-    for topic, number in existing if for_all_partitions else command.partitions or ():
+    existing = (
+        (topic_image.name, partition_index)
+        for topic_image, partition_index, _ in all_partitions(image)
+    )
+    for topic, partition_index in existing if for_all_partitions else command.partitions or ():
         try:
-            if (topic, number) in done:
+            if (topic, partition_index) in done:
                 raise default_error(ErrorCode.ELECTION_NOT_NEEDED)
-            done[topic, number] = None
-            records.append(_elect(image, topic, number, command.election_type))
+            done[topic, partition_index] = None
+            records.append(_elect(image, topic, partition_index, command.election_type))
         except KafkaError as error:
             if not for_all_partitions or error.code is not ErrorCode.ELECTION_NOT_NEEDED:
-                results.append(ElectionResult(topic, number, error.code, error.message))
+                results.append(
+                    ElectionResult(topic, partition_index, error.code, error.message)
+                )
         else:
-            results.append(ElectionResult(topic, number))
+            results.append(ElectionResult(topic, partition_index))
     return Decision(tuple(records), tuple(results))
 
 
 def _elect(
-    image: MetadataImage, topic: str, number: int, election_type: int
+    image: MetadataImage, topic: str, partition_index: int, election_type: int
 ) -> PartitionChanged:
     """Return the record of one election; raise KafkaError if there is none."""
     topic_image = image.topics.get(topic)
     if topic_image is None:
         raise KafkaError(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, f"No such topic as {topic}")
-    if not 0 <= number < len(topic_image.partitions):
+    if not 0 <= partition_index < len(topic_image.partitions):
         raise KafkaError(
-            ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, f"No such partition as {topic}-{number}"
+            ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
+            f"No such partition as {topic}-{partition_index}",
         )
     preferred = election_type == ElectionType.PREFERRED
-    if not _needs_election(topic_image.partitions[number], preferred=preferred):
+    if not _needs_election(topic_image.partitions[partition_index], preferred=preferred):
         raise default_error(ErrorCode.ELECTION_NOT_NEEDED)
     record = change_partition_in_image(
-        image, topic_image, number, unclean=not preferred, preferred=preferred
+        image, topic_image, partition_index, unclean=not preferred, preferred=preferred
     )
     if record is not None:
         return record
@@ -168,11 +174,11 @@ def unclean_elections(image: MetadataImage) -> list[PartitionChanged]:
 
 
 def _needed_elections(image: MetadataImage, *, preferred: bool) -> Iterator[PartitionChanged]:
-    for topic, number, state in all_partitions(image):
+    for topic, partition_index, state in all_partitions(image):
         allowed = preferred or image.topic_config(topic.name).unclean_leader_election_enable
         if allowed and _needs_election(state, preferred=preferred):
             record = change_partition_in_image(
-                image, topic, number, unclean=not preferred, preferred=preferred
+                image, topic, partition_index, unclean=not preferred, preferred=preferred
             )
             if record is not None:
                 yield record

@@ -13,7 +13,7 @@ from msgspec import Struct
 
 from minikafka.core.base.decisions import Decision
 from minikafka.core.base.errors import ErrorCode, KafkaError
-from minikafka.core.metadata.configs import elr_configs
+from minikafka.core.metadata.configs import min_isr_changes_for_elr
 from minikafka.core.metadata.image import MetadataImage
 from minikafka.core.metadata.metadata_records import FeatureChanged, MetadataRecord
 from minikafka.core.wire.releases import FeatureRange, get_release
@@ -66,7 +66,7 @@ def update_features(
         if update.name != KRAFT_VERSION
     ]
     if any(update.name == ELR_VERSION and update.level for update in updates):
-        records += elr_configs(image)
+        records += min_isr_changes_for_elr(image)
     return Decision(() if validate_only else tuple(records), None)
 
 

@@ -249,7 +249,7 @@ class ImageBuilder:
 
     def _on_config_changed(self, record: ConfigChanged) -> None:
         key = (record.resource_type, record.resource_name)
-        _set_value(self._mutable_configs(), key, record.name, record.value)
+        _set_config_or_quota(self._mutable_configs(), key, record.name, record.value)
         self._configs_changed[key] = None
 
     def _on_producer_ids(self, record: ProducerIdsAllocated) -> None:
@@ -262,7 +262,7 @@ class ImageBuilder:
     def _on_quota(self, record: ClientQuotaChanged) -> None:
         entity = QuotaEntity(record.user, record.client_id, record.ip)
         quotas = dict(self.client_quotas)
-        _set_value(quotas, entity, record.name, record.value)
+        _set_config_or_quota(quotas, entity, record.name, record.value)
         self.client_quotas = quotas
 
     def _on_credential(self, record: ScramCredentialSet) -> None:
@@ -305,7 +305,9 @@ class ImageBuilder:
         self.features = {**self.features, record.name: record.level}
 
 
-def _set_value(owners: dict[K, Mapping[str, V]], owner: K, name: str, value: V | None) -> None:
+def _set_config_or_quota(
+    owners: dict[K, Mapping[str, V]], owner: K, name: str, value: V | None
+) -> None:
     """Set a config or a quota, or remove it if `value` is None; drop an owner without values."""
     values = dict(owners.get(owner, {}))
     if value is None:

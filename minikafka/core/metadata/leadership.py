@@ -134,7 +134,7 @@ def last_known_leader(
 
 def change_partition(
     topic_id: TopicId,
-    number: int,
+    partition_index: int,
     partition: PartitionImage,
     isr: tuple[BrokerId, ...],
     is_alive: IsAlive,
@@ -155,7 +155,7 @@ def change_partition(
 
     Args:
         topic_id: of the partition.
-        number: of the partition.
+        partition_index: of the partition.
         partition: its current state.
         isr: the requested ISR; if it is empty, a replica of the ELR leads, or none.
         is_alive: as for `elect`.
@@ -190,11 +190,15 @@ def change_partition(
         elr = ()
         last_known = ()
     state = _State(leader, isr, elr, recovering, last_known)
-    return _partition_change_record(topic_id, number, partition, target, state)
+    return _partition_change_record(topic_id, partition_index, partition, target, state)
 
 
 def _partition_change_record(
-    topic_id: TopicId, number: int, old: PartitionImage, target: PartitionImage, new: _State
+    topic_id: TopicId,
+    partition_index: int,
+    old: PartitionImage,
+    target: PartitionImage,
+    new: _State,
 ) -> PartitionChanged | None:
     """Return the record that changes `old` to `new`, or None if they are equal.
 
@@ -208,7 +212,7 @@ def _partition_change_record(
     shrinks = any(replica not in target.replicas for replica in old.replicas)
     return PartitionChanged(
         topic_id,
-        number,
+        partition_index,
         new.isr,
         new.leader,
         old.leader_epoch + 1 if shrinks or new.leader != old.leader else old.leader_epoch,
@@ -222,14 +226,16 @@ def _partition_change_record(
     )
 
 
-def clear_elr(topic: TopicImage, number: int) -> PartitionChanged | None:
+def clear_elr(topic: TopicImage, partition_index: int) -> PartitionChanged | None:
     """Return the record that removes a partition's ELR and last known leader, if it has any.
 
     A partition with an empty ISR then needs an unclean election, as in Kafka.
     """
-    partition = topic.partitions[number]
+    partition = topic.partitions[partition_index]
     state = _State(partition.leader, partition.isr, (), partition.recovering, ())
-    return _partition_change_record(topic.topic_id, number, partition, partition, state)
+    return _partition_change_record(
+        topic.topic_id, partition_index, partition, partition, state
+    )
 
 
 def is_unclean(old: PartitionImage | PartitionChanged, new_leader: BrokerId) -> bool:
@@ -253,19 +259,19 @@ def has_all_committed_records(
 
 
 def new_partition_record(
-    topic_id: TopicId, number: int, replicas: tuple[BrokerId, ...], is_alive: IsAlive
+    topic_id: TopicId, partition_index: int, replicas: tuple[BrokerId, ...], is_alive: IsAlive
 ) -> PartitionCreated | None:
     """Return the record of a new partition, led by its first live replica; None if none is alive."""
     isr = tuple(replica for replica in replicas if is_alive(replica))
     if not isr:
         return None
-    return PartitionCreated(topic_id, number, replicas, isr, isr[0], 0, 0)
+    return PartitionCreated(topic_id, partition_index, replicas, isr, isr[0], 0, 0)
 
 
 def change_partition_in_image(
     image: MetadataImage,
     topic: TopicImage,
-    number: int,
+    partition_index: int,
     isr: tuple[BrokerId, ...] | None = None,
     is_alive: IsAlive | None = None,
     *,
@@ -280,12 +286,12 @@ def change_partition_in_image(
     By default the ISR stays, the active brokers are alive, and the topic's config decides whether
     the election may be unclean.
     """
-    partition = topic.partitions[number]
+    partition = topic.partitions[partition_index]
     if unclean is None:
         unclean = image.topic_config(topic.name).unclean_leader_election_enable
     return change_partition(
         topic.topic_id,
-        number,
+        partition_index,
         partition,
         partition.isr if isr is None else isr,
         is_alive or image.is_active,
@@ -301,11 +307,11 @@ def change_partition_in_image(
 def all_partitions(image: MetadataImage) -> Iterator[tuple[TopicImage, int, PartitionImage]]:
     """Yield the topic, number and state of each partition, sorted by topic and number."""
     for _, topic in sorted(image.topics.items()):
-        for number, partition in enumerate(topic.partitions):
-            yield topic, number, partition
+        for partition_index, partition in enumerate(topic.partitions):
+            yield topic, partition_index, partition
 
 
-def fence_changes(
+def partition_changes_on_fence(
     image: MetadataImage, fenced_id: BrokerId, *, lost_records: bool = False
 ) -> list[PartitionChanged]:
     """Return the records that remove `fenced_id` from every ISR, and elect other leaders.
@@ -323,18 +329,20 @@ def fence_changes(
 
     records = []
     ineligible = (fenced_id,) if lost_records else ()
-    for topic, number, state in all_partitions(image):
+    for topic, partition_index, state in all_partitions(image):
         if fenced_id in state.isr or (lost_records and fenced_id in state.elr):
             isr = tuple(replica for replica in state.isr if replica != fenced_id)
             record = change_partition_in_image(
-                image, topic, number, isr, is_alive, unclean_shutdown=ineligible
+                image, topic, partition_index, isr, is_alive, unclean_shutdown=ineligible
             )
             if record is not None:
                 records.append(record)
     return records
 
 
-def unfence_changes(image: MetadataImage, unfenced_id: BrokerId) -> list[PartitionChanged]:
+def partition_changes_on_unfence(
+    image: MetadataImage, unfenced_id: BrokerId
+) -> list[PartitionChanged]:
     """Return the elections for leaderless partitions after a broker is unfenced.
 
     DIVERGENCE(empty-disk-elected): Kafka does not elect a broker with a new disk at this moment.
@@ -345,10 +353,14 @@ def unfence_changes(image: MetadataImage, unfenced_id: BrokerId) -> list[Partiti
 
     return [
         record
-        for topic, number, state in all_partitions(image)
+        for topic, partition_index, state in all_partitions(image)
         if not state.has_leader
         and unfenced_id in state.replicas
-        and (record := change_partition_in_image(image, topic, number, is_alive=is_alive))
+        and (
+            record := change_partition_in_image(
+                image, topic, partition_index, is_alive=is_alive
+            )
+        )
     ]
 
 

@@ -17,7 +17,7 @@ from minikafka.core.base.seeds import Generator
 from minikafka.core.metadata.image_parts import BrokerImage
 
 
-class _Ring:
+class _BrokerRotation:
     """Brokers that take turns; each round starts with the next one."""
 
     def __init__(self, brokers: list[BrokerId], generator: Generator) -> None:
@@ -48,8 +48,10 @@ class _Rack:
     """The brokers of one rack."""
 
     def __init__(self, brokers: list[BrokerImage], generator: Generator) -> None:
-        self.fenced = _Ring([item.broker_id for item in brokers if item.fenced], generator)
-        self.unfenced = _Ring(
+        self.fenced = _BrokerRotation(
+            [item.broker_id for item in brokers if item.fenced], generator
+        )
+        self.unfenced = _BrokerRotation(
             [item.broker_id for item in brokers if not item.fenced], generator
         )
 

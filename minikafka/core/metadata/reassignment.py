@@ -120,7 +120,7 @@ def _alter_reassignment(
 
 
 def _cancel_reassignment(
-    image: MetadataImage, topic: TopicImage, number: int, partition: PartitionImage
+    image: MetadataImage, topic: TopicImage, partition_index: int, partition: PartitionImage
 ) -> PartitionChanged | None:
     if not Assignment.of(partition).in_progress:
         raise KafkaError(ErrorCode.NO_REASSIGNMENT_IN_PROGRESS)
@@ -128,17 +128,17 @@ def _cancel_reassignment(
     unclean = image.topic_config(topic.name).unclean_leader_election_enable
     if is_unclean and not unclean:
         raise invalid_assignment_error(
-            f"Unable to revert partition assignment for {topic.name}:{number} because it would "
+            f"Unable to revert partition assignment for {topic.name}:{partition_index} because it would "
             "require an unclean leader election."
         )
     if is_unclean and not any(map(image.is_active, assignment.replicas)):
         # DIVERGENCE(revert-to-the-living): in Kafka a fenced replica becomes the ISR, without a
         # leader.
         raise invalid_assignment_error(
-            f"Unable to revert partition assignment for {topic.name}:{number} because none of "
+            f"Unable to revert partition assignment for {topic.name}:{partition_index} because none of "
             "its former replicas is alive."
         )
-    return change_partition_in_image(image, topic, number, isr, assignment=assignment)
+    return change_partition_in_image(image, topic, partition_index, isr, assignment=assignment)
 
 
 def _check_replication_factor(partition: PartitionImage, target: tuple[BrokerId, ...]) -> None:
@@ -152,20 +152,22 @@ def _check_replication_factor(partition: PartitionImage, target: tuple[BrokerId,
 
 
 def ongoing_reassignments(
-    image: MetadataImage, wanted: Iterable[tuple[str, int]] | None
+    image: MetadataImage, requested_partitions: Iterable[tuple[str, int]] | None
 ) -> list[OngoingReassignment]:
     """Return the wanted partitions that have an ongoing reassignment; None for all partitions.
 
     Unknown partitions are omitted.
     """
-    if wanted is None:
-        wanted = [(topic.name, number) for topic, number, _ in all_partitions(image)]
+    if requested_partitions is None:
+        requested_partitions = [
+            (topic.name, partition_index) for topic, partition_index, _ in all_partitions(image)
+        ]
     ongoing = []
-    for name, number in wanted:
+    for name, partition_index in requested_partitions:
         topic = image.topics.get(name)
-        if topic is None or not 0 <= number < len(topic.partitions):
+        if topic is None or not 0 <= partition_index < len(topic.partitions):
             continue
-        assignment = Assignment.of(topic.partitions[number])
+        assignment = Assignment.of(topic.partitions[partition_index])
         if assignment.in_progress:
-            ongoing.append(OngoingReassignment(name, number, assignment))
+            ongoing.append(OngoingReassignment(name, partition_index, assignment))
     return ongoing

@@ -26,7 +26,7 @@ from minikafka.core.metadata.controller_commands import (
     NewPartitionsResult,
     NewTopic,
     NewTopicResult,
-    no_charge,
+    charge_no_quota,
 )
 from minikafka.core.metadata.describe import effective_topic_configs
 from minikafka.core.metadata.image import MetadataImage
@@ -49,14 +49,14 @@ def create_topics(
     command: CreateTopics,
     placement: Generator,
     new_id: Callable[[], uuid.UUID],
-    charge: Charge = no_charge,
+    charge_quota: Charge = charge_no_quota,
 ) -> Decision[tuple[NewTopicResult, ...]]:
     """Decide on new topics; the results have the order of the request.
 
     A name that appears twice has a single result at the end: INVALID_REQUEST.
 
     Args:
-        charge: called with the number of partitions of each valid topic.
+        charge_quota: called with the number of partitions of each valid topic.
 
     Raises:
         KafkaError: POLICY_VIOLATION, the request is for too many partitions.
@@ -72,15 +72,15 @@ def create_topics(
         ),
         "Excessively large number of partitions per request.",
     )
-    taken = _collision_names(image, counts)
+    taken_names = _existing_topics_by_collision_key(image, counts)
     records: list[MetadataRecord] = []
     results = []
     for topic in command.topics:
         if counts[topic.name] > 1:
             continue
         try:
-            created, result = _create_topic(image, topic, taken, placement, new_id)
-            charge(result.num_partitions)
+            created, result = _create_topic(image, topic, taken_names, placement, new_id)
+            charge_quota(result.num_partitions)
         except KafkaError as error:
             results.append(NewTopicResult(topic.name, error.code, error.message))
         else:
@@ -97,12 +97,12 @@ def create_topics(
 def _create_topic(
     image: MetadataImage,
     topic: NewTopic,
-    taken: Mapping[str, str],
+    taken_names: Mapping[str, str],
     placement: Generator,
     new_id: Callable[[], uuid.UUID],
 ) -> tuple[list[MetadataRecord], NewTopicResult]:
     """Return the records of one topic and its result; raises KafkaError if the topic is invalid."""
-    _check_new_name(image, topic.name, taken)
+    _check_new_name(image, topic.name, taken_names)
     overrides = _creation_configs(topic)
     check_topic_configs(image.broker_config(), overrides)
     topic_id = new_id()
@@ -127,13 +127,13 @@ def _create_topic(
     return records, result
 
 
-def _check_new_name(image: MetadataImage, name: str, taken: Mapping[str, str]) -> None:
+def _check_new_name(image: MetadataImage, name: str, taken_names: Mapping[str, str]) -> None:
     if name == CLUSTER_METADATA_TOPIC:
         raise invalid_request(f"Creation of internal topic {name} is prohibited.")
     if name in image.topics:
         raise KafkaError(ErrorCode.TOPIC_ALREADY_EXISTS, f"Topic '{name}' already exists.")
     check_topic_name(name)
-    other = taken.get(collision_key(name) or "")
+    other = taken_names.get(collision_key(name) or "")
     if other is not None:
         raise KafkaError(
             ErrorCode.INVALID_TOPIC_EXCEPTION,
@@ -141,9 +141,11 @@ def _check_new_name(image: MetadataImage, name: str, taken: Mapping[str, str]) -
         )
 
 
-def _collision_names(image: MetadataImage, wanted: Iterable[str]) -> dict[str, str]:
+def _existing_topics_by_collision_key(
+    image: MetadataImage, new_topics: Iterable[str]
+) -> dict[str, str]:
     """Return the existing topics with which a new name could collide, by collision key."""
-    if not any(collision_key(name) for name in wanted):
+    if not any(collision_key(name) for name in new_topics):
         return {}  # usually there is no need to look at all topics
     return {key: name for name in sorted(image.topics) if (key := collision_key(name))}
 
@@ -217,7 +219,7 @@ def _manually_assigned_partitions(
 
 
 def _check_assignment(
-    image: MetadataImage, number: int, replicas: Sequence[BrokerId], factor: int | None
+    image: MetadataImage, partition_index: int, replicas: Sequence[BrokerId], factor: int | None
 ) -> None:
     """Raise KafkaError INVALID_REPLICA_ASSIGNMENT if the replicas are invalid for the partition."""
     check_replicas(image, replicas)
@@ -229,7 +231,7 @@ def _check_assignment(
         )
     if not any(image.is_active(broker_id) for broker_id in replicas):
         raise invalid_assignment_error(
-            f"All brokers specified in the manual partition assignment for partition {number} "
+            f"All brokers specified in the manual partition assignment for partition {partition_index} "
             "are fenced or in controlled shutdown."
         )
 
@@ -237,11 +239,11 @@ def _check_assignment(
 def _partition_records(
     image: MetadataImage,
     topic_id: TopicId,
-    first: int,
-    placed: Sequence[tuple[BrokerId, ...]],
+    first_index: int,
+    replica_lists: Sequence[tuple[BrokerId, ...]],
 ) -> list[PartitionCreated]:
     records = []
-    for number, replicas in enumerate(placed, first):
+    for number, replicas in enumerate(replica_lists, first_index):
         record = new_partition_record(topic_id, number, replicas, image.is_active)
         if record is None:
             raise KafkaError(
@@ -257,14 +259,14 @@ def create_partitions(
     image: MetadataImage,
     command: CreatePartitions,
     placement: Generator,
-    charge: Charge = no_charge,
+    charge_quota: Charge = charge_no_quota,
 ) -> Decision[tuple[NewPartitionsResult, ...]]:
     """Decide on new partitions of existing topics.
 
     A name that appears twice has a single result at the beginning: INVALID_REQUEST.
 
     Args:
-        charge: called with the number of new partitions of each topic, if they are valid.
+        charge_quota: called with the number of new partitions of each topic, if they are valid.
 
     Raises:
         KafkaError: POLICY_VIOLATION, the request is for too many partitions.
@@ -289,7 +291,7 @@ def create_partitions(
             continue
         try:
             created = _add_partitions(image, topic, placement)
-            charge(len(created))
+            charge_quota(len(created))
         except KafkaError as error:
             results.append(NewPartitionsResult(topic.name, error.code, error.message))
         else:
@@ -299,38 +301,38 @@ def create_partitions(
 
 
 def _add_partitions(
-    image: MetadataImage, wanted: NewPartitions, placement: Generator
+    image: MetadataImage, request: NewPartitions, placement: Generator
 ) -> list[PartitionCreated]:
     """Return the records of a topic's new partitions; raises KafkaError if the request is invalid."""
-    topic = image.topics.get(wanted.name)
+    topic = image.topics.get(request.name)
     if topic is None:
         raise KafkaError(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
     present = len(topic.partitions)
-    if wanted.count == present:
+    if request.count == present:
         raise KafkaError(
             ErrorCode.INVALID_PARTITIONS, f"Topic already has {present} partition(s)."
         )
-    if wanted.count < present:
+    if request.count < present:
         raise KafkaError(
             ErrorCode.INVALID_PARTITIONS,
-            f"The topic {wanted.name} currently has {present} partition(s); {wanted.count} "
+            f"The topic {request.name} currently has {present} partition(s); {request.count} "
             "would not be an increase.",
         )
-    additional = wanted.count - present
+    additional = request.count - present
     factor = len(topic.partitions[0].replicas)
-    if wanted.assignments is None:
+    if request.assignments is None:
         placed: Sequence[tuple[BrokerId, ...]] = place_replicas(
             image.brokers.values(), additional, factor, placement
         )
         return _partition_records(image, topic.topic_id, present, placed)
-    if len(wanted.assignments) != additional:
+    if len(request.assignments) != additional:
         raise invalid_assignment_error(
             f"Attempted to add {additional} additional partition(s), but only "
-            f"{len(wanted.assignments)} assignment(s) were specified."
+            f"{len(request.assignments)} assignment(s) were specified."
         )
-    for number, replicas in enumerate(wanted.assignments, present):
+    for number, replicas in enumerate(request.assignments, present):
         _check_assignment(image, number, replicas, factor)
-    return _partition_records(image, topic.topic_id, present, wanted.assignments)
+    return _partition_records(image, topic.topic_id, present, request.assignments)
 
 
 def _check_partitions_per_request(partitions: Iterable[int], message: str) -> None:

@@ -29,7 +29,7 @@ class PayloadBatch(Struct, frozen=True):
     payloads: list[bytes]
 
 
-def payload_batch(payloads: Sequence[bytes], timestamp_ms: int) -> Batch:
+def build_payload_batch(payloads: Sequence[bytes], timestamp_ms: int) -> Batch:
     """Return a batch with one record per payload, at least one; not yet in any log."""
     return build_batch([DecodedRecord(-1, timestamp_ms, None, payload) for payload in payloads])
 

@@ -57,7 +57,7 @@ class ControlType(IntEnum):
     KRAFT_VOTERS = 6
 
 
-def control_batch(records: Sequence[DecodedRecord]) -> Batch:
+def build_control_batch(records: Sequence[DecodedRecord]) -> Batch:
     """Return a batch of control records; not yet in any log."""
     return build_batch(records, control=True)
 
@@ -86,13 +86,15 @@ def voters_record(voters: VoterSet, timestamp_ms: int) -> DecodedRecord:
     return _control_record(ControlType.KRAFT_VOTERS, _VOTERS.write((0, voters)), timestamp_ms)
 
 
-def snapshot_header_or_footer(kind: ControlType, last_timestamp_ms: int) -> DecodedRecord:
+def snapshot_header_or_footer(
+    control_type: ControlType, last_timestamp_ms: int
+) -> DecodedRecord:
     """Return the header or footer of a snapshot."""
-    if kind is ControlType.SNAPSHOT_HEADER:
+    if control_type is ControlType.SNAPSHOT_HEADER:
         return _control_record(
-            kind, _SNAPSHOT_HEADER.write((0, last_timestamp_ms)), last_timestamp_ms
+            control_type, _SNAPSHOT_HEADER.write((0, last_timestamp_ms)), last_timestamp_ms
         )
-    return _control_record(kind, _SNAPSHOT_FOOTER.write((0,)), last_timestamp_ms)
+    return _control_record(control_type, _SNAPSHOT_FOOTER.write((0,)), last_timestamp_ms)
 
 
 def control_types(batch: Batch) -> list[int]:
@@ -123,5 +125,7 @@ def _decode_voters(data: bytes) -> VoterSet:
     return VoterSet(voters)
 
 
-def _control_record(kind: ControlType, value: bytes, timestamp_ms: int) -> DecodedRecord:
-    return DecodedRecord(-1, timestamp_ms, _KEY.pack(0, kind), value)
+def _control_record(
+    control_type: ControlType, value: bytes, timestamp_ms: int
+) -> DecodedRecord:
+    return DecodedRecord(-1, timestamp_ms, _KEY.pack(0, control_type), value)

@@ -14,8 +14,8 @@ from collections.abc import Sequence
 
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import NO_LEADER_EPOCH, NO_TIMESTAMP, Offset
-from minikafka.core.quorum.batches import payload_batch
-from minikafka.core.quorum.control import control_batch, voters_record
+from minikafka.core.quorum.batches import build_payload_batch
+from minikafka.core.quorum.control import build_control_batch, voters_record
 from minikafka.core.quorum.effects import (
     Effect,
     HighWatermarkAdvanced,
@@ -26,7 +26,7 @@ from minikafka.core.quorum.leading import Leadership, ReplicaKey
 from minikafka.core.quorum.log_keeper import LogKeeper
 from minikafka.core.quorum.roles import Cause
 from minikafka.core.quorum.snapshots import SnapshotId, divergence
-from minikafka.core.quorum.voter_changes import check_change, check_ready
+from minikafka.core.quorum.voter_changes import check_change, check_ready_for_voter_change
 from minikafka.core.quorum.voters import VoterSet
 
 
@@ -46,7 +46,7 @@ class LeaderDuties(LogKeeper):
         """
         if self.leadership is None:
             raise KafkaError(ErrorCode.NOT_CONTROLLER, "this node does not lead the quorum")
-        batch = payload_batch(payloads, now_timestamp_ms)
+        batch = build_payload_batch(payloads, now_timestamp_ms)
         last_offset = self._append(batch, now_timestamp_ms)
         self._commit(now_ms)
         return last_offset
@@ -109,7 +109,7 @@ class LeaderDuties(LogKeeper):
             change: "adding" or "removing", for Kafka's message.
         """
         start = self._require_leadership().epoch_start_offset
-        check_ready(self.history, self.high_watermark, start, change)
+        check_ready_for_voter_change(self.history, self.high_watermark, start, change)
 
     def change_voters(self, voters: VoterSet, now_ms: int, now_timestamp_ms: int) -> Offset:
         """Append a record that changes the voters, and return its offset.
@@ -122,7 +122,7 @@ class LeaderDuties(LogKeeper):
         """
         leadership = self._require_leadership()
         check_change(self.history, voters, self.high_watermark, leadership.epoch_start_offset)
-        batch = control_batch([voters_record(voters, now_timestamp_ms)])
+        batch = build_control_batch([voters_record(voters, now_timestamp_ms)])
         offset = self._append(batch, now_timestamp_ms)
         leadership.change_voters(voters, now_ms)
         self._commit(now_ms)

@@ -55,20 +55,20 @@ class VoteAnswer(Struct, frozen=True):
     granted: bool
 
 
-def is_up_to_date(candidate: LogEnd, own: LogEnd) -> bool:
+def is_up_to_date(candidate: LogEnd, own_log_end: LogEnd) -> bool:
     """Return True if a candidate's log is at least as complete as the voter's own.
 
     >>> is_up_to_date(LogEnd(3, 5), LogEnd(2, 9)), is_up_to_date(LogEnd(3, 5), LogEnd(3, 6))
     (True, False)
     """
-    return candidate >= own
+    return candidate >= own_log_end
 
 
-def may_grant(
+def may_grant_vote(
     request: VoteRequest,
     *,
     role: Role,
-    own_end: LogEnd,
+    own_log_end: LogEnd,
     state: ElectionState,
     heard_leader: bool,
 ) -> bool:
@@ -76,11 +76,11 @@ def may_grant(
 
     Args:
         role: of this node.
-        own_end: of this node's log.
+        own_log_end: of this node's log.
         state: this node's vote in this epoch, and its last known leader.
         heard_leader: True if the leader that it follows has answered a fetch.
     """
-    if not is_up_to_date(request.log_end, own_end):
+    if not is_up_to_date(request.log_end, own_log_end):
         return False
     if request.pre_vote:
         # A pre-vote promises nothing, so an earlier vote in this epoch does not matter.

@@ -171,8 +171,8 @@ class EpochKeeper:
         if self._ballot is not None:
             deadlines += self._ballot.resend_ms.values()
         if self.leadership is not None:
-            deadlines.append(self.leadership.quorum_deadline_ms())
-            deadlines.append(self.leadership.reminder_deadline_ms())
+            deadlines.append(self.leadership.check_quorum_deadline_ms())
+            deadlines.append(self.leadership.begin_epoch_deadline_ms())
         return min((deadline for deadline in deadlines if deadline is not None), default=None)
 
     def take_effects(self) -> list[Effect]:

@@ -131,7 +131,7 @@ class Leadership:
             return self.fetchers.setdefault(replica[0], FetcherState())
         return self._observers.setdefault(replica, FetcherState())
 
-    def quorum_deadline_ms(self) -> int | None:
+    def check_quorum_deadline_ms(self) -> int | None:
         """Return when this leader must resign unless more voters fetch; None for a sole voter.
 
         A majority, including the leader, must have fetched within one and a half fetch
@@ -147,13 +147,13 @@ class Leadership:
         )
         return times[needed - 1] + self._fetch_timeout_ms * 3 // 2
 
-    def reminder_deadline_ms(self) -> int | None:
-        """Return when the next voter is due for `take_due_reminders`; None without other voters."""
+    def begin_epoch_deadline_ms(self) -> int | None:
+        """Return when the next voter is due for `take_voters_due_begin_epoch`; None without other voters."""
         return min(
             (self._next_begin_epoch_ms(voter) for voter in self._other_voters()), default=None
         )
 
-    def take_due_reminders(self, now_ms: int) -> list[BrokerId]:
+    def take_voters_due_begin_epoch(self, now_ms: int) -> list[BrokerId]:
         """Return the voters that need another `SendBeginEpoch`; mark them as reminded."""
         late = [
             voter

@@ -17,7 +17,11 @@ from minikafka.core.base.ids import Offset
 from minikafka.core.quorum.control import voter_sets
 from minikafka.core.quorum.effects import HighWatermarkAdvanced, SnapshotInstalled
 from minikafka.core.quorum.epochs import EpochKeeper
-from minikafka.core.quorum.snapshots import SnapshotId, is_behind, truncation_target
+from minikafka.core.quorum.snapshots import (
+    SnapshotId,
+    is_log_behind_snapshot,
+    truncation_target,
+)
 from minikafka.core.records.batch import Batch
 
 
@@ -32,7 +36,7 @@ class LogKeeper(EpochKeeper):
         snapshots = self.snapshots
         latest = snapshots.latest
         if latest is not None:
-            if is_behind(log, snapshots, latest):
+            if is_log_behind_snapshot(log, snapshots, latest):
                 # A crash can interrupt `on_snapshot` between storing it and emptying the log.
                 log.truncate_fully(latest.end_offset)
             for snapshot in snapshots.ids:
@@ -74,7 +78,7 @@ class LogKeeper(EpochKeeper):
             KafkaError: CORRUPT_MESSAGE.
         """
         log = self.log
-        if not is_behind(log, self.snapshots, snapshot):
+        if not is_log_behind_snapshot(log, self.snapshots, snapshot):
             return False
         # Store the snapshot first, so that a crash cannot leave this node without either.
         self.snapshots.write(snapshot, data)

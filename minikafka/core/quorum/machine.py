@@ -21,7 +21,7 @@ from msgspec.structs import replace
 from minikafka.core.base.errors import BrokerBug
 from minikafka.core.base.ids import NO_LEADER, NO_OFFSET, NO_TIMESTAMP, BrokerId, Offset
 from minikafka.core.quorum.control import (
-    control_batch,
+    build_control_batch,
     kraft_version_record,
     leader_change_record,
     voters_record,
@@ -35,7 +35,13 @@ from minikafka.core.quorum.effects import (
     SendBeginEpoch,
     SendVote,
 )
-from minikafka.core.quorum.election import Ballot, LogEnd, VoteAnswer, VoteRequest, may_grant
+from minikafka.core.quorum.election import (
+    Ballot,
+    LogEnd,
+    VoteAnswer,
+    VoteRequest,
+    may_grant_vote,
+)
 from minikafka.core.quorum.leading import Leadership
 from minikafka.core.quorum.roles import Cause, Role
 from minikafka.core.quorum.state_store import ElectionState
@@ -90,11 +96,11 @@ class QuorumMachine(LeaderDuties):
                 SendVote(voter, ballot.request) for voter in ballot.take_due_resends(now_ms)
             ]
         if leadership is not None:
-            until_ms = leadership.quorum_deadline_ms()
+            until_ms = leadership.check_quorum_deadline_ms()
             if until_ms is not None and now_ms >= until_ms:
                 self._resign(now_ms)
             else:
-                late = leadership.take_due_reminders(now_ms)
+                late = leadership.take_voters_due_begin_epoch(now_ms)
                 self._effects += [SendBeginEpoch(voter, self.epoch) for voter in late]
         if self._deadline_ms is not None and now_ms >= self._deadline_ms:
             self._on_deadline(now_ms, now_timestamp_ms)
@@ -109,10 +115,10 @@ class QuorumMachine(LeaderDuties):
         if self.survey is not None:
             self.survey.ends[request.candidate_id] = request.log_end
         is_electable = request.epoch == self.epoch and self._has_best_log(request.log_end)
-        granted = is_electable and may_grant(
+        granted = is_electable and may_grant_vote(
             request,
             role=self.role,
-            own_end=self.log_end,
+            own_log_end=self.log_end,
             state=self.state,
             heard_leader=self._heard_leader,
         )
@@ -335,5 +341,5 @@ class QuorumMachine(LeaderDuties):
             # Write the initial voters to the log (KIP-853).
             records.append(kraft_version_record(1, now_timestamp_ms))
             records.append(voters_record(self.voter_set, now_timestamp_ms))
-        self._append(control_batch(records), now_timestamp_ms)
+        self._append(build_control_batch(records), now_timestamp_ms)
         self._commit(now_ms)

@@ -25,10 +25,10 @@ from minikafka.core.base.errors import ErrorCode, KafkaError, QuorumDataLost
 from minikafka.core.base.ids import NO_LEADER_EPOCH, Offset
 from minikafka.core.log.partition_log import PartitionLog
 from minikafka.core.log.storage import Storage
-from minikafka.core.quorum.batches import payload_batch
+from minikafka.core.quorum.batches import build_payload_batch
 from minikafka.core.quorum.control import (
     ControlType,
-    control_batch,
+    build_control_batch,
     control_types,
     snapshot_header_or_footer,
 )
@@ -93,7 +93,7 @@ class SnapshotStore:
 
     def size(self, snapshot: SnapshotId) -> int:
         """Return the size in bytes, or 0 if the snapshot does not exist."""
-        return self._storage.size(self._name(snapshot))
+        return self._storage.size(self._file_name(snapshot))
 
     def read(self, snapshot: SnapshotId, position: int, max_bytes: int) -> bytes:
         """Return a piece of a snapshot.
@@ -105,17 +105,17 @@ class SnapshotStore:
             raise KafkaError(ErrorCode.SNAPSHOT_NOT_FOUND)
         if not 0 <= position < self.size(snapshot):
             raise KafkaError(ErrorCode.POSITION_OUT_OF_RANGE)
-        return b"".join(self._storage.read(self._name(snapshot), position, max_bytes))
+        return b"".join(self._storage.read(self._file_name(snapshot), position, max_bytes))
 
     def last_timestamp_ms(self, snapshot: SnapshotId) -> int:
         """Return the wall-clock time of the last batch that the snapshot covers."""
-        header = b"".join(self._storage.read(self._name(snapshot), 0, HEADER_BYTES))
+        header = b"".join(self._storage.read(self._file_name(snapshot), 0, HEADER_BYTES))
         return Batch(memoryview(header)).max_timestamp_ms
 
     def batches(self, snapshot: SnapshotId) -> list[Batch]:
         """Return a whole snapshot; raise KafkaError if it is corrupt."""
         size = self.size(snapshot)
-        return _parse_snapshot(b"".join(self._storage.read(self._name(snapshot), 0, size)))
+        return _parse_snapshot(b"".join(self._storage.read(self._file_name(snapshot), 0, size)))
 
     def write(self, snapshot: SnapshotId, data: bytes) -> None:
         """Store a snapshot durably, unless it exists already.
@@ -126,7 +126,7 @@ class SnapshotStore:
         if snapshot in self._ids:
             return
         _parse_snapshot(data)
-        name = self._name(snapshot)
+        name = self._file_name(snapshot)
         self._storage.append(name + _PARTIAL_SUFFIX, data)
         self._storage.fsync(name + _PARTIAL_SUFFIX)
         self._storage.rename(name + _PARTIAL_SUFFIX, name)
@@ -134,14 +134,14 @@ class SnapshotStore:
 
     def delete(self, snapshot: SnapshotId) -> None:
         """Delete a snapshot that a later one replaces."""
-        self._storage.delete(self._name(snapshot))
+        self._storage.delete(self._file_name(snapshot))
         self._ids.remove(snapshot)
 
-    def _name(self, snapshot: SnapshotId) -> str:
+    def _file_name(self, snapshot: SnapshotId) -> str:
         return f"{self._directory}/{snapshot.end_offset:020}-{snapshot.epoch:010}.checkpoint"
 
 
-def snapshot_bytes(
+def encode_snapshot(
     payloads: Sequence[bytes],
     snapshot: SnapshotId,
     last_timestamp_ms: int,
@@ -155,12 +155,12 @@ def snapshot_bytes(
         control: records to put after the header, such as the voters.
     """
     header = snapshot_header_or_footer(ControlType.SNAPSHOT_HEADER, last_timestamp_ms)
-    batches = [control_batch([header, *control])]
+    batches = [build_control_batch([header, *control])]
     for start in range(0, len(payloads), _BATCH_RECORDS):
         some = payloads[start : start + _BATCH_RECORDS]
-        batches.append(payload_batch(some, last_timestamp_ms))
+        batches.append(build_payload_batch(some, last_timestamp_ms))
     batches.append(
-        control_batch(
+        build_control_batch(
             [snapshot_header_or_footer(ControlType.SNAPSHOT_FOOTER, last_timestamp_ms)]
         )
     )
@@ -241,7 +241,9 @@ def divergence(
     return epoch, epoch_end
 
 
-def is_behind(log: PartitionLog, snapshots: SnapshotStore, snapshot: SnapshotId) -> bool:
+def is_log_behind_snapshot(
+    log: PartitionLog, snapshots: SnapshotStore, snapshot: SnapshotId
+) -> bool:
     """Return True if a log lacks records that `snapshot` covers."""
     own = last_epoch(log, snapshots)
     return own < snapshot.epoch or (

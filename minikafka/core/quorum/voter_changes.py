@@ -35,14 +35,14 @@ def check_change(
             early, so that the client retries; INVALID_REQUEST if `voters` is empty or differs
             by more than one voter.
     """
-    check_ready(history, high_watermark, epoch_start_offset)
+    check_ready_for_voter_change(history, high_watermark, epoch_start_offset)
     if not len(voters):
         raise KafkaError(ErrorCode.INVALID_REQUEST, "the quorum needs at least one voter")
-    if history.latest.differs_by(voters) > 1:
+    if history.latest.count_differing_voters(voters) > 1:
         raise KafkaError(ErrorCode.INVALID_REQUEST, "only one voter can change at a time")
 
 
-def check_ready(
+def check_ready_for_voter_change(
     history: VoterHistory,
     high_watermark: Offset,
     epoch_start_offset: Offset,

@@ -15,7 +15,7 @@ from minikafka.core.quotas.quota_rate import Meter, Meters, QuotaRate, QuotaWind
 M = TypeVar("M", bound=Meter)
 
 
-Sharing: TypeAlias = tuple[str, str]
+QuotaKey: TypeAlias = tuple[str, str]
 """User and client id of the requests that share a limit; "" for any."""
 
 
@@ -35,8 +35,8 @@ class QuotaLimits:
     def __bool__(self) -> bool:
         return bool(self._limits)
 
-    def find(self, user: str, client_id: str) -> tuple[Sharing, float] | None:
-        """Return the `Sharing` and the limit of a client; None if it has no limit."""
+    def find(self, user: str, client_id: str) -> tuple[QuotaKey, float] | None:
+        """Return the `QuotaKey` and the limit of a client; None if it has no limit."""
         shared_user, shared_id = sharing = self._quota_sharing_key(user, client_id)
         if shared_user and shared_id:
             limit = self._first_configured_limit(
@@ -51,7 +51,7 @@ class QuotaLimits:
             limit = None
         return None if limit is None else (sharing, limit)
 
-    def _quota_sharing_key(self, user: str, client_id: str) -> Sharing:
+    def _quota_sharing_key(self, user: str, client_id: str) -> QuotaKey:
         """Return the user and the client id whose requests count against the same limit."""
         if self._kinds <= {(False, True)}:
             return "", client_id
@@ -88,7 +88,7 @@ class ClientQuota(Generic[M]):
 
     def __init__(self, make: Callable[[], M]) -> None:
         self._limits = QuotaLimits({})
-        self._meters: Meters[Sharing, M] = Meters(make)
+        self._meters: Meters[QuotaKey, M] = Meters(make)
 
     def set_limits(self, limits: Mapping[QuotaEntity, float]) -> None:
         """Replace all limits; the recorded usage still counts."""
@@ -137,7 +137,7 @@ class RateQuota(ClientQuota[QuotaRate]):
         if meter_and_limit is not None:
             meter_and_limit[0].record(-value, now_ms)
 
-    def rates(self, now_ms: int) -> dict[Sharing, float]:
+    def rates(self, now_ms: int) -> dict[QuotaKey, float]:
         """Return the usage per second, by user and client id."""
         return {client: meter.rate(now_ms) for client, meter in self._meters.items()}
 

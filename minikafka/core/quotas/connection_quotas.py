@@ -93,24 +93,24 @@ class ConnectionQuotas:
         self._rate = QuotaRate(window)
         self._rates: Meters[str, QuotaRate] = Meters(lambda: QuotaRate(window))
 
-    def queue_connection(self, number: int, listener: str, address: str) -> None:
+    def queue_connection(self, connection_id: int, listener: str, address: str) -> None:
         """Queue a new connection until `admit_waiting` decides on it."""
-        self._acceptor(listener).queue.append(_Client(number, listener, address))
+        self._acceptor(listener).queue.append(_Client(connection_id, listener, address))
 
-    def add_open_connection(self, number: int, listener: str, address: str) -> None:
+    def add_open_connection(self, connection_id: int, listener: str, address: str) -> None:
         """Count a connection that is open already."""
-        self._open[number] = _Client(number, listener, address)
+        self._open[connection_id] = _Client(connection_id, listener, address)
         self._counts[address] = self._counts.get(address, 0) + 1
         self._acceptor(listener).count += 1
 
-    def remove_connection(self, number: int) -> None:
+    def remove_connection(self, connection_id: int) -> None:
         """Stop counting a connection that has closed."""
-        client = self._open.pop(number, None)
+        client = self._open.pop(connection_id, None)
         if client is None:
             for acceptor in self._acceptors.values():
-                if acceptor.queue and acceptor.queue[0].number == number:
+                if acceptor.queue and acceptor.queue[0].number == connection_id:
                     acceptor.ready_ms = None
-                acceptor.queue = deque(c for c in acceptor.queue if c.number != number)
+                acceptor.queue = deque(c for c in acceptor.queue if c.number != connection_id)
             return
         self._acceptors[client.listener].count -= 1
         self._counts[client.address] -= 1
@@ -171,7 +171,7 @@ class ConnectionQuotas:
         self, acceptor: _Acceptor, client: _Client, limits: ConnectionLimits, now_ms: int
     ) -> ConnectionVerdict:
         """Admit a connection if the limits of its address allow it."""
-        number = client.number
+        connection_id = client.number
         address = client.address
         rate_max = limits.address_rates.get(address, limits.address_rates.get(""))
         if rate_max is not None:
@@ -181,9 +181,9 @@ class ConnectionQuotas:
             if excess_ms:
                 for meter in (rate, self._rate, acceptor.rate):
                     meter.record(-1, now_ms)
-                return ConnectionVerdict(number, admitted=False, delay_ms=excess_ms)
+                return ConnectionVerdict(connection_id, admitted=False, delay_ms=excess_ms)
         count_max = limits.address_counts.get(address, limits.address_count_max)
         if self._counts.get(address, 0) >= count_max:
-            return ConnectionVerdict(number, admitted=False)
-        self.add_open_connection(number, client.listener, address)
-        return ConnectionVerdict(number, admitted=True)
+            return ConnectionVerdict(connection_id, admitted=False)
+        self.add_open_connection(connection_id, client.listener, address)
+        return ConnectionVerdict(connection_id, admitted=True)

@@ -266,10 +266,12 @@ def stamp(
     batch.base_offset = base_offset
     batch.leader_epoch = leader_epoch
     if log_append_time_ms is not None:
-        stamp_times(batch, log_append_time_ms, log_append_time=True)
+        set_max_timestamp_and_type(batch, log_append_time_ms, log_append_time=True)
 
 
-def stamp_times(batch: Batch, max_timestamp_ms: int, *, log_append_time: bool) -> None:
+def set_max_timestamp_and_type(
+    batch: Batch, max_timestamp_ms: int, *, log_append_time: bool
+) -> None:
     """Set the maximum timestamp and the timestamp type of a batch, with a new CRC.
 
     With `log_append_time` all records have the timestamp `max_timestamp_ms`; otherwise each has

@@ -116,7 +116,7 @@ def recompress(batch: Batch, codec: Codec) -> Batch:
     return _assemble_batch(header, stored)
 
 
-def keep_records(
+def rebuild_with_records(
     batch: Batch,
     records: Sequence[DecodedRecord],
     *,
@@ -183,17 +183,17 @@ def _encode_record(
     fields = bytearray(1)  # attributes of a record: unused so far
     _put_varint(fields, timestamp_delta_ms)
     _put_varint(fields, offset_delta)
-    _put_nullable(fields, record.key)
-    _put_nullable(fields, record.value)
+    _put_nullable_bytes(fields, record.key)
+    _put_nullable_bytes(fields, record.value)
     _put_varint(fields, len(record.headers))
     for key, value in record.headers:
-        _put_nullable(fields, key.encode())
-        _put_nullable(fields, value)
+        _put_nullable_bytes(fields, key.encode())
+        _put_nullable_bytes(fields, value)
     _put_varint(body, len(fields))
     body += fields
 
 
-def _put_nullable(body: bytearray, data: bytes | None) -> None:
+def _put_nullable_bytes(body: bytearray, data: bytes | None) -> None:
     if data is None:
         _put_varint(body, -1)
     else:

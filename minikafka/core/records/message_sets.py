@@ -37,7 +37,7 @@ class _Message(NamedTuple):
     value: bytes | None
 
 
-def batch_of(messages: memoryview) -> Batch:
+def message_set_to_batch(messages: memoryview) -> Batch:
     """Return a batch with the records of a message set, in the same compression.
 
     Raises:
@@ -96,7 +96,7 @@ def _read_nullable_bytes(data: memoryview, position: int) -> tuple[bytes | None,
     )
 
 
-def message_set(batches: Iterable[Batch], magic: int) -> bytes:
+def batches_to_message_set(batches: Iterable[Batch], magic: int) -> bytes:
     """Return the records of stored batches as uncompressed messages of format `magic`, 0 or 1.
 
     Headers are lost, as in Kafka. Control batches are left out, because clients of these

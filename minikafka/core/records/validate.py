@@ -24,7 +24,7 @@ from minikafka.core.records.batch import (
     Batch,
     batch_size,
     crc32c,
-    stamp_times,
+    set_max_timestamp_and_type,
 )
 from minikafka.core.records.compressors import Codec
 from minikafka.core.records.record_parser import (
@@ -119,7 +119,7 @@ def validate_produced(
     ):
         raise _header_error(batch)
     if codec and max_decompressed_message_bytes < _ARRAY_BYTES_MAX:
-        _check_sizes(batch, max_decompressed_message_bytes)
+        _check_record_sizes(batch, max_decompressed_message_bytes)
     latest_ms = now_timestamp_ms + timestamp_after_max_ms
     # librdkafka writes 0 for records without a timestamp, and other producers leave -1.
     is_doubtful = not 0 < batch.max_timestamp_ms <= latest_ms or (
@@ -191,7 +191,7 @@ def _unknown_codec_message(batch: Batch) -> str:
     return f"unknown compression codec {batch.codec}"
 
 
-def _check_sizes(batch: Batch, size_max: int) -> None:
+def _check_record_sizes(batch: Batch, size_max: int) -> None:
     try:
         size = largest_record_size(batch)
     except KafkaError as error:
@@ -214,7 +214,7 @@ def _correct_header_timestamps(batch: Batch, records: list[DecodedRecord]) -> No
         records = decode_records(batch)
     latest_ms = max(NO_TIMESTAMP, *(record.timestamp_ms for record in records))
     if has_append_time or latest_ms != batch.max_timestamp_ms:
-        stamp_times(batch, latest_ms, log_append_time=False)
+        set_max_timestamp_and_type(batch, latest_ms, log_append_time=False)
 
 
 def _check_records(

@@ -138,7 +138,7 @@ class PartitionLeader:
             )
         # An idle follower is about to fall behind, so its lag must count from its last request.
         for progress in self.progress.values():
-            progress.count_session_fetches(self.log.log_end_offset)
+            progress.update_caught_up_time_from_session(self.log.log_end_offset)
         return self.log.append_as_leader(
             batch, self.leader_epoch, now_timestamp_ms=now_timestamp_ms, origin=origin
         )
@@ -174,11 +174,11 @@ class PartitionLeader:
         )
         return moved and self.maybe_advance_high_watermark(now_ms)
 
-    def on_session_left(self, session: SessionActivity) -> None:
+    def on_removed_from_fetch_session(self, session: SessionActivity) -> None:
         """Stop counting the requests of a fetch session as fetches of this partition."""
         for progress in self.progress.values():
             if progress.session is session:
-                progress.count_session_fetches(self.log.log_end_offset)
+                progress.update_caught_up_time_from_session(self.log.log_end_offset)
                 progress.session = None
 
     def maybe_advance_high_watermark(self, now_ms: int) -> bool:
@@ -200,12 +200,12 @@ class PartitionLeader:
             # this epoch holds the high watermark where it is.
             end = progress.log_end_offset
             if end < lowest and (
-                replica in isr or self._is_waited_for(replica, progress, now_ms)
+                replica in isr or self._holds_back_high_watermark(replica, progress, now_ms)
             ):
                 lowest = end
         return lowest > log.high_watermark and log.advance_high_watermark(lowest)
 
-    def _is_waited_for(
+    def _holds_back_high_watermark(
         self, replica: BrokerId, progress: FollowerProgress, now_ms: int
     ) -> bool:
         """Return True if the high watermark must not pass a follower in the ISR or about to join."""

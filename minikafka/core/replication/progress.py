@@ -82,7 +82,7 @@ class FollowerProgress:
         self._last_fetch_ms = now_ms
         return moved
 
-    def count_session_fetches(self, leader_log_end_offset: Offset) -> None:
+    def update_caught_up_time_from_session(self, leader_log_end_offset: Offset) -> None:
         """Record that a follower at the log end was caught up at its session's last request.
 
         Call this before the log grows, and before the partition leaves the session.

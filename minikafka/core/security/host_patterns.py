@@ -24,14 +24,14 @@ _BITS_6 = 128
 
 def host_matches(host: str, pattern: str) -> bool:
     """Return True if the host of an ACL includes a client's address."""
-    return pattern in (WILDCARD, host) or ("/" in pattern and _in_range(host, pattern))
+    return pattern in (WILDCARD, host) or ("/" in pattern and _is_in_cidr_range(host, pattern))
 
 
 @lru_cache(maxsize=_CACHED_COUNT)
-def java_address(host: str) -> str:
+def format_address_like_java(host: str) -> str:
     """Return an address as Java writes it: IPv6 without `::`, and embedded IPv4 as IPv4.
 
-    >>> java_address("::1")
+    >>> format_address_like_java("::1")
     '0:0:0:0:0:0:0:1'
     """
     if ":" not in host:
@@ -46,19 +46,19 @@ def java_address(host: str) -> str:
     return ":".join(groups) + percent + zone
 
 
-def check_range(pattern: str) -> None:
+def check_cidr_range(pattern: str) -> None:
     """Check a range of addresses.
 
     Raises:
         ValueError: the range is invalid; with Kafka's text.
     """
-    _parse_range(pattern)
+    _parse_cidr(pattern)
 
 
 @lru_cache(maxsize=_CACHED_COUNT)
-def _in_range(host: str, pattern: str) -> bool:
+def _is_in_cidr_range(host: str, pattern: str) -> bool:
     try:
-        bits, network, prefix = _parse_range(pattern)
+        bits, network, prefix = _parse_cidr(pattern)
     except ValueError:
         return False
     address = _address_to_int(host, bits)
@@ -77,17 +77,17 @@ def _address_to_int(host: str, bits: int) -> int | None:
     return None if match is None else _octets_to_int(match)
 
 
-def _parse_range(pattern: str) -> tuple[int, int, int]:
+def _parse_cidr(pattern: str) -> tuple[int, int, int]:
     """Return the length of the addresses, an address and the length of the prefix."""
     if ":" in pattern:
-        return _parse_range_6(pattern)
+        return _parse_ipv6_cidr(pattern)
     match = _RANGE_4.fullmatch(pattern)
     if match is None:
         raise ValueError(f"Could not parse [{pattern}]")
     return _BITS_4, _octets_to_int(match), _require_in_bounds(int(match[5]), _BITS_4)
 
 
-def _parse_range_6(pattern: str) -> tuple[int, int, int]:
+def _parse_ipv6_cidr(pattern: str) -> tuple[int, int, int]:
     text, _, length = pattern.partition("/")
     problem = f"Could not parse [{pattern}]"
     if not re.fullmatch(r"[+-]?\d{1,9}", length, re.ASCII):
@@ -110,9 +110,9 @@ def _octets_to_int(match: re.Match[str]) -> int:
     return number
 
 
-def _require_in_bounds(value: int, end: int) -> int:
-    if value > end:
-        raise ValueError(f"Value [{value}] not in range [0,{end}]")
+def _require_in_bounds(value: int, maximum: int) -> int:
+    if value > maximum:
+        raise ValueError(f"Value [{value}] not in range [0,{maximum}]")
     return value
 
 

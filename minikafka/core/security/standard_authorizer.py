@@ -22,7 +22,7 @@ from minikafka.core.security.acl import (
     Permission,
 )
 from minikafka.core.security.authorization import Operation, ResourceType
-from minikafka.core.security.host_patterns import host_matches, java_address
+from minikafka.core.security.host_patterns import format_address_like_java, host_matches
 
 _O = Operation
 _IMPLIED_BY: Mapping[int, tuple[Operation, ...]] = MappingProxyType(
@@ -61,7 +61,7 @@ class StandardAuthorizer:
         applying = self._acls().of_resource(resource_type, name)
         if not applying:
             return self._allows_without_acl
-        host = java_address(host)
+        host = format_address_like_java(host)
         denied_by = (_O.ALL, operation)
         allowed_by = _IMPLIED_BY.get(operation, denied_by)
         allowed = False
@@ -85,7 +85,7 @@ class StandardAuthorizer:
         if self.allows(principal, host, operation, resource_type, "hardcode"):
             return True
         users = (str(principal), EVERYONE)
-        host = java_address(host)
+        host = format_address_like_java(host)
         allowed: dict[Acl, None] = {}
         denied: set[tuple[int, str]] = set()
         for acl in self._acls().of_type(resource_type):
@@ -105,15 +105,15 @@ class StandardAuthorizer:
 
 
 def configured_authorizer(
-    given: Mapping[str, str], acls: Callable[[], AclIndex]
+    broker_configs: Mapping[str, str], acls: Callable[[], AclIndex]
 ) -> StandardAuthorizer | None:
     """Return the authorizer of a broker, or None if its configs name none.
 
     Args:
-        given: the configs that are set, by Kafka's names.
+        broker_configs: the configs that are set, by Kafka's names.
         acls: returns the present ACLs.
     """
-    config = authorizer_config(given)
+    config = authorizer_config(broker_configs)
     return None if config is None else StandardAuthorizer(config, acls)
 
 

@@ -72,29 +72,31 @@ class Acquisition:
 
     def run(self, position: Offset, last: Offset, max_records: int) -> None:
         """Acquire up to `max_records` records from `position` to `last`, inclusive."""
-        left = max_records
-        while position <= last and left > 0:
+        records_left = max_records
+        while position <= last and records_left > 0:
             records = next(self._flight.ranges_from(position), None)
             if records is None or records.first > position:
                 end = last if records is None else min(last, records.first - 1)
-                left -= self._acquire_new_records(position, end, left)
+                records_left -= self._acquire_new_records(position, end, records_left)
                 position = end + 1
                 continue
             if records.lot is None:
                 position = records.last + 1
                 continue
-            count, may_continue = self._acquire_released_records(records.lot, last, left)
-            left -= count
+            count, may_continue = self._acquire_released_records(
+                records.lot, last, records_left
+            )
+            records_left -= count
             if not may_continue:
                 return
             position = records.lot.last + 1
 
     # --- new records -----------------------------------------------------------------------
 
-    def _acquire_new_records(self, first: Offset, last: Offset, left: int) -> int:
+    def _acquire_new_records(self, first: Offset, last: Offset, records_left: int) -> int:
         """Deliver records for the first time; return how many."""
-        if left < last - first + 1:
-            last = min(last, _batch_end(self._batches, first + left - 1))
+        if records_left < last - first + 1:
+            last = min(last, _end_of_batch_containing(self._batches, first + records_left - 1))
         self.end_offset = last + 1
         if not self._strict:
             for begin, end in _split_at_batch_boundaries(
@@ -103,7 +105,7 @@ class Acquisition:
                 self._lock_new_range(Lot(begin, end), begin, end)
             return last - first + 1
         lot = Lot(first, last)
-        until = min(last, first + left - 1)
+        until = min(last, first + records_left - 1)
         self._lock_new_range(lot, first, until)
         if until < last:
             lot.is_divided = True
@@ -118,7 +120,9 @@ class Acquisition:
 
     # --- released records ------------------------------------------------------------------
 
-    def _acquire_released_records(self, lot: Lot, last: Offset, left: int) -> tuple[int, bool]:
+    def _acquire_released_records(
+        self, lot: Lot, last: Offset, records_left: int
+    ) -> tuple[int, bool]:
         """Deliver released records of a lot; return how many, and whether more may follow."""
         first = self._batches[0][0]
         available = [
@@ -133,8 +137,8 @@ class Acquisition:
         throttled = max(records.delivery_count for records in available) >= self._throttled_from
         if throttled and self.acquired:
             return 0, False
-        if throttled or (self._strict and lot.count > left):
-            taken = self._acquire_single_records(lot, available, first, last, left)
+        if throttled or (self._strict and lot.count > records_left):
+            taken = self._acquire_single_records(lot, available, first, last, records_left)
         else:
             taken = []
             for records in self._clip_ranges(available, first, last):
@@ -146,7 +150,12 @@ class Acquisition:
         return sum(records.last - records.first + 1 for records in taken), not throttled
 
     def _acquire_single_records(
-        self, lot: Lot, available: Iterable[RecordRange], first: Offset, last: Offset, left: int
+        self,
+        lot: Lot,
+        available: Iterable[RecordRange],
+        first: Offset,
+        last: Offset,
+        records_left: int,
     ) -> list[AcquiredRecords]:
         """Deliver single records of a lot until a limit is reached."""
         taken: list[AcquiredRecords] = []
@@ -162,7 +171,7 @@ class Acquisition:
             taken.append(AcquiredRecords(records.first, records.last, records.delivery_count))
             if alone and records.delivery_count == self._deliveries:
                 break
-            if len(taken) == limit or (self._strict and len(taken) == left):
+            if len(taken) == limit or (self._strict and len(taken) == records_left):
                 break
         return taken
 
@@ -193,10 +202,10 @@ def subtract_ranges(
     >>> subtract_ranges([AcquiredRecords(0, 9, 1)], [(0, 1), (4, 5)])
     [AcquiredRecords(first=2, last=3, delivery_count=1), AcquiredRecords(first=6, last=9, delivery_count=1)]
     """
-    left = list(acquired)
+    records_left = list(acquired)
     for first, last in removed:
         parts = []
-        for records in left:
+        for records in records_left:
             if records.last < first or records.first > last:
                 parts.append(records)
                 continue
@@ -204,14 +213,14 @@ def subtract_ranges(
                 parts.append(records._replace(last=first - 1))
             if records.last > last:
                 parts.append(records._replace(first=last + 1))
-        left = parts
-    return left
+        records_left = parts
+    return records_left
 
 
-def _merge_adjacent(taken: Iterable[AcquiredRecords]) -> list[AcquiredRecords]:
+def _merge_adjacent(acquired_ranges: Iterable[AcquiredRecords]) -> list[AcquiredRecords]:
     """Merge neighbours with the same delivery count."""
     merged: list[AcquiredRecords] = []
-    for records in taken:
+    for records in acquired_ranges:
         if (
             merged
             and merged[-1].last + 1 == records.first
@@ -223,7 +232,9 @@ def _merge_adjacent(taken: Iterable[AcquiredRecords]) -> list[AcquiredRecords]:
     return merged
 
 
-def _batch_end(batches: Sequence[tuple[Offset, Offset]], offset: Offset) -> Offset:
+def _end_of_batch_containing(
+    batches: Sequence[tuple[Offset, Offset]], offset: Offset
+) -> Offset:
     """Return the last offset of the batch that contains an offset; without one, the offset itself."""
     return next((last for first, last in batches if first <= offset <= last), offset)
 

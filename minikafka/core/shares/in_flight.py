@@ -168,42 +168,44 @@ class InFlight:
         """Return the slices that overlap this range; both ends are inclusive."""
         return list(takewhile(lambda records: records.first <= last, self.ranges_from(first)))
 
-    def insert(self, new: RecordRange) -> None:
+    def insert(self, new_range: RecordRange) -> None:
         """Insert a slice that overlaps no other."""
-        index = bisect_right(self._slices, new.first, key=_first)
+        index = bisect_right(self._slices, new_range.first, key=_first)
         before = self._slices[index - 1] if index else None
         after = self._slices[index] if index < len(self._slices) else None
-        if (before is not None and before.last >= new.first) or (
-            after is not None and after.first <= new.last
+        if (before is not None and before.last >= new_range.first) or (
+            after is not None and after.first <= new_range.last
         ):
-            raise BrokerBug(f"{new.first}..{new.last} overlaps another slice")
-        self._slices.insert(index, new)
+            raise BrokerBug(f"{new_range.first}..{new_range.last} overlaps another slice")
+        self._slices.insert(index, new_range)
 
-    def split_into_offsets(self, whole: RecordRange) -> list[RecordRange]:
+    def split_into_offsets(self, record_range: RecordRange) -> list[RecordRange]:
         """Replace a slice by slices of one offset each, in the same state, and return them."""
-        if whole.before is not None:
-            raise BrokerBug(f"{whole.first}..{whole.last} has a state change pending")
-        if whole.lot is not None:
-            whole.lot.is_divided = True
-        if whole.count == 1:
-            return [whole]
-        index = bisect_right(self._slices, whole.first, key=_first) - 1
-        assert self._slices[index] is whole
+        if record_range.before is not None:
+            raise BrokerBug(
+                f"{record_range.first}..{record_range.last} has a state change pending"
+            )
+        if record_range.lot is not None:
+            record_range.lot.is_divided = True
+        if record_range.count == 1:
+            return [record_range]
+        index = bisect_right(self._slices, record_range.first, key=_first) - 1
+        assert self._slices[index] is record_range
         parts = [
             RecordRange(
                 offset,
                 offset,
-                whole.state,
-                whole.delivery_count,
-                whole.member_id,
-                whole.deadline_ms,
-                lot=whole.lot,
+                record_range.state,
+                record_range.delivery_count,
+                record_range.member_id,
+                record_range.deadline_ms,
+                lot=record_range.lot,
             )
-            for offset in range(whole.first, whole.last + 1)
+            for offset in range(record_range.first, record_range.last + 1)
         ]
         self._slices[index : index + 1] = parts
         # The lock timer of the replaced slice must not fire.
-        whole.deadline_ms = None
+        record_range.deadline_ms = None
         return parts
 
     def remove_below(self, start_offset: Offset) -> None:
@@ -236,7 +238,7 @@ class InFlight:
             if records.lot is not None and records.is_final
         )
 
-    def drop_leading_finished(self, start_offset: Offset) -> Offset:
+    def drop_leading_finished_records(self, start_offset: Offset) -> Offset:
         """Remove the finished slices at the start, and return the offset that follows them."""
         index = 0
         for records in self._slices:

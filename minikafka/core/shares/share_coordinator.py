@@ -31,7 +31,7 @@ from minikafka.core.shares.share_state_records import (
     StoredShare,
     StoredUpdate,
 )
-from minikafka.core.shares.state_batches import StateBatch, combine
+from minikafka.core.shares.state_batches import StateBatch, merge_state_batches
 
 
 class WriteShare(Struct, frozen=True):
@@ -95,7 +95,7 @@ class ShareCoordinator:
             if change.leader_epoch < 0
             else change.leader_epoch,
             start_offset=start,
-            batches=combine(former.batches, change.batches, start),
+            batches=merge_state_batches(former.batches, change.batches, start),
             complete_count=change.complete_count,
         )
         self._update_leader_epoch(key, change.leader_epoch)
@@ -193,7 +193,7 @@ class ShareCoordinator:
         elif command.start_offset < share.start_offset:
             count = share.complete_count
         if self._updates.get(key, 0) < self._updates_per_snapshot:
-            batches = combine((), command.batches, start)
+            batches = merge_state_batches((), command.batches, start)
             epoch = share.snapshot_epoch
             return ShareUpdate(key, StoredUpdate(epoch, leader_epoch, start, batches, count))
         whole = StoredShare(
@@ -203,7 +203,7 @@ class ShareCoordinator:
             start,
             now.timestamp_ms,
             now.timestamp_ms,
-            combine(share.batches, command.batches, start),
+            merge_state_batches(share.batches, command.batches, start),
             count,
         )
         return ShareSnapshot(key, whole)
@@ -270,6 +270,6 @@ def _check_partition(key: ShareKey) -> None:
         raise invalid_request("The partition id cannot be a negative number.")
 
 
-def _check_epoch(epoch: int, kind: str) -> None:
+def _check_epoch(epoch: int, epoch_name: str) -> None:
     if epoch < 0:
-        raise invalid_request(f"The {kind} epoch cannot be a negative number.")
+        raise invalid_request(f"The {epoch_name} epoch cannot be a negative number.")

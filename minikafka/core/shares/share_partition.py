@@ -296,7 +296,7 @@ class SharePartition:
             return
         first = max(batch.first, self.start_offset)
         for records in self._ranges_to_acknowledge(first, batch.last):
-            _check_holder(records, member_id)
+            _check_lock_holder(records, member_id)
             if len(batch.types) == 1 and records.first >= first and records.last <= batch.last:
                 self._apply_acknowledge_type(records, batch.types[0], transition, now_ms)
                 continue
@@ -306,23 +306,23 @@ class SharePartition:
                     self._apply_acknowledge_type(single, batch.types[at], transition, now_ms)
 
     def _apply_acknowledge_type(
-        self, records: RecordRange, kind: int, transition: Transition, now_ms: int
+        self, records: RecordRange, acknowledge_type: int, transition: Transition, now_ms: int
     ) -> None:
-        if kind == RENEW:
+        if acknowledge_type == RENEW:
             if not self.limits.renews:
                 raise _invalid_record_state_error(
                     "Renewing acquisition locks is not enabled for the group."
                 )
             records.deadline_ms = now_ms + self.limits.record_lock_duration_ms
             self._schedule_lock_timeout(records)
-        elif kind == _REJECT and self.limits.has_dead_letters:
+        elif acknowledge_type == _REJECT and self.limits.has_dead_letters:
             self._begin_transition(records, RecordState.ARCHIVING, transition)
         else:
-            self._begin_transition(records, ACKNOWLEDGE_TYPES[kind], transition)
+            self._begin_transition(records, ACKNOWLEDGE_TYPES[acknowledge_type], transition)
 
-    def _split_acquired_range(self, whole: RecordRange) -> list[RecordRange]:
+    def _split_acquired_range(self, record_range: RecordRange) -> list[RecordRange]:
         """Split a slice that a member holds into single records that keep its lock deadline."""
-        parts = self._flight.split_into_offsets(whole)
+        parts = self._flight.split_into_offsets(record_range)
         if len(parts) > 1:
             for records in parts:
                 self._schedule_lock_timeout(records)
@@ -396,11 +396,16 @@ class SharePartition:
         self._dead = []
         return dead
 
-    def archive_dead_letters(self, dead: DeadRecords) -> list[StateBatch]:
+    def archive_dead_letters(self, dead_records: DeadRecords) -> list[StateBatch]:
         """Archive records that reached the dead-letter topic; return the states to persist."""
-        dead.records.set_state(RecordState.ARCHIVED, dead.delivery_count)
+        dead_records.records.set_state(RecordState.ARCHIVED, dead_records.delivery_count)
         return [
-            StateBatch(dead.first, dead.last, int(RecordState.ARCHIVED), dead.delivery_count)
+            StateBatch(
+                dead_records.first,
+                dead_records.last,
+                int(RecordState.ARCHIVED),
+                dead_records.delivery_count,
+            )
         ]
 
     # --- time ------------------------------------------------------------------------------
@@ -451,7 +456,7 @@ class SharePartition:
 
     def advance_start_offset(self) -> None:
         """Move the start offset past finished records."""
-        self.start_offset = self._flight.drop_leading_finished(self.start_offset)
+        self.start_offset = self._flight.drop_leading_finished_records(self.start_offset)
 
     def check_invariants(self) -> None:
         """Assert the invariants that hold between two calls."""
@@ -468,7 +473,7 @@ def _invalid_record_state_error(message: str) -> KafkaError:
     return KafkaError(ErrorCode.INVALID_RECORD_STATE, message)
 
 
-def _check_holder(records: RecordRange, member_id: str) -> None:
+def _check_lock_holder(records: RecordRange, member_id: str) -> None:
     """Raise KafkaError INVALID_RECORD_STATE, with Kafka's text, unless the member holds records."""
     kind = "offset" if records.lot is None or records.lot.is_divided else "batch"
     if not records.is_acquired:

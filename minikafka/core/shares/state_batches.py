@@ -39,8 +39,10 @@ class StateBatch(NamedTuple):
     delivery_count: int
 
 
-def combine(
-    so_far: Iterable[StateBatch], later: Iterable[StateBatch], start_offset: Offset
+def merge_state_batches(
+    earlier_batches: Iterable[StateBatch],
+    later_batches: Iterable[StateBatch],
+    start_offset: Offset,
 ) -> tuple[StateBatch, ...]:
     """Merge two lists into the fewest batches, in offset order and without overlaps.
 
@@ -50,10 +52,12 @@ def combine(
     Args:
         start_offset: drop everything below it; -1 drops nothing.
 
-    >>> combine([StateBatch(0, 9, 0, 1)], [StateBatch(4, 9, 2, 1)], 2)
+    >>> merge_state_batches([StateBatch(0, 9, 0, 1)], [StateBatch(4, 9, 2, 1)], 2)
     (StateBatch(first=2, last=3, state=0, delivery_count=1), StateBatch(first=4, last=9, state=2, delivery_count=1))
     """
-    batches = [batch for batch in (*so_far, *later) if batch.last >= start_offset]
+    batches = [
+        batch for batch in (*earlier_batches, *later_batches) if batch.last >= start_offset
+    ]
     batches.sort(key=lambda batch: batch.first)
     edges = dict.fromkeys(max(batch.first, start_offset) for batch in batches)
     edges |= dict.fromkeys(batch.last + 1 for batch in batches)

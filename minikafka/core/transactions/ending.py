@@ -73,25 +73,25 @@ def end_transaction(
     command: EndTransaction,
     new_producer_id: ProducerId | None,
     *,
-    pending: bool,
+    has_pending_transition: bool,
     timestamp_ms: int,
 ) -> TransactionMetadata | None:
     """Return the transaction with the decision, or None for a retry of a completed one.
 
     Args:
         new_producer_id: for a producer whose epochs are exhausted; None if not allocated yet.
-        pending: another step is not committed yet.
+        has_pending_transition: another step is not committed yet.
 
     Raises:
         KafkaError: INVALID_PRODUCER_ID_MAPPING, PRODUCER_FENCED, CONCURRENT_TRANSACTIONS,
             INVALID_TXN_STATE.
         ProducerIdNeeded: `new_producer_id` is needed.
     """
-    pending = pending or metadata.state in PREPARED
+    has_pending_transition = has_pending_transition or metadata.state in PREPARED
     answer = (
-        _next_state_or_error_v2(metadata, command, pending)
+        _next_state_or_error_v2(metadata, command, has_pending_transition)
         if command.version >= V2
-        else _next_state_or_error_v1(metadata, command, pending)
+        else _next_state_or_error_v1(metadata, command, has_pending_transition)
     )
     if answer is _DONE:
         return None
@@ -109,21 +109,21 @@ def end_transaction(
 
 
 def _next_state_or_error_v1(
-    metadata: TransactionMetadata, command: EndTransaction, pending: bool
+    metadata: TransactionMetadata, command: EndTransaction, has_pending_transition: bool
 ) -> TransactionState | ErrorCode:
     if metadata.producer_id != command.producer.producer_id:
         return ErrorCode.INVALID_PRODUCER_ID_MAPPING
     if metadata.producer_epoch != command.producer.epoch:
         return ErrorCode.PRODUCER_FENCED
-    if pending:
+    if has_pending_transition:
         return _BUSY
     return _V1[metadata.state, command.committed]
 
 
 def _next_state_or_error_v2(
-    metadata: TransactionMetadata, command: EndTransaction, pending: bool
+    metadata: TransactionMetadata, command: EndTransaction, has_pending_transition: bool
 ) -> TransactionState | ErrorCode:
-    if pending:
+    if has_pending_transition:
         return _BUSY
     after_overflow = _is_retry_after_epoch_overflow(metadata, command.producer)
     if metadata.producer_id != command.producer.producer_id and not after_overflow:

@@ -39,7 +39,7 @@ def initialize(
     command: InitProducerId,
     new_producer_id: ProducerId | None,
     *,
-    pending: bool,
+    has_pending_transition: bool,
     version: int,
     timestamp_ms: int,
 ) -> TransactionMetadata:
@@ -57,7 +57,7 @@ def initialize(
         KafkaError: PRODUCER_FENCED, CONCURRENT_TRANSACTIONS.
         ProducerIdNeeded: `new_producer_id` is needed.
     """
-    if pending or (metadata is not None and metadata.state in PREPARED):
+    if has_pending_transition or (metadata is not None and metadata.state in PREPARED):
         raise KafkaError(ErrorCode.CONCURRENT_TRANSACTIONS)
     if metadata is None:
         metadata = TransactionMetadata(

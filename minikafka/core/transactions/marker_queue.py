@@ -18,7 +18,7 @@ from minikafka.core.base.ids import NO_LEADER, BrokerId, ProducerId, TopicPartit
 from minikafka.core.transactions.metadata import TransactionMetadata, TransactionState
 
 
-class MarkersOwed(Struct, frozen=True):
+class PendingMarkers(Struct, frozen=True):
     """The markers to write for one decided transaction.
 
     `producer_epoch` is the epoch of the decision, which the markers have as well.
@@ -32,7 +32,7 @@ class MarkersOwed(Struct, frozen=True):
     version: int
 
     @classmethod
-    def of(cls, transactional_id: str, metadata: TransactionMetadata) -> MarkersOwed:
+    def of(cls, transactional_id: str, metadata: TransactionMetadata) -> PendingMarkers:
         """Return the markers for a decision."""
         return cls(
             transactional_id,

@@ -66,10 +66,12 @@ PREVIOUS: Mapping[TransactionState, tuple[TransactionState, ...]] = MappingProxy
 """The valid previous states of each state."""
 
 
-def check_transition(former: TransactionState, state: TransactionState) -> None:
-    """Raise BrokerBug if `state` must not follow `former`."""
-    if former not in PREVIOUS[state]:
-        raise BrokerBug(f"a transaction must not change from {former.text} to {state.text}")
+def check_transition(previous_state: TransactionState, state: TransactionState) -> None:
+    """Raise BrokerBug if `state` must not follow `previous_state`."""
+    if previous_state not in PREVIOUS[state]:
+        raise BrokerBug(
+            f"a transaction must not change from {previous_state.text} to {state.text}"
+        )
 
 
 NO_PRODUCER_ID: ProducerId = -1
@@ -143,24 +145,33 @@ class TransactionMetadata(Struct, frozen=True):
         )
 
     def with_new_producer_id(
-        self, producer_id: ProducerId, timeout_ms: int, keeps_last: bool, timestamp_ms: int
+        self,
+        producer_id: ProducerId,
+        timeout_ms: int,
+        keeps_last_epoch: bool,
+        timestamp_ms: int,
     ) -> TransactionMetadata:
         """Return the state initialized with another producer id, at epoch 0.
 
         Args:
-            keeps_last: the owner has sent its epoch, and may retry with it.
+            keeps_last_epoch: the owner has sent its epoch, and may retry with it.
         """
-        last = self.producer_epoch if keeps_last else NO_PRODUCER_EPOCH
+        last = self.producer_epoch if keeps_last_epoch else NO_PRODUCER_EPOCH
         return self._transition_to_empty(producer_id, 0, last, timeout_ms, timestamp_ms)
 
     def _transition_to_empty(
-        self, producer_id: ProducerId, epoch: int, last: int, timeout_ms: int, timestamp_ms: int
+        self,
+        producer_id: ProducerId,
+        epoch: int,
+        last_epoch: int,
+        timeout_ms: int,
+        timestamp_ms: int,
     ) -> TransactionMetadata:
         return self._transition_to(
             timestamp_ms,
             producer_id=producer_id,
             producer_epoch=epoch,
-            last_producer_epoch=last,
+            last_producer_epoch=last_epoch,
             timeout_ms=timeout_ms,
             state=TransactionState.EMPTY,
             topic_partitions=(),

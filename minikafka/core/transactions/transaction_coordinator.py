@@ -28,7 +28,7 @@ from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import ProducerId, TopicPartition
 from minikafka.core.transactions.ending import end_transaction
 from minikafka.core.transactions.initializing import check_init_request, initialize
-from minikafka.core.transactions.marker_queue import MarkersOwed
+from minikafka.core.transactions.marker_queue import PendingMarkers
 from minikafka.core.transactions.metadata import (
     ENDED,
     PREPARED,
@@ -70,7 +70,7 @@ class TransactionCoordinator:
         self._known: dict[str, TransactionMetadata] = {}
         # Invariant: each transactional id has at most one pending transition.
         self._pending: dict[str, None] = {}
-        self._owed: dict[str, MarkersOwed] = {}
+        self._owed: dict[str, PendingMarkers] = {}
         # The partitions of decided transactions that still lack their marker, if some have it.
         self._unmarked: dict[str, tuple[TopicPartition, ...]] = {}
         self._is_loaded = False
@@ -109,7 +109,7 @@ class TransactionCoordinator:
 
     def _queue_markers(self, transactional_id: str, metadata: TransactionMetadata) -> None:
         """Queue the markers of a decided transaction."""
-        self._owed[transactional_id] = MarkersOwed.of(transactional_id, metadata)
+        self._owed[transactional_id] = PendingMarkers.of(transactional_id, metadata)
 
     def unload(self, error: ErrorCode) -> None:
         """Drop all state, because another broker is the coordinator now."""
@@ -119,11 +119,11 @@ class TransactionCoordinator:
         self._unmarked.clear()
         self._timed_out.clear()
 
-    def take_pending_markers(self) -> Sequence[MarkersOwed]:
+    def take_pending_markers(self) -> Sequence[PendingMarkers]:
         """Return the markers to write, and clear the queue."""
-        owed = tuple(self._owed.values())
+        markers = tuple(self._owed.values())
         self._owed.clear()
-        return owed
+        return markers
 
     # --- commands --------------------------------------------------------------------------
 
@@ -143,7 +143,7 @@ class TransactionCoordinator:
             self._known.get(transactional_id),
             command,
             new_producer_id,
-            pending=transactional_id in self._pending,
+            has_pending_transition=transactional_id in self._pending,
             version=self._version(),
             timestamp_ms=now.timestamp_ms,
         )
@@ -210,7 +210,7 @@ class TransactionCoordinator:
             metadata,
             command,
             new_producer_id,
-            pending=transactional_id in self._pending,
+            has_pending_transition=transactional_id in self._pending,
             timestamp_ms=now.timestamp_ms,
         )
         if after is None:
@@ -222,31 +222,31 @@ class TransactionCoordinator:
         )
 
     def set_partitions_awaiting_markers(
-        self, owed: MarkersOwed, left: tuple[TopicPartition, ...]
+        self, markers: PendingMarkers, remaining_partitions: tuple[TopicPartition, ...]
     ) -> None:
         """Note which partitions of a transaction still lack their marker, for `describe`."""
-        self._unmarked[owed.transactional_id] = left
+        self._unmarked[markers.transactional_id] = remaining_partitions
 
-    def complete(self, owed: MarkersOwed, now: Moment) -> Decision[None]:
+    def complete(self, markers: PendingMarkers, now: Moment) -> Decision[None]:
         """Complete a transaction whose markers are written; do nothing if it is already complete."""
-        metadata = self._known.get(owed.transactional_id)
-        self._unmarked.pop(owed.transactional_id, None)
+        metadata = self._known.get(markers.transactional_id)
+        self._unmarked.pop(markers.transactional_id, None)
         if (
             metadata is None
             or metadata.state not in PREPARED
             or (metadata.producer_id, metadata.producer_epoch)
-            != (owed.producer_id, owed.producer_epoch)
+            != (markers.producer_id, markers.producer_epoch)
         ):
             return Decision((), None)
         after = metadata.complete_transaction(now.timestamp_ms)
-        return self._begin_transition(owed.transactional_id, after, None)
+        return self._begin_transition(markers.transactional_id, after, None)
 
     def _begin_transition(
-        self, transactional_id: str, after: TransactionMetadata | None, answer: T
+        self, transactional_id: str, new_metadata: TransactionMetadata | None, answer: T
     ) -> Decision[T]:
         """Return the decision, and block other transitions until its write commits or fails."""
         self._pending[transactional_id] = None
-        record = TransactionRecord(transactional_id, after)
+        record = TransactionRecord(transactional_id, new_metadata)
         on_commit = partial(self._clear_pending_transitions, (transactional_id,))
         return Decision((record,), answer, on_commit, replays=True)
 

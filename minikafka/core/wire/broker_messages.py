@@ -22,10 +22,10 @@ class BrokerMessage:
         build: returns the entity.
     """
 
-    def __init__(self, shape: Mapping[str, object], build: Callable[[], Any]) -> None:
-        self._build = build
+    def __init__(self, shape: Mapping[str, object], build_entity: Callable[[], Any]) -> None:
+        self._build = build_entity
         for name, value in shape.items():
-            self.__dict__[name] = _wrap_field(name, value, build)
+            self.__dict__[name] = _wrap_field(name, value, build_entity)
 
     def __repr__(self) -> str:
         return repr(self._build())
@@ -41,19 +41,22 @@ class BrokerMessage:
         return self._build()
 
 
-def _wrap_field(name: str, value: object, build: Callable[[], Any]) -> Any:
+def _wrap_field(name: str, value: object, build_entity: Callable[[], Any]) -> Any:
     if isinstance(value, Mapping):
-        return BrokerMessage(value, lambda: getattr(build(), name))
+        return BrokerMessage(value, lambda: getattr(build_entity(), name))
     if isinstance(value, list | tuple):
         return tuple(
-            _wrap_array_item(name, index, item, build) for index, item in enumerate(value)
+            _wrap_array_item(name, index, item, build_entity)
+            for index, item in enumerate(value)
         )
     if name.endswith("error_code") and isinstance(value, int):
         return ErrorCode(value)  # as in an entity, it has a `value`
     return None if value == ZERO_ID else value
 
 
-def _wrap_array_item(name: str, index: int, item: object, build: Callable[[], Any]) -> Any:
+def _wrap_array_item(
+    name: str, index: int, item: object, build_entity: Callable[[], Any]
+) -> Any:
     if isinstance(item, Mapping):
-        return BrokerMessage(item, lambda: getattr(build(), name)[index])
+        return BrokerMessage(item, lambda: getattr(build_entity(), name)[index])
     return item

@@ -202,9 +202,9 @@ def decode_response(api_key: int, version: int, frame: memoryview) -> tuple[int,
     return correlation_id, response
 
 
-def _short_frame_error(frame: memoryview, end: int, what: str) -> FrameError:
+def _short_frame_error(frame: memoryview, end: int, part_name: str) -> FrameError:
     # A slice beyond the end of the frame is shorter than requested, and raises nothing.
-    return FrameError(f"{what} is {end - len(frame)} bytes longer than its frame")
+    return FrameError(f"{part_name} is {end - len(frame)} bytes longer than its frame")
 
 
 def encode_response(
@@ -262,7 +262,7 @@ def _encode_entity(schema: EntityClass, entity: Any) -> list[Buffer]:
     return [out]
 
 
-def encode_once(api_key: int, version: int, response: Any) -> Any:
+def with_cached_encoding(api_key: int, version: int, response: Any) -> Any:
     """Return an equal response that keeps its bytes, to send it many times."""
     schema = response_class(api_key, version)
     kept = _subclass_with_encoded_body(schema)(
@@ -277,10 +277,10 @@ def _subclass_with_encoded_body(schema: EntityClass) -> Any:
     return type(schema.__name__, (schema,), {"__slots__": ("encoded_body",)})
 
 
-def _prepend_header(start: bytes, body: list[Buffer]) -> list[Buffer]:
+def _prepend_header(header: bytes, body: list[Buffer]) -> list[Buffer]:
     if len(body) == 1:
-        return [start + body[0]]
-    body.insert(0, start)
+        return [header + body[0]]
+    body.insert(0, header)
     while not len(body[-1]):
         # Some releases of CPython 3.12 and 3.13 never finish a write if its last buffer is
         # empty.

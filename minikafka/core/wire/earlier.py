@@ -72,7 +72,7 @@ _OWN_FIELDS: Mapping[tuple[int, int, bool], Mapping[str, tuple[str, Any]]] = {
 }
 
 
-def earlier_message(api_key: int, version: int, is_request: bool) -> Any:
+def older_version_message_class(api_key: int, version: int, is_request: bool) -> Any:
     """Return the class of a request or response body; None if kio has its schema."""
     oldest = _OLDEST.get(api_key, 0)
     if not 0 <= version < oldest:

@@ -26,10 +26,10 @@ INITIAL_EPOCH = 0
 """The epoch that starts a session."""
 
 
-def next_epoch(epoch: int) -> int:
+def next_session_epoch(epoch: int) -> int:
     """Return the session epoch after `epoch`; 1 follows the largest (KIP-227).
 
-    >>> next_epoch(0), next_epoch(2**31 - 1)
+    >>> next_session_epoch(0), next_session_epoch(2**31 - 1)
     (1, 1)
     """
     return 1 if epoch >= 2**31 - 1 else epoch + 1

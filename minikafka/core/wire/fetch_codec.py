@@ -80,7 +80,7 @@ def decode_fetch_request(
     max_wait_ms, min_bytes, max_bytes, isolation, session_id, session_epoch = (
         _HEAD_15.unpack_from(frame, position)
     )
-    by_id = version >= _TOPIC_IDS
+    uses_topic_ids = version >= _TOPIC_IDS
     position += 21
     topics: list[FetchTopic] = []
     forgotten: list[ForgottenTopic] = []
@@ -88,8 +88,8 @@ def decode_fetch_request(
     if frame[position : position + 3] == _NOTHING_NEW:
         position += 3
     else:
-        topics, position = _read_topics(version, by_id, frame, position)
-        forgotten, position = _read_forgotten_topics(by_id, frame, position)
+        topics, position = _read_topics(version, uses_topic_ids, frame, position)
+        forgotten, position = _read_forgotten_topics(uses_topic_ids, frame, position)
         rack_id, position = read_compact_string(frame, position)
     cluster_id = None
     if version >= _REPLICA_STATE and frame[position : position + 3] == _REPLICA_TAGGED:
@@ -122,14 +122,14 @@ def decode_fetch_request(
 
 
 def _read_topics(
-    version: int, by_id: bool, frame: memoryview, position: int
+    version: int, uses_topic_ids: bool, frame: memoryview, position: int
 ) -> tuple[list[FetchTopic], int]:
     count, position = read_compact_count(frame, position)
     unpack = _PARTITION_12.unpack_from
     topics = []
     for _ in range(count):
         name = topic_id = None
-        if by_id:
+        if uses_topic_ids:
             topic_id, position = read_uuid(frame, position)
         else:
             name, position = read_compact_string(frame, position)
@@ -161,13 +161,13 @@ def _read_partition_tags(
 
 
 def _read_forgotten_topics(
-    by_id: bool, frame: memoryview, position: int
+    uses_topic_ids: bool, frame: memoryview, position: int
 ) -> tuple[list[ForgottenTopic], int]:
     count, position = read_compact_count(frame, position)
     topics = []
     for _ in range(count):
         name = topic_id = None
-        if by_id:
+        if uses_topic_ids:
             topic_id, position = read_uuid(frame, position)
         else:
             name, position = read_compact_string(frame, position)
@@ -238,7 +238,7 @@ def _read_legacy_partition(
 def encode_fetch_request(version: int, request: FetchRequest) -> list[Buffer]:
     """Encode a request body, without the fields that the version lacks."""
     flexible = version >= _FLEXIBLE
-    by_id = version >= _TOPIC_IDS
+    uses_topic_ids = version >= _TOPIC_IDS
     string = compact_bytes if flexible else legacy_string
     end = b"\0" if flexible else b""
     if flexible and not request.topics and not request.forgotten:
@@ -255,14 +255,18 @@ def encode_fetch_request(version: int, request: FetchRequest) -> list[Buffer]:
         _encode_array_count(flexible, len(request.topics)),
     ]
     for topic in request.topics:
-        out.append((topic.topic_id or ZERO_ID).bytes if by_id else string(topic.name or ""))
+        out.append(
+            (topic.topic_id or ZERO_ID).bytes if uses_topic_ids else string(topic.name or "")
+        )
         out.append(_encode_array_count(flexible, len(topic.partitions)))
         out += [_encode_partition(version, partition) for partition in topic.partitions]
         out.append(end)
     if version >= 7:
         out.append(_encode_array_count(flexible, len(request.forgotten)))
         for gone in request.forgotten:
-            out.append((gone.topic_id or ZERO_ID).bytes if by_id else string(gone.name or ""))
+            out.append(
+                (gone.topic_id or ZERO_ID).bytes if uses_topic_ids else string(gone.name or "")
+            )
             out.append(_encode_array_count(flexible, len(gone.partitions)))
             out += [INT32.pack(index) for index in gone.partitions]
             out.append(end)

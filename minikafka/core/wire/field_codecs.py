@@ -79,12 +79,14 @@ def tuple_of(*fields: FieldCodec) -> FieldCodec:
     return FieldCodec(write, read)
 
 
-def struct_of(kind: Callable[..., object], /, **fields: FieldCodec | TaggedField) -> FieldCodec:
-    """Return the codec of a struct whose value is an instance of `kind`.
+def struct_of(
+    struct_class: Callable[..., object], /, **fields: FieldCodec | TaggedField
+) -> FieldCodec:
+    """Return the codec of a struct whose value is an instance of `struct_class`.
 
     Args:
         fields: the codec of each attribute, in the order of the bytes. A tagged field that a
-            record lacks gets the default of `kind`.
+            record lacks gets the default of `struct_class`.
     """
     plain = [(name, field) for name, field in fields.items() if isinstance(field, FieldCodec)]
     tagged = [(name, field) for name, field in fields.items() if isinstance(field, TaggedField)]
@@ -104,7 +106,7 @@ def struct_of(kind: Callable[..., object], /, **fields: FieldCodec | TaggedField
         for name, field in tagged:
             if field.tag in tags:
                 values[name] = field.codec.read(RecordReader(tags[field.tag]))
-        return kind(**values)
+        return struct_class(**values)
 
     return FieldCodec(write, read)
 

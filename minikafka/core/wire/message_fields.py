@@ -19,10 +19,10 @@ M = TypeVar("M")
 _MILLISECOND = timedelta(milliseconds=1)
 
 
-def field_names(kind: Any) -> Iterable[str]:
+def field_names(message_class: Any) -> Iterable[str]:
     """Return the names of the fields of a message's class; none if it is no such class."""
-    names: Iterable[str] = getattr(kind, "__struct_fields__", ())
-    return names or getattr(kind, "__dataclass_fields__", ())
+    names: Iterable[str] = getattr(message_class, "__struct_fields__", ())
+    return names or getattr(message_class, "__dataclass_fields__", ())
 
 
 def replace_fields(message: M, **fields: object) -> M:

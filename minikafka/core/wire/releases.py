@@ -225,10 +225,10 @@ def _feature_ranges(name: str) -> dict[str, FeatureRange]:
     }
 
 
-def _parse_table_column(table: str, name: str) -> dict[str, tuple[int, ...]]:
+def _parse_table_column(table: str, release: str) -> dict[str, tuple[int, ...]]:
     """Return the numbers of one release by the first word of their row."""
     head, *rows = table.strip().splitlines()
-    position = head.split().index(name)
+    position = head.split().index(release)
     cells = {row.split()[0]: row.split()[position] for row in rows}
     return {
         first: tuple(int(number) for number in re.split("[-:]", cell))

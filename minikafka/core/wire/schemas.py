@@ -129,7 +129,7 @@ def _message_class(api_key: int, version: int, *, is_request: bool) -> EntityCla
     _load_kio()
     from kio.index import KioIndexError, load_request_schema, load_response_schema
 
-    from minikafka.core.wire.earlier import earlier_message
+    from minikafka.core.wire.earlier import older_version_message_class
     from minikafka.core.wire.later import later_message
 
     kind = "request" if is_request else "response"
@@ -137,7 +137,7 @@ def _message_class(api_key: int, version: int, *, is_request: bool) -> EntityCla
     try:
         return (
             later_message(api_key, version, is_request)
-            or earlier_message(api_key, version, is_request)
+            or older_version_message_class(api_key, version, is_request)
             or load(api_key, version)
         )
     except KioIndexError as error:

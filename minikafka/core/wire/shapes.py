@@ -33,8 +33,8 @@ from minikafka.core.wire.versions import SERVED, ApiKey
 
 Shape: TypeAlias = Mapping[str, object]
 
-_Build: TypeAlias = Callable[[Shape], Any]
-_Convert: TypeAlias = Callable[[Any], Any]
+_StructBuilder: TypeAlias = Callable[[Shape], Any]
+_FieldConverter: TypeAlias = Callable[[Any], Any]
 
 # Fields of older versions that the newest served version lacks, by API key and path. A shape may
 # name them although they are dropped. A test checks that the list is complete.
@@ -140,20 +140,21 @@ def by_topic(
 def partition_results(
     topics: Iterable[Any],
     result: Callable[[Any, Any], Shape],
-    asked: str = "partitions",
+    partitions_field: str = "partitions",
     name: str = "name",
 ) -> list[Shape]:
     """Return the topics of a request with `result(topic's name, partition)` for each partition.
 
     Args:
-        asked: the field of a request's topic that lists its partitions.
+        partitions_field: the field of a request's topic that lists its partitions.
         name: the field that identifies a topic, in the request and in the response.
     """
     return [
         {
             name: getattr(topic, name),
             "partitions": [
-                result(getattr(topic, name), partition) for partition in getattr(topic, asked)
+                result(getattr(topic, name), partition)
+                for partition in getattr(topic, partitions_field)
             ],
         }
         for topic in topics
@@ -171,29 +172,29 @@ def to_ms(duration: timedelta) -> int:
 
 
 @lru_cache(maxsize=1024)
-def _message_builder(api_key: int, version: int, kind: str) -> _Build:
+def _message_builder(api_key: int, version: int, kind: str) -> _StructBuilder:
     load = request_class if kind == "request" else response_class
     return _struct_builder(load(api_key, version), (api_key, kind))
 
 
-def _struct_builder(struct: EntityClass, where: tuple[int, str]) -> _Build:
+def _struct_builder(struct: EntityClass, struct_path: tuple[int, str]) -> _StructBuilder:
     """Return a function that builds an entity of `struct` from a shape.
 
     Args:
         struct: class of the requested version.
-        where: API key and path, as in `REMOVED_NAMES`.
+        struct_path: API key and path, as in `REMOVED_NAMES`.
     """
     described = schema_fields(struct)
-    converters = {item.name: _field_converter(item, where) for item in described}
+    converters = {item.name: _field_converter(item, struct_path) for item in described}
     defaults = {item.name: default_value(item) for item in described}
     # Each handler writes its shape with the same names, so there are few plans.
-    plans: dict[tuple[str, ...], _Plan] = {}
+    plans: dict[tuple[str, ...], _ConversionPlan] = {}
 
     def build(shape: Shape) -> Any:
         names = tuple(shape)
         plan = plans.get(names)
         if plan is None:
-            plan = plans[names] = _plan_conversion(names, converters, where)
+            plan = plans[names] = _plan_field_conversions(names, converters, struct_path)
         values = {**defaults, **shape}
         for name, convert in plan.converted:
             values[name] = convert(shape[name])
@@ -204,29 +205,31 @@ def _struct_builder(struct: EntityClass, where: tuple[int, str]) -> _Build:
     return build
 
 
-class _Plan(Struct, frozen=True):
+class _ConversionPlan(Struct, frozen=True):
     """The fields to convert and to drop, for shapes with the same names."""
 
-    converted: tuple[tuple[str, _Convert], ...]
+    converted: tuple[tuple[str, _FieldConverter], ...]
     dropped: tuple[str, ...]
 
 
-def _plan_conversion(
-    names: Sequence[str], converters: Mapping[str, _Convert], where: tuple[int, str]
-) -> _Plan:
+def _plan_field_conversions(
+    names: Sequence[str],
+    converters: Mapping[str, _FieldConverter],
+    struct_path: tuple[int, str],
+) -> _ConversionPlan:
     dropped = tuple(name for name in names if name not in converters)
     for name in dropped:
-        _check_droppable(name, where)
+        _check_field_exists_in_other_version(name, struct_path)
     known = [(name, converters[name]) for name in names if name in converters]
-    return _Plan(tuple(item for item in known if item[1] is not _identity), dropped)
+    return _ConversionPlan(tuple(item for item in known if item[1] is not _identity), dropped)
 
 
-def _check_droppable(name: str, where: tuple[int, str]) -> None:
-    api_key, path = where
+def _check_field_exists_in_other_version(name: str, struct_path: tuple[int, str]) -> None:
+    api_key, path = struct_path
     newest = _newest_struct_class(api_key, path)
     if newest is not None and name in field_names(newest):
         return
-    if name in REMOVED_NAMES.get(where, ()):
+    if name in REMOVED_NAMES.get(struct_path, ()):
         return
     raise TypeError(f"no version of {SERVED[api_key].title} has the field {path}.{name}")
 
@@ -251,9 +254,9 @@ def _newest_struct_class(api_key: int, path: str) -> EntityClass | None:
     return None
 
 
-def _field_converter(item: SchemaField, where: tuple[int, str]) -> _Convert:
+def _field_converter(item: SchemaField, struct_path: tuple[int, str]) -> _FieldConverter:
     if item.struct is not None:
-        api_key, path = where
+        api_key, path = struct_path
         convert = _struct_builder(item.struct, (api_key, f"{path}.{item.name}"))
     else:
         convert = _CONVERTING.get(item.kafka_type or "", _identity)
@@ -266,7 +269,7 @@ def _identity(value: Any) -> Any:
     return value
 
 
-def _array_converter(convert: _Convert) -> _Convert:
+def _array_converter(convert: _FieldConverter) -> _FieldConverter:
     if convert is _identity:
         return tuple
 
@@ -276,7 +279,7 @@ def _array_converter(convert: _Convert) -> _Convert:
     return convert_array
 
 
-def _nullable_converter(convert: _Convert) -> _Convert:
+def _nullable_converter(convert: _FieldConverter) -> _FieldConverter:
     if convert is _identity or convert is _zero_id_to_none:
         return convert
 
@@ -294,7 +297,7 @@ def _zero_id_to_none(value: Any) -> Any:
     return None if value == ZERO_ID else value
 
 
-_CONVERTING: dict[str, _Convert] = {
+_CONVERTING: dict[str, _FieldConverter] = {
     "error_code": _to_error_code,
     "timedelta_i32": duration_of,
     "timedelta_i64": duration_of,

@@ -109,8 +109,8 @@ def _element_reader(item: SchemaField, flexible: bool, nullable: bool) -> Reader
     return _CONVERTING[kind]
 
 
-def _number_reader(code: str) -> Reader:
-    number = Struct(">" + code)
+def _number_reader(struct_format: str) -> Reader:
+    number = Struct(">" + struct_format)
     unpack = number.unpack_from
     size = number.size
 
@@ -120,8 +120,8 @@ def _number_reader(code: str) -> Reader:
     return read
 
 
-def _converted_reader(code: str, convert: Callable[[int], Any]) -> Reader:
-    number = Struct(">" + code)
+def _converted_reader(struct_format: str, convert: Callable[[int], Any]) -> Reader:
+    number = Struct(">" + struct_format)
     unpack = number.unpack_from
     size = number.size
     return lambda frame, position: (convert(unpack(frame, position)[0]), position + size)
@@ -185,14 +185,14 @@ def _to_error_code(code: int) -> Any:
     return known
 
 
-def _read_id(frame: memoryview, position: int) -> tuple[Any, int]:
+def _read_uuid_field(frame: memoryview, position: int) -> tuple[Any, int]:
     value, position = read_uuid(frame, position)
     return (value if value.int else None), position
 
 
 _CONVERTING: dict[str, Reader] = {
     "error_code": _converted_reader("h", _to_error_code),
-    "uuid": _read_id,
+    "uuid": _read_uuid_field,
     "timedelta_i32": _converted_reader("i", duration_of),
     "timedelta_i64": _converted_reader("q", duration_of),
     "datetime_i64": _converted_reader("q", time_of),

@@ -83,11 +83,11 @@ def _write_tags(
     out += sent
 
 
-def _build_field_writers(described: list[SchemaField], flexible: bool) -> list[Writer]:
+def _build_field_writers(fields: list[SchemaField], flexible: bool) -> list[Writer]:
     """Return one writer per field, or per run of adjacent numbers."""
     steps: list[Writer] = []
     run: list[SchemaField] = []
-    for item in described:
+    for item in fields:
         if item.kafka_type in _NUMBERS and not item.is_array:
             run.append(item)
             continue
@@ -109,18 +109,18 @@ def _attribute_writer(name: str, writer: Writer) -> Writer:
     return write
 
 
-def _adjacent_numbers_writer(run: list[SchemaField]) -> Writer:
-    codes = "".join(_NUMBERS[item.kafka_type or ""] for item in run)
+def _adjacent_numbers_writer(number_fields: list[SchemaField]) -> Writer:
+    codes = "".join(_NUMBERS[item.kafka_type or ""] for item in number_fields)
     pack = Struct(">" + codes).pack
-    get = attrgetter(*(item.name for item in run))
+    get = attrgetter(*(item.name for item in number_fields))
 
-    def write_one(out: bytearray, entity: Any) -> None:
+    def write_one_number(out: bytearray, entity: Any) -> None:
         out += pack(get(entity))
 
-    def write_all(out: bytearray, entity: Any) -> None:
+    def write_all_numbers(out: bytearray, entity: Any) -> None:
         out += pack(*get(entity))
 
-    return write_one if len(run) == 1 else write_all
+    return write_one_number if len(number_fields) == 1 else write_all_numbers
 
 
 def _field_writer(item: SchemaField, flexible: bool) -> Writer:
@@ -145,12 +145,12 @@ def _element_writer(item: SchemaField, flexible: bool, nullable: bool) -> Writer
     if kind in _NUMBERS:
         return _number_writer(_NUMBERS[kind])
     if kind in ("string", "bytes", "records"):
-        return _text_writer(item.name, kind, flexible, nullable)
+        return _string_or_bytes_writer(item.name, kind, flexible, nullable)
     return _CONVERTING[kind]
 
 
-def _number_writer(code: str) -> Writer:
-    pack = Struct(">" + code).pack
+def _number_writer(struct_format: str) -> Writer:
+    pack = Struct(">" + struct_format).pack
 
     def write(out: bytearray, value: Any) -> None:
         out += pack(value)
@@ -158,10 +158,12 @@ def _number_writer(code: str) -> Writer:
     return write
 
 
-def _text_writer(name: str, kind: str, flexible: bool, nullable: bool) -> Writer:
+def _string_or_bytes_writer(
+    name: str, field_type: str, flexible: bool, nullable: bool
+) -> Writer:
     encode: Callable[[Any], bytes] = compact_bytes
     if not flexible:
-        encode = legacy_string if kind == "string" else _legacy_bytes
+        encode = legacy_string if field_type == "string" else _encode_legacy_bytes
 
     def write(out: bytearray, value: Any) -> None:
         if value is None and not nullable:
@@ -171,11 +173,11 @@ def _text_writer(name: str, kind: str, flexible: bool, nullable: bool) -> Writer
     return write
 
 
-def _legacy_bytes(value: bytes | None) -> bytes:
+def _encode_legacy_bytes(value: bytes | None) -> bytes:
     return NULL_INT32 if value is None else INT32.pack(len(value)) + value
 
 
-def _write_count(out: bytearray, values: Any, flexible: bool, nullable: bool) -> bool:
+def _write_array_length(out: bytearray, values: Any, flexible: bool, nullable: bool) -> bool:
     """Append the length of an array; return False if the array is null."""
     if values is None:
         if not nullable:
@@ -188,17 +190,17 @@ def _write_count(out: bytearray, values: Any, flexible: bool, nullable: bool) ->
 
 def _array_writer(element: Writer, flexible: bool, nullable: bool) -> Writer:
     def write(out: bytearray, values: Any) -> None:
-        if _write_count(out, values, flexible, nullable):
+        if _write_array_length(out, values, flexible, nullable):
             for value in values:
                 element(out, value)
 
     return write
 
 
-def _number_array_writer(code: str, flexible: bool, nullable: bool) -> Writer:
+def _number_array_writer(struct_format: str, flexible: bool, nullable: bool) -> Writer:
     def write(out: bytearray, values: Any) -> None:
-        if _write_count(out, values, flexible, nullable):
-            out += Struct(f">{len(values)}{code}").pack(*values)
+        if _write_array_length(out, values, flexible, nullable):
+            out += Struct(f">{len(values)}{struct_format}").pack(*values)
 
     return write
 
@@ -215,7 +217,7 @@ def _nullable_struct_writer(writer: Writer) -> Writer:
     return write
 
 
-def _write_id(out: bytearray, value: UUID | None) -> None:
+def _write_uuid(out: bytearray, value: UUID | None) -> None:
     out += (value or ZERO_ID).bytes
 
 
@@ -232,7 +234,7 @@ def _write_time(out: bytearray, value: datetime | None) -> None:
 
 
 _CONVERTING: dict[str, Writer] = {
-    "uuid": _write_id,
+    "uuid": _write_uuid,
     "timedelta_i32": _write_duration,
     "timedelta_i64": _write_long_duration,
     "datetime_i64": _write_time,

@@ -10,7 +10,7 @@ from typing import Any
 
 from minikafka.core.base.errors import ErrorCode
 from minikafka.core.base.ids import TopicId
-from minikafka.core.groups.embedded_protocol import assignment_bytes
+from minikafka.core.groups.embedded_protocol import encode_assignment
 from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
 from minikafka.selftest.admin.admin_client import TIMEOUT_MS, Admin
@@ -111,7 +111,7 @@ class _ClassicMember:
             return
         own = {
             "member_id": response.member_id,
-            "assignment": assignment_bytes(1, [(_ORDERS, (0,))]),
+            "assignment": encode_assignment(1, [(_ORDERS, (0,))]),
         }
         await self.send_request(
             ApiKey.SYNC_GROUP,

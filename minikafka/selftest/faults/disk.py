@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING
 from minikafka.core.base.errors import KafkaError
 from minikafka.core.base.ids import METADATA_PARTITION
 from minikafka.core.log.clean_shutdown import read_clean_shutdown, write_clean_shutdown
-from minikafka.core.log.damage.own_files import is_own_file, log_names
+from minikafka.core.log.damage.own_files import is_partition_log_file, log_names
 from minikafka.core.log.storage import MemoryStorage
 from minikafka.core.records.batch import ATTRIBUTES_POSITION, split_batches
 from minikafka.sim.chaos import restart_after
@@ -160,7 +160,7 @@ def _delete_log_file(simulation: Simulation, broker: BrokerHost, draws: Random) 
 
 def _delete_random_files(simulation: Simulation, broker: BrokerHost, draws: Random) -> None:
     for log in _random_log_directories(broker, draws, 1):
-        names = list(filter(is_own_file, broker.disk.list(log)))
+        names = list(filter(is_partition_log_file, broker.disk.list(log)))
         for name in draws.sample(names, draws.randint(1, len(names))):
             broker.disk.lose(name)
         simulation.invariants.model.on_disk_damaged(broker.id)
@@ -209,10 +209,10 @@ def _restore_one_log(
 
 
 def _replace_logs(broker: BrokerHost, logs: list[str], files: dict[str, bytes]) -> None:
-    for name in filter(is_own_file, broker.disk.list("")):
+    for name in filter(is_partition_log_file, broker.disk.list("")):
         if name.startswith(tuple(logs)):
             broker.disk.lose(name)
-    for name in filter(is_own_file, files):
+    for name in filter(is_partition_log_file, files):
         if name.startswith(tuple(logs)):
             broker.disk.put(name, files[name])
 
@@ -233,7 +233,7 @@ def _flip_bit_in_derived_file(
     disk = broker.disk
     names = [
         name
-        for name in filter(is_own_file, disk.list(""))
+        for name in filter(is_partition_log_file, disk.list(""))
         if name.endswith(_DERIVED) and disk.size(name)
     ]
     if names:
@@ -249,7 +249,7 @@ def _copy_log_files(simulation: Simulation, broker: BrokerHost, draws: Random) -
     log = draws.choice(logs)
     pattern = draws.choice(("{log}.bak/{file}", "backup/{log}/{file}", "{log}/{file}.bak"))
     files = simulation.invariants.model.user_files.setdefault(broker.id, {})
-    for name in filter(is_own_file, disk.list(f"{log}/")):
+    for name in filter(is_partition_log_file, disk.list(f"{log}/")):
         copy = pattern.format(log=log, file=name.rpartition("/")[2])
         if copy not in files:
             disk.put(copy, disk.content(name))
@@ -261,7 +261,7 @@ def _random_log_file(broker: BrokerHost, draws: Random) -> str | None:
     disk = broker.disk
     names = [
         name
-        for name in filter(is_own_file, disk.list(""))
+        for name in filter(is_partition_log_file, disk.list(""))
         if name.endswith(".log") and disk.size(name) > 100 and not name.startswith(_METADATA)
     ]
     return draws.choice(names) if names else None
@@ -269,7 +269,7 @@ def _random_log_file(broker: BrokerHost, draws: Random) -> str | None:
 
 def is_topic_log(name: str) -> bool:
     """Return True for a file with records of a topic."""
-    return name.endswith(".log") and not name.startswith("__") and is_own_file(name)
+    return name.endswith(".log") and not name.startswith("__") and is_partition_log_file(name)
 
 
 def random_checksummed_position(disk: SimDisk, name: str, draws: Random) -> int | None:

@@ -27,7 +27,7 @@ def replace_segments_unchecked(self: Any, sources: Any, batches: Any) -> bool:
     if count <= 0:
         return False
     gaps_below = max(self.gaps_below, segments.items[first + count].base_offset)
-    segments.allow_gaps(gaps_below, self.epochs)
+    segments.allow_compaction_gaps(gaps_below, self.epochs)
     segments.replace(first, count, batches)
     if self._observer is not None:
         self._observer.compacted(self, sources, batches)

@@ -65,7 +65,7 @@ CONSUMER_MUTATIONS: dict[str, Mutation] = {
     "revocation-unawaited": _consumers(
         "partitions to give up count as given up at once",
         ("G5",),
-        returning(consumer_change._Step, "still_owns", False),
+        returning(consumer_change._ReconciliationStep, "still_owns", False),
         ("member_kill", "member_pause"),
     ),
     "revocation-unbounded": _consumers(

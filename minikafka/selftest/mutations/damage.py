@@ -13,7 +13,7 @@ from minikafka.selftest.mutations.mutation import Mutation, Patch, wrapping
 
 
 def _bug_that_truncates_damaged_logs() -> list[Patch]:
-    return [(mended_start, "set_damage_aside", lambda *arguments: False)]
+    return [(mended_start, "replace_damage_with_placeholders", lambda *arguments: False)]
 
 
 def _bug_that_overlooks_holes() -> list[Patch]:
@@ -22,8 +22,8 @@ def _bug_that_overlooks_holes() -> list[Patch]:
     ]
 
 
-@wrapping(StoredLogs, "_load")
-def _load_that_counts_damage_as_unclean(
+@wrapping(StoredLogs, "_try_load_log")
+def _try_load_log_that_counts_damage_as_unclean(
     original: Any, self: Any, storage: Any, name: str, *more: Any
 ) -> Any:
     return original(self, storage, name, *more) and not self._segments[name].holes
@@ -45,7 +45,7 @@ def _bug_that_deletes_whole_directories() -> list[Patch]:
     return [
         (replica_manager, "log_names", log_names),
         (replica_manager, "set_directory_aside", delete_log),
-        (replica_manager, "is_foreign", lambda *arguments: False),
+        (replica_manager, "belongs_to_other_partition", lambda *arguments: False),
         (replica_manager, "delete_strays", delete_strays),
     ]
 
@@ -99,7 +99,7 @@ DAMAGE_MUTATIONS: dict[str, Mutation] = {
     "damage-unclean": Mutation(
         "a broker with one damaged log leaves the ELR of all its partitions",
         ("S6",),
-        _load_that_counts_damage_as_unclean,
+        _try_load_log_that_counts_damage_as_unclean,
         ("changed_log", "short_log", "missing_segment"),
         ancestor="KIP-966",
     ),

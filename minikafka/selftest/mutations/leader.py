@@ -32,8 +32,8 @@ def _may_join_that_ignores_watermark(end: int, watermark: int, start: int) -> bo
     return end >= 0 and end >= start
 
 
-@replacing(PartitionLeader, "_is_waited_for")
-def _is_waited_for_that_ignores_pending_isr(
+@replacing(PartitionLeader, "_holds_back_high_watermark")
+def _holds_back_high_watermark_that_ignores_pending_isr(
     self: Any, replica: int, progress: Any, now_ms: int
 ) -> bool:
     return replica in self.isr
@@ -61,7 +61,7 @@ def _maybe_advance_high_watermark_that_advances_watermark_under_min_isr(
     lowest = log.log_end_offset
     for replica, progress in self.progress.items():
         end = progress.log_end_offset
-        if end < lowest and self._is_waited_for(replica, progress, now_ms):
+        if end < lowest and self._holds_back_high_watermark(replica, progress, now_ms):
             lowest = end
     moved: bool = lowest > log.high_watermark and log.advance_high_watermark(lowest)
     return moved
@@ -133,7 +133,7 @@ MUTATIONS: dict[str, Mutation] = {
     "M10": Mutation(
         "the high watermark waits for the recorded ISR, not for the requested one",
         ("R4", "R5", "R6", "lost-write"),
-        _is_waited_for_that_ignores_pending_isr,
+        _holds_back_high_watermark_that_ignores_pending_isr,
         ("late_controller", "kill", "isolate"),
         ancestor="KIP-497",
         tier=1,

@@ -49,7 +49,7 @@ def _bug_that_deletes_beyond_watermark() -> list[Patch]:
         if offset > self.log_start_offset:
             self.log_start_offset = offset
             self.epochs.truncate_from_start(offset)
-            self._drop_below_start()
+            self._delete_segments_below_log_start()
 
     return [
         (retention, "count_deletable_segments", count_deletable_segments),
@@ -62,8 +62,8 @@ def _check_crc_that_skips_crc_check(batch: Any) -> None:
     """Accept the batch without checking its CRC."""
 
 
-@wrapping(recovery, "checked_batches")
-def _checked_batches_that_keeps_a_torn_tail(
+@wrapping(recovery, "read_valid_batches")
+def _read_valid_batches_that_keeps_a_torn_tail(
     original: Any, storage: Any, name: str, position: int = 0, *more: int
 ) -> Iterator[Any]:
     for batch in original(storage, name, position, *more):
@@ -139,7 +139,7 @@ MUTATIONS: dict[str, Mutation] = {
     "M40": Mutation(
         "recovery keeps the torn batch at the end of a file",
         ("S2", "R14", "R21"),
-        _checked_batches_that_keeps_a_torn_tail,
+        _read_valid_batches_that_keeps_a_torn_tail,
         ("power_loss",),
         ancestor="KAFKA-10471",
         acks=1,

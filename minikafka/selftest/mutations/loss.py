@@ -20,7 +20,7 @@ def _load_segments_that_drops_torn_files(
         return loaded, lost
     torn = loaded.pop()
     size = storage.size(lost[0].file)
-    whole = recovery.LostPart(torn.name, 0, size, torn.base_offset, is_torn=True)
+    whole = recovery.DiscardedTail(torn.name, 0, size, torn.base_offset, is_torn=True)
     return loaded, [whole, *lost[1:]]
 
 

@@ -19,10 +19,10 @@ from minikafka.selftest.mutations.mutation import Mutation, Patch, restless, ret
 
 @wrapping(PartitionLog, "append_as_follower")
 def _append_as_follower_that_skips_producer_state_on_followers(
-    original: Any, self: Any, batches: Any, committed_below: int = 0
+    original: Any, self: Any, batches: Any, leader_high_watermark: int = 0
 ) -> None:
     with patch.object(self, "producers", ProducerStates()):
-        original(self, batches, committed_below)
+        original(self, batches, leader_high_watermark)
 
 
 @wrapping(PartitionLeader, "append")
@@ -76,7 +76,7 @@ def _bug_that_reuses_producer_ids() -> list[Patch]:
 
 @wrapping(PartitionLog, "append_as_follower")
 def _append_as_follower_that_validates_sequences_on_followers(
-    original: Any, self: Any, batches: Any, committed_below: int = 0
+    original: Any, self: Any, batches: Any, leader_high_watermark: int = 0
 ) -> None:
     known = dict.fromkeys(self.producers.entries)
     for batch in batches:
@@ -84,7 +84,7 @@ def _append_as_follower_that_validates_sequences_on_followers(
             if batch.base_sequence and batch.producer_id not in known:
                 raise KafkaError(ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER)
             known[batch.producer_id] = None
-    original(self, batches, committed_below)
+    original(self, batches, leader_high_watermark)
 
 
 PRODUCER_MUTATIONS: dict[str, Mutation] = {

@@ -59,13 +59,13 @@ def _on_fetch_response_that_fetches_before_flushing(
 
 @wrapping(QuorumMachine, "_resign")
 def _resign_that_ignores_check_quorum_timeout(original: Any, self: Any, now_ms: int) -> None:
-    until_ms = self.leadership.quorum_deadline_ms()
+    until_ms = self.leadership.check_quorum_deadline_ms()
     if until_ms is None or now_ms < until_ms:
         original(self, now_ms)  # a shutdown or removal, not a quorum timeout
 
 
-@wrapping(machine, "may_grant")
-def _may_grant_that_grants_pre_vote_despite_live_leader(
+@wrapping(machine, "may_grant_vote")
+def _may_grant_vote_that_grants_pre_vote_despite_live_leader(
     original: Any, request: Any, **known: Any
 ) -> Any:
     return original(request, **{**known, "heard_leader": False})
@@ -113,7 +113,7 @@ def _bug_that_changes_voters_too_early() -> list[Patch]:
         """Accept every change of the voters."""
 
     return [
-        (duties, "check_ready", accept_any_change),
+        (duties, "check_ready_for_voter_change", accept_any_change),
         (duties, "check_change", accept_any_change),
     ]
 
@@ -178,7 +178,7 @@ QUORUM_MUTATIONS: dict[str, Mutation] = {
     "M90": hasty(
         "a follower with a live leader grants a pre-vote",
         ("K12",),
-        _may_grant_that_grants_pre_vote_despite_live_leader,
+        _may_grant_vote_that_grants_pre_vote_despite_live_leader,
         ("isolate", "partition", "slow_link"),
         ancestor="KIP-996, KAFKA-17641",
     ),

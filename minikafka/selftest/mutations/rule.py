@@ -99,8 +99,8 @@ def _on_failure_that_drops_pending_isr_on_failure(self: Any, change: Any, code: 
     change.leader.pending_isr = None
 
 
-@wrapping(machine, "may_grant")
-def _may_grant_that_votes_twice(original: Any, request: Any, **known: Any) -> Any:
+@wrapping(machine, "may_grant_vote")
+def _may_grant_vote_that_votes_twice(original: Any, request: Any, **known: Any) -> Any:
     return original(request, **{**known, "state": replace(known["state"], voted_id=-1)})
 
 
@@ -246,7 +246,7 @@ RULE_MUTATIONS: dict[str, Mutation] = {
     "second-vote": hasty(
         "a node votes for several candidates in an epoch",
         ("K7", "K1"),
-        _may_grant_that_votes_twice,
+        _may_grant_vote_that_votes_twice,
         ELECTING,
         ancestor="Raft, 5.2",
     ),

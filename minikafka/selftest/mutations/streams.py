@@ -22,7 +22,7 @@ STREAMS_MUTATIONS: dict[str, Mutation] = {
     "task-revocation-unawaited": _streams(
         "tasks to revoke count as revoked at once",
         ("G5",),
-        returning(task_reconciliation._TaskStep, "still_owns", False),
+        returning(task_reconciliation._TaskReconciliationStep, "still_owns", False),
         ("member_kill", "member_pause"),
     ),
     "streams-stale-epoch-commits": _streams(

@@ -49,8 +49,8 @@ def _replay_that_shows_offsets_of_open_transactions(
     return original(self, record.offset if isinstance(record, PendingOffset) else record)
 
 
-@wrapping(committed_offsets, "_check_committer")
-def _check_committer_that_accepts_offsets_of_former_members(
+@wrapping(committed_offsets, "_check_may_commit")
+def _check_may_commit_that_accepts_offsets_of_former_members(
     original: Any, table: Any, command: Any, now: Any
 ) -> None:
     if command.producer is None:
@@ -93,7 +93,7 @@ TRANSACTED_MUTATIONS: dict[str, Mutation] = {
     "M67": transactional(
         "a leader appends a marker of a former coordinator",
         ("T8", "T2"),
-        returning(producer_state, "_check_coordinator", None),
+        returning(producer_state, "_check_coordinator_epoch", None),
         ("decider_cut",),
         ancestor="KAFKA-9144",
     ),
@@ -115,7 +115,7 @@ TRANSACTED_MUTATIONS: dict[str, Mutation] = {
     "M70": transactional(
         "the coordinator accepts transactional offsets from a former member",
         ("G3", "T13"),
-        _check_committer_that_accepts_offsets_of_former_members,
+        _check_may_commit_that_accepts_offsets_of_former_members,
         ("application_pause",),
         ancestor="KIP-447",
         tier=1,

@@ -13,7 +13,7 @@ from minikafka.core.log import compaction, retention
 from minikafka.core.log.producer_state import ProducerStates
 from minikafka.core.shares.share_coordinator import ShareCoordinator
 from minikafka.core.shares.share_state_records import ShareSnapshot
-from minikafka.core.shares.state_batches import combine
+from minikafka.core.shares.state_batches import merge_state_batches
 from minikafka.core.transactions.metadata import TransactionMetadata, TransactionState
 from minikafka.selftest.mutations.mutation import (
     Mutation,
@@ -24,8 +24,8 @@ from minikafka.selftest.mutations.mutation import (
 )
 
 
-@replacing(committed_offsets, "_is_expired")
-def _is_expired_that_expires_offsets_since_their_commit(
+@replacing(committed_offsets, "_is_offset_expired")
+def _is_offset_expired_that_expires_offsets_since_their_commit(
     group: Any, value: Any, timestamp_ms: int, retention_ms: int
 ) -> bool:
     return bool(timestamp_ms - value.commit_timestamp_ms >= retention_ms)
@@ -85,7 +85,7 @@ def _update_or_snapshot_record_that_snapshots_only_last_share_update(
     record = original(self, share, command, now, leader_epoch)
     if not isinstance(record, ShareSnapshot) or record.value is None:
         return record
-    last = combine((), command.batches, record.value.start_offset)
+    last = merge_state_batches((), command.batches, record.value.start_offset)
     return replace(record, value=replace(record.value, batches=last))
 
 
@@ -107,7 +107,7 @@ UPKEEP_MUTATIONS: dict[str, Mutation] = {
     "offsets-expire-early": _upkeep(
         "the offsets of an empty group expire from their commit on, not from its end on",
         ("G8",),
-        _is_expired_that_expires_offsets_since_their_commit,
+        _is_offset_expired_that_expires_offsets_since_their_commit,
         ancestor="KIP-211",
     ),
     "retention-by-first-record": _upkeep(

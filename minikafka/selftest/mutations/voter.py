@@ -16,7 +16,7 @@ from minikafka.core.quorum.effects import HighWatermarkAdvanced
 from minikafka.core.quorum.epochs import EpochKeeper
 from minikafka.core.quorum.log_keeper import LogKeeper
 from minikafka.core.quorum.snapshots import SnapshotStore
-from minikafka.core.quorum.voter_changes import check_ready
+from minikafka.core.quorum.voter_changes import check_ready_for_voter_change
 from minikafka.core.quorum.voters import VoterHistory
 from minikafka.selftest.mutations.mutation import Mutation, Patch, hasty, replacing, returning
 from minikafka.selftest.mutations.quorum import SNAPSHOTS
@@ -40,7 +40,7 @@ def _append_as_follower_that_ignores_fetched_voter_records(self: Any, batches: A
 @replacing(SnapshotStore, "write")
 def _write_that_publishes_unflushed_snapshots(self: Any, snapshot: Any, data: bytes) -> None:
     if snapshot not in self._ids:
-        self._storage.append(self._name(snapshot), data)
+        self._storage.append(self._file_name(snapshot), data)
         insort(self._ids, snapshot)
 
 
@@ -50,7 +50,7 @@ def _bug_that_removes_two_voters_at_once() -> list[Patch]:
     def check_change(
         history: Any, voters: Any, high_watermark: int, epoch_start_offset: int
     ) -> None:
-        check_ready(history, high_watermark, epoch_start_offset)
+        check_ready_for_voter_change(history, high_watermark, epoch_start_offset)
 
     def remove_voter(voters: Any, voter_id: int, directory_id: Any) -> Any:
         """Remove a second voter too, because a RemoveRaftVoter request can name only one."""

@@ -20,7 +20,7 @@ from minikafka.core.groups.group_commands import JOIN_EPOCH, LEAVE_EPOCH, LEAVE_
 from minikafka.core.groups.records.streams_group_records import (
     TargetTasks,
     TaskId,
-    by_subtopology,
+    partitions_by_subtopology,
 )
 from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
@@ -277,7 +277,9 @@ def _encode_tasks(tasks: TargetTasks) -> Shape:
     return {
         f"{kind}_tasks": [
             {"subtopology_id": subtopology_id, "partitions": list(numbers)}
-            for subtopology_id, numbers in by_subtopology(getattr(tasks, kind)).items()
+            for subtopology_id, numbers in partitions_by_subtopology(
+                getattr(tasks, kind)
+            ).items()
         ]
         for kind in _KINDS
     }

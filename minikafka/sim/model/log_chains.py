@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, NamedTuple, Protocol
 
 from minikafka.core.base.errors import KafkaError
 from minikafka.core.base.ids import LeaderEpoch, Offset, ProducerId
-from minikafka.core.log.damage.own_files import is_own_file
+from minikafka.core.log.damage.own_files import is_partition_log_file
 from minikafka.core.log.log_memory import DamagedRecords
 from minikafka.core.records.batch import (
     HEADER_BYTES,
@@ -44,7 +44,7 @@ def intact_end_offsets(disk: DiskFiles) -> dict[str, Offset]:
     broken: dict[str, None] = {}
     for name in disk.list(""):
         directory, _, file = name.rpartition("/")
-        if not file.endswith(_SUFFIX) or directory in broken or not is_own_file(name):
+        if not file.endswith(_SUFFIX) or directory in broken or not is_partition_log_file(name):
             continue
         start = int(file.removesuffix(_SUFFIX))
         if start != ends.setdefault(directory, start):
@@ -59,7 +59,7 @@ def intact_end_offsets(disk: DiskFiles) -> dict[str, Offset]:
 
 def damaged_files(disk: DiskFiles) -> Iterator[str]:
     """Yield the files of logs with a batch that is torn or corrupt, and those of holes."""
-    for name in filter(is_own_file, disk.list("")):
+    for name in filter(is_partition_log_file, disk.list("")):
         if name.endswith(".damaged"):
             yield name
         elif name.endswith(_SUFFIX):

@@ -69,7 +69,7 @@ def _session_ms(event: GroupEvent, group: Group) -> int:
     table = event.groups.coordinator.table
     if isinstance(group, StreamsGroup):
         return table.streams_settings(group.group_id).session_timeout_ms
-    return table.times_of(group.group_id).session_timeout_ms
+    return table.timeouts_of(group.group_id).session_timeout_ms
 
 
 # --- epochs --------------------------------------------------------------------------------

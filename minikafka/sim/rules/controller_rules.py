@@ -10,7 +10,7 @@ from collections.abc import Iterator
 from typing import TYPE_CHECKING
 
 from minikafka.core.base.ids import NO_LEADER, BrokerId
-from minikafka.core.log.directory import claimed_by
+from minikafka.core.log.directory import owning_topic_id
 from minikafka.core.metadata.metadata_records import (
     BrokerRegistered,
     PartitionChanged,
@@ -313,7 +313,7 @@ def _check_log_directory_matches_topic_id(replica: Replica) -> str | None:
     log = replica.log
     if replica.expected.internal:
         return None
-    owner = claimed_by(log.storage, log.name)
+    owner = owning_topic_id(log.storage, log.name)
     if owner != log.topic_id:
         return f"broker {replica.broker} leads {log.name} with a log directory of topic {owner}"
     return None

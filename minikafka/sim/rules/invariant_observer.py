@@ -12,7 +12,7 @@ from minikafka.broker.coordinators.transaction_registry import TRANSACTIONS_TOPI
 from minikafka.core.base.deferred import Deferred
 from minikafka.core.base.ids import METADATA_PARTITION, BrokerId, Offset
 from minikafka.core.log.damage.holes import is_placeholder
-from minikafka.core.log.directory import missing_records_file
+from minikafka.core.log.directory import missing_records_marker_name
 from minikafka.core.log.log_memory import DamagedRecords
 from minikafka.core.metadata.metadata_records import decode_record
 from minikafka.core.quorum.batches import committed_batches
@@ -117,7 +117,7 @@ class InvariantObserver:
         ):
             partition_model.note_loss(self._id, 0, old.end)
         if losses and (disk := self._model.files.get(self._id)) is not None:
-            if disk.content(missing_records_file(log.name)):
+            if disk.content(missing_records_marker_name(log.name)):
                 partition_model.note_loss(
                     self._id, 0, chain.end
                 )  # as a follower, it starts again
@@ -289,7 +289,7 @@ class InvariantObserver:
         """Remove a replica that was reassigned. If it returns, it starts with an empty log."""
         self._forget_replica(self._model.partition(log))
 
-    def strays_deleted(self, names: Sequence[str]) -> None:
+    def stray_logs_deleted(self, names: Sequence[str]) -> None:
         """Remove replicas that were reassigned while the broker was down."""
         for partition_model in self._model.partitions.values():
             if partition_model.name in names:

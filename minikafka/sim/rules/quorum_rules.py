@@ -182,7 +182,7 @@ def _check_voters_change_one_at_a_time(replica: Replica) -> str | None:
         committed = replica.log.high_watermark
         if offset - leadership.epoch_start_offset <= 2 and voters == history.latest:
             continue  # the leader writes the unchanged voters with its first record
-        votes = history.latest.differs_by(voters)
+        votes = history.latest.count_differing_voters(voters)
         before = max(history.latest_offset, leadership.epoch_start_offset)
         if votes > 1 or committed <= before:
             return (
@@ -292,7 +292,7 @@ def _check_leaders_have_fetches_from_a_majority(answer: Answer) -> str | None:
     leadership = answer.broker.quorum.machine.leadership
     if leadership is None:
         return None
-    deadline_ms = leadership.quorum_deadline_ms()
+    deadline_ms = leadership.check_quorum_deadline_ms()
     # Use the last tick: a process that was paused has not run its timer yet.
     ticked_ms = answer.broker.quorum.ticked_ms
     if deadline_ms is not None and ticked_ms > deadline_ms:

@@ -17,7 +17,7 @@ from minikafka.core.base.ids import ZERO_ID, Offset, TopicPartition
 from minikafka.core.metadata.image import GROUP_RESOURCE
 from minikafka.core.shares.share_partition import RENEW
 from minikafka.core.shares.share_state_records import ShareKey
-from minikafka.core.wire.fetch import FINAL_EPOCH, next_epoch
+from minikafka.core.wire.fetch import FINAL_EPOCH, next_session_epoch
 from minikafka.core.wire.versions import ApiKey
 from minikafka.sim.model.share_model import CommittedSharePartition, Lease
 from minikafka.sim.rules.invariants import Answer, check
@@ -56,7 +56,7 @@ def _acquired_records(answer: Answer) -> Iterator[_AcquiredRecord]:
     ):
         return
     session = _find_session(answer, request.member_id)
-    if session is None or session.epoch != next_epoch(request.share_session_epoch):
+    if session is None or session.epoch != next_session_epoch(request.share_session_epoch):
         return  # the response goes to a closed connection
     for topic in answer.response.get("responses", ()):
         for partition in topic["partitions"]:

@@ -51,7 +51,7 @@ def test_normalization_ignores_the_order_of_aliases():
         parse(record(field("a", aliases=aliases))) for aliases in (["b", "c"], ["c", "b"])
     )
     assert one.text != other.text
-    assert one.normal_text == other.normal_text
+    assert one.normalized_text == other.normalized_text
 
 
 @pytest.mark.parametrize(
@@ -138,7 +138,9 @@ def test_referenced_avro_type_is_written_by_name_instead_of_inlined():
     text = record(field("home", "shop.Address"))
     schema = parse(text, {"shop.Address": address})
     assert '"type":"shop.Address"' in schema.text
-    assert parse(schema.whole_text).text == schema.whole_text
+    assert (
+        parse(schema.text_with_references_inlined).text == schema.text_with_references_inlined
+    )
     with pytest.raises(InvalidSchema, match=r"Undefined schema: shop\.Address"):
         parse(text)
 

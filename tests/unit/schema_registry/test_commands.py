@@ -189,7 +189,7 @@ def test_records_written_by_confluent_are_replayed():
     for key, value in records:
         if (record := decode_record(key, value, 5)) is not None:
             registry.state.replay(record)
-    assert registry.commands.config_in_scope("u")["compatibilityLevel"] == "FULL"
+    assert registry.commands.effective_config("u")["compatibilityLevel"] == "FULL"
     assert registry.state.subjects() == []
-    (schema,) = registry.state.versions("u", deleted=True)
+    (schema,) = registry.state.versions("u", include_deleted=True)
     assert (schema.id, schema.schema, schema.deleted, schema.ts) == (7, '"int"', True, 5)

@@ -170,9 +170,9 @@ def test_normalization_ignores_field_order_but_not_message_order():
         "int32 a = 1; .shop.Order b = 2 [deprecated = true, lazy = true]; reserved 7, 9;"
     )
     assert parse(one).text != parse(two).text
-    assert parse(one).normal_text == parse(two).normal_text
+    assert parse(one).normalized_text == parse(two).normalized_text
     first, second = "message A {}", "message B {}"
-    assert parse(first + second).normal_text != parse(second + first).normal_text
+    assert parse(first + second).normalized_text != parse(second + first).normalized_text
 
 
 def test_descriptor_preserves_defaults_extensions_and_tags():
@@ -206,7 +206,7 @@ def test_nested_message_keeps_its_index_after_a_map_entry():
         "CountsEntry",
         "Item",
     ]
-    assert sent.normal_text == parse(text).normal_text
+    assert sent.normalized_text == parse(text).normalized_text
     assert kinds(text, sent.text) == kinds(sent.text, text) == []
 
 

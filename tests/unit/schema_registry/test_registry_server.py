@@ -16,7 +16,7 @@ from minikafka.schema_registry.registry_server import (
     PausingThread,
     SchemaRegistryServer,
 )
-from minikafka.schema_registry.schema_limits import count_steps, counting_steps
+from minikafka.schema_registry.schema_limits import count_steps, enforce_step_limit
 from tests.support.both_worlds import simulated
 
 pytestmark = pytest.mark.realtime
@@ -111,7 +111,7 @@ async def test_event_loop_can_cancel_long_work_in_the_worker_thread():
         for number in itertools.count():
             if number == 100:
                 loop.call_soon_threadsafe(started.set)
-            with counting_steps():
+            with enforce_step_limit():
                 count_steps()
 
     was_collecting = gc.isenabled()

@@ -11,7 +11,7 @@ from hypothesis import strategies as st
 from minikafka.schema_registry.commands import RegistryCommands
 from minikafka.schema_registry.errors import RegistryError
 from minikafka.schema_registry.records import decode_record, encode_record
-from minikafka.schema_registry.routes import route_of
+from minikafka.schema_registry.routes import route_request
 from minikafka.schema_registry.state import RegistryState
 
 INT, LONG = {"schema": '"int"'}, {"schema": '"long"'}
@@ -35,7 +35,7 @@ class Api:
     def text(self, line, body=None):
         """Return the body of the response to a request such as "GET /subjects"."""
         method, url = line.split()
-        call = route_of(method, *url.partition("?")[::2])
+        call = route_request(method, *url.partition("?")[::2])
         decision = call._replace(body=json.dumps(body).encode()).decide(self._commands)
         for record in decision.records:
             self.state.replay(decode_record(*encode_record(record), 0))

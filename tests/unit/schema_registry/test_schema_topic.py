@@ -73,7 +73,7 @@ async def test_registry_state_follows_the_topic_after_a_snapshot_restore(saved: 
             await topic.append(mode_of(subject))
         await cluster.restore(snapshot)
         await topic.catch_up()
-        assert topic.state.scopes_with_setting("MODE") == list(saved)
+        assert topic.state.subjects_with_setting("MODE") == list(saved)
 
 
 async def test_registry_keeps_its_schemas_if_retention_deletes_all_records() -> None:
@@ -86,7 +86,7 @@ async def test_registry_keeps_its_schemas_if_retention_deletes_all_records() -> 
         assert (await cluster.client().list_offsets("_schemas", 0, -2)).offset == 1
         await topic.catch_up()
         await topic.append(mode_of("b"))
-        assert topic.state.scopes_with_setting("MODE") == ["a", "b"]
+        assert topic.state.subjects_with_setting("MODE") == ["a", "b"]
 
 
 def test_unresponsive_broker_causes_a_timeout_error() -> None:
@@ -103,6 +103,6 @@ def test_unresponsive_broker_causes_a_timeout_error() -> None:
             assert caught.value.code == 50002
         cluster.resume(1)
         await topic.append(mode_of("b"))
-        assert topic.state.scopes_with_setting("MODE") == ["a", "b"]
+        assert topic.state.subjects_with_setting("MODE") == ["a", "b"]
 
     simulated(body, brokers=1)

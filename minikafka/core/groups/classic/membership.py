@@ -33,7 +33,7 @@ from minikafka.core.groups.state.classic_group import (
 from minikafka.core.groups.state.group_table import NEW_MEMBER_JOIN_TIMEOUT_MS, GroupTable
 
 
-class _Join:
+class _JoinInProgress:
     """A JoinGroup request in progress: the command, its group, and the response to set."""
 
     def __init__(
@@ -115,8 +115,8 @@ def join_group(
             return NOTHING
         group = ClassicGroup(command.group_id, now.timestamp_ms)
         table.groups[command.group_id] = group
-    join = _Join(table, group, command, answer, now)
-    if not _has_room(table, group, command.member_id):
+    join = _JoinInProgress(table, group, command, answer, now)
+    if not _has_room_for_member(table, group, command.member_id):
         group.remove(command.member_id)
         table.timers.cancel(("heartbeat", group.group_id, command.member_id))
         decision = join.refuse(ErrorCode.GROUP_MAX_SIZE_REACHED, UNKNOWN_MEMBER)
@@ -127,7 +127,7 @@ def join_group(
     return _store_new_group(join) if created and not decision.records else decision
 
 
-def _store_new_group(join: _Join) -> Decision[None]:
+def _store_new_group(join: _JoinInProgress) -> Decision[None]:
     """Return the record of a new group, if joining did not write one."""
     table = join.table
     group = join.group
@@ -151,7 +151,7 @@ def _store_new_group(join: _Join) -> Decision[None]:
     return Decision((GroupMetadata(group.group_id, stored),), None, on_commit)
 
 
-def _has_room(table: GroupTable, group: ClassicGroup, member_id: str) -> bool:
+def _has_room_for_member(table: GroupTable, group: ClassicGroup, member_id: str) -> bool:
     """Return whether group.max.size permits the member (KIP-389).
 
     During a rebalance, only members that have joined again count. So the last members to join
@@ -167,7 +167,7 @@ def _has_room(table: GroupTable, group: ClassicGroup, member_id: str) -> bool:
     return member is not None or len(group.members) < limit
 
 
-def _join_new_member(join: _Join) -> Decision[None]:
+def _join_new_member(join: _JoinInProgress) -> Decision[None]:
     command = join.command
     group = join.group
     table = join.table
@@ -206,7 +206,7 @@ def _expire_pending_member(
     return NOTHING
 
 
-def _join_existing_member(join: _Join) -> Decision[None]:
+def _join_existing_member(join: _JoinInProgress) -> Decision[None]:
     command = join.command
     group = join.group
     member_id = command.member_id
@@ -226,7 +226,7 @@ def _join_existing_member(join: _Join) -> Decision[None]:
     return _rejoin(join, group.members[member_id])
 
 
-def _rejoin(join: _Join, member: ClassicGroupMember) -> Decision[None]:
+def _rejoin(join: _JoinInProgress, member: ClassicGroupMember) -> Decision[None]:
     """Respond to a member of the group: repeat the last response, or start a rebalance."""
     group = join.group
     same = member.protocols == join.command.protocols
@@ -251,7 +251,9 @@ def _rejoin(join: _Join, member: ClassicGroupMember) -> Decision[None]:
 # --- static members ----------------------------------------------------------------------
 
 
-def _replace_static_member(join: _Join, instance_id: str, new_id: str) -> Decision[None]:
+def _replace_static_member(
+    join: _JoinInProgress, instance_id: str, new_id: str
+) -> Decision[None]:
     """Give a static member that joins without its member id a new one (KIP-345).
 
     The new member id replaces the old id. In a stable group the member keeps the assignment,
@@ -279,7 +281,10 @@ def _replace_static_member(join: _Join, instance_id: str, new_id: str) -> Decisi
 
 
 def _store_replaced_static_member(
-    join: _Join, old: ClassicGroupMember, member: ClassicGroupMember, old_leader: str | None
+    join: _JoinInProgress,
+    old: ClassicGroupMember,
+    member: ClassicGroupMember,
+    old_leader: str | None,
 ) -> Decision[None]:
     group = join.group
     command = join.command
@@ -305,7 +310,7 @@ def _store_replaced_static_member(
 
 
 def _revert_static_replacement(
-    join: _Join,
+    join: _JoinInProgress,
     old: ClassicGroupMember,
     member: ClassicGroupMember,
     error: ErrorCode,
@@ -360,7 +365,7 @@ def leave_group(
         return Decision((), tuple(ErrorCode.UNKNOWN_MEMBER_ID for _ in command.members))
     if group.state is GroupState.DEAD:
         raise KafkaError(ErrorCode.COORDINATOR_NOT_AVAILABLE)
-    errors = tuple(_leave(table, group, member) for member in command.members)
+    errors = tuple(_remove_leaving_member(table, group, member) for member in command.members)
     if ErrorCode.NONE not in errors:
         return Decision((), errors)
     if group.state in (GroupState.STABLE, GroupState.COMPLETING_REBALANCE):
@@ -370,8 +375,10 @@ def leave_group(
     return Decision(decision.records, errors, decision.on_commit)
 
 
-def _leave(table: GroupTable, group: ClassicGroup, leaving: LeavingMember) -> ErrorCode:
-    member_id, instance_id = leaving
+def _remove_leaving_member(
+    table: GroupTable, group: ClassicGroup, leaving_member: LeavingMember
+) -> ErrorCode:
+    member_id, instance_id = leaving_member
     if member_id == UNKNOWN_MEMBER:
         # An administrator removes a static member by its instance id.
         static_member_id = (

@@ -45,8 +45,8 @@ def prepare_rebalance(table: GroupTable, group: ClassicGroup, now: Moment) -> De
     if initial:
         # Members tend to start together, and each would cause its own rebalance (KIP-134).
         delay_ms = table.limits.group_initial_rebalance_delay_ms
-        left_ms = max(group.rebalance_timeout_ms() - delay_ms, 0)
-        _schedule_initial_delay(table, group_id, delay_ms, left_ms, now)
+        remaining_ms = max(group.rebalance_timeout_ms() - delay_ms, 0)
+        _schedule_initial_delay(table, group_id, delay_ms, remaining_ms, now)
         return NOTHING
     if group.has_all_joined():
         return complete_join_phase(table, group, now)
@@ -55,26 +55,28 @@ def prepare_rebalance(table: GroupTable, group: ClassicGroup, now: Moment) -> De
 
 
 def _schedule_initial_delay(
-    table: GroupTable, group_id: str, delay_ms: int, left_ms: int, now: Moment
+    table: GroupTable, group_id: str, delay_ms: int, remaining_ms: int, now: Moment
 ) -> None:
-    def complete_or_extend_delay(then: Moment) -> Decision[None]:
+    def complete_or_extend_delay(fired_at: Moment) -> Decision[None]:
         group = table.groups.get(group_id)
         if group is None:
             return NOTHING
-        if not group.new_member_added or not left_ms:
-            return complete_join_phase(table, group, then)
+        if not group.new_member_added or not remaining_ms:
+            return complete_join_phase(table, group, fired_at)
         group.new_member_added = False
-        next_ms = min(table.limits.group_initial_rebalance_delay_ms, left_ms)
-        _schedule_initial_delay(table, group_id, next_ms, max(left_ms - delay_ms, 0), then)
+        next_ms = min(table.limits.group_initial_rebalance_delay_ms, remaining_ms)
+        _schedule_initial_delay(
+            table, group_id, next_ms, max(remaining_ms - delay_ms, 0), fired_at
+        )
         return NOTHING
 
     table.timers.schedule(("join", group_id), now.ms + delay_ms, complete_or_extend_delay)
 
 
 def _schedule_join_timeout(table: GroupTable, group: ClassicGroup, now: Moment) -> None:
-    def on_join_timeout(then: Moment) -> Decision[None]:
+    def on_join_timeout(fired_at: Moment) -> Decision[None]:
         current = table.groups.get(group.group_id)
-        return NOTHING if current is None else complete_join_phase(table, current, then)
+        return NOTHING if current is None else complete_join_phase(table, current, fired_at)
 
     deadline_ms = now.ms + group.rebalance_timeout_ms()
     table.timers.schedule(("join", group.group_id), deadline_ms, on_join_timeout)
@@ -148,7 +150,7 @@ def _schedule_sync_timeout(table: GroupTable, group: ClassicGroup, now: Moment) 
     group_id = group.group_id
     generation_id = group.generation_id
 
-    def expire(then: Moment) -> Decision[None]:
+    def expire(fired_at: Moment) -> Decision[None]:
         current = table.groups.get(group_id)
         if current is None or current.generation_id != generation_id:
             return NOTHING
@@ -160,7 +162,7 @@ def _schedule_sync_timeout(table: GroupTable, group: ClassicGroup, now: Moment) 
         for member_id in missing:
             current.remove(member_id)
             table.timers.cancel(("heartbeat", group_id, member_id))
-        return prepare_rebalance(table, current, then)
+        return prepare_rebalance(table, current, fired_at)
 
     deadline_ms = now.ms + group.rebalance_timeout_ms()
     table.timers.schedule(("sync", group_id), deadline_ms, expire)
@@ -208,12 +210,12 @@ def schedule_heartbeat_timeout(
     group_id = group.group_id
     member_id = member.member_id
 
-    def expire(then: Moment) -> Decision[None]:
+    def expire(fired_at: Moment) -> Decision[None]:
         current = table.groups.get(group_id)
         silent = None if current is None else current.members.get(member_id)
         if current is None or silent is None or silent.has_satisfied_heartbeat():
             return NOTHING
-        return remove_member(table, current, silent, then)
+        return remove_member(table, current, silent, fired_at)
 
     deadline_ms = now.ms + (member.session_timeout_ms if timeout_ms is None else timeout_ms)
     table.timers.schedule(("heartbeat", group_id, member_id), deadline_ms, expire)

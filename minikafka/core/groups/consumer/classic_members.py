@@ -13,10 +13,10 @@ from msgspec.structs import replace
 from minikafka.core.base.decisions import NOTHING, Decision, Moment
 from minikafka.core.base.deferred import Deferred
 from minikafka.core.base.errors import ErrorCode, KafkaError
-from minikafka.core.groups.consumer.consumer_change import Change, join_static_member
+from minikafka.core.groups.consumer.consumer_change import MemberUpdate, join_static_member
 from minikafka.core.groups.embedded_protocol import (
     Subscription,
-    assignment_bytes,
+    encode_assignment,
     read_subscription,
 )
 from minikafka.core.groups.fencing import (
@@ -94,9 +94,9 @@ def _join(
     downgrades = (
         holder is not None
         and holder.classic is None
-        and may_downgrade(table, group, (holder.member_id,), joining=1)
+        and may_downgrade(table, group, (holder.member_id,), joining_count=1)
     )
-    change = Change(table, group, member, updated, records, now, command.may_describe)
+    change = MemberUpdate(table, group, member, updated, records, now, command.may_describe)
     owned = partitions_by_topic_id(subscription.owned, table.topics)
     rebalances = downgrades and group.assignment_epoch < change.maybe_bump_group_epoch()
     if not downgrades:
@@ -106,16 +106,16 @@ def _join(
     if downgrades and holder is not None:
         records += downgrade_records(table, group, (), now, (holder.member_id, updated))
 
-    def on_commit(error: ErrorCode, then: Moment) -> None:
+    def on_commit(error: ErrorCode, committed_at: Moment) -> None:
         if error is not ErrorCode.NONE:
             answer.set(JoinAnswer(error, UNKNOWN_MEMBER))
             return
         table.timers.cancel((_JOIN, group.group_id, updated.member_id))
         if downgrades:
-            resume_downgraded_group(table, group.group_id, then, rebalances=rebalances)
+            resume_downgraded_group(table, group.group_id, committed_at, rebalances=rebalances)
         else:
-            schedule_session_timeout(table, group, updated, then)
-            deadline_ms = then.ms + updated.rebalance_timeout_ms
+            schedule_session_timeout(table, group, updated, committed_at)
+            deadline_ms = committed_at.ms + updated.rebalance_timeout_ms
             schedule_fencing(table, _SYNC, group.group_id, updated.member_id, deadline_ms)
         answer.set(
             JoinAnswer(
@@ -138,7 +138,9 @@ def _get_or_create_member(
     if instance_id is None:
         return group.members.get(member_id) or ConsumerMember(member_id)
     if command.member_id == UNKNOWN_MEMBER:
-        return join_static_member(group, member_id, instance_id, records, speaks_classic=True)
+        return join_static_member(
+            group, member_id, instance_id, records, uses_classic_protocol=True
+        )
     return group.member(member_id, instance_id)
 
 
@@ -223,16 +225,16 @@ def sync_classic_member(
         answer.set(SyncAnswer(refusal.code))
         return NOTHING
 
-    def on_commit(error: ErrorCode, then: Moment) -> None:
+    def on_commit(error: ErrorCode, committed_at: Moment) -> None:
         if error is not ErrorCode.NONE:
             answer.set(SyncAnswer(error))
             return
         table.timers.cancel((_SYNC, group.group_id, member.member_id))
-        schedule_session_timeout(table, group, member, then)
+        schedule_session_timeout(table, group, member, committed_at)
         assert member.classic is not None
         subscription = read_subscription(member.classic.protocols[0][1])
         version = 0 if subscription is None else subscription.version
-        assignment = assignment_bytes(
+        assignment = encode_assignment(
             version, partitions_by_topic_name(member.assigned, table.topics).items()
         )
         answer.set(

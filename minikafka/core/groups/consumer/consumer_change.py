@@ -39,7 +39,7 @@ from minikafka.core.groups.assignors import (
 )
 from minikafka.core.groups.consumer.regex_subscriptions import (
     ExpressionChange,
-    update_expressions,
+    update_regex_subscriptions,
 )
 from minikafka.core.groups.fencing import update_rebalance_timeout
 from minikafka.core.groups.records.consumer_group_records import (
@@ -82,7 +82,7 @@ def reconcile(
         KafkaError: FENCED_MEMBER_EPOCH if a newer release wrote the state of the member. It has to
             join again.
     """
-    step = _Step(member, target_epoch, target, is_owned, owned)
+    step = _ReconciliationStep(member, target_epoch, target, is_owned, owned)
     if member.state is MemberState.STABLE and member.epoch == target_epoch:
         return (
             member
@@ -107,7 +107,7 @@ def reconcile(
     return step.compute_next_assignment(member.epoch)
 
 
-class _Step:
+class _ReconciliationStep:
     """Computes the next state of one member on the way to its target assignment."""
 
     def __init__(
@@ -155,7 +155,9 @@ class _Step:
                 revoked, topic_id, [number for number in current if number not in wanted]
             )
             missing = [number for number in wanted if number not in current]
-            released = [number for number in missing if self._is_free(topic_id, number)]
+            released = [
+                number for number in missing if self._is_partition_unowned(topic_id, number)
+            ]
             waits = waits or len(released) < len(missing)
             _put_if_not_empty(free, topic_id, released)
         # Revocation comes first, so reaching an epoch proves that the member has given up
@@ -210,10 +212,10 @@ class _Step:
             },
         )
 
-    def _is_free(self, topic_id: TopicId, number: int) -> bool:
+    def _is_partition_unowned(self, topic_id: TopicId, partition_index: int) -> bool:
         """Return whether a partition has no owner, or is one that this member has just revoked."""
         revoked = self._member.pending_revocation.get(topic_id, ())
-        return number in revoked or not self._is_owned(topic_id, number)
+        return partition_index in revoked or not self._is_owned(topic_id, partition_index)
 
     def _assignment_epochs(self, partitions: Partitions) -> dict[tuple[TopicId, int], int]:
         known = self._member.assignment_epochs
@@ -221,10 +223,10 @@ class _Step:
 
 
 def _put_if_not_empty(
-    into: dict[TopicId, tuple[int, ...]], topic_id: TopicId, numbers: list[int]
+    into: dict[TopicId, tuple[int, ...]], topic_id: TopicId, partition_indexes: list[int]
 ) -> None:
-    if numbers:
-        into[topic_id] = tuple(numbers)
+    if partition_indexes:
+        into[topic_id] = tuple(partition_indexes)
 
 
 def _merge_partitions(first: Partitions, second: Partitions) -> Partitions:
@@ -243,30 +245,30 @@ ASSIGNORS: Mapping[str, Assignor] = MappingProxyType(
 def compute_target_assignment(
     group: ConsumerGroup,
     epoch: int,
-    changed: ConsumerMember,
+    changed_member: ConsumerMember,
     topics: Topics,
     assignor: str,
     timestamp_ms: int,
 ) -> tuple[list[ConsumerRecord], Partitions]:
-    """Return the records of a new target assignment, and the target of `changed`.
+    """Return the records of a new target assignment, and the target of `changed_member`.
 
     Args:
         epoch: the group epoch of the assignment.
-        changed: the new or changed member, which can replace a static one.
+        changed_member: the new or changed member, which can replace a static one.
     """
-    replaced = group.static_member(changed.instance_id)
+    replaced = group.static_member(changed_member.instance_id)
     members: dict[str, ConsumerMember] = {}
     for member_id, member in group.members.items():
         if replaced is not None and member_id == replaced.member_id:
-            members[changed.member_id] = changed
-        elif member_id != changed.member_id:
+            members[changed_member.member_id] = changed_member
+        elif member_id != changed_member.member_id:
             members[member_id] = member
         else:
-            members[member_id] = changed
-    members[changed.member_id] = changed
+            members[member_id] = changed_member
+    members[changed_member.member_id] = changed_member
     former = {member_id: group.targets.get(member_id, NO_PARTITIONS) for member_id in members}
     if replaced is not None:
-        former[changed.member_id] = group.targets.get(replaced.member_id, NO_PARTITIONS)
+        former[changed_member.member_id] = group.targets.get(replaced.member_id, NO_PARTITIONS)
     targets = ASSIGNORS[assignor](_build_group_spec(group, members, former, topics))
     records: list[ConsumerRecord] = []
     for member_id in members:
@@ -274,7 +276,7 @@ def compute_target_assignment(
         if target != group.targets.get(member_id):
             records.append(TargetAssignment(group.group_id, member_id, target))
     records.append(TargetEpoch(group.group_id, StoredTarget(epoch, timestamp_ms)))
-    return records, targets.get(changed.member_id, NO_PARTITIONS)
+    return records, targets.get(changed_member.member_id, NO_PARTITIONS)
 
 
 def _build_group_spec(
@@ -303,7 +305,7 @@ def join_static_member(
     instance_id: str,
     records: list[GroupRecord],
     *,
-    speaks_classic: bool = False,
+    uses_classic_protocol: bool = False,
 ) -> ConsumerMember:
     """Return a static member that joins, possibly in place of its old member id (KIP-345).
 
@@ -314,7 +316,7 @@ def join_static_member(
     holder = group.static_member(instance_id)
     if holder is None:
         return group.members.get(member_id, ConsumerMember(member_id))
-    if not speaks_classic and holder.classic is None:
+    if not uses_classic_protocol and holder.classic is None:
         holder.check_instance_id_released(member_id)
     group_id = group.group_id
     member = replace(holder, member_id=member_id, epoch=0, previous_epoch=0)
@@ -326,7 +328,7 @@ def join_static_member(
     return member
 
 
-class Change:
+class MemberUpdate:
     """Applies one member's request to its group, and adds the resulting records to `records`."""
 
     def __init__(
@@ -358,7 +360,7 @@ class Change:
         updated = self._updated
         table = self._table
         epoch = self.maybe_bump_group_epoch()
-        interval_ms = table.times_of(group.group_id).assignment_interval_ms
+        interval_ms = table.timeouts_of(group.group_id).assignment_interval_ms
         timestamp_ms = self._now.timestamp_ms
         if epoch <= group.assignment_epoch or not group.may_assign(interval_ms, timestamp_ms):
             return self.reconcile_to_current_target(owned)
@@ -377,9 +379,9 @@ class Change:
         return self._reconcile_member(group.assignment_epoch, target, owned)
 
     def _select_assignor(
-        self, former: ConsumerMember | None = None, updated: ConsumerMember | None = None
+        self, old_member: ConsumerMember | None = None, new_member: ConsumerMember | None = None
     ) -> str:
-        preferred = self._group.preferred_assignor(former, updated)
+        preferred = self._group.preferred_assignor(old_member, new_member)
         return preferred or self._table.limits.consumer.assignors[0]
 
     def maybe_bump_group_epoch(self) -> int:
@@ -391,7 +393,7 @@ class Change:
         if updated != member:
             self._records.append(updated.metadata_record(group.group_id))
             topics_changed = updated.topic_names != member.topic_names
-        expression = update_expressions(
+        expression = update_regex_subscriptions(
             self._table, group, member, updated, self._records, self._now, self._may_describe
         )
         self._resubscribes = topics_changed or expression is not ExpressionChange.NONE

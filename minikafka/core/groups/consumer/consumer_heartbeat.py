@@ -14,7 +14,7 @@ from msgspec.structs import replace
 from minikafka.core.base.decisions import Decision, Moment
 from minikafka.core.base.errors import ErrorCode, KafkaError, invalid_request
 from minikafka.core.groups.assignable_topics import Partitions
-from minikafka.core.groups.consumer.consumer_change import Change, join_static_member
+from minikafka.core.groups.consumer.consumer_change import MemberUpdate, join_static_member
 from minikafka.core.groups.fencing import (
     fence_members,
     schedule_member_timeouts,
@@ -27,12 +27,12 @@ from minikafka.core.groups.group_commands import (
     ConsumerHeartbeat,
     ConsumerHeartbeatAnswer,
 )
-from minikafka.core.groups.group_migration import upgrade
+from minikafka.core.groups.group_migration import upgrade_to_consumer_group
 from minikafka.core.groups.records.group_records import GroupMetadata, GroupRecord
 from minikafka.core.groups.state.classic_group import GroupState
 from minikafka.core.groups.state.consumer_group import ConsumerGroup, ConsumerMember
 from minikafka.core.groups.state.group_table import GroupTable
-from minikafka.core.groups.state.modern_group import check_ids
+from minikafka.core.groups.state.modern_group import check_ids_not_empty
 
 
 def consumer_heartbeat(
@@ -47,23 +47,23 @@ def consumer_heartbeat(
     """
     check_heartbeat(command, table.limits.consumer.assignors)
     if command.member_epoch in (LEAVE_EPOCH, LEAVE_STATIC_EPOCH):
-        return _leave(table, command, now)
-    joins = command.member_epoch == JOIN_EPOCH
+        return _leave_group(table, command, now)
+    is_joining = command.member_epoch == JOIN_EPOCH
     records: list[GroupRecord] = []
-    group = _get_or_create_group(table, command.group_id, joins, records, now)
+    group = _get_or_create_group(table, command.group_id, is_joining, records, now)
     limit = table.limits.consumer.max_size
     group.check_max_size(command.member_id, command.instance_id, limit)
     member_id = command.member_id or table.new_uuid()
-    if not joins:
+    if not is_joining:
         member = group.member(member_id, command.instance_id)
-        owns_no_more = _owns_only_assigned(command.owned, member.assigned)
-        group.check_epoch(member, command.member_epoch, owns_no_more=owns_no_more)
+        owns_only_assigned = _owns_only_assigned(command.owned, member.assigned)
+        group.check_epoch(member, command.member_epoch, owns_only_assigned=owns_only_assigned)
     elif command.instance_id is None:
         member = group.members.get(member_id, ConsumerMember(member_id))
     else:
         member = join_static_member(group, member_id, command.instance_id, records)
     changed = _with_heartbeat_settings(member, command)
-    change = Change(table, group, member, changed, records, now, command.may_describe)
+    change = MemberUpdate(table, group, member, changed, records, now, command.may_describe)
     updated = change.update_and_reconcile(command.owned)
     schedule_session_timeout(table, group, updated, now)
     # A member sends a full request when it joins, or when it may have missed a response.
@@ -71,7 +71,7 @@ def consumer_heartbeat(
     answer = ConsumerHeartbeatAnswer(
         updated.member_id,
         updated.epoch,
-        table.times_of(group.group_id).heartbeat_interval_ms,
+        table.timeouts_of(group.group_id).heartbeat_interval_ms,
         updated.assigned if sends_assignment else None,
     )
     return Decision(tuple(records), answer)
@@ -86,7 +86,7 @@ def check_heartbeat(command: ConsumerHeartbeat, assignors: Sequence[str]) -> Non
     epoch = command.member_epoch
     needs_id = command.makes_own_id or epoch > 0 or epoch == LEAVE_EPOCH
     member_id = command.member_id if needs_id else None
-    check_ids(member_id, command.group_id, command.instance_id, command.rack_id)
+    check_ids_not_empty(member_id, command.group_id, command.instance_id, command.rack_id)
     if epoch == JOIN_EPOCH:
         _check_join_request(command)
     elif epoch == LEAVE_STATIC_EPOCH and command.instance_id is None:
@@ -114,7 +114,7 @@ def _check_join_request(command: ConsumerHeartbeat) -> None:
         )
 
 
-def _leave(
+def _leave_group(
     table: GroupTable, command: ConsumerHeartbeat, now: Moment
 ) -> Decision[ConsumerHeartbeatAnswer]:
     """Remove a member. A static member can also leave temporarily, and return within its session."""
@@ -132,17 +132,17 @@ def _leave(
 
 
 def _get_or_create_group(
-    table: GroupTable, group_id: str, joins: bool, records: list[GroupRecord], now: Moment
+    table: GroupTable, group_id: str, is_joining: bool, records: list[GroupRecord], now: Moment
 ) -> ConsumerGroup:
     """Return the group. If it does not exist, create it. If it is a classic group, convert it."""
     group = table.consumers.get(group_id)
     if group is not None:
         return group
     classic = table.groups.get(group_id)
-    if not joins or table.modern_group(group_id) is not None:
+    if not is_joining or table.modern_group(group_id) is not None:
         raise table.not_found_error(group_id, "consumer", "Consumer group")
     if classic is not None and classic.state is not GroupState.EMPTY:
-        converted = upgrade(table, classic, records)
+        converted = upgrade_to_consumer_group(table, classic, records)
         schedule_member_timeouts(table, converted, now)
         return converted
     if classic is not None:

@@ -39,7 +39,7 @@ class ExpressionChange(Enum):
     """The member's topics change now."""
 
 
-def check_expression(regex: str) -> None:
+def check_subscription_regex(regex: str) -> None:
     """Raise KafkaError INVALID_REGULAR_EXPRESSION if the expression is invalid."""
     try:
         compile_regex(regex)
@@ -71,7 +71,7 @@ def resolve(
     return resolved
 
 
-def update_expressions(
+def update_regex_subscriptions(
     table: GroupTable,
     group: ConsumerGroup,
     member: ConsumerMember,
@@ -96,7 +96,7 @@ def update_expressions(
             records.append(RegularExpression(group.group_id, member.regex, None))
         if updated.regex:
             if updated.regex not in before:
-                check_expression(updated.regex)
+                check_subscription_regex(updated.regex)
                 needs_refresh = True
             elif updated.regex in group.expressions:
                 change = ExpressionChange.RESOLVED
@@ -105,11 +105,11 @@ def update_expressions(
     if not (needs_refresh or before):
         return change
     key = ("regex", group.group_id)
-    if table.timers.is_set(key) or not _may_refresh(group, now):
+    if table.timers.is_set(key) or not _may_refresh_regexes(group, now):
         return change
     after = group.regexes((member,), (updated,))
     last = min((expression.version for expression in group.expressions.values()), default=-1)
-    age_ms = now.timestamp_ms - _resolved_at_ms(group)
+    age_ms = now.timestamp_ms - _regexes_resolved_at_ms(group)
     needs_refresh = (
         needs_refresh
         or len(after) != len(group.expressions)
@@ -121,14 +121,14 @@ def update_expressions(
     return change
 
 
-def _resolved_at_ms(group: ConsumerGroup) -> int:
+def _regexes_resolved_at_ms(group: ConsumerGroup) -> int:
     return max(
         (expression.timestamp_ms for expression in group.expressions.values()), default=-1
     )
 
 
-def _may_refresh(group: ConsumerGroup, now: Moment) -> bool:
-    last_ms = _resolved_at_ms(group)
+def _may_refresh_regexes(group: ConsumerGroup, now: Moment) -> bool:
+    last_ms = _regexes_resolved_at_ms(group)
     return last_ms < 0 or now.timestamp_ms > last_ms + REFRESH_INTERVAL_MIN_MS
 
 
@@ -139,14 +139,14 @@ def _schedule_refresh(
     now: Moment,
     may_describe: Callable[[str], bool] | None,
 ) -> None:
-    def refresh(then: Moment) -> Decision[None]:
+    def refresh_regexes(fired_at: Moment) -> Decision[None]:
         group = table.consumers.get(group_id)
         if group is None:
             return NOTHING
-        resolved = resolve(regexes, table.topics, then.timestamp_ms, may_describe)
+        resolved = resolve(regexes, table.topics, fired_at.timestamp_ms, may_describe)
         return _store_resolved_expressions(table, group, resolved)
 
-    table.timers.schedule(("regex", group_id), now.ms, refresh)
+    table.timers.schedule(("regex", group_id), now.ms, refresh_regexes)
 
 
 def _store_resolved_expressions(

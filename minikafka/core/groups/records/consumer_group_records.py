@@ -19,7 +19,7 @@ from minikafka.core.groups.records.record_parts import (
     STRINGS,
     TARGET,
     TARGET_EPOCH,
-    Numbered,
+    PartitionsWithEpochs,
     RecordLayout,
     RecordOfGroup,
     RecordOfMember,
@@ -153,7 +153,9 @@ def _assignment_to_fields(value: StoredAssignment) -> tuple[object, ...]:
     default = max(value.epoch, 0)
     assigned, revoked = (
         [
-            Numbered(topic_id, numbers, [known.get((topic_id, n), default) for n in numbers])
+            PartitionsWithEpochs(
+                topic_id, numbers, [known.get((topic_id, n), default) for n in numbers]
+            )
             for topic_id, numbers in partitions.items()
         ]
         for partitions in (value.assigned, value.pending_revocation)

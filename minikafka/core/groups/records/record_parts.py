@@ -85,7 +85,7 @@ class RecordLayout(NamedTuple):
         return self.record(*names, self.codec.read(reader))
 
 
-class Numbered(NamedTuple):
+class PartitionsWithEpochs(NamedTuple):
     """The partition numbers of a topic or a subtopology, and the epoch in which each was assigned."""
 
     key: Any
@@ -100,9 +100,11 @@ class Numbered(NamedTuple):
 
 
 def partitions_with_epochs_codec(key: FieldCodec) -> FieldCodec:
-    """Return the codec of an array of `Numbered`."""
+    """Return the codec of an array of `PartitionsWithEpochs`."""
     epochs = TaggedField(0, array_of(INT, null_is_empty=True))
-    return array_of(struct_of(Numbered, key=key, numbers=array_of(INT), epochs=epochs))
+    return array_of(
+        struct_of(PartitionsWithEpochs, key=key, numbers=array_of(INT), epochs=epochs)
+    )
 
 
 STRINGS = array_of(STRING)

@@ -15,7 +15,7 @@ from msgspec import Struct
 from minikafka.core.groups.records.record_parts import (
     STRINGS,
     TARGET_EPOCH,
-    Numbered,
+    PartitionsWithEpochs,
     RecordLayout,
     RecordOfGroup,
     RecordOfMember,
@@ -76,7 +76,7 @@ class AssignedTasks(Struct, frozen=True):
 NO_TASKS = AssignedTasks()
 
 
-def by_subtopology(tasks: Iterable[TaskId]) -> dict[str, tuple[int, ...]]:
+def partitions_by_subtopology(tasks: Iterable[TaskId]) -> dict[str, tuple[int, ...]]:
     """Return the partition numbers of each subtopology, both ascending."""
     partitions: dict[str, list[int]] = {}
     for subtopology_id, partition in sorted(tasks):
@@ -228,11 +228,16 @@ StreamsRecord: TypeAlias = (
 # --- encoding ----------------------------------------------------------------------------
 
 
-def _tasks_to_fields(tasks: Iterable[TaskId]) -> list[Numbered]:
-    return [Numbered(key, numbers) for key, numbers in by_subtopology(tasks).items()]
+def _tasks_to_fields(tasks: Iterable[TaskId]) -> list[PartitionsWithEpochs]:
+    return [
+        PartitionsWithEpochs(key, numbers)
+        for key, numbers in partitions_by_subtopology(tasks).items()
+    ]
 
 
-def _tasks_from_fields(subtopologies: Iterable[Numbered], epoch: int = 0) -> dict[TaskId, int]:
+def _tasks_from_fields(
+    subtopologies: Iterable[PartitionsWithEpochs], epoch: int = 0
+) -> dict[TaskId, int]:
     """Return tasks with their epochs, which are `epoch` if the record does not have them."""
     tasks: dict[TaskId, int] = {}
     for subtopology in subtopologies:
@@ -244,8 +249,10 @@ def _tasks_from_fields(subtopologies: Iterable[Numbered], epoch: int = 0) -> dic
 
 def _assigned_tasks_to_fields(tasks: AssignedTasks) -> tuple[object, ...]:
     active = [
-        Numbered(key, numbers, [tasks.active[TaskId(key, number)] for number in numbers])
-        for key, numbers in by_subtopology(tasks.active).items()
+        PartitionsWithEpochs(
+            key, numbers, [tasks.active[TaskId(key, number)] for number in numbers]
+        )
+        for key, numbers in partitions_by_subtopology(tasks.active).items()
     ]
     return active, tasks.standby, tasks.warmup
 

@@ -41,7 +41,7 @@ from minikafka.core.groups.records.share_group_records import (
 )
 from minikafka.core.groups.share.share_state import initialize_missing_state
 from minikafka.core.groups.state.group_table import GroupTable
-from minikafka.core.groups.state.modern_group import check_ids
+from minikafka.core.groups.state.modern_group import check_ids_not_empty
 from minikafka.core.groups.state.share_group import ShareGroup, ShareMember
 
 
@@ -55,8 +55,8 @@ def share_heartbeat(
             UNKNOWN_MEMBER_ID, FENCED_MEMBER_EPOCH.
     """
     check_share_heartbeat(command)
-    joins = command.member_epoch == JOIN_EPOCH
-    group = _get_or_create_group(table, command.group_id, joins)
+    is_joining = command.member_epoch == JOIN_EPOCH
+    group = _get_or_create_group(table, command.group_id, is_joining)
     if command.member_epoch == LEAVE_EPOCH:
         member = group.member(command.member_id)
         answer = ShareHeartbeatAnswer(member.member_id, LEAVE_EPOCH)
@@ -64,44 +64,46 @@ def share_heartbeat(
     group.check_max_size(command.member_id, None, table.limits.share.max_size)
     known = group.members.get(command.member_id)
     member = known or (
-        ShareMember(command.member_id) if joins else group.member(command.member_id)
+        ShareMember(command.member_id) if is_joining else group.member(command.member_id)
     )
     _check_epoch(member, command.member_epoch)
-    updated = _with_heartbeat_settings(member, command)
+    updated_member = _with_heartbeat_settings(member, command)
     records: list[ShareGroupRecord] = []
     epoch = _maybe_bump_group_epoch(
-        table, group, member, updated, records, is_new=known is None
+        table, group, member, updated_member, records, is_new=known is None
     )
-    updated = _reconcile_member(table, group, epoch, updated, records, now)
-    schedule_session_timeout(table, group, updated, now)
+    updated_member = _reconcile_member(table, group, epoch, updated_member, records, now)
+    schedule_session_timeout(table, group, updated_member, now)
     sends_assignment = (
-        joins or command.topic_names is not None or member.assigned != updated.assigned
+        is_joining
+        or command.topic_names is not None
+        or member.assigned != updated_member.assigned
     )
     answer = ShareHeartbeatAnswer(
-        updated.member_id,
-        updated.epoch,
-        table.share_times_of(group.group_id).heartbeat_interval_ms,
-        updated.assigned if sends_assignment else None,
+        updated_member.member_id,
+        updated_member.epoch,
+        table.share_timeouts_of(group.group_id).heartbeat_interval_ms,
+        updated_member.assigned if sends_assignment else None,
         epoch,
-        initialize_missing_state(table, group, updated, records, now),
+        initialize_missing_state(table, group, updated_member, records, now),
     )
     return Decision(tuple(records), answer)
 
 
 def check_share_heartbeat(command: ShareHeartbeat) -> None:
     """Raise KafkaError INVALID_REQUEST if a field is invalid, independent of the group."""
-    check_ids(command.member_id, command.group_id, None, command.rack_id)
+    check_ids_not_empty(command.member_id, command.group_id, None, command.rack_id)
     if command.member_epoch == JOIN_EPOCH and not command.topic_names:
         raise invalid_request("SubscribedTopicNames must be set in first request.")
     if command.member_epoch < LEAVE_EPOCH:
         raise invalid_request("MemberEpoch is invalid.")
 
 
-def _get_or_create_group(table: GroupTable, group_id: str, joins: bool) -> ShareGroup:
+def _get_or_create_group(table: GroupTable, group_id: str, is_joining: bool) -> ShareGroup:
     group = table.shares.get(group_id)
     if group is not None:
         return group
-    if table.has_group(group_id) or not joins:
+    if table.has_group(group_id) or not is_joining:
         raise table.not_found_error(group_id, "share", "Share group")
     return ShareGroup(group_id)
 
@@ -143,7 +145,7 @@ def _maybe_bump_group_epoch(
     table: GroupTable,
     group: ShareGroup,
     member: ShareMember,
-    updated: ShareMember,
+    updated_member: ShareMember,
     records: list[ShareGroupRecord],
     *,
     is_new: bool,
@@ -153,12 +155,12 @@ def _maybe_bump_group_epoch(
         table, group
     )
     bump = is_new or pending
-    if is_new or updated != member:
-        records.append(updated.metadata_record(group.group_id))
-        bump = bump or updated.topic_names != member.topic_names
+    if is_new or updated_member != member:
+        records.append(updated_member.metadata_record(group.group_id))
+        bump = bump or updated_member.topic_names != member.topic_names
     if not bump and not group.has_stale_metadata:
         return group.epoch
-    metadata_hash = group_hash(table.topics, group.subscribed_topics(updated))
+    metadata_hash = group_hash(table.topics, group.subscribed_topics(updated_member))
     epoch = group.epoch
     if bump or metadata_hash != group.metadata_hash:
         epoch += 1
@@ -183,7 +185,7 @@ def _reconcile_member(
     table: GroupTable,
     group: ShareGroup,
     epoch: int,
-    updated: ShareMember,
+    updated_member: ShareMember,
     records: list[ShareGroupRecord],
     now: Moment,
 ) -> ShareMember:
@@ -193,21 +195,23 @@ def _reconcile_member(
         epoch: the group epoch. A new target assignment is computed if the last one is older, but
             at most once in `group.share.assignment.interval.ms` (KIP-1263).
     """
-    interval_ms = table.share_times_of(group.group_id).assignment_interval_ms
+    interval_ms = table.share_timeouts_of(group.group_id).assignment_interval_ms
     if epoch > group.assignment_epoch and group.may_assign(interval_ms, now.timestamp_ms):
         target_epoch = epoch
-        target = _compute_target_assignment(table, group, epoch, updated, records, now)
+        target = _compute_target_assignment(table, group, epoch, updated_member, records, now)
     else:
         target_epoch = group.assignment_epoch
-        target = group.targets.get(updated.member_id, NO_PARTITIONS)
-    if epoch == group.epoch and updated.epoch == target_epoch:
-        return updated
-    subscribed = table.topics.ids(updated.topic_names)
+        target = group.targets.get(updated_member.member_id, NO_PARTITIONS)
+    if epoch == group.epoch and updated_member.epoch == target_epoch:
+        return updated_member
+    subscribed = table.topics.ids(updated_member.topic_names)
     assigned = {topic_id: target[topic_id] for topic_id in target if topic_id in subscribed}
-    reconciled = replace(updated, assigned=assigned)
-    if updated.epoch != target_epoch:
-        reconciled = replace(reconciled, epoch=target_epoch, previous_epoch=updated.epoch)
-    if reconciled != updated:
+    reconciled = replace(updated_member, assigned=assigned)
+    if updated_member.epoch != target_epoch:
+        reconciled = replace(
+            reconciled, epoch=target_epoch, previous_epoch=updated_member.epoch
+        )
+    if reconciled != updated_member:
         records.append(reconciled.assignment_record(group.group_id))
     return reconciled
 
@@ -216,12 +220,15 @@ def _compute_target_assignment(
     table: GroupTable,
     group: ShareGroup,
     epoch: int,
-    updated: ShareMember,
+    updated_member: ShareMember,
     records: list[ShareGroupRecord],
     now: Moment,
 ) -> Partitions:
-    """Add the records of a new target assignment, and return the target of `updated`."""
-    members: Mapping[str, ShareMember] = {**group.members, updated.member_id: updated}
+    """Add the records of a new target assignment, and return the target of `updated_member`."""
+    members: Mapping[str, ShareMember] = {
+        **group.members,
+        updated_member.member_id: updated_member,
+    }
     specs = {
         member_id: MemberSpec(
             table.topics.ids(member.topic_names), group.targets.get(member_id, NO_PARTITIONS)
@@ -236,4 +243,4 @@ def _compute_target_assignment(
             records.append(ShareTargetAssignment(group.group_id, member_id, target))
     target_epoch = StoredTarget(epoch, now.timestamp_ms)
     records.append(ShareTargetEpoch(group.group_id, target_epoch))
-    return targets[updated.member_id]
+    return targets[updated_member.member_id]

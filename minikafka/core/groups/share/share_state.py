@@ -87,7 +87,7 @@ def begin_alter_offsets(
     return Decision((_initializing_state_record(group, partitions, names),), group.epoch)
 
 
-def begin_deletion(
+def begin_state_deletion(
     table: GroupTable, group_id: str, topic_ids: Sequence[TopicId]
 ) -> Decision[Partitions]:
     """Stop assigning the partitions of these topics, and return those whose state must be deleted.
@@ -111,7 +111,7 @@ def begin_deletion(
     return Decision(records, to_delete)
 
 
-def end_deletion(
+def end_state_deletion(
     table: GroupTable, group_id: str, topic_ids: Sequence[TopicId]
 ) -> Decision[None]:
     """Store that the share state of these topics is deleted."""
@@ -129,7 +129,7 @@ def end_deletion(
 def initialize_missing_state(
     table: GroupTable,
     group: ShareGroup,
-    updated: ShareMember,
+    updated_member: ShareMember,
     records: list[ShareGroupRecord],
     now: Moment,
 ) -> Partitions:
@@ -145,7 +145,7 @@ def initialize_missing_state(
     )
     missing: list[tuple[TopicId, list[int]]] = []
     names: dict[TopicId, str] = {}
-    for topic_id in table.topics.ids(group.subscribed_topics(updated)):
+    for topic_id in table.topics.ids(group.subscribed_topics(updated_member)):
         topic = table.topics.by_id[topic_id]
         known = covered.get(topic_id, ())
         missing.append((topic_id, [n for n in range(topic.partition_count) if n not in known]))

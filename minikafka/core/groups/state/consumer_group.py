@@ -243,63 +243,65 @@ class ConsumerGroup(ModernGroup[ConsumerMember, Partitions]):
 
     def subscribed_topics(
         self,
-        former: Sequence[ConsumerMember] = (),
-        updated: Sequence[ConsumerMember] = (),
+        old_member: Sequence[ConsumerMember] = (),
+        new_member: Sequence[ConsumerMember] = (),
         expressions: Mapping[str, StoredExpression] | None = None,
     ) -> dict[str, None]:
         """Return the names of all topics that members subscribe to.
 
         Args:
-            former: members that change or leave.
-            updated: the new state of the changed members, and new members.
+            old_member: members that change or leave.
+            new_member: the new state of the changed members, and new members.
             expressions: resolved expressions to use instead of the group's.
         """
         known = self.expressions if expressions is None else expressions
         counts = _counts_after_change(
             self._topics,
-            (name for member in former for name in member.topic_names),
-            (name for member in updated for name in member.topic_names),
+            (name for member in old_member for name in member.topic_names),
+            (name for member in new_member for name in member.topic_names),
         )
         names = dict.fromkeys(counts)
-        for regex in self.regexes(former, updated):
+        for regex in self.regexes(old_member, new_member):
             expression = known.get(regex)
             if expression is not None:
                 names.update(dict.fromkeys(expression.topics))
         return names
 
     def regexes(
-        self, former: Sequence[ConsumerMember] = (), updated: Sequence[ConsumerMember] = ()
+        self,
+        old_member: Sequence[ConsumerMember] = (),
+        new_member: Sequence[ConsumerMember] = (),
     ) -> Mapping[str, int]:
         """Return the regular expressions, and the number of members that use each.
 
         The arguments are as for `subscribed_topics`.
         """
-        if not former and not updated:
+        if not old_member and not new_member:
             return self._regexes
         return _counts_after_change(
             self._regexes,
-            (member.regex for member in former if member.regex),
-            (member.regex for member in updated if member.regex),
+            (member.regex for member in old_member if member.regex),
+            (member.regex for member in new_member if member.regex),
         )
 
     def preferred_assignor(
-        self, former: ConsumerMember | None = None, updated: ConsumerMember | None = None
+        self, old_member: ConsumerMember | None = None, new_member: ConsumerMember | None = None
     ) -> str | None:
         """Return the assignor that most members name, or None. In a tie, the first one wins.
 
         Args:
-            former: a member that changes to `updated`.
+            old_member: a member that changes to `new_member`.
         """
         votes = _counts_after_change(
             self._assignors,
             (
                 member.server_assignor
-                for member in (former,)
+                for member in (old_member,)
                 if member and member.server_assignor
             ),
             (
                 member.server_assignor
-                for member in (updated,)
+                for member in (new_member,)
                 if member and member.server_assignor
             ),
         )
@@ -311,7 +313,7 @@ class ConsumerGroup(ModernGroup[ConsumerMember, Partitions]):
         member_epoch: int,
         offsets: Sequence[OffsetToCommit],
         *,
-        speaks_epochs: bool,
+        supports_member_epochs: bool,
     ) -> None:
         """Permit commits of members, and any commit while there are no members (G3).
 
@@ -325,8 +327,10 @@ class ConsumerGroup(ModernGroup[ConsumerMember, Partitions]):
         if member_epoch < 0 and not self.members:
             return
         member = self.member(member_id)
-        speaks_epochs = speaks_epochs or member.classic is not None
-        self._check_commit_epoch(member, member_epoch, speaks_epochs=speaks_epochs)
+        supports_member_epochs = supports_member_epochs or member.classic is not None
+        self._check_commit_epoch(
+            member, member_epoch, supports_member_epochs=supports_member_epochs
+        )
         if member_epoch < member.epoch:
             _check_assignment_epochs(member, member_epoch, offsets)
 
@@ -419,12 +423,16 @@ class ConsumerGroup(ModernGroup[ConsumerMember, Partitions]):
                 del self.owners[pair]
 
     def fencing_records(
-        self, gone: Sequence[str], topics: Topics
+        self, fenced_member_ids: Sequence[str], topics: Topics
     ) -> tuple[ConsumerRecord, ...]:
         """Return the records that remove members, and begin the next epoch."""
         group_id = self.group_id
-        members = [self.members[member_id] for member_id in gone]
-        records = [record for member_id in gone for record in self.member_tombstones(member_id)]
+        members = [self.members[member_id] for member_id in fenced_member_ids]
+        records = [
+            record
+            for member_id in fenced_member_ids
+            for record in self.member_tombstones(member_id)
+        ]
         left = self.regexes(members)
         records += [
             RegularExpression(group_id, regex, None)
@@ -435,7 +443,7 @@ class ConsumerGroup(ModernGroup[ConsumerMember, Partitions]):
             self.epoch + 1, group_hash(topics, self.subscribed_topics(members))
         )
         records.append(GroupEpoch(group_id, stored))
-        if len(gone) == len(self.members):
+        if len(fenced_member_ids) == len(self.members):
             # The next member need not wait for `group.consumer.assignment.interval.ms`.
             records.append(TargetEpoch(group_id, StoredTarget(stored.epoch)))
         return tuple(records)
@@ -492,17 +500,17 @@ def _add_to_counts(counts: dict[str, int], keys: Iterable[str], change: int) -> 
 
 
 def _counts_after_change(
-    counts: dict[str, int], former: Iterable[str], updated: Iterable[str]
+    counts: dict[str, int], removed_keys: Iterable[str], added_keys: Iterable[str]
 ) -> dict[str, int]:
     """Return counts without the former keys, and with the updated ones."""
     changed = dict(counts)
-    _add_to_counts(changed, updated, 1)
-    _add_to_counts(changed, former, -1)
+    _add_to_counts(changed, added_keys, 1)
+    _add_to_counts(changed, removed_keys, -1)
     return changed
 
 
 def _check_assignment_epochs(
-    member: ConsumerMember, received: int, offsets: Sequence[OffsetToCommit]
+    member: ConsumerMember, received_epoch: int, offsets: Sequence[OffsetToCommit]
 ) -> None:
     code, name = member.epoch_error
     for offset in offsets:
@@ -513,9 +521,9 @@ def _check_assignment_epochs(
                 code, f"Partition {partition} is not assigned or pending revocation for member."
             )
         # Another member may have owned the partition in between, and committed a later offset.
-        if received < since:
+        if received_epoch < since:
             raise KafkaError(
                 code,
-                f"Received {name} {received} is older than assignment epoch {since} for "
+                f"Received {name} {received_epoch} is older than assignment epoch {since} for "
                 f"partition {partition}.",
             )

@@ -64,7 +64,7 @@ class StreamsSettings(Struct, frozen=True):
         return tuple(configs)
 
 
-class GroupTimes(Struct, frozen=True):
+class GroupTimeouts(Struct, frozen=True):
     """The intervals of one group.
 
     `share` has those of a share group, and `streams` all configs of a streams group. The other
@@ -73,12 +73,12 @@ class GroupTimes(Struct, frozen=True):
 
     session_timeout_ms: int
     heartbeat_interval_ms: int
-    share: GroupTimes | None = None
+    share: GroupTimeouts | None = None
     streams: StreamsSettings | None = None
     assignment_interval_ms: int = 0
 
     @classmethod
-    def of(cls, broker: BrokerConfig, overrides: Mapping[str, str]) -> GroupTimes:
+    def of(cls, broker: BrokerConfig, overrides: Mapping[str, str]) -> GroupTimeouts:
         """Return the timeouts of a group with configs of its own."""
         values = resolve_group_config(broker, overrides)
 

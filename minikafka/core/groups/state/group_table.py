@@ -14,7 +14,7 @@ from minikafka.core.groups.state.classic_group import ClassicGroup
 from minikafka.core.groups.state.consumer_group import ConsumerGroup
 from minikafka.core.groups.state.group_limits import (
     GroupLimits,
-    GroupTimes,
+    GroupTimeouts,
     ShareGroupLimits,
     StreamsSettings,
 )
@@ -52,9 +52,9 @@ class GroupTable:
         self.streams: dict[str, StreamsGroup] = {}
         self.share_asked_ms: dict[str, int] = {}
         self.topics: Topics = NO_TOPICS
-        self.times: Mapping[str, GroupTimes] = {}
+        self.times: Mapping[str, GroupTimeouts] = {}
         consumer = limits.consumer
-        self.default_times = GroupTimes(
+        self.default_times = GroupTimeouts(
             consumer.session_timeout_ms,
             consumer.heartbeat_interval_ms,
             assignment_interval_ms=consumer.assignment_interval_ms,
@@ -63,23 +63,23 @@ class GroupTable:
         self._seeds = seeds
 
     @cached_property
-    def _member_ids(self) -> Generator:
+    def _member_id_generator(self) -> Generator:
         # Made for the first member: a broker has many partitions without any.
         return self._seeds.generator("member-ids")
 
     def new_member_id(self, name: str) -> str:
         """Return a new member id that begins with a client id or an instance id."""
-        return f"{name}-{random_id(self._member_ids)}"
+        return f"{name}-{random_id(self._member_id_generator)}"
 
     def new_uuid(self) -> str:
         """Return a new id for a member of a consumer group."""
-        return short_id(random_id(self._member_ids))
+        return short_id(random_id(self._member_id_generator))
 
-    def times_of(self, group_id: str) -> GroupTimes:
+    def timeouts_of(self, group_id: str) -> GroupTimeouts:
         """Return the intervals of a consumer group: its own configs, or the broker's."""
         return self.times.get(group_id, self.default_times)
 
-    def share_times_of(self, group_id: str) -> GroupTimes | ShareGroupLimits:
+    def share_timeouts_of(self, group_id: str) -> GroupTimeouts | ShareGroupLimits:
         """Return the intervals of a share group: its own configs, or the broker's."""
         own = self.times.get(group_id)
         return self.limits.share if own is None or own.share is None else own.share
@@ -92,10 +92,10 @@ class GroupTable:
     def session_timeout_ms(self, group: HeartbeatGroup) -> int:
         """Return the session timeout of the members that use the group's own protocol."""
         if isinstance(group, ShareGroup):
-            return self.share_times_of(group.group_id).session_timeout_ms
+            return self.share_timeouts_of(group.group_id).session_timeout_ms
         if isinstance(group, StreamsGroup):
             return self.streams_settings(group.group_id).session_timeout_ms
-        return self.times_of(group.group_id).session_timeout_ms
+        return self.timeouts_of(group.group_id).session_timeout_ms
 
     def modern_group(self, group_id: str) -> HeartbeatGroup | None:
         """Return a consumer group, share group or streams group, or None."""

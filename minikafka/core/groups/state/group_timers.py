@@ -45,32 +45,34 @@ class Timers:
             if not decision.records:
                 return decision
 
-            def on_commit(error: ErrorCode, then: Moment) -> None:
+            def on_commit(error: ErrorCode, committed_at: Moment) -> None:
                 again = error is not ErrorCode.NONE and not self.is_set(key)
                 if decision.on_commit is not None:
-                    decision.on_commit(error, then)
+                    decision.on_commit(error, committed_at)
                 if again:
-                    self.schedule_until_committed(key, then.ms + RETRY_MS, action)
+                    self.schedule_until_committed(key, committed_at.ms + RETRY_MS, action)
 
             replays = decision.replays or decision.on_commit is None
             return Decision(decision.records, None, on_commit, replays)
 
         self.schedule(key, deadline_ms, run_with_retry)
 
-    def make_due_now(self, chosen: Callable[[TimerKey], bool], now_ms: int) -> None:
+    def make_due_now(self, is_key_selected: Callable[[TimerKey], bool], now_ms: int) -> None:
         """Set the deadlines of the chosen keys to now."""
         for key, (_, _, action) in tuple(self._set.items()):
-            if chosen(key):
+            if is_key_selected(key):
                 self.schedule(key, now_ms, action)
 
-    def postpone(self, ms: int, should_postpone: Callable[[TimerKey], bool], since: int) -> int:
-        """Delay the selected deadlines by `ms` if their sequence number is above `since`.
+    def postpone(
+        self, delay_ms: int, should_postpone: Callable[[TimerKey], bool], after_sequence: int
+    ) -> int:
+        """Delay the selected deadlines by `delay_ms` if their sequence number is above `after_sequence`.
 
         Return the sequence number of the last deadline that was set.
         """
         for key, (deadline_ms, number, action) in self._set.items():
-            if number > since and should_postpone(key):
-                self._set[key] = (deadline_ms + ms, number, action)
+            if number > after_sequence and should_postpone(key):
+                self._set[key] = (deadline_ms + delay_ms, number, action)
         self._rebuild_heap()
         return self._count
 

@@ -158,16 +158,16 @@ class ModernGroup(ABC, Generic[M, T]):
                 f"The {self.KIND} group has reached its maximum capacity of {size_max} members.",
             )
 
-    def check_epoch(self, member: M, epoch: int, *, owns_no_more: bool) -> None:
+    def check_epoch(self, member: M, epoch: int, *, owns_only_assigned: bool) -> None:
         """Raise KafkaError FENCED_MEMBER_EPOCH unless the member joins or sends its current epoch.
 
         Args:
-            owns_no_more: the member reports nothing outside its assignment. Then its previous epoch
+            owns_only_assigned: the member reports nothing outside its assignment. Then its previous epoch
                 is valid, because it did not receive the response with the new one.
         """
         behind = epoch < member.epoch
         if epoch in (JOIN_EPOCH, member.epoch) or (
-            behind and epoch == member.previous_epoch and owns_no_more
+            behind and epoch == member.previous_epoch and owns_only_assigned
         ):
             return
         raise KafkaError(
@@ -195,19 +195,21 @@ class ModernGroup(ABC, Generic[M, T]):
                 f"{member.epoch}.",
             )
 
-    def _check_commit_epoch(self, member: M, received: int, *, speaks_epochs: bool) -> None:
+    def _check_commit_epoch(
+        self, member: M, received_epoch: int, *, supports_member_epochs: bool
+    ) -> None:
         """Reject an OffsetCommit in a version without member epochs, or from a future epoch."""
-        if not speaks_epochs:
+        if not supports_member_epochs:
             raise KafkaError(
                 ErrorCode.UNSUPPORTED_VERSION,
                 f"OffsetCommit version 9 or above must be used by members using the {self.KIND} "
                 "group protocol",
             )
-        if received > member.epoch:
+        if received_epoch > member.epoch:
             code, name = member.epoch_error
             raise KafkaError(
                 code,
-                f"Received {name} {received} is newer than current member epoch {member.epoch}.",
+                f"Received {name} {received_epoch} is newer than current member epoch {member.epoch}.",
             )
 
     # --- the log ---------------------------------------------------------------------------
@@ -217,7 +219,7 @@ class ModernGroup(ABC, Generic[M, T]):
         """Apply a record of this type of group."""
 
     @property
-    def is_cleared(self) -> bool:
+    def is_ready_for_tombstone(self) -> bool:
         """True if the members and the target assignment are deleted, so the group can be too."""
         return not self.members and not self.targets and self.assignment_epoch == -1
 
@@ -265,7 +267,7 @@ class ModernGroup(ABC, Generic[M, T]):
             assert self.members[member_id].instance_id == instance_id
 
 
-def replay_record(kind: type[G], groups: dict[str, G], record: Any) -> None:
+def replay_record(group_class: type[G], groups: dict[str, G], record: Any) -> None:
     """Apply a record to `groups`. The first record creates the group, and its tombstone deletes it.
 
     Tombstones of missing groups and members are ignored.
@@ -274,16 +276,16 @@ def replay_record(kind: type[G], groups: dict[str, G], record: Any) -> None:
     if group is None:
         if record.value is None:
             return
-        group = groups[record.group_id] = kind(record.group_id)
-    if not isinstance(record, kind.EPOCH_RECORD) or record.value is not None:
+        group = groups[record.group_id] = group_class(record.group_id)
+    if not isinstance(record, group_class.EPOCH_RECORD) or record.value is not None:
         group.replay(record)
-    elif group.is_cleared:
+    elif group.is_ready_for_tombstone:
         del groups[group.group_id]
     else:
         raise BrokerBug(f"group {group.group_id} is deleted, but not empty")
 
 
-def check_ids(
+def check_ids_not_empty(
     member_id: str | None, group_id: str, instance_id: str | None, rack_id: str | None
 ) -> None:
     """Raise KafkaError INVALID_REQUEST if an id of a heartbeat is empty. None is not checked."""

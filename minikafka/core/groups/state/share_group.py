@@ -79,21 +79,21 @@ class ShareGroup(ModernGroup[ShareMember, Partitions]):
         return "Stable" if self.members else "Empty"
 
     def subscribed_topics(
-        self, changed: ShareMember | None = None, gone: Sequence[str] = ()
+        self, changed_member: ShareMember | None = None, removed_member_ids: Sequence[str] = ()
     ) -> dict[str, None]:
         """Return the names of all topics that members subscribe to.
 
         Args:
-            changed: a new member, or one that replaces the member with its id.
-            gone: the ids of members to leave out.
+            changed_member: a new member, or one that replaces the member with its id.
+            removed_member_ids: the ids of members to leave out.
         """
         members = {
             member_id: member
             for member_id, member in self.members.items()
-            if member_id not in gone
+            if member_id not in removed_member_ids
         }
-        if changed is not None:
-            members[changed.member_id] = changed
+        if changed_member is not None:
+            members[changed_member.member_id] = changed_member
         return dict.fromkeys(name for member in members.values() for name in member.topic_names)
 
     def target_partitions(self) -> Partitions:
@@ -133,7 +133,7 @@ class ShareGroup(ModernGroup[ShareMember, Partitions]):
                 self.state = StoredStatePartitions() if state is None else state
 
     @property
-    def is_cleared(self) -> bool:
+    def is_ready_for_tombstone(self) -> bool:
         """See `ModernGroup`. Only the members must go first."""
         return not self.members
 
@@ -154,15 +154,20 @@ class ShareGroup(ModernGroup[ShareMember, Partitions]):
         )
 
     def fencing_records(
-        self, gone: Sequence[str], topics: Topics
+        self, fenced_member_ids: Sequence[str], topics: Topics
     ) -> tuple[ShareGroupRecord, ...]:
         """Return the records that remove members, and begin the next epoch."""
         stored = StoredEpoch(
-            self.epoch + 1, group_hash(topics, self.subscribed_topics(gone=gone))
+            self.epoch + 1,
+            group_hash(topics, self.subscribed_topics(removed_member_ids=fenced_member_ids)),
         )
-        records = [record for member_id in gone for record in self.member_tombstones(member_id)]
+        records = [
+            record
+            for member_id in fenced_member_ids
+            for record in self.member_tombstones(member_id)
+        ]
         records.append(ShareEpoch(self.group_id, stored))
-        if len(gone) == len(self.members):
+        if len(fenced_member_ids) == len(self.members):
             # The next member need not wait for `group.share.assignment.interval.ms`.
             records.append(ShareTargetEpoch(self.group_id, StoredTarget(stored.epoch)))
         return tuple(records)

@@ -257,7 +257,7 @@ class StreamsGroup(ModernGroup[StreamsMember, TargetTasks]):
         member_epoch: int,
         partitions: Iterable[tuple[str, int]],
         *,
-        speaks_epochs: bool,
+        supports_member_epochs: bool,
     ) -> None:
         """Permit commits of members in their epoch, and any commit while there are no members.
 
@@ -270,13 +270,15 @@ class StreamsGroup(ModernGroup[StreamsMember, TargetTasks]):
         if member_epoch < 0 and not self.members:
             return
         member = self.member(member_id)
-        self._check_commit_epoch(member, member_epoch, speaks_epochs=speaks_epochs)
+        self._check_commit_epoch(
+            member, member_epoch, supports_member_epochs=supports_member_epochs
+        )
         if member_epoch < member.epoch:
             for topic, partition in partitions:
                 self._check_task_assignment_epoch(member, member_epoch, topic, partition)
 
     def _check_task_assignment_epoch(
-        self, member: StreamsMember, received: int, topic: str, partition: int
+        self, member: StreamsMember, received_epoch: int, topic: str, partition: int
     ) -> None:
         reader = self._subtopology_of_topic(topic)
         if reader is None:
@@ -289,9 +291,9 @@ class StreamsGroup(ModernGroup[StreamsMember, TargetTasks]):
             raise _stale_epoch_error(
                 f"Task {name} is not assigned or pending revocation for member."
             )
-        if received < since:
+        if received_epoch < since:
             raise _stale_epoch_error(
-                f"Received member epoch {received} is older than assignment epoch {since} for "
+                f"Received member epoch {received_epoch} is older than assignment epoch {since} for "
                 f"task {name}."
             )
 
@@ -362,13 +364,19 @@ class StreamsGroup(ModernGroup[StreamsMember, TargetTasks]):
                 for task in held:
                     processes.get(task, set()).discard(member.process_id)
 
-    def fencing_records(self, gone: Sequence[str], topics: Topics) -> tuple[StreamsRecord, ...]:
+    def fencing_records(
+        self, fenced_member_ids: Sequence[str], topics: Topics
+    ) -> tuple[StreamsRecord, ...]:
         """Return the records that remove members, and begin the next epoch with the same topics."""
         group_id = self.group_id
         epoch = self.epoch + 1
-        records = [record for member_id in gone for record in self.member_tombstones(member_id)]
+        records = [
+            record
+            for member_id in fenced_member_ids
+            for record in self.member_tombstones(member_id)
+        ]
         records.append(StreamsGroupEpoch(group_id, replace(self.stored, epoch=epoch)))
-        if len(gone) == len(self.members):
+        if len(fenced_member_ids) == len(self.members):
             records.append(StreamsTargetEpoch(group_id, StoredTarget(epoch)))
         return tuple(records)
 

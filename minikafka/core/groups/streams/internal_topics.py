@@ -163,14 +163,16 @@ class _PartitionCounts:
         return counts
 
     def _max_source_partition_count(
-        self, part: Subtopology, counts: Mapping[str, int]
+        self, subtopology: Subtopology, counts: Mapping[str, int]
     ) -> int | None:
         known = [
             counts[topic.name]
-            for topic in part.repartition_source_topics
+            for topic in subtopology.repartition_source_topics
             if topic.name in counts
         ]
-        known += [self._topics.by_name[name].partition_count for name in part.source_topics]
+        known += [
+            self._topics.by_name[name].partition_count for name in subtopology.source_topics
+        ]
         return max(known, default=None)
 
     # --- joins -----------------------------------------------------------------------------
@@ -191,20 +193,26 @@ class _PartitionCounts:
                 self._decided |= self._copartitioned_counts(counts, fixed, internal)
 
     def _copartitioned_counts(
-        self, counts: dict[str, int], fixed: Mapping[str, None], internal: Mapping[str, None]
+        self,
+        counts: dict[str, int],
+        fixed_count_topics: Mapping[str, None],
+        internal_topics: Mapping[str, None],
     ) -> dict[str, int]:
-        internal_counts = {name: count for name, count in counts.items() if name in internal}
-        others = {name: count for name, count in counts.items() if name not in internal}
+        internal_counts = {
+            name: count for name, count in counts.items() if name in internal_topics
+        }
+        others = {name: count for name, count in counts.items() if name not in internal_topics}
         if others:
             count = _require_equal_partition_counts(others, others)
-        elif fixed:
+        elif fixed_count_topics:
             count = _require_equal_partition_counts(
-                {name: self._partition_count(name) or 0 for name in fixed}, internal_counts
+                {name: self._partition_count(name) or 0 for name in fixed_count_topics},
+                internal_counts,
             )
         else:
             count = max(internal_counts.values(), default=0)
         for name, actual in internal_counts.items():
-            if name in fixed and actual != count:
+            if name in fixed_count_topics and actual != count:
                 raise _UnfitTopicsError(
                     f"Number of partitions [{actual}] of repartition topic [{name}] doesn't "
                     f"match number of partitions [{count}] of the source topic."

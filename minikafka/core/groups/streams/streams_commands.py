@@ -19,7 +19,7 @@ from minikafka.core.groups.records.streams_group_records import (
     TaskId,
     Topology,
 )
-from minikafka.core.groups.state.modern_group import check_ids
+from minikafka.core.groups.state.modern_group import check_ids_not_empty
 from minikafka.core.groups.state.streams_group import (
     ConfiguredTopology,
     GroupStatus,
@@ -103,7 +103,9 @@ def check_streams_heartbeat(command: StreamsHeartbeat) -> None:
         subtopology.source_topic_regex for subtopology in topology.subtopologies
     ):
         raise invalid_request("Regular expressions for source topics are not supported yet.")
-    check_ids(command.member_id, command.group_id, command.instance_id, command.rack_id)
+    check_ids_not_empty(
+        command.member_id, command.group_id, command.instance_id, command.rack_id
+    )
     if command.member_epoch == JOIN_EPOCH:
         _check_join_request(command)
         return

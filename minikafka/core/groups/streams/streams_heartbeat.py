@@ -37,7 +37,7 @@ from minikafka.core.groups.records.streams_group_records import (
     TargetTasks,
     TaskId,
     Topology,
-    by_subtopology,
+    partitions_by_subtopology,
 )
 from minikafka.core.groups.state.classic_group import GroupState
 from minikafka.core.groups.state.group_limits import StreamsSettings
@@ -152,19 +152,21 @@ class _HeartbeatHandler:
         group = self._group
         command = self._command
         member = self._get_or_create_member()
-        updated = self._with_heartbeat_settings(member)
-        changed = updated != member
+        updated_member = self._with_heartbeat_settings(member)
+        changed = updated_member != member
         if changed:
-            self._records.append(updated.metadata_record(group.group_id))
+            self._records.append(updated_member.metadata_record(group.group_id))
             # A static member that returns unchanged keeps its tasks.
-            changed = command.instance_id is None or _change_affects_assignment(member, updated)
-        topology = self._get_or_initialize_topology(updated)
+            changed = command.instance_id is None or _change_affects_assignment(
+                member, updated_member
+            )
+        topology = self._get_or_initialize_topology(updated_member)
         configured, metadata_hash = self._configure_topology(topology)
         check_tasks(configured, command.owned)
         self._update_task_offsets()
         epoch = self._maybe_bump_group_epoch(configured, metadata_hash, changed)
-        target_epoch, target = self._update_target_assignment(epoch, configured, updated)
-        reconciled = self._reconcile_member(updated, target_epoch, target)
+        target_epoch, target = self._update_target_assignment(epoch, configured, updated_member)
+        reconciled = self._reconcile_member(updated_member, target_epoch, target)
         if command.shuts_down:
             group.request_shutdown(command.member_id)
         schedule_session_timeout(self._table, group, reconciled, self._now)
@@ -183,20 +185,20 @@ class _HeartbeatHandler:
                 return self._replace_static_member(holder)
             return group.members.get(member_id, StreamsMember(member_id))
         member = group.member(member_id, instance_id)
-        owns_no_more = _owns_only_assigned(command.owned, member)
-        group.check_epoch(member, command.member_epoch, owns_no_more=owns_no_more)
+        owns_only_assigned = _owns_only_assigned(command.owned, member)
+        group.check_epoch(member, command.member_epoch, owns_only_assigned=owns_only_assigned)
         return member
 
-    def _replace_static_member(self, holder: StreamsMember) -> StreamsMember:
+    def _replace_static_member(self, old_member: StreamsMember) -> StreamsMember:
         """Return a static member that joins in place of its old member id (KIP-345)."""
         group = self._group
         member_id = self._command.member_id
-        holder.check_instance_id_released(member_id)
-        if holder.member_id != member_id:
-            self.replaced_id = holder.member_id
-        member = replace(holder, member_id=member_id, epoch=0, previous_epoch=0)
-        target = group.targets.get(holder.member_id, _NO_TARGET)
-        self._records += group.member_tombstones(holder.member_id)
+        old_member.check_instance_id_released(member_id)
+        if old_member.member_id != member_id:
+            self.replaced_id = old_member.member_id
+        member = replace(old_member, member_id=member_id, epoch=0, previous_epoch=0)
+        target = group.targets.get(old_member.member_id, _NO_TARGET)
+        self._records += group.member_tombstones(old_member.member_id)
         self._records.append(member.metadata_record(group.group_id))
         self._records.append(StreamsTargetAssignment(group.group_id, member_id, target))
         self._records.append(member.assignment_record(group.group_id))
@@ -236,7 +238,7 @@ class _HeartbeatHandler:
 
     # --- the topology ----------------------------------------------------------------------
 
-    def _get_or_initialize_topology(self, updated: StreamsMember) -> Topology:
+    def _get_or_initialize_topology(self, updated_member: StreamsMember) -> Topology:
         """Return the topology of the group. The first member sets it."""
         given = self._command.topology
         known = self._group.topology
@@ -256,10 +258,10 @@ class _HeartbeatHandler:
             raise KafkaError(
                 ErrorCode.INVALID_REQUEST, "Topology updates are not supported yet."
             )
-        if updated.topology_epoch < known.epoch:
+        if updated_member.topology_epoch < known.epoch:
             self._add_status(
                 StatusCode.STALE_TOPOLOGY,
-                f"The member's topology epoch {updated.topology_epoch} is behind the group's "
+                f"The member's topology epoch {updated_member.topology_epoch} is behind the group's "
                 f"topology epoch {known.epoch}.",
             )
         return known
@@ -303,7 +305,7 @@ class _HeartbeatHandler:
         return epoch
 
     def _update_target_assignment(
-        self, epoch: int, configured: ConfiguredTopology, updated: StreamsMember
+        self, epoch: int, configured: ConfiguredTopology, updated_member: StreamsMember
     ) -> tuple[int, TargetTasks]:
         """Return the epoch of the target assignment, and the member's part of it."""
         group = self._group
@@ -320,7 +322,7 @@ class _HeartbeatHandler:
             text = "Assignment delayed due to the configured initial rebalance delay."
             self._add_status(StatusCode.ASSIGNMENT_DELAYED, text)
             return group.assignment_epoch, _NO_TARGET
-        former = group.targets.get(self.replaced_id or updated.member_id, _NO_TARGET)
+        former = group.targets.get(self.replaced_id or updated_member.member_id, _NO_TARGET)
         if group.assignment_epoch >= epoch:
             return group.assignment_epoch, former
         if not group.may_assign(settings.assignment_interval_ms, now.timestamp_ms):
@@ -329,28 +331,28 @@ class _HeartbeatHandler:
             return group.assignment_epoch, former
         members = dict(group.members)
         members.pop(self.replaced_id or "", None)
-        members[updated.member_id] = updated
+        members[updated_member.member_id] = updated_member
         targets = _compute_target_assignment(group, members, configured, settings)
         for member_id, target in targets.items():
             held = group.targets.get(member_id)
-            if self.replaced_id is not None and member_id == updated.member_id:
+            if self.replaced_id is not None and member_id == updated_member.member_id:
                 held = former
             if target != held:
                 self._records.append(StreamsTargetAssignment(group.group_id, member_id, target))
         stored = StoredTarget(epoch, now.timestamp_ms)
         self._records.append(StreamsTargetEpoch(group.group_id, stored))
-        return epoch, targets[updated.member_id]
+        return epoch, targets[updated_member.member_id]
 
     def _reconcile_member(
-        self, updated: StreamsMember, target_epoch: int, target: TargetTasks
+        self, updated_member: StreamsMember, target_epoch: int, target: TargetTasks
     ) -> StreamsMember:
         group = self._group
-        if updated.is_reconciled_to(target_epoch):
-            return updated
+        if updated_member.is_reconciled_to(target_epoch):
+            return updated_member
         owned = self._command.owned
-        reconciled = reconcile_tasks(group, updated, target_epoch, target, owned)
-        if reconciled == updated:
-            return updated
+        reconciled = reconcile_tasks(group, updated_member, target_epoch, target, owned)
+        if reconciled == updated_member:
+            return updated_member
         self._records.append(reconciled.assignment_record(group.group_id))
         update_rebalance_timeout(self._table, group.group_id, reconciled, self._now)
         return reconciled
@@ -358,38 +360,45 @@ class _HeartbeatHandler:
     # --- the response ----------------------------------------------------------------------
 
     def _build_answer(
-        self, member: StreamsMember, updated: StreamsMember, configured: ConfiguredTopology
+        self,
+        member: StreamsMember,
+        updated_member: StreamsMember,
+        configured: ConfiguredTopology,
     ) -> StreamsHeartbeatAnswer:
         group = self._group
         command = self._command
         settings = self._settings
-        moved = member.assigned != updated.assigned
-        if member.endpoint != updated.endpoint or (moved and updated.endpoint is not None):
+        moved = member.assigned != updated_member.assigned
+        if member.endpoint != updated_member.endpoint or (
+            moved and updated_member.endpoint is not None
+        ):
             group.endpoint_epoch += 1
         endpoints = None
         if group.endpoint_epoch != command.endpoint_epoch:
             shown = [
                 other
                 for member_id, other in group.members.items()
-                if member_id not in (updated.member_id, self.replaced_id)
+                if member_id not in (updated_member.member_id, self.replaced_id)
             ]
-            endpoints = _endpoint_partitions((*shown, updated), configured, self._table.topics)
-        self._add_group_statuses(updated, configured)
+            endpoints = _endpoint_partitions(
+                (*shown, updated_member), configured, self._table.topics
+            )
+        self._add_group_statuses(updated_member, configured)
         return StreamsHeartbeatAnswer(
-            updated.member_id,
-            updated.epoch,
+            updated_member.member_id,
+            updated_member.epoch,
             settings.heartbeat_interval_ms,
             settings.task_offset_interval_ms,
             settings.acceptable_recovery_lag,
             tuple(self._statuses),
-            updated.assigned if self._joins or moved else None,
+            updated_member.assigned if self._joins or moved else None,
             group.endpoint_epoch if group.group_id in self._table.streams else 0,
             endpoints,
             configured.missing,
         )
 
     def _add_group_statuses(
-        self, updated: StreamsMember, configured: ConfiguredTopology
+        self, updated_member: StreamsMember, configured: ConfiguredTopology
     ) -> None:
         if configured.problem is not None:
             self._statuses.append(configured.problem)
@@ -400,7 +409,7 @@ class _HeartbeatHandler:
                 f"Streams group member {requester} encountered a fatal error and requested a "
                 "shutdown for the entire application.",
             )
-        names = [name for name, _ in updated.tags]
+        names = [name for name, _ in updated_member.tags]
         absent = [tag for tag in self._settings.rack_tags if tag not in names]
         if absent and self._command.gets_tag_status:
             self._add_status(
@@ -428,7 +437,7 @@ def _endpoint_partitions(
 
     def partitions(tasks: Iterable[TaskId]) -> Sequence[tuple[str, tuple[int, ...]]]:
         by_topic = []
-        for subtopology_id, numbers in by_subtopology(tasks).items():
+        for subtopology_id, numbers in partitions_by_subtopology(tasks).items():
             subtopology = (configured.subtopologies or {}).get(subtopology_id)
             for name in () if subtopology is None else subtopology.source.sources:
                 topic = topics.by_name.get(name)
@@ -449,18 +458,21 @@ def _endpoint_partitions(
     )
 
 
-def _topologies_equal(given: Topology, known: Topology) -> bool:
+def _topologies_equal(requested_topology: Topology, stored_topology: Topology) -> bool:
     """Return whether two topologies are equal, in whatever order their parts are."""
-    parts = {subtopology.subtopology_id: subtopology for subtopology in given.subtopologies}
-    return given.epoch == known.epoch and parts == {
-        subtopology.subtopology_id: subtopology for subtopology in known.subtopologies
+    parts = {
+        subtopology.subtopology_id: subtopology
+        for subtopology in requested_topology.subtopologies
+    }
+    return requested_topology.epoch == stored_topology.epoch and parts == {
+        subtopology.subtopology_id: subtopology for subtopology in stored_topology.subtopologies
     }
 
 
-def _change_affects_assignment(member: StreamsMember, updated: StreamsMember) -> bool:
+def _change_affects_assignment(member: StreamsMember, updated_member: StreamsMember) -> bool:
     """Return whether the change of a static member can affect the assignment."""
     names = ("topology_epoch", "rack_id", "tags", "process_id")
-    return any(getattr(member, name) != getattr(updated, name) for name in names)
+    return any(getattr(member, name) != getattr(updated_member, name) for name in names)
 
 
 def _compute_target_assignment(
@@ -497,7 +509,7 @@ def _schedule_first_assignment(
 ) -> None:
     """Compute the first assignment of a new group after more members had time to join."""
 
-    def assign(then: Moment) -> Decision[None]:
+    def compute_first_assignment(fired_at: Moment) -> Decision[None]:
         group = table.streams.get(group_id)
         if group is None or not group.members or group.configured is None:
             return NOTHING
@@ -507,9 +519,11 @@ def _schedule_first_assignment(
             for member_id, target in targets.items()
             if target != group.targets.get(member_id)
         ]
-        stored = StoredTarget(group.epoch, then.timestamp_ms)
+        stored = StoredTarget(group.epoch, fired_at.timestamp_ms)
         records.append(StreamsTargetEpoch(group_id, stored))
         return Decision(tuple(records), None)
 
     deadline_ms = now.ms + settings.initial_delay_ms
-    table.timers.schedule(("initial-rebalance", group_id), deadline_ms, assign)
+    table.timers.schedule(
+        ("initial-rebalance", group_id), deadline_ms, compute_first_assignment
+    )

@@ -49,7 +49,7 @@ def assign_tasks(
     return assignor.targets()
 
 
-class _Quota:
+class _TasksPerMemberQuota:
     """The number of tasks that each member should get, while members reach it one by one."""
 
     def __init__(self, task_count: int, member_count: int) -> None:
@@ -103,8 +103,8 @@ class _Assignor:
         self._standby: dict[str, list[TaskId]] = {member_id: [] for member_id in members}
         count = sum(source.task_count for source in sources.values())
         copies = sum(source.task_count for source in sources.values() if source.is_stateful)
-        self._active_quota = _Quota(count, len(members))
-        self._quota = _Quota(count + copies * standby_count, len(members))
+        self._active_quota = _TasksPerMemberQuota(count, len(members))
+        self._quota = _TasksPerMemberQuota(count + copies * standby_count, len(members))
 
     def targets(self) -> dict[str, TargetTasks]:
         """Return the tasks that were assigned to each member."""
@@ -135,7 +135,7 @@ class _Assignor:
             self._active_quota.exclude_member_if_full(process.counts[member_id])
         self._quota.exclude_member_if_full(process.counts[member_id])
 
-    def _least_loaded(self, candidates: Iterable[str]) -> str | None:
+    def _least_loaded_member(self, candidates: Iterable[str]) -> str | None:
         """Return the first candidate, or a later one with less load in process and thread."""
         best = None
         process_load = 0.0
@@ -154,15 +154,15 @@ class _Assignor:
     def assign_active(self) -> None:
         """Give each task to one member."""
         tasks = sorted(self._tasks(stateful_only=False), key=_partition_sort_key)
-        tasks = self._assign_active_to_holders(tasks, self._had_active.get)
-        tasks = self._assign_active_to_holders(
-            tasks, lambda task: self._least_loaded(self._had_state.get(task, ()))
+        tasks = self._assign_active_to_previous_owners(tasks, self._had_active.get)
+        tasks = self._assign_active_to_previous_owners(
+            tasks, lambda task: self._least_loaded_member(self._had_state.get(task, ()))
         )
         for task in sorted(tasks):
             process = min(self._processes.values(), key=lambda candidate: candidate.load)
             self._assign_task(task, process.least_loaded(), active=True)
 
-    def _assign_active_to_holders(
+    def _assign_active_to_previous_owners(
         self, tasks: Iterable[TaskId], holder: _Holder
     ) -> list[TaskId]:
         """Give tasks to members that hold their state, and return the tasks that are left."""
@@ -206,14 +206,18 @@ class _Assignor:
     def _standby_holder(self, task: TaskId) -> str | None:
         """Return a member that has the state of a task and room for it, or None."""
         before = self._had_active.get(task)
-        if before is not None and self._has_room(before, task):
+        if before is not None and self._has_room_for_task(before, task):
             return before
         holders = self._had_state.get(task, ())
         free = [holder for holder in holders if task not in self._process_of(holder).tasks]
-        member_id = self._least_loaded(free)
-        return member_id if member_id is not None and self._has_room(member_id, task) else None
+        member_id = self._least_loaded_member(free)
+        return (
+            member_id
+            if member_id is not None and self._has_room_for_task(member_id, task)
+            else None
+        )
 
-    def _has_room(self, member_id: str, task: TaskId) -> bool:
+    def _has_room_for_task(self, member_id: str, task: TaskId) -> bool:
         return (
             task not in self._process_of(member_id).tasks
             and self._task_count(member_id) < self._quota.per_member

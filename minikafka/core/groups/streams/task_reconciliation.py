@@ -47,7 +47,7 @@ def reconcile_tasks(
         KafkaError: FENCED_MEMBER_EPOCH if a newer release wrote the state of the member. It has to
             join again.
     """
-    step = _TaskStep(group, member, target_epoch, target, owned)
+    step = _TaskReconciliationStep(group, member, target_epoch, target, owned)
     if member.state is StreamsMemberState.STABLE:
         return (
             member
@@ -69,7 +69,7 @@ def reconcile_tasks(
     return step.compute_next_assignment(target_epoch)
 
 
-class _TaskStep:
+class _TaskReconciliationStep:
     def __init__(
         self,
         group: StreamsGroup,

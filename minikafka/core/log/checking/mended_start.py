@@ -14,19 +14,30 @@ from minikafka.core.base.ids import NO_LEADER_EPOCH, Offset
 from minikafka.core.log.clean_shutdown import LogExtent
 from minikafka.core.log.damage.damage_scan import (
     FileLocation,
-    KnownFile,
+    SegmentFileBounds,
     find_damage,
     header_at,
 )
 from minikafka.core.log.damage.holes import HOLE_OFFSETS_MAX
-from minikafka.core.log.damage.mending import save_removed_bytes, set_damage_aside
-from minikafka.core.log.directory import claim_directory, claimed_by, labelled_partition
+from minikafka.core.log.damage.mending import (
+    replace_damage_with_placeholders,
+    save_removed_bytes,
+)
+from minikafka.core.log.directory import (
+    claim_directory,
+    owning_topic_id,
+    read_partition_from_label,
+)
 from minikafka.core.log.epoch_cache import EpochCache
-from minikafka.core.log.file_batches import checked_batches
+from minikafka.core.log.file_batches import read_valid_batches
 from minikafka.core.log.log_memory import DamagedRecords, LogMemory
-from minikafka.core.log.opening import loaded_segments
-from minikafka.core.log.recovery import LostPart, read_log_start, write_log_start
-from minikafka.core.log.recovery_point import delete_points, latest_point, offsets_in_file_names
+from minikafka.core.log.opening import open_segments
+from minikafka.core.log.recovery import DiscardedTail, read_log_start, write_log_start
+from minikafka.core.log.recovery_point import (
+    delete_recovery_points,
+    offsets_in_file_names,
+    read_latest_recovery_point,
+)
 from minikafka.core.log.segment import Segment, segment_name
 from minikafka.core.log.segments import Segments
 from minikafka.core.log.storage import Storage
@@ -60,25 +71,29 @@ class StartupRepair:
         self._durable_end = max(
             offsets_in_file_names(storage.list(f"{name}/"), ".snapshot"), default=0
         )
-        if known is not None and not known.segments and self._size() < known.size:
+        if (
+            known is not None
+            and not known.segments
+            and self._segment_files_bytes() < known.size
+        ):
             self._durable_end = known.log_end_offset  # an earlier release wrote the record
         self._read: dict[Offset, None] = {}
         self.is_mended = False
         self._create_missing_files()
-        self.segments = loaded_segments(storage, name, memory, repair=False)
-        while self._repair_first_damaged() or self._drop_wrong_recovery_points():
+        self.segments = open_segments(storage, name, memory, repair=False)
+        while self._repair_first_damaged_segment() or self._drop_wrong_recovery_points():
             self.segments.close()
-            self.segments = loaded_segments(storage, name, memory, repair=False)
+            self.segments = open_segments(storage, name, memory, repair=False)
         for part in self.segments.lost:
-            self._report_lost_part(part)
+            self._report_discarded_tail(part)
         self.segments.repair()
 
-    def _size(self) -> int:
+    def _segment_files_bytes(self) -> int:
         return sum(self._storage.size(segment_name(self._name, base)) for base in self._bases)
 
-    def _has_original_files(self, known: LogExtent) -> bool:
+    def _has_original_files(self, extent_at_shutdown: LogExtent) -> bool:
         """Return False if a user has put other files in, such as those of another replica."""
-        sizes = {base: size for base, _, size in known.segments}
+        sizes = {base: size for base, _, size in extent_at_shutdown.segments}
         return bool(sizes) and all(
             self._storage.size(segment_name(self._name, base)) <= sizes.get(base, -1)
             for base in self._bases
@@ -91,9 +106,9 @@ class StartupRepair:
         known = self._known
         start = read_log_start(storage, name)
         if known is None and self._bases:
-            is_of_old_release = claimed_by(storage, name) and not labelled_partition(
+            is_of_old_release = owning_topic_id(
                 storage, name
-            )
+            ) and not read_partition_from_label(storage, name)
             if start is None and not is_of_old_release:
                 # Only a log that starts at 0 has no checkpoint.
                 start = max(0, self._bases[0] - HOLE_OFFSETS_MAX)
@@ -107,7 +122,7 @@ class StartupRepair:
                 self._ends[first] = self._durable_end
         missing = sorted(self._ends.keys() - self._bases)
         if missing and known is not None:
-            if known.topic_id is not None and claimed_by(storage, name) is None:
+            if known.topic_id is not None and owning_topic_id(storage, name) is None:
                 claim_directory(storage, name, known.topic_id)
             if start is None and known.log_start_offset:
                 write_log_start(storage, name, known.log_start_offset)
@@ -116,17 +131,19 @@ class StartupRepair:
             storage.fsync(segment_name(name, base))
         self._bases = sorted([*self._bases, *missing])
 
-    def _repair_first_damaged(self) -> bool:
+    def _repair_first_damaged_segment(self) -> bool:
         """Repair the first file that is damaged; return False if there is none."""
         for segment in self._suspect_segments():
             base = segment.base_offset
             if base in self._read:
                 continue
             self._read[base] = None
-            expected = self._expected_file(base)
+            expected = self._expected_file_bounds(base)
             if not self._has_only_torn_tail(segment, expected):
                 first = expected.start(base, self.segments.epoch_before(segment))
-                if set_damage_aside(self._storage, segment.name, first, expected):
+                if replace_damage_with_placeholders(
+                    self._storage, segment.name, first, expected
+                ):
                     self.is_mended = True
                     return True
         return False
@@ -146,39 +163,39 @@ class StartupRepair:
         if segments and (segments.lost or segments.active.next_offset < self._durable_end):
             yield segments.active
 
-    def _has_only_torn_tail(self, segment: Segment, expected: KnownFile) -> bool:
+    def _has_only_torn_tail(self, segment: Segment, expected: SegmentFileBounds) -> bool:
         """Return True if nothing valid follows the loaded batches of the last file.
 
         This saves reading the whole file after a power loss.
         """
-        following = next(checked_batches(self._storage, segment.name, segment.size), None)
+        following = next(read_valid_batches(self._storage, segment.name, segment.size), None)
         if expected.limit is not None or following is not None:
             return False
         end = FileLocation(segment.size, segment.next_offset, NO_LEADER_EPOCH)
         return next(find_damage(self._storage, segment.name, end, expected), None) is None
 
-    def _expected_file(self, base: Offset) -> KnownFile:
+    def _expected_file_bounds(self, base_offset: Offset) -> SegmentFileBounds:
         gaps_below = self.segments.gaps_below
         known = self._known
         if known is not None:
-            end = self._ends[base]
-            return KnownFile(
+            end = self._ends[base_offset]
+            return SegmentFileBounds(
                 gaps_below, end, end, EpochCache(known.epochs), known.log_end_offset
             )
-        limit = next((offset for offset in self._bases if offset > base), None)
+        limit = next((offset for offset in self._bases if offset > base_offset), None)
         if limit is None:
             end = self._durable_end
         else:
-            end = limit if limit > gaps_below or base in self._ends else 0
-        point = latest_point(self._storage, self._name)
+            end = limit if limit > gaps_below or base_offset in self._ends else 0
+        point = read_latest_recovery_point(self._storage, self._name)
         epochs, below = ((), 0) if point is None else (point.epochs, point.offset)
         next_epoch = NO_LEADER_EPOCH
         if limit is not None:
             following = next(
-                checked_batches(self._storage, segment_name(self._name, limit)), None
+                read_valid_batches(self._storage, segment_name(self._name, limit)), None
             )
             next_epoch = NO_LEADER_EPOCH if following is None else following.leader_epoch
-        return KnownFile(gaps_below, end, limit, EpochCache(epochs), below, next_epoch)
+        return SegmentFileBounds(gaps_below, end, limit, EpochCache(epochs), below, next_epoch)
 
     def _drop_wrong_recovery_points(self) -> bool:
         """Delete the recovery points if their epochs are not those of the batches."""
@@ -190,7 +207,7 @@ class StartupRepair:
         wrong = _segments_with_wrong_epochs(self.segments, epochs, start, point.offset)
         if self._known is not None:
             known = [entry for entry in self._known.epochs if entry[1] < point.offset]
-            if _epochs_from(epochs, self._known.log_start_offset) == known:
+            if _epoch_entries_from_offset(epochs, self._known.log_start_offset) == known:
                 return False
         if next(wrong, None) is None:
             return False
@@ -198,10 +215,10 @@ class StartupRepair:
             "%s/leader-epoch-checkpoint does not match the log: this broker reads the whole log",
             self._name,
         )
-        delete_points(self._storage, self._name, 0)
+        delete_recovery_points(self._storage, self._name, 0)
         return True
 
-    def _report_lost_part(self, part: LostPart) -> None:
+    def _report_discarded_tail(self, part: DiscardedTail) -> None:
         """Report bytes that are removed from the log, and save them unless they are a torn batch."""
         header = header_at(self._storage, part.file, part.position)
         detail = f"at byte {part.position}: removed {part.size} bytes"
@@ -223,7 +240,7 @@ class StartupRepair:
         )
 
 
-def _epochs_from(epochs: EpochCache, start: Offset) -> list[tuple[int, Offset]]:
+def _epoch_entries_from_offset(epochs: EpochCache, start: Offset) -> list[tuple[int, Offset]]:
     later = epochs.copy()
     later.truncate_from_start(start)
     return later.entries

@@ -13,7 +13,7 @@ from typing import NamedTuple
 
 from minikafka.core.base.ids import NO_LEADER_EPOCH, LeaderEpoch, Offset
 from minikafka.core.log.epoch_cache import EpochCache
-from minikafka.core.log.file_batches import checked_batches
+from minikafka.core.log.file_batches import read_valid_batches
 from minikafka.core.log.storage import Buffer, MemoryStorage, Storage
 from minikafka.core.records.batch import ATTRIBUTES_POSITION, HEADER_BYTES, Batch, crc32c
 
@@ -23,7 +23,7 @@ _TAIL_BYTES_MAX = 128 << 20
 _HEADER_START = rb"(?s)(?=\x00\x00.{6}[\x00-\x7f].{7}\x02)"
 
 
-class KnownFile(NamedTuple):
+class SegmentFileBounds(NamedTuple):
     """The known offsets and epochs of one file.
 
     Attributes:
@@ -69,7 +69,7 @@ class Damage(NamedTuple):
 
 
 def find_damage(
-    storage: Storage, name: str, location: FileLocation, expected: KnownFile
+    storage: Storage, name: str, location: FileLocation, expected: SegmentFileBounds
 ) -> Iterator[Damage]:
     """Yield the damaged and the missing parts of a file, from a location on."""
     size = storage.size(name)
@@ -98,7 +98,7 @@ def valid_batches(content: Buffer) -> Iterator[Batch]:
     for start in chain([0], _candidate_positions(storage, name, 1)):
         if start >= end:
             end = start
-            for batch in checked_batches(storage, name, start, 1 << 16):
+            for batch in read_valid_batches(storage, name, start, 1 << 16):
                 end += batch.size
                 yield batch
 
@@ -110,11 +110,11 @@ def header_at(storage: Storage, name: str, position: int) -> Batch | None:
 
 
 def _end_of_valid_batches(
-    storage: Storage, name: str, location: FileLocation, expected: KnownFile
+    storage: Storage, name: str, location: FileLocation, expected: SegmentFileBounds
 ) -> FileLocation:
     """Return the location after the valid batches that begin at `location`."""
     before_jump = None
-    for batch in checked_batches(storage, name, location.position):
+    for batch in read_valid_batches(storage, name, location.position):
         if not _is_next_batch(batch, location, expected):
             # If the last batch jumped ahead and this one goes back, the last one is wrong.
             goes_back = (
@@ -143,7 +143,7 @@ def _end_of_valid_batches(
 
 
 def _find_next_valid_batch(
-    storage: Storage, name: str, location: FileLocation, expected: KnownFile
+    storage: Storage, name: str, location: FileLocation, expected: SegmentFileBounds
 ) -> FileLocation | None:
     """Return the location of the first valid batch after the damage at `location`, or None."""
     header = header_at(storage, name, location.position)
@@ -174,7 +174,11 @@ def _candidate_positions(storage: Storage, name: str, position: int) -> Iterator
 
 
 def _valid_batch_at(
-    storage: Storage, name: str, position: int, location: FileLocation, expected: KnownFile
+    storage: Storage,
+    name: str,
+    position: int,
+    location: FileLocation,
+    expected: SegmentFileBounds,
 ) -> Batch | None:
     """Return the batch at a position, if it is valid and can be somewhere after `location`."""
     header = header_at(storage, name, position)
@@ -183,11 +187,11 @@ def _valid_batch_at(
     is_plausible = 0 <= header.record_count <= header.next_offset - header.base_offset
     if not is_plausible or not _is_plausible_later_batch(header, location, expected):
         return None
-    return next(checked_batches(storage, name, position, header.size), None)
+    return next(read_valid_batches(storage, name, position, header.size), None)
 
 
 def _is_at_next_batch_or_end(
-    storage: Storage, name: str, location: FileLocation, expected: KnownFile
+    storage: Storage, name: str, location: FileLocation, expected: SegmentFileBounds
 ) -> bool:
     """Return True if the file ends at `location`, or has the header of a batch that follows."""
     header = header_at(storage, name, location.position)
@@ -210,14 +214,14 @@ def _complete_last_batch(storage: Storage, name: str, location: FileLocation) ->
     return header if crc32c(memoryview(rest)[ATTRIBUTES_POSITION:]) == header.crc else None
 
 
-def _is_next_batch(batch: Batch, location: FileLocation, expected: KnownFile) -> bool:
+def _is_next_batch(batch: Batch, location: FileLocation, expected: SegmentFileBounds) -> bool:
     first = batch.base_offset
     is_next = first == location.offset or first <= expected.gaps_below
     return is_next and _is_plausible_later_batch(batch, location, expected)
 
 
 def _is_plausible_later_batch(
-    batch: Batch, location: FileLocation, expected: KnownFile
+    batch: Batch, location: FileLocation, expected: SegmentFileBounds
 ) -> bool:
     return (
         location.offset <= batch.base_offset <= batch.last_offset

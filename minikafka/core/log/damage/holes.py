@@ -21,7 +21,7 @@ from minikafka.core.records.batch import (
     MAGIC_V2,
     PREFIX_BYTES,
     Batch,
-    stamp_times,
+    set_max_timestamp_and_type,
 )
 
 HOLE_OFFSETS_MAX = 2**31
@@ -41,7 +41,7 @@ class Hole(NamedTuple):
         return f"offsets {self.start} to {self.end - 1}"
 
 
-def hole_file(log_name: str, start: Offset, end: Offset) -> str:
+def hole_file_name(log_name: str, start: Offset, end: Offset) -> str:
     """Return the name of the file that keeps the damaged bytes of some offsets."""
     return f"{log_name}/{start:020d}-{end:020d}{_SUFFIX}"
 
@@ -58,21 +58,25 @@ def read_holes(storage: Storage, log_name: str) -> tuple[Hole, ...]:
     return tuple(holes)
 
 
-def clip_holes(storage: Storage, log_name: str, log_start: Offset, log_end: Offset) -> None:
+def clip_holes_to_log_range(
+    storage: Storage, log_name: str, log_start: Offset, log_end: Offset
+) -> None:
     """Remove the offsets that have left the log from its holes."""
     for start, end, name in _hole_files(storage, log_name):
         if min(end, log_end) <= max(start, log_start):
             storage.delete(name)
         elif end > log_end:
-            storage.rename(name, hole_file(log_name, start, log_end))
+            storage.rename(name, hole_file_name(log_name, start, log_end))
 
 
-def close_holes(storage: Storage, log_name: str, first: Offset, after: Offset) -> None:
-    """Remove the offsets from `first`, the start of a hole, up to `after`: they have records."""
+def close_holes(
+    storage: Storage, log_name: str, start_offset: Offset, end_offset: Offset
+) -> None:
+    """Remove the offsets from `start_offset`, the start of a hole, up to `end_offset`: they have records."""
     for start, end, name in _hole_files(storage, log_name):
-        if first <= start < after < end:
-            storage.rename(name, hole_file(log_name, after, end))
-        elif first <= start < after:
+        if start_offset <= start < end_offset < end:
+            storage.rename(name, hole_file_name(log_name, end_offset, end))
+        elif start_offset <= start < end_offset:
             storage.delete(name)
 
 
@@ -95,7 +99,7 @@ def _empty_batch(start: Offset, end: Offset, epoch: LeaderEpoch) -> Batch:
     framing = start, HEADER_BYTES - PREFIX_BYTES, epoch, MAGIC_V2, 0
     content = 0, end - 1 - start, NO_TIMESTAMP, NO_TIMESTAMP, -1, -1, -1, 0
     batch = Batch(memoryview(bytearray(HEADER.pack(*framing, *content))))
-    stamp_times(batch, NO_TIMESTAMP, log_append_time=False)  # computes the CRC
+    set_max_timestamp_and_type(batch, NO_TIMESTAMP, log_append_time=False)  # computes the CRC
     return batch
 
 

@@ -12,8 +12,13 @@ from typing import NamedTuple
 
 from minikafka.core.base.ids import NO_LEADER_EPOCH, Offset
 from minikafka.core.log.checkpoint import DamagedFile
-from minikafka.core.log.damage.damage_scan import Damage, FileLocation, KnownFile, find_damage
-from minikafka.core.log.damage.holes import HOLE_OFFSETS_MAX, hole_file, placeholders
+from minikafka.core.log.damage.damage_scan import (
+    Damage,
+    FileLocation,
+    SegmentFileBounds,
+    find_damage,
+)
+from minikafka.core.log.damage.holes import HOLE_OFFSETS_MAX, hole_file_name, placeholders
 from minikafka.core.log.epoch_cache import EpochCache
 from minikafka.core.log.segment import REPLACEMENT_SUFFIX
 from minikafka.core.log.storage import Storage, copy_bytes
@@ -30,8 +35,8 @@ class Splice(NamedTuple):
     batches: Iterable[Batch]
 
 
-def set_damage_aside(
-    storage: Storage, name: str, first: FileLocation, expected: KnownFile
+def replace_damage_with_placeholders(
+    storage: Storage, name: str, first: FileLocation, expected: SegmentFileBounds
 ) -> bool:
     """Replace the damaged parts of a file by placeholders; return False if there are none.
 
@@ -50,11 +55,13 @@ def set_damage_aside(
             )
             for damage in damaged_parts
         ]
-        splice(storage, name, parts)
+        replace_file_parts(storage, name, parts)
     return bool(damaged_parts)
 
 
-def splice(storage: Storage, name: str, parts: Iterable[Splice], new_name: str = "") -> None:
+def replace_file_parts(
+    storage: Storage, name: str, parts: Iterable[Splice], new_name: str = ""
+) -> None:
     """Replace parts of a segment's file, in one step; delete its offset and time indexes.
 
     Args:
@@ -102,7 +109,7 @@ def _save_damaged_bytes(storage: Storage, name: str, damage: Damage) -> None:
         kept = save_removed_bytes(storage, name, position, end_position, start)
         logger.warning("%s has bytes of no batch at byte %d: moved to %s", name, position, kept)
         return
-    kept = hole_file(log_name, start, end)
+    kept = hole_file_name(log_name, start, end)
     if storage.size(kept) <= end_position - position:  # or an earlier damage has left more
         storage.delete(kept)
         copy_bytes(storage, name, position, end_position, kept)
@@ -118,7 +125,7 @@ def _save_damaged_bytes(storage: Storage, name: str, damage: Damage) -> None:
     )
 
 
-def _placeholder_batches(damage: Damage, expected: KnownFile) -> Iterator[Batch]:
+def _placeholder_batches(damage: Damage, expected: SegmentFileBounds) -> Iterator[Batch]:
     """Return the batches for the offsets of a damaged part.
 
     Offsets of an unknown epoch get the epoch of the batch after them. A copy from that epoch is

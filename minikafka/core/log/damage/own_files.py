@@ -33,19 +33,19 @@ def is_log_name(name: str) -> bool:
     return re.fullmatch(_DIRECTORY, name) is not None
 
 
-def is_own_file(name: str) -> bool:
+def is_partition_log_file(name: str) -> bool:
     """Return True for the name of a file that a broker writes for the log of a partition."""
     return re.fullmatch(f"{_DIRECTORY}/{_FILE}", name) is not None
 
 
 def files_with_records(storage: Storage, log_name: str) -> list[str]:
     """Return the files of a log that can contain batches."""
-    names = filter(is_own_file, storage.list(f"{log_name}/"))
+    names = filter(is_partition_log_file, storage.list(f"{log_name}/"))
     return [name for name in names if name.endswith((".log", ".cut", ".damaged"))]
 
 
 def delete_log(storage: Storage, log_name: str) -> None:
     """Delete the files that a broker has written into the directory of a log."""
     for name in storage.list(f"{log_name}/"):
-        if is_own_file(name):
+        if is_partition_log_file(name):
             storage.delete(name)

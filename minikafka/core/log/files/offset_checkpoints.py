@@ -90,7 +90,9 @@ def _parse_entries(text: str, name: str) -> list[tuple[int, list[str]]]:
 
 
 def _malformed_line_error(
-    name: str, number: int, fields: list[str], wanted: str
+    name: str, line_number: int, fields: list[str], expected_format: str
 ) -> UnreadableFile:
     line = " ".join(fields)
-    return UnreadableFile(name, f"is damaged: line {number} must have {wanted}, not {line!r}")
+    return UnreadableFile(
+        name, f"is damaged: line {line_number} must have {expected_format}, not {line!r}"
+    )

@@ -68,7 +68,7 @@ def unsecured_token(user: str, expires_ms: int) -> str:
     return ".".join([*(urlsafe_b64encode(part).decode().rstrip("=") for part in parts), ""])
 
 
-def check_unsecured(token: str, rules: TokenRules, wall_ms: int) -> BearerUser:
+def verify_unsecured_token(token: str, rules: TokenRules, wall_ms: int) -> BearerUser:
     """Return the user of a token without a signature.
 
     Raises:
@@ -92,7 +92,7 @@ def check_unsecured(token: str, rules: TokenRules, wall_ms: int) -> BearerUser:
     return user
 
 
-def check_signed(
+def verify_signed_token(
     token: str, rules: TokenRules, wall_ms: int, check_signature: SignatureCheck
 ) -> BearerUser:
     """Return the user of a signed token.

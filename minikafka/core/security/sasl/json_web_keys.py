@@ -43,7 +43,7 @@ _RSA_BITS_MIN = 2048
 _NAMES_OF_KEYS = ("kid", "x5t", "x5t#S256")
 
 
-def signature_check(key_set: bytes | str) -> SignatureCheck:
+def build_signature_verifier(key_set: bytes | str) -> SignatureCheck:
     """Return a check with the keys of a JSON web key set. Unusable keys are left out.
 
     Raises:
@@ -60,7 +60,7 @@ def signature_check(key_set: bytes | str) -> SignatureCheck:
             "the JSON web key set has no public key for signatures: RSA, EC or OKP"
         )
 
-    def check(header: dict[str, Any], signed: bytes, signature: bytes) -> None:
+    def verify_signature(header: dict[str, Any], signed: bytes, signature: bytes) -> None:
         if header.get("crit") or str(header.get("cty")).lower() in ("jwt", "application/jwt"):
             raise TokenRejected("the token has a critical header, or is nested")
         algorithm = header.get("alg")
@@ -80,7 +80,7 @@ def signature_check(key_set: bytes | str) -> SignatureCheck:
         if not _is_signature_valid(fitting[0][1], str(algorithm), signed, signature):
             raise TokenRejected("the signature of the token is wrong")
 
-    return check
+    return verify_signature
 
 
 def _key_matches_header(fields: Mapping[str, Any], header: Mapping[str, Any]) -> bool:

@@ -74,7 +74,7 @@ def module_name(mechanism: str) -> str:
     return {"PLAIN": PLAIN_MODULE, "OAUTHBEARER": OAUTH_MODULE}.get(mechanism, SCRAM_MODULE)
 
 
-def login_module(text: str, name: str = "sasl.jaas.config") -> LoginModule:
+def parse_login_module(text: str, name: str = "sasl.jaas.config") -> LoginModule:
     """Return the login module in the text of `sasl.jaas.config`.
 
     Args:
@@ -83,17 +83,19 @@ def login_module(text: str, name: str = "sasl.jaas.config") -> LoginModule:
     Raises:
         ConfigError: the text is malformed.
 
-    >>> login_module('org.example.Module required user_app="a b" /* new */ debug=true;').options
+    >>> parse_login_module(
+    ...     'org.example.Module required user_app="a b" /* new */ debug=true;'
+    ... ).options
     {'user_app': 'a b', 'debug': 'true'}
     """
-    reader = _Reader(text, name, is_file=False)
+    reader = _JaasReader(text, name, is_file=False)
     module = reader.read_module()
     if not reader.has_ended:
         raise reader.error("has text after the semicolon; it must have one login module only")
     return module
 
 
-def jaas_sections(
+def parse_jaas_sections(
     text: str, name: str, properties: Mapping[str, str]
 ) -> dict[str, list[LoginModule]]:
     """Return the login modules of a JAAS file, by the name of their section.
@@ -105,7 +107,7 @@ def jaas_sections(
     Raises:
         ConfigError: the text is malformed.
     """
-    reader = _Reader(text, name, is_file=True)
+    reader = _JaasReader(text, name, is_file=True)
 
     def expand_property(match: re.Match[str]) -> str:
         if match[1] is None:
@@ -135,7 +137,7 @@ def jaas_sections(
     return sections
 
 
-class _Reader:
+class _JaasReader:
     """Reads words, quoted texts and signs, and skips the comments between them."""
 
     def __init__(self, text: str, name: str, *, is_file: bool) -> None:

@@ -39,7 +39,7 @@ class NoMatchingRule(Exception):
     """No rule applies to the name of a certificate, so its client is refused."""
 
 
-class _Rule(Struct, frozen=True):
+class _PrincipalMappingRule(Struct, frozen=True):
     """A pattern and its replacement; DEFAULT has no pattern."""
 
     pattern: str | None
@@ -73,7 +73,7 @@ class _Rule(Struct, frozen=True):
 
 
 @lru_cache(maxsize=16)
-def _parse_rules(text: str) -> tuple[_Rule, ...]:
+def _parse_rules(text: str) -> tuple[_PrincipalMappingRule, ...]:
     rules = []
     for part in _SPLITTER.finditer(text.strip()):
         rule = part["rule"]
@@ -83,9 +83,11 @@ def _parse_rules(text: str) -> tuple[_Rule, ...]:
             problem = f"Invalid rule: `{rule}`, unmatched substring: `{rule[end:]}`"
             raise ConfigError(f"{problem}; {_CONFIG} must look like RULE:PATTERN/NAME/,DEFAULT")
         if match[1] is not None:
-            rules.append(_Rule(None))
+            rules.append(_PrincipalMappingRule(None))
         elif match[2] is not None:
-            rules.append(_Rule(_translate_java_regex(match[2]), match[3], match[4]))
+            rules.append(
+                _PrincipalMappingRule(_translate_java_regex(match[2]), match[3], match[4])
+            )
     return tuple(rules)
 
 
@@ -107,7 +109,7 @@ def check_rules(rules: str) -> None:
     _parse_rules(rules)
 
 
-def mapped_name(name: str, rules: str) -> str:
+def apply_principal_mapping_rules(name: str, rules: str) -> str:
     """Return the user for the distinguished name of a certificate.
 
     Args:
@@ -117,9 +119,9 @@ def mapped_name(name: str, rules: str) -> str:
         NoMatchingRule: no rule applies.
         ConfigError: a rule is malformed.
 
-    >>> mapped_name("CN=alice,OU=dev", "RULE:^CN=(.*?),.*$/$1/U,DEFAULT")
+    >>> apply_principal_mapping_rules("CN=alice,OU=dev", "RULE:^CN=(.*?),.*$/$1/U,DEFAULT")
     'ALICE'
-    >>> mapped_name("CN=alice,OU=dev", "DEFAULT")
+    >>> apply_principal_mapping_rules("CN=alice,OU=dev", "DEFAULT")
     'CN=alice,OU=dev'
     """
     for rule in _parse_rules(rules):

@@ -10,7 +10,12 @@ import pytest
 from minikafka.broker.fetch import fetch_operation
 from minikafka.broker.fetch.fetch_sessions import FetchSessionCache
 from minikafka.core.base.errors import ErrorCode
-from minikafka.core.wire.fetch import FetchResponse, FetchTopic, ForgottenTopic, next_epoch
+from minikafka.core.wire.fetch import (
+    FetchResponse,
+    FetchTopic,
+    ForgottenTopic,
+    next_session_epoch,
+)
 from tests.support.replica_cell import Cell, asked, by_id, topic_id, watch_reads
 
 PARTITIONS = 5
@@ -208,7 +213,7 @@ def test_session_with_topic_ids_rejects_a_fetch_by_topic_name(cell: Cell) -> Non
 
 def test_session_epoch_wraps_to_one() -> None:
     """0 means a new session, so it is never the next one."""
-    assert [next_epoch(n) for n in (0, 1, 2**31 - 2, 2**31 - 1)] == [1, 2, 2**31 - 1, 1]
+    assert [next_session_epoch(n) for n in (0, 1, 2**31 - 2, 2**31 - 1)] == [1, 2, 2**31 - 1, 1]
 
 
 def test_fetch_with_the_final_session_epoch_closes_the_session(cell: Cell) -> None:

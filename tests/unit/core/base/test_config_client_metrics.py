@@ -7,7 +7,7 @@ import pytest
 from minikafka.core.base.config_client_metrics import (
     ClientMetricsError,
     check_client_metrics,
-    match_patterns,
+    parse_match_patterns,
     resolve_client_metrics,
 )
 from minikafka.core.base.config_keys import ConfigError
@@ -46,7 +46,7 @@ def test_malformed_client_match_pattern_is_rejected(item: str) -> None:
 
 
 def test_match_patterns_are_keyed_by_client_attribute() -> None:
-    patterns = match_patterns(("client_id = app-.*", "client_source_address=127.0.0.1"))
+    patterns = parse_match_patterns(("client_id = app-.*", "client_source_address=127.0.0.1"))
     assert {name: each.pattern for name, each in patterns.items()} == {
         "client_id": "app-.*",
         "client_source_address": "127.0.0.1",

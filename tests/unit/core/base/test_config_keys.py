@@ -10,13 +10,13 @@ from minikafka.core.base.config_keys import (
     ConfigType,
     ConfigValue,
     UpdateMode,
-    double_text,
-    read_table,
+    format_java_double,
+    parse_config_key_table,
 )
 
 
 def _key(line: str) -> ConfigKey:
-    return read_table(f"a.key {line}")["a.key"]
+    return parse_config_key_table(f"a.key {line}")["a.key"]
 
 
 def test_config_table_line_is_parsed_into_a_config_key() -> None:
@@ -114,12 +114,12 @@ def test_passwords_are_sensitive() -> None:
 )
 def test_doubles_are_read_and_written_as_in_java(text: str, shown: str) -> None:
     """Java has suffixes, and another notation for large and small numbers."""
-    value = read_table("ratio DOUBLE 0 T")["ratio"].parse(text)
+    value = parse_config_key_table("ratio DOUBLE 0 T")["ratio"].parse(text)
     assert isinstance(value, float)
-    assert double_text(value) == shown
+    assert format_java_double(value) == shown
 
 
 @pytest.mark.parametrize("text", ["inf", "nan", "1_0", "0,5", "٣", "0x1", ""])
 def test_doubles_that_java_cannot_parse_are_rejected(text: str) -> None:
     with pytest.raises(ConfigError, match="Not a number of type DOUBLE"):
-        read_table("ratio DOUBLE 0 T")["ratio"].parse(text)
+        parse_config_key_table("ratio DOUBLE 0 T")["ratio"].parse(text)

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from minikafka.core.base.config import NEWEST_RELEASE, BrokerConfig, LogConfig
-from minikafka.core.base.config_topics import TOPIC_KEYS, topic_keys
+from minikafka.core.base.config_topics import TOPIC_KEYS, topic_config_keys
 from minikafka.core.base.errors import KafkaError
 from minikafka.core.metadata.configs import check_topic_configs
 from minikafka.core.wire.releases import RELEASES
@@ -20,14 +20,14 @@ COUNTS = {
 @pytest.mark.parametrize("release", RELEASES)
 def test_topic_config_count_matches_each_kafka_release(release: str) -> None:
     """minikafka accepts internal.segment.bytes in every release."""
-    ours = topic_keys(release).keys() - (
+    ours = topic_config_keys(release).keys() - (
         {"internal.segment.bytes"} if release < "4.1" else set()
     )
     assert len(ours) == COUNTS[release]
 
 
 def test_newest_release_has_all_topic_configs() -> None:
-    assert topic_keys(NEWEST_RELEASE) == TOPIC_KEYS
+    assert topic_config_keys(NEWEST_RELEASE) == TOPIC_KEYS
 
 
 @pytest.mark.parametrize(

@@ -71,7 +71,7 @@ class ConsumerDesk(Desk):
         epoch: int,
         offset: int,
         *,
-        speaks_epochs: bool = True,
+        supports_member_epochs: bool = True,
         partition: int = 0,
     ) -> ErrorCode:
         """Send OffsetCommit for a partition of `t`."""
@@ -81,7 +81,7 @@ class ConsumerDesk(Desk):
             member_id,
             None,
             (OffsetToCommit("t", partition, offset, topic_id=topic_id("t")),),
-            speaks_epochs=speaks_epochs,
+            supports_member_epochs=supports_member_epochs,
         )
         try:
             [result] = self.carry_out(self.coordinator.commit_offsets(command, self.now))

@@ -303,7 +303,7 @@ class Desk:
         instance_id: str | None = None,
         member_id: str = "",
         producer_id: int | None = None,
-        speaks_epochs: bool = True,
+        supports_member_epochs: bool = True,
     ) -> ErrorCode:
         """Send OffsetCommit for partition 0; without a member as anybody.
 
@@ -319,7 +319,7 @@ class Desk:
             instance_id,
             (OffsetToCommit(topic, 0, offset, 3, metadata),),
             retention_ms,
-            speaks_epochs=speaks_epochs,
+            supports_member_epochs=supports_member_epochs,
             producer=None if producer_id is None else (producer_id, 0),
         )
         try:

@@ -121,11 +121,11 @@ def test_transactional_commit_does_not_extend_the_session() -> None:
 
 
 @pytest.mark.parametrize(
-    ("speaks_epochs", "refusal"),
+    ("supports_member_epochs", "refusal"),
     [(False, ErrorCode.ILLEGAL_GENERATION), (True, ErrorCode.STALE_MEMBER_EPOCH)],
 )
 def test_stale_epoch_error_depends_on_the_txn_offset_commit_version(
-    speaks_epochs: bool, refusal: ErrorCode
+    supports_member_epochs: bool, refusal: ErrorCode
 ) -> None:
     """Before TxnOffsetCommit 6, only ILLEGAL_GENERATION lets a producer abort and go on."""
     desk = ConsumerDesk()
@@ -133,7 +133,11 @@ def test_stale_epoch_error_depends_on_the_txn_offset_commit_version(
     assert desk.commit(5, generation=1, member_id="a") is ErrorCode.STALE_MEMBER_EPOCH
     for epoch in (1, 3):
         answer = desk.commit(
-            5, generation=epoch, member_id="a", producer_id=7, speaks_epochs=speaks_epochs
+            5,
+            generation=epoch,
+            member_id="a",
+            producer_id=7,
+            supports_member_epochs=supports_member_epochs,
         )
         assert answer is refusal
     assert desk.commit(5, generation=2, member_id="a", producer_id=7) is ErrorCode.NONE

@@ -6,7 +6,7 @@ import pytest
 from msgspec.structs import replace
 
 from minikafka.core.base.errors import ErrorCode
-from minikafka.core.groups.embedded_protocol import assignment_bytes
+from minikafka.core.groups.embedded_protocol import encode_assignment
 from minikafka.core.groups.group_commands import GroupProtocol, LeavingMember
 from minikafka.core.groups.records.consumer_group_records import GroupEpoch
 from minikafka.core.groups.records.group_records import GroupMetadata
@@ -25,7 +25,7 @@ def classic_group(desk: ConsumerDesk, *shares: tuple[int, ...]) -> list[ClassicR
     """Form a stable classic group whose members own the given partitions."""
     joined = desk.join_all(*[None for _ in shares], speaks=CLASSIC)
     given = {
-        each.member_id: assignment_bytes(1, [("t", share)])
+        each.member_id: encode_assignment(1, [("t", share)])
         for each, share in zip(joined, shares, strict=True)
     }
     readers = []
@@ -109,7 +109,7 @@ def test_group_that_cannot_be_upgraded_stays_classic(reason: str) -> None:
     kind = "connect" if reason == "protocol" else "consumer"
     joined = desk.join_all(None, None, speaks=speaks, protocol_type=kind)
     extra = b"\0\0\0\1x" if reason == "user data" else b"\xff\xff\xff\xff"
-    given = assignment_bytes(1, [("t", (0,))])[:-4] + extra
+    given = encode_assignment(1, [("t", (0,))])[:-4] + extra
     for each in joined:
         desk.sync(each, **{other.member_id: given for other in joined})
     refused = desk.refusal("n", 0, rebalance_timeout_ms=1, topic_names=("t",), owned={})
@@ -140,7 +140,7 @@ def test_group_downgrade_survives_failover() -> None:
     assert len(desk.log) > written
     desk.fail_over()
     assert desk.state() == "Stable"
-    assert desk.group().members[classic.member_id].assignment == assignment_bytes(
+    assert desk.group().members[classic.member_id].assignment == encode_assignment(
         1, [("t", (2, 3))]
     )
 
@@ -197,7 +197,7 @@ def test_static_member_that_comes_back_as_a_classic_one_downgrades_the_group() -
     assert desk.coordinator.consumer_group("g") is None
     assert desk.state() == "Stable"
     group = desk.group()
-    assert group.members[again.member_id].assignment == assignment_bytes(1, [("t", (0, 1))])
+    assert group.members[again.member_id].assignment == encode_assignment(1, [("t", (0, 1))])
     assert group.generation_id == again.generation_id
 
 

@@ -6,7 +6,7 @@ import pytest
 
 from minikafka.core.log.clean_shutdown import (
     LogExtent,
-    forget_clean_shutdown,
+    delete_clean_shutdown_file,
     read_clean_shutdown,
     write_clean_shutdown,
 )
@@ -24,7 +24,7 @@ def test_clean_shutdown_file_and_its_deletion_survive_a_power_loss() -> None:
     record = read_clean_shutdown(storage)
     assert record is not None
     assert (record.broker_epoch, record.logs) == (17, LOGS)
-    forget_clean_shutdown(storage)
+    delete_clean_shutdown_file(storage)
     storage.lose_unflushed()
     assert read_clean_shutdown(storage) is None
     assert storage.list("") == []

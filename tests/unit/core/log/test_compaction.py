@@ -12,7 +12,7 @@ from minikafka.core.log.log_memory import LogMemory
 from minikafka.core.log.partition_log import PartitionLog
 from minikafka.core.log.storage import MemoryStorage
 from minikafka.core.records.batch import ATTRIBUTES_POSITION, Batch, check_crc
-from minikafka.core.records.batch_builder import build_batch, keep_records
+from minikafka.core.records.batch_builder import build_batch, rebuild_with_records
 from minikafka.core.records.compressors import Codec
 from minikafka.core.records.record_parser import DecodedRecord, decode_records
 from tests.support.builders import PARTITION, TOPIC_ID, log_config, open_log
@@ -222,7 +222,7 @@ def test_emptied_batch_is_stored_uncompressed() -> None:
 def test_compressed_batch_without_records_is_read() -> None:
     """minikafka 0.1.0 wrote such batches."""
     first = build_batch([DecodedRecord(0, 1_000, b"a", b"1")], codec=Codec.SNAPPY)
-    left = keep_records(first, (), now_timestamp_ms=0)
+    left = rebuild_with_records(first, (), now_timestamp_ms=0)
     stored = bytearray(left.view)
     stored[ATTRIBUTES_POSITION + 1] |= Codec.SNAPPY
     assert decode_records(Batch(memoryview(stored))) == []
@@ -330,7 +330,7 @@ def test_leader_epoch_keeps_its_start_offset_after_follower_compaction_and_resta
         put(leader, (key, "v"), epoch=epoch)
     *copied, last = list(leader.batches())[1:]
     log = compacted_log(storage)
-    log.append_as_follower([*copied, last], committed_below=5)
+    log.append_as_follower([*copied, last], leader_high_watermark=5)
     log.truncate_to(last.base_offset)
     log.roll()
     log.advance_high_watermark(4)

@@ -40,8 +40,8 @@ class Listener:
     def watermark_moved(self, log: PartitionLog, old: int) -> None:
         self._note("watermark", old, log)
 
-    def strays_deleted(self, names: Sequence[str]) -> None:
-        self.heard.append(("strays_deleted", len(names), 0, 0))
+    def stray_logs_deleted(self, names: Sequence[str]) -> None:
+        self.heard.append(("stray_logs_deleted", len(names), 0, 0))
 
     def deleted(self, log: PartitionLog) -> None:
         self._note("deleted", 0, log)

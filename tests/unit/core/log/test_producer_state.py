@@ -7,7 +7,7 @@ import pytest
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.log.producer_state import (
     AppendOrigin,
-    KeptBatch,
+    BatchMetadata,
     ProducerStates,
     last_sequence_of,
 )
@@ -121,7 +121,7 @@ def test_last_five_batches_are_detected_as_duplicates(back: int) -> None:
     states = ProducerStates(batches)
     sent = producer_batch(12 - 2 * back, 2, offset=99)
     first = 12 - 2 * back
-    assert states.validate(sent, CLIENT) == KeptBatch(
+    assert states.validate(sent, CLIENT) == BatchMetadata(
         first, first + 1, first, first + 1, 6 - back
     )
 

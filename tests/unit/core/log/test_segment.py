@@ -66,7 +66,7 @@ def test_read_stops_before_it_exceeds_the_limit() -> None:
 def test_timestamp_search_starts_at_the_first_batch_that_reaches_the_time() -> None:
     segment = _segment()
     for time, bases in [(40, [10, 12, 13]), (50, [10, 12, 13]), (51, [13]), (61, [])]:
-        assert [batch.base_offset for batch in segment.batches_since(time)] == bases
+        assert [batch.base_offset for batch in segment.batches_since_timestamp(time)] == bases
 
 
 def test_truncation_updates_segment_size_offsets_and_max_timestamp() -> None:

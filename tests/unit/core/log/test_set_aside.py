@@ -104,8 +104,8 @@ def test_backup_files_expire_by_age_and_total_size(storage, monkeypatch):
         set_aside.set_aside(storage, "t-0", [("t-0/file", None)], at_ms)
 
     def left_at(now_ms):
-        set_aside.expire_set_aside(storage, now_ms)
-        return [set_aside.set_aside_ms(name) for name in storage.list("")]
+        set_aside.delete_expired_set_aside_files(storage, now_ms)
+        return [set_aside.parse_set_aside_timestamp_ms(name) for name in storage.list("")]
 
     assert left_at(set_aside.KEPT_MS + 1) == [1, 2, 3, None]
     assert left_at(set_aside.KEPT_MS + 2) == [2, 3, None]

@@ -9,7 +9,7 @@ import pytest
 from minikafka.core.base.ids import METADATA_PARTITION
 from minikafka.core.log.checkpoint import DamagedFile
 from minikafka.core.log.clean_shutdown import LogExtent, write_clean_shutdown
-from minikafka.core.log.directory import missing_records_file
+from minikafka.core.log.directory import missing_records_marker_name
 from minikafka.core.log.partition_log import PartitionLog
 from minikafka.core.log.storage import MemoryStorage
 from minikafka.core.log.stored_logs import StoredLogs
@@ -187,5 +187,5 @@ def test_deleted_segments_are_not_reported_as_damage(
     log.advance_high_watermark(6)
     log.advance_log_start(start)
     StoredLogs(storage)
-    assert not bool(storage.size(missing_records_file("orders-0")))
+    assert not bool(storage.size(missing_records_marker_name("orders-0")))
     assert not caplog.text

@@ -5,7 +5,10 @@ from __future__ import annotations
 import pytest
 
 from minikafka.core.base.errors import ErrorCode, KafkaError
-from minikafka.core.metadata.broker_configs import apply_list_operation, check_broker_change
+from minikafka.core.metadata.broker_configs import (
+    apply_list_operation,
+    check_broker_config_change,
+)
 from minikafka.core.metadata.controller_commands import (
     AlterConfigs,
     ConfigOp,
@@ -24,7 +27,7 @@ def _check(
     image = (cluster or Cluster(1)).image
     resource = ConfigResource(BROKER_RESOURCE, name, (op,))
     try:
-        check_broker_change(image, resource, 1, replaces=replaces)
+        check_broker_config_change(image, resource, 1, replaces_all=replaces)
     except KafkaError as error:
         return error.code, error.message
     return ErrorCode.NONE, None

@@ -238,7 +238,7 @@ def test_min_isr_of_the_cluster_can_be_changed() -> None:
 
 def test_broker_rejects_config_changes_for_another_broker_id() -> None:
     resources = [_broker(name="1"), _broker(name="2"), _broker(name="")]
-    assert prevalidate_changes(_cluster().image, resources, receiver=2) == [
+    assert prevalidate_changes(_cluster().image, resources, receiving_broker=2) == [
         ConfigRefusal(
             ErrorCode.INVALID_REQUEST,
             "Unexpected broker id, expected 2, but received 1",

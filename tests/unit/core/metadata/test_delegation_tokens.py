@@ -14,7 +14,7 @@ from minikafka.core.metadata.delegation_tokens import (
     expire_token,
     remove_expired_tokens,
     renew_token,
-    token_account,
+    scram_account_for_token,
     token_hmac,
 )
 from minikafka.core.metadata.image import MetadataImage
@@ -118,7 +118,7 @@ def test_token_is_visible_to_owner_requester_renewer_and_authorized_users() -> N
 
 def test_token_authenticates_as_its_owner() -> None:
     image = image_with_token()
-    account = token_account(image, "id", 1, b"salt")
+    account = scram_account_for_token(image, "id", 1, b"salt")
     assert account is not None
     assert (account.user, account.expires_ms) == ("owner", 300)
-    assert token_account(image, "other", 1, b"salt") is None
+    assert scram_account_for_token(image, "other", 1, b"salt") is None

@@ -6,11 +6,11 @@ import pytest
 
 from minikafka.core.log.partition_log import PartitionLog
 from minikafka.core.quorum.batches import (
+    build_payload_batch,
     committed_batches,
     committed_payloads,
-    payload_batch,
 )
-from minikafka.core.quorum.control import control_batch, leader_change_record
+from minikafka.core.quorum.control import build_control_batch, leader_change_record
 from tests.support.builders import open_log
 
 
@@ -18,10 +18,10 @@ def _log() -> PartitionLog:
     """0 leader change; 1..2 "a", "b"; 3 leader change; 4 "c"."""
     log = open_log()
     for epoch, batch in [
-        (1, control_batch([leader_change_record(1, (1,), (1,), 5)])),
-        (1, payload_batch([b"a", b"b"], 6)),
-        (2, control_batch([leader_change_record(1, (1,), (1,), 7)])),
-        (2, payload_batch([b"c"], 8)),
+        (1, build_control_batch([leader_change_record(1, (1,), (1,), 5)])),
+        (1, build_payload_batch([b"a", b"b"], 6)),
+        (2, build_control_batch([leader_change_record(1, (1,), (1,), 7)])),
+        (2, build_payload_batch([b"c"], 8)),
     ]:
         log.append_as_leader(batch, epoch, now_timestamp_ms=0)
     return log

@@ -9,7 +9,7 @@ import pytest
 from minikafka.core.base.errors import BrokerBug
 from minikafka.core.quorum.control import (
     ControlType,
-    control_batch,
+    build_control_batch,
     control_types,
     kraft_version_record,
     leader_change_record,
@@ -24,7 +24,7 @@ from tests.support.builders import batch_of
 
 def test_leader_change_record_encoding_matches_kafka() -> None:
     """Type 2; version 0, leader, voters, granting voters, each with an empty tag section."""
-    batch = control_batch([leader_change_record(7, (7, 258), (7,), 5)])
+    batch = build_control_batch([leader_change_record(7, (7, 258), (7,), 5)])
     assert batch.is_control
     (record,) = decode_records(batch)
     assert record.key == bytes.fromhex("0000 0002")
@@ -70,13 +70,13 @@ def test_voters_are_read_back_with_the_offset_of_their_record() -> None:
         )
         for number in range(1, 150)
     )
-    batch = control_batch([kraft_version_record(1, 5), voters_record(voters, 5)])
+    batch = build_control_batch([kraft_version_record(1, 5), voters_record(voters, 5)])
     assert list(voter_sets(batch)) == [(1, voters)]
     assert control_types(batch) == [5, 6]
 
 
 def test_batch_without_a_voters_record_yields_no_voter_set() -> None:
-    for batch in (batch_of(), control_batch([leader_change_record(1, (1,), (1,), 5)])):
+    for batch in (batch_of(), build_control_batch([leader_change_record(1, (1,), (1,), 5)])):
         assert list(voter_sets(batch)) == []
     assert control_types(batch_of()) == []
 
@@ -84,6 +84,6 @@ def test_batch_without_a_voters_record_yields_no_voter_set() -> None:
 def test_truncated_voters_record_is_rejected() -> None:
     whole = voters_record(VoterSet([Voter(1, uuid.UUID(int=2))]), 5)
     assert whole.value is not None
-    batch = control_batch([whole._replace(value=whole.value[:-6])])
+    batch = build_control_batch([whole._replace(value=whole.value[:-6])])
     with pytest.raises(BrokerBug, match="malformed voters record"):
         list(voter_sets(batch))

@@ -6,7 +6,7 @@ import random
 
 import pytest
 
-from minikafka.core.quorum.election import LogEnd, VoteRequest, may_grant
+from minikafka.core.quorum.election import LogEnd, VoteRequest, may_grant_vote
 from minikafka.core.quorum.roles import Role
 from minikafka.core.quorum.state_store import ElectionState
 from tests.support.quorum_explorer import misfortune, upheaval
@@ -42,10 +42,10 @@ def test_vote_goes_only_to_a_log_that_is_not_behind(
     own_end: LogEnd, granted: bool, pre_vote: bool
 ) -> None:
     """Raft 5.4.1: the last epoch decides, then the length."""
-    found = may_grant(
+    found = may_grant_vote(
         _asks(pre_vote=pre_vote),
         role=Role.UNATTACHED,
-        own_end=own_end,
+        own_log_end=own_end,
         state=ElectionState(3, -1, -1),
         heard_leader=False,
     )
@@ -54,10 +54,10 @@ def test_vote_goes_only_to_a_log_that_is_not_behind(
 
 @pytest.mark.parametrize(("voted_id", "granted"), [(-1, True), (1, True), (2, False)])
 def test_voter_grants_only_one_candidate_per_epoch(voted_id: int, granted: bool) -> None:
-    found = may_grant(
+    found = may_grant_vote(
         _asks(),
         role=Role.UNATTACHED,
-        own_end=LogEnd(-1, 0),
+        own_log_end=LogEnd(-1, 0),
         state=ElectionState(3, voted_id, -1),
         heard_leader=False,
     )
@@ -66,10 +66,10 @@ def test_voter_grants_only_one_candidate_per_epoch(voted_id: int, granted: bool)
 
 @pytest.mark.parametrize("role", list(Role))
 def test_no_vote_in_an_epoch_whose_leader_is_known(role: Role) -> None:
-    assert not may_grant(
+    assert not may_grant_vote(
         _asks(),
         role=role,
-        own_end=LogEnd(-1, 0),
+        own_log_end=LogEnd(-1, 0),
         state=ElectionState(3, -1, 2),
         heard_leader=False,
     )
@@ -91,10 +91,10 @@ def test_pre_vote_is_rejected_while_the_leader_is_reachable(
     role: Role, heard: bool, granted: bool
 ) -> None:
     """KIP-996 and KAFKA-17641: a follower that has fetched from the leader refuses."""
-    found = may_grant(
+    found = may_grant_vote(
         _asks(pre_vote=True),
         role=role,
-        own_end=LogEnd(-1, 0),
+        own_log_end=LogEnd(-1, 0),
         state=ElectionState(3, -1, 2),
         heard_leader=heard,
     )

@@ -8,7 +8,7 @@ from minikafka.core.base.errors import BrokerBug, ErrorCode, KafkaError
 from minikafka.core.base.ids import ZERO_ID
 from minikafka.core.log.partition_log import PartitionLog
 from minikafka.core.log.storage import MemoryStorage
-from minikafka.core.quorum.batches import committed_payloads, payload_batch
+from minikafka.core.quorum.batches import build_payload_batch, committed_payloads
 from minikafka.core.quorum.effects import (
     Effect,
     HighWatermarkAdvanced,
@@ -140,7 +140,7 @@ def test_high_watermark_never_passes_the_durable_end() -> None:
 
 
 def _batch() -> Batch:
-    return payload_batch([b"x"], 0)
+    return build_payload_batch([b"x"], 0)
 
 
 def test_observer_fetch_does_not_advance_the_high_watermark() -> None:

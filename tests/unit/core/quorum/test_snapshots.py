@@ -13,7 +13,7 @@ from minikafka.core.quorum.snapshots import (
     SnapshotId,
     SnapshotStore,
     divergence,
-    snapshot_bytes,
+    encode_snapshot,
     snapshot_payloads,
 )
 from tests.support.builders import PARTITION, open_log, quorum_machine
@@ -23,7 +23,7 @@ DIRECTORY = str(PARTITION)
 
 def data_of(snapshot: SnapshotId, *payloads: bytes, timestamp_ms: int = 5) -> bytes:
     """Return the content of a snapshot."""
-    return snapshot_bytes(payloads or (b"a",), snapshot, timestamp_ms)
+    return encode_snapshot(payloads or (b"a",), snapshot, timestamp_ms)
 
 
 def test_snapshot_is_read_back_in_pieces_and_whole() -> None:
@@ -31,7 +31,7 @@ def test_snapshot_is_read_back_in_pieces_and_whole() -> None:
     storage = MemoryStorage()
     store = SnapshotStore(storage, DIRECTORY)
     snapshot = SnapshotId(12, 3)
-    data = snapshot_bytes([b"%d" % number for number in range(2_500)], snapshot, 5)
+    data = encode_snapshot([b"%d" % number for number in range(2_500)], snapshot, 5)
     store.write(snapshot, data)
     assert storage.list(DIRECTORY) == [
         f"{DIRECTORY}/00000000000000000012-0000000003.checkpoint"

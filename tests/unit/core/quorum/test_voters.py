@@ -105,7 +105,7 @@ def test_voters_are_added_removed_and_updated() -> None:
     assert add_voter(here, Voter(3, DISK)) == voters(1, 2, 3)
     assert remove_voter(here, 2, DISK) == voters(1)
     moved = update_voter(here, Voter(2, DISK, (Endpoint("C", "h", 1),)))
-    assert moved.differs_by(here) == 0
+    assert moved.count_differing_voters(here) == 0
     assert moved != here
     for refuse, code in (
         (lambda: add_voter(here, Voter(2, OTHER_DISK)), ErrorCode.DUPLICATE_VOTER),

@@ -6,7 +6,7 @@ import pytest
 
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.records.batch import Batch, check_crc
-from minikafka.core.records.batch_builder import build_batch, keep_records
+from minikafka.core.records.batch_builder import build_batch, rebuild_with_records
 from minikafka.core.records.record_parser import DecodedRecord, decode_records
 from minikafka.core.records.transaction_markers import (
     EndTransactionMarker,
@@ -44,7 +44,7 @@ def test_leader_change_control_batch_is_not_a_marker() -> None:
 def test_empty_control_batch_decodes_to_no_marker() -> None:
     """Compaction may leave a control batch without its record."""
     batch = build_marker(9, 2, EndTransactionMarker(committed=True, coordinator_epoch=7), 0)
-    assert decode_marker(keep_records(batch, (), now_timestamp_ms=0)) is None
+    assert decode_marker(rebuild_with_records(batch, (), now_timestamp_ms=0)) is None
 
 
 @pytest.mark.parametrize(("key", "value"), [(b"\0", b"\0" * 6), (b"\0\0\0\1", b"\0" * 5)])

@@ -370,7 +370,7 @@ def test_lag_of_an_idle_follower_counts_from_the_last_request_of_its_session(
         leader.progress[follower].session = session
     session.fetched_ms = LAG_MS * 10
     if leaves:
-        leader.on_session_left(session)
+        leader.on_removed_from_fetch_session(session)
         session.fetched_ms = LAG_MS * 11
     assert leader.isr_change(LAG_MS * 11) is None
     write(leader, 1)

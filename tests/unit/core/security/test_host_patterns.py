@@ -4,7 +4,11 @@ from __future__ import annotations
 
 import pytest
 
-from minikafka.core.security.host_patterns import check_range, host_matches, java_address
+from minikafka.core.security.host_patterns import (
+    check_cidr_range,
+    format_address_like_java,
+    host_matches,
+)
 
 
 @pytest.mark.parametrize(
@@ -20,7 +24,7 @@ from minikafka.core.security.host_patterns import check_range, host_matches, jav
 )
 def test_addresses_are_compared_as_java_writes_them(address: str, expected: str) -> None:
     """An ACL for `::1` therefore matches no client, as in Kafka."""
-    assert java_address(address) == expected
+    assert format_address_like_java(address) == expected
 
 
 @pytest.mark.parametrize(
@@ -62,5 +66,5 @@ def test_host_pattern_matches_wildcard_address_or_cidr_range(
 def test_invalid_range_has_kafkas_message(pattern: str, message: str) -> None:
     """Admin clients show it."""
     with pytest.raises(ValueError) as raised:  # noqa: PT011 - the message follows
-        check_range(pattern)
+        check_cidr_range(pattern)
     assert str(raised.value) == message

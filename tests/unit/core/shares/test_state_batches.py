@@ -7,7 +7,7 @@ from itertools import pairwise
 from hypothesis import given
 from hypothesis import strategies as st
 
-from minikafka.core.shares.state_batches import StateBatch, combine
+from minikafka.core.shares.state_batches import StateBatch, merge_state_batches
 
 _batches = st.lists(
     st.builds(
@@ -33,7 +33,7 @@ def _by_offset(batches: list[StateBatch], start: int) -> dict[int, tuple[int, in
 def test_merging_batches_keeps_the_state_with_the_highest_delivery_count(
     so_far: list[StateBatch], later: list[StateBatch], start: int
 ) -> None:
-    found = combine(so_far, later, start)
+    found = merge_state_batches(so_far, later, start)
     want = _by_offset([*so_far, *later], start)
     got = {
         offset: (each.delivery_count, each.state)
@@ -47,7 +47,7 @@ def test_merging_batches_keeps_the_state_with_the_highest_delivery_count(
 def test_combined_batches_are_disjoint_and_fully_merged(
     batches: list[StateBatch], start: int
 ) -> None:
-    found = combine(batches, (), start)
+    found = merge_state_batches(batches, (), start)
     for left, right in pairwise(found):
         assert left.last < right.first
         assert left.last + 1 < right.first or left[2:] != right[2:]
@@ -55,4 +55,4 @@ def test_combined_batches_are_disjoint_and_fully_merged(
 
 def test_merging_batches_drops_offsets_below_the_start_offset() -> None:
     batches = [StateBatch(0, 3, 2, 1), StateBatch(4, 9, 0, 1)]
-    assert combine(batches, (), 6) == (StateBatch(6, 9, 0, 1),)
+    assert merge_state_batches(batches, (), 6) == (StateBatch(6, 9, 0, 1),)

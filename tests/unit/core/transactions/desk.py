@@ -9,7 +9,7 @@ import pytest
 from minikafka.core.base.decisions import Decision, Moment
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import TopicPartition
-from minikafka.core.transactions.marker_queue import MarkersOwed
+from minikafka.core.transactions.marker_queue import PendingMarkers
 from minikafka.core.transactions.metadata import TransactionMetadata
 from minikafka.core.transactions.transaction_commands import (
     AddPartitions,
@@ -132,12 +132,12 @@ class Desk:
 
     # --- what the coordinator's broker does ------------------------------------------------
 
-    def owed(self) -> MarkersOwed:
+    def owed(self) -> PendingMarkers:
         """Return the only transaction whose markers are pending."""
         (owed,) = self.machine.take_pending_markers()
         return owed
 
-    def complete(self) -> MarkersOwed:
+    def complete(self) -> PendingMarkers:
         """Complete the pending transaction as if its markers were written."""
         owed = self.owed()
         self.do(self.machine.complete(owed, self.now))

@@ -47,7 +47,9 @@ def ending(
     )
     command = EndTransaction("x", ProducerIdentity(producer_id, epoch), committed, version)
     try:
-        after = end_transaction(known, command, new_id, pending=pending, timestamp_ms=50)
+        after = end_transaction(
+            known, command, new_id, has_pending_transition=pending, timestamp_ms=50
+        )
     except KafkaError as error:
         return error.code
     return DONE if after is None else after.state

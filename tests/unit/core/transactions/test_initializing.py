@@ -37,7 +37,12 @@ def take(
     command = InitProducerId("x", 2_000, identity)
     try:
         return initialize(
-            known, command, new_id, pending=pending, version=version, timestamp_ms=50
+            known,
+            command,
+            new_id,
+            has_pending_transition=pending,
+            version=version,
+            timestamp_ms=50,
         )
     except KafkaError as error:
         return error.code

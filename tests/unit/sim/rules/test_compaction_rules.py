@@ -6,7 +6,7 @@ from types import SimpleNamespace
 from typing import Any, cast
 
 from minikafka.core.log.partition_log import PartitionLog
-from minikafka.core.records.batch_builder import keep_records
+from minikafka.core.records.batch_builder import rebuild_with_records
 from minikafka.core.records.record_parser import decode_records
 from minikafka.sim.model.compacted_records import (
     lacks_any_offset,
@@ -54,7 +54,7 @@ def test_tombstone_removed_before_its_delete_horizon_is_reported_as_violation_s4
         log = compacted_log()
         put(log, ("a", None))
         batch = log.segments[0].batches[0]
-        marked = keep_records(
+        marked = rebuild_with_records(
             batch, decode_records(batch), now_timestamp_ms=0, delete_horizon_ms=100
         )
         assert log.replace([log.segments[0]], [marked])
@@ -67,7 +67,7 @@ def test_too_early_delete_horizon_is_reported_as_violation_s4() -> None:
         log = compacted_log()
         put(log, ("a", None))
         source = log.segments[0]
-        marked = keep_records(
+        marked = rebuild_with_records(
             source.batches[0],
             decode_records(source.batches[0]),
             now_timestamp_ms=0,

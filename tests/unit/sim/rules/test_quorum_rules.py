@@ -10,7 +10,7 @@ import pytest
 from minikafka.core.log.storage import MemoryStorage
 from minikafka.core.quorum.election import LogEnd, VoteRequest
 from minikafka.core.quorum.machine import QuorumMachine
-from minikafka.core.quorum.snapshots import SnapshotId, SnapshotStore, snapshot_bytes
+from minikafka.core.quorum.snapshots import SnapshotId, SnapshotStore, encode_snapshot
 from minikafka.core.quorum.state_store import ElectionState
 from minikafka.core.quorum.voters import static_voters
 from minikafka.core.wire.versions import ApiKey
@@ -222,7 +222,7 @@ def test_snapshot_that_a_crash_has_torn_is_reported_as_violation_k14(kept: int) 
     expected = PartitionModel("__cluster_metadata-0", internal=True)
     event = OpenEvent(1, log, expected, Chain(log), None)
     store = SnapshotStore(storage, str(log.partition))
-    store.write(snapshot, snapshot_bytes([b"x"], snapshot, 0))
+    store.write(snapshot, encode_snapshot([b"x"], snapshot, 0))
     assert wrong("opened", event) == []
     storage.truncate(storage.list(str(log.partition))[-1], kept)
     assert wrong("opened", event) == ["K14"]

@@ -236,7 +236,7 @@ def test_classic_commit_with_a_wrong_epoch_gets_illegal_generation() -> None:
     desk, _, classic = mixed()
     assert classic.joined is not None
     member_id, epoch = classic.member_id, classic.joined.generation_id
-    assert desk.commit_as(member_id, epoch, 5, speaks_epochs=False) == ErrorCode.NONE
+    assert desk.commit_as(member_id, epoch, 5, supports_member_epochs=False) == ErrorCode.NONE
     assert desk.commit_as(member_id, 7, 6) == ErrorCode.ILLEGAL_GENERATION
 
 

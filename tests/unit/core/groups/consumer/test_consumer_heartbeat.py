@@ -10,7 +10,7 @@ import pytest
 from minikafka.core.base.errors import ErrorCode
 from minikafka.core.groups.group_commands import ConsumerHeartbeat
 from minikafka.core.groups.records.consumer_group_records import CurrentAssignment, GroupEpoch
-from minikafka.core.groups.state.group_limits import GroupTimes
+from minikafka.core.groups.state.group_limits import GroupTimeouts
 from tests.unit.core.groups.consumer_desk import ConsumerDesk, topic_id
 
 T = topic_id("t")
@@ -329,7 +329,9 @@ def test_offset_commit_validates_the_member_epoch() -> None:
     assert desk.commit_as("a", 3, 6) == ErrorCode.STALE_MEMBER_EPOCH
     assert desk.commit_as("b", 2, 6) == ErrorCode.UNKNOWN_MEMBER_ID
     assert desk.commit_as("", -1, 6) == ErrorCode.UNKNOWN_MEMBER_ID
-    assert desk.commit_as("a", 2, 6, speaks_epochs=False) == ErrorCode.UNSUPPORTED_VERSION
+    assert (
+        desk.commit_as("a", 2, 6, supports_member_epochs=False) == ErrorCode.UNSUPPORTED_VERSION
+    )
     assert desk.committed() == 5
     member.leave()
     assert desk.commit_as("", -1, 8) == ErrorCode.NONE
@@ -365,7 +367,9 @@ def test_assignments_are_computed_at_most_once_per_interval() -> None:
     second.leave()
     third = desk.join_new("c")
     assert third.has == {"t": (0, 1, 2, 3)}
-    desk.coordinator.set_group_times({"g": GroupTimes(50_000, 7_000, assignment_interval_ms=0)})
+    desk.coordinator.set_group_timeouts(
+        {"g": GroupTimeouts(50_000, 7_000, assignment_interval_ms=0)}
+    )
     assert desk.join_new("d").epoch == third.epoch + 1
     desk.now_ms -= 60_000  # the clock of another coordinator is behind
     assert desk.join_new("e").epoch == third.epoch + 2
@@ -395,7 +399,7 @@ def test_replaced_members_tombstones_precede_the_new_members_records() -> None:
 
 def test_group_config_overrides_heartbeat_interval_and_session_timeout() -> None:
     desk = ConsumerDesk()
-    desk.coordinator.set_group_times({"g": GroupTimes(50_000, 7_000)})
+    desk.coordinator.set_group_timeouts({"g": GroupTimeouts(50_000, 7_000)})
     answer = desk.send("a", 0, rebalance_timeout_ms=1, topic_names=("t",), owned={})
     assert answer.heartbeat_interval_ms == 7_000
     desk.advance(49_999)

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from minikafka.core.base.errors import ErrorCode, KafkaError
-from minikafka.core.groups.consumer.regex_subscriptions import check_expression
+from minikafka.core.groups.consumer.regex_subscriptions import check_subscription_regex
 from minikafka.core.groups.records.consumer_group_records import RegularExpression
 from tests.unit.core.groups.consumer_desk import ConsumerDesk
 
@@ -121,7 +121,7 @@ def test_regex_is_resolved_again_after_the_refresh_interval() -> None:
 )
 def test_invalid_re2_regex_is_rejected(regex: str) -> None:
     with pytest.raises(KafkaError) as refused:
-        check_expression(regex)
+        check_subscription_regex(regex)
     assert refused.value.code == ErrorCode.INVALID_REGULAR_EXPRESSION
     assert regex in str(refused.value)
 
@@ -130,4 +130,4 @@ def test_invalid_re2_regex_is_rejected(regex: str) -> None:
     "regex", ["", "a|b", "a+?", r"a\.b", "[a-z]+", "(?i)a", r"\\1", "a{2,3}"]
 )
 def test_valid_re2_regex_is_accepted(regex: str) -> None:
-    check_expression(regex)
+    check_subscription_regex(regex)

@@ -190,7 +190,7 @@ def test_compacted_batch_with_an_offset_beyond_its_segment_is_reported_as_damage
     """The first batch of a compacted file may start late, but not after the end of the file."""
     disk = Disk(is_large=True)
     disk.fill()
-    disk.log.allow_gaps(disk.log.segments[-1].base_offset)
+    disk.log.allow_compaction_gaps(disk.log.segments[-1].base_offset)
     disk.stop()
     disk.flip(FIRST, 0)
     log = disk.start()

@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 from minikafka.core.log.damage.holes import (
-    clip_holes,
+    clip_holes_to_log_range,
     close_holes,
-    hole_file,
+    hole_file_name,
     is_placeholder,
     placeholders,
     read_holes,
@@ -19,7 +19,7 @@ def test_damaged_offset_ranges_are_updated_on_overlap_repair_and_truncation() ->
     """The damaged bytes stay until the last offset of their file is filled or has left the log."""
     storage = MemoryStorage()
     for start, end in ((2, 6), (4, 9), (9, 12), (20, 30)):
-        storage.append(hole_file("t-0", start, end), b"x")
+        storage.append(hole_file_name("t-0", start, end), b"x")
 
     def offsets() -> list[tuple[int, int]]:
         return [(hole.start, hole.end) for hole in read_holes(storage, "t-0")]
@@ -27,7 +27,7 @@ def test_damaged_offset_ranges_are_updated_on_overlap_repair_and_truncation() ->
     assert offsets() == [(2, 9), (9, 12), (20, 30)]
     close_holes(storage, "t-0", 2, 7)
     assert offsets() == [(7, 9), (9, 12), (20, 30)]
-    clip_holes(storage, "t-0", 10, 25)
+    clip_holes_to_log_range(storage, "t-0", 10, 25)
     assert offsets() == [(9, 12), (20, 25)]
     assert storage.size_bytes == 2
 

@@ -19,15 +19,15 @@ from minikafka.core.security.sasl.bearer_tokens import (
     TokenRejected,
     TokenRules,
     UnknownKey,
-    check_signed,
-    check_unsecured,
+    verify_signed_token,
+    verify_unsecured_token,
 )
 from minikafka.core.security.sasl.exchange import (
     AuthenticationRefused,
     InvalidCredentials,
     OauthExchange,
 )
-from minikafka.core.security.sasl.json_web_keys import signature_check
+from minikafka.core.security.sasl.json_web_keys import build_signature_verifier
 
 NOW_MS = 1_000_000_000
 NOW_S = NOW_MS // 1000
@@ -72,7 +72,7 @@ def token(claims: dict[str, object], algorithm: str = "none", kid: str | None = 
 def exchange(rules: TokenRules | None = None) -> OauthExchange:
     """Return a new exchange of tokens without a signature."""
     return OauthExchange(
-        lambda text, wall_ms: check_unsecured(text, rules or TokenRules(), wall_ms)
+        lambda text, wall_ms: verify_unsecured_token(text, rules or TokenRules(), wall_ms)
     )
 
 
@@ -139,10 +139,13 @@ def test_client_cannot_act_for_another_user() -> None:
 def test_signed_token_needs_a_valid_signature_audience_and_issuer(
     algorithm: str, kid: str
 ) -> None:
-    check, rules = signature_check(key_set()), TokenRules(audience=("kafka",), issuer="me")
+    check, rules = (
+        build_signature_verifier(key_set()),
+        TokenRules(audience=("kafka",), issuer="me"),
+    )
     claims = GOOD | {"aud": ["kafka", "x"], "iss": "me"}
     good = token(claims, algorithm, kid)
-    assert check_signed(good, rules, NOW_MS, check).name == "bob"
+    assert verify_signed_token(good, rules, NOW_MS, check).name == "bob"
     header, _, signature = good.split(".")
     forged = token(claims | {"sub": "eve"}).split(".")[1]
     for bad in (
@@ -156,15 +159,15 @@ def test_signed_token_needs_a_valid_signature_audience_and_issuer(
         "a.b.c",
     ):
         with pytest.raises(TokenRejected):
-            check_signed(bad, rules, NOW_MS, check)
+            verify_signed_token(bad, rules, NOW_MS, check)
 
 
 def test_signed_token_needs_a_key_set() -> None:
     """Without one, only unsecured tokens are accepted."""
     with pytest.raises(TokenRejected, match="must have 'none' for an algorithm"):
-        check_unsecured(token(GOOD, "RS256"), TokenRules(), NOW_MS)
+        verify_unsecured_token(token(GOOD, "RS256"), TokenRules(), NOW_MS)
     with pytest.raises(ConfigError, match="key set is malformed"):
-        signature_check(b"[]")
+        build_signature_verifier(b"[]")
 
 
 @pytest.mark.parametrize(
@@ -186,21 +189,21 @@ def test_signed_token_claims_are_validated_as_in_kafka(
     claims: dict[str, object], is_accepted: bool
 ) -> None:
     """The verdicts are those of Kafka 4.4. Without an expected audience, a token must name none."""
-    signed, check = token(GOOD | claims, "RS256"), signature_check(key_set())
+    signed, check = token(GOOD | claims, "RS256"), build_signature_verifier(key_set())
     with nullcontext() if is_accepted else pytest.raises(TokenRejected):
-        assert check_signed(signed, TokenRules(), NOW_MS, check).name == "bob"
+        assert verify_signed_token(signed, TokenRules(), NOW_MS, check).name == "bob"
 
 
 def test_token_without_kid_uses_a_matching_signing_key() -> None:
     of_rsa, of_ec = json.loads(key_set())["keys"]
     unknown = [{"kty": "EC", "crv": "BP-256", "x": "AQ", "y": "AQ"}, {"kty": "oct"}, {}, 1]
     signed = token(GOOD, "RS256", None)
-    check = signature_check(json.dumps({"keys": [*unknown, of_ec, of_rsa]}))
-    assert check_signed(signed, TokenRules(), NOW_MS, check).name == "bob"
+    check = build_signature_verifier(json.dumps({"keys": [*unknown, of_ec, of_rsa]}))
+    assert verify_signed_token(signed, TokenRules(), NOW_MS, check).name == "bob"
     for change in ({"use": "enc"}, {"key_ops": ["encrypt"]}):
-        check = signature_check(json.dumps({"keys": [of_ec, of_rsa | change]}))
+        check = build_signature_verifier(json.dumps({"keys": [of_ec, of_rsa | change]}))
         with pytest.raises(UnknownKey):
-            check_signed(signed, TokenRules(), NOW_MS, check)
+            verify_signed_token(signed, TokenRules(), NOW_MS, check)
 
 
 JSON = st.recursive(
@@ -220,7 +223,10 @@ CLAIMS = st.sampled_from(["sub", "exp", "iat", "nbf", "aud", "iss", "scope"])
 @pytest.mark.long
 def test_arbitrary_claims_raise_only_token_rejected(changed: dict[str, object]) -> None:
     text = token(GOOD | changed)
-    for check in (check_unsecured, partial(check_signed, check_signature=lambda *_: None)):
+    for check in (
+        verify_unsecured_token,
+        partial(verify_signed_token, check_signature=lambda *_: None),
+    ):
         with suppress(TokenRejected):
             assert NOW_MS <= check(text, TokenRules(), NOW_MS).expires_ms < 2**63
 

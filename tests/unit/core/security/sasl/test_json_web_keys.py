@@ -19,7 +19,7 @@ from minikafka.core.security.sasl.bearer_tokens import (
     UnknownKey,
     decode_base64url,
 )
-from minikafka.core.security.sasl.json_web_keys import signature_check
+from minikafka.core.security.sasl.json_web_keys import build_signature_verifier
 
 RSA = rsa.generate_private_key(65537, 2048)
 KEYS: list[tuple[str, Any]] = [
@@ -39,7 +39,9 @@ def fields_of(key: Any, algorithm: str) -> dict[str, Any]:
 
 def verify(fields: dict[str, Any], algorithm: str, signature: bytes) -> None:
     """Check a signature of `data` with a set of one key."""
-    signature_check(json.dumps({"keys": [fields]}))({"alg": algorithm}, b"data", signature)
+    build_signature_verifier(json.dumps({"keys": [fields]}))(
+        {"alg": algorithm}, b"data", signature
+    )
 
 
 @pytest.mark.parametrize(("algorithm", "key"), KEYS)
@@ -82,7 +84,7 @@ def test_short_or_mislabelled_key_is_left_out() -> None:
     on_curve = fields_of(dict(KEYS)["ES256"].public_key(), "ES256")
     wrong = [on_curve | {"kty": "OKP"}, on_curve | {"crv": "RSA"}, on_curve | {"crv": "Ed448"}]
     with pytest.raises(ConfigError, match="no public key for signatures"):
-        signature_check(json.dumps({"keys": [short, *wrong]}))
+        build_signature_verifier(json.dumps({"keys": [short, *wrong]}))
 
 
 @pytest.mark.parametrize(
@@ -94,7 +96,7 @@ def test_only_signed_tokens_need_the_security_extra(module: str, package: str) -
     program = (
         f"import sys; sys.modules[{module!r}] = None\n"
         "from minikafka.core.security.sasl.bearer_tokens import *\n"
-        "print(check_unsecured(unsecured_token('bob', 9), TokenRules(), 0).name)\n"
+        "print(verify_unsecured_token(unsecured_token('bob', 9), TokenRules(), 0).name)\n"
         "import minikafka.core.security.sasl.json_web_keys"
     )
     command = [sys.executable, "-c", program]

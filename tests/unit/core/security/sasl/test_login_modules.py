@@ -7,14 +7,18 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from minikafka.core.base.config import ConfigError
-from minikafka.core.security.sasl.login_modules import LoginModule, jaas_sections, login_module
+from minikafka.core.security.sasl.login_modules import (
+    LoginModule,
+    parse_jaas_sections,
+    parse_login_module,
+)
 
 
 def test_plain_users_are_read_from_the_user_options() -> None:
     """The broker's own name and password are not a user."""
     text = r"""org.apache.kafka.common.security.plain.PlainLoginModule required
         username="admin" password="x" user_admin="x" user_bob='a"b' "user_al ice"="\"\\";"""
-    assert login_module(text).passwords == {"admin": "x", "bob": 'a"b', "al ice": '"\\'}
+    assert parse_login_module(text).passwords == {"admin": "x", "bob": 'a"b', "al ice": '"\\'}
 
 
 @pytest.mark.parametrize(
@@ -23,7 +27,7 @@ def test_plain_users_are_read_from_the_user_options() -> None:
 )
 def test_malformed_jaas_config_is_rejected(text: str) -> None:
     with pytest.raises(ConfigError, match=r"^sasl\.jaas\.config"):
-        login_module(text)
+        parse_login_module(text)
 
 
 @pytest.mark.parametrize(
@@ -39,7 +43,7 @@ def test_malformed_jaas_config_is_rejected(text: str) -> None:
 )
 def test_comments_and_escapes_are_those_of_java(options: str, value: str) -> None:
     """Kafka 4.4 reads the same values."""
-    assert login_module(f"M required {options}").options == {"a": value}
+    assert parse_login_module(f"M required {options}").options == {"a": value}
 
 
 @pytest.mark.parametrize(
@@ -58,7 +62,7 @@ def test_jaas_error_gives_the_cause_without_revealing_the_password(
 ) -> None:
     """Kafka refuses these, too."""
     with pytest.raises(ConfigError, match=cause) as raised:
-        login_module(f"M required {options}")
+        parse_login_module(f"M required {options}")
     assert "secret" not in str(raised.value)
 
 
@@ -66,7 +70,7 @@ def test_jaas_file_sections_are_parsed_with_system_properties() -> None:
     text = """// users
         KafkaServer { M required a="${home}${/}x"; N optional; };
         internal.KafkaServer { M REQUIRED\r\n b=*; };"""
-    assert jaas_sections(text, "f", {"home": "h", "/": "/"}) == {
+    assert parse_jaas_sections(text, "f", {"home": "h", "/": "/"}) == {
         "KafkaServer": [LoginModule("M", {"a": "h/x"}), LoginModule("N", {})],
         "internal.KafkaServer": [LoginModule("M", {"b": "*"})],
     }
@@ -84,7 +88,7 @@ def test_jaas_file_sections_are_parsed_with_system_properties() -> None:
 )
 def test_malformed_jaas_file_is_rejected_with_the_reason(text: str, message: str) -> None:
     with pytest.raises(ConfigError, match=message):
-        jaas_sections(text, "f", {})
+        parse_jaas_sections(text, "f", {})
 
 
 @settings(derandomize=True, max_examples=200, deadline=None)
@@ -95,7 +99,7 @@ def test_malformed_jaas_file_is_rejected_with_the_reason(text: str, message: str
 def test_login_module_options_round_trip(options: dict[str, str]) -> None:
     """The text is one line, and a config provider finds no placeholder in it."""
     text = LoginModule("M", options).text
-    assert login_module(text).options == options
+    assert parse_login_module(text).options == options
     assert "\n" not in text
     assert "${" not in text
 
@@ -104,7 +108,10 @@ def test_login_module_options_round_trip(options: dict[str, str]) -> None:
 @settings(derandomize=True, max_examples=300, deadline=None)
 @given(st.text("\"'\\/*=;{}$ \na1#", max_size=16))
 def test_arbitrary_jaas_text_parses_or_gives_a_one_line_error(text: str) -> None:
-    for read in (login_module, lambda module: jaas_sections(f"K {{ {module} }};", "f", {})):
+    for read in (
+        parse_login_module,
+        lambda module: parse_jaas_sections(f"K {{ {module} }};", "f", {}),
+    ):
         try:
             found = repr(read(f"M required {text}"))
         except ConfigError as error:

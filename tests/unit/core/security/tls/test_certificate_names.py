@@ -10,8 +10,8 @@ import pytest
 from minikafka.core.base.config import ConfigError
 from minikafka.core.security.tls.certificate_names import (
     NoMatchingRule,
+    apply_principal_mapping_rules,
     distinguished_name,
-    mapped_name,
 )
 from tests.support.tls_files import TlsFiles
 
@@ -30,14 +30,14 @@ NAME = "CN=Duke,OU=ServiceUsers,O=Org,C=US"
     ],
 )
 def test_first_matching_principal_mapping_rule_applies(rules: str, user: str) -> None:
-    assert mapped_name(NAME, rules) == user
+    assert apply_principal_mapping_rules(NAME, rules) == user
 
 
 def test_unmatched_or_malformed_mapping_rules_raise_errors() -> None:
     with pytest.raises(NoMatchingRule, match="No rules apply to CN=Duke"):
-        mapped_name(NAME, "RULE:^CN=x$/y/")
+        apply_principal_mapping_rules(NAME, "RULE:^CN=x$/y/")
     with pytest.raises(ConfigError, match="Invalid rule"):
-        mapped_name(NAME, "RULE:^CN=x$/y/LU")
+        apply_principal_mapping_rules(NAME, "RULE:^CN=x$/y/LU")
 
 
 def test_distinguished_name_escapes_special_characters(tmp_path: Path) -> None:
