@@ -18,6 +18,8 @@ BURST = 11
 @contextlib.contextmanager
 def limited(s: Script) -> Iterator[None]:
     """Let the client change one partition per second."""
+    # A throttle lasts BURST seconds on the cluster's clock, which stops while its process stalls.
+    s.patience_s = 60.0
 
     def change(remove: bool) -> None:
         op = {"key": "controller_mutation_rate", "value": 1.0, "remove": remove}
