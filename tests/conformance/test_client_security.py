@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import hashlib
+import re
 from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Any, NamedTuple
@@ -218,6 +219,18 @@ def test_client_produces_with_each_security_protocol_and_mechanism(
     assert clients.error(client, settings) == ""
 
 
+def _without_certificate_advice(error: str) -> str:
+    """Remove the text that librdkafka puts around OpenSSL's error for an invalid certificate.
+
+    librdkafka omits it if the certificate arrives during its first call of `SSL_connect`.
+    """
+    return re.sub(
+        r"SSL handshake failed: (.*): broker certificate could not be verified, .*",
+        r"\1",
+        error,
+    )
+
+
 @pytest.mark.parametrize("mistake", MISTAKES)
 @pytest.mark.parametrize("client", CLIENTS)
 def test_client_reports_the_same_security_error_as_with_apache_kafka(
@@ -234,7 +247,7 @@ def test_client_reports_the_same_security_error_as_with_apache_kafka(
     )
     record_property("reports", [mistake, client, found])
     assert expected
-    assert found == expected
+    assert _without_certificate_advice(found) == _without_certificate_advice(expected)
 
 
 @pytest.fixture(scope="module")
