@@ -70,6 +70,7 @@ def test_streams_counts_each_word_exactly_once_despite_broker_crashes(
             num_stream_threads=2,
             commit_interval_ms=100,
         ) as counter:
+            _wait_until_running(counter)
             for part, topic in enumerate(("__transaction_state", "__consumer_offsets"), 1):
                 _wait_for_counts(kafka, part * LINES)
                 leader = kafka.leader(topic, 0)
@@ -102,6 +103,8 @@ def test_standby_instance_takes_over_from_a_killed_streams_instance(tmp_path: Pa
             WordCounter(servers, tmp_path / "one", **options) as one,
             WordCounter(servers, tmp_path / "two", **options) as two,
         ):
+            _wait_until_running(one)
+            _wait_until_running(two)
             kafka.wait_for_group("word-counter", members=2, timeout=60)
             _wait_for_counts(kafka, 3 * LINES // 2)
             two.kill()
@@ -114,6 +117,11 @@ def test_standby_instance_takes_over_from_a_killed_streams_instance(tmp_path: Pa
 
 def _leads(kafka: Cluster, broker_id: int) -> bool:
     return broker_id in [kafka.leader("lines", partition) for partition in range(2)]
+
+
+def _wait_until_running(counter: WordCounter) -> None:
+    """Wait for Java to compile and start the application, which is slow on a busy machine."""
+    until(lambda: counter.state == "RUNNING", "the application does not run")
 
 
 def _wait_for_counts(kafka: Cluster, count: int) -> None:
@@ -154,7 +162,7 @@ def _said(tools: Tools, bootstrap_servers: str, folder: Path) -> list[list[str]]
     with WordCounter(
         bootstrap_servers, folder / "counter", group_protocol="streams", **config
     ) as counter:
-        until(lambda: counter.state == "RUNNING", "the application does not run")
+        _wait_until_running(counter)
         until(lambda: _has_no_lag(shell), "the application has lag")
         shell.run(command, "--list")
         shell.run(command, "--list", "--state")
