@@ -402,9 +402,9 @@ class SimNetwork:
         at_ns = self.arrival_ns((source, target), 0, self.loop.monotonic_ns())
         self.loop.at_ns(at_ns, action, *args)
 
-    def split(self, byte_count: int) -> int:
-        """Draw the size of the first piece of `byte_count` bytes, less than `byte_count`."""
-        return int(self.random() * byte_count)
+    def split(self, count: int) -> int:
+        """Draw the size of the first piece of `count` bytes, less than `count`."""
+        return int(self.random() * count)
 
     # --- connecting --------------------------------------------------------------------------
 
@@ -434,15 +434,13 @@ class SimNetwork:
         server = None if refused else host.incarnation.listeners.get(port)
         return server if server is not None and server.is_serving() else None
 
-    def join(
-        self, connection_id: int, port: int, ends: tuple[SimTransport, SimTransport]
-    ) -> None:
+    def join(self, number: int, port: int, ends: tuple[SimTransport, SimTransport]) -> None:
         """Add a connection."""
         for tap in self.connection_taps:
-            tap(connection_id, port)
+            tap(number, port)
         one, other = ends
         one.pipe, other.pipe = Pipe(self, one, other), Pipe(self, other, one)
-        self._ends[connection_id] = ends
+        self._ends[number] = ends
 
 
 class _ConnectAttempt:
