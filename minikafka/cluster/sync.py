@@ -199,7 +199,7 @@ class Cluster(Blocking):
 
         The predicate runs in your thread, so it may block, and may use this cluster or a client.
         """
-        timeout = self._cluster._waits.timeout_or_default(timeout)
+        timeout = self._cluster._waits.seconds(timeout)
         countdown = self._thread.call(self._cluster._waits.start_countdown, timeout)
         # Only its calls of the cluster count, because a predicate may do the test's own work.
         attempts = Attempts(

@@ -129,7 +129,7 @@ class Waits:
         """
         now = self._brokers.hosting.time.time
         observed = self._observed
-        deadline = now() + self.timeout_or_default(timeout)
+        deadline = now() + self.seconds(timeout)
         unstable = group_members_condition(observed, name, members)
         await self._wait_for(unstable, timeout, _GROUP_REST_S)
         ready = predicate_condition(
@@ -137,7 +137,7 @@ class Waits:
         )
         try:
             await self._wait_for(
-                ready, min(self.timeout_or_default(None) / 2, deadline - now()), _GROUP_REST_S
+                ready, min(self.seconds(None) / 2, deadline - now()), _GROUP_REST_S
             )
         except TimeoutError:
             logger.warning(
@@ -213,7 +213,7 @@ class Waits:
         """Start the countdown of a wait in another thread."""
         return Countdown(self._brokers.hosting.time, seconds)
 
-    def timeout_or_default(self, timeout: float | None) -> float:
+    def seconds(self, timeout: float | None) -> float:
         """Return the timeout of a wait; the default is long enough for a failover."""
         if timeout is not None:
             return timeout
@@ -225,7 +225,7 @@ class Waits:
     ) -> None:
         await self._changes.wait_until(
             condition,
-            self.timeout_or_default(timeout),
+            self.seconds(timeout),
             self.summary,
             self._brokers.hosting.time,
             rest_min_s,
