@@ -147,4 +147,4 @@ def test_default_timeout_is_long_enough_for_a_failover(
 ) -> None:
     """With Kafka's defaults, the failover of a leader that is the controller takes 11 s."""
     waits = AsyncCluster(defaults=defaults)._waits
-    assert (waits.seconds(None), waits.timeout_or_default(0)) == (seconds, 0)
+    assert (waits.seconds(None), waits.seconds(0)) == (seconds, 0)
