@@ -113,7 +113,7 @@ def test_end_txn_with_a_wrong_producer_id_gets_invalid_producer_id_mapping(
     assert ending(S.ONGOING, committed=True, version=version, producer_id=8) == MAPPING
 
 
-def test_end_txn_checks_for_a_pending_transition_first_only_under_kip_890() -> None:
+def test_end_txn_reports_concurrent_transactions_before_id_mismatch_under_kip_890() -> None:
     assert ending(S.ONGOING, committed=True, version=0, producer_id=8, pending=True) == MAPPING
     assert ending(S.ONGOING, committed=True, version=0, epoch=1, pending=True) == FENCED
     assert ending(S.ONGOING, committed=True, version=0, pending=True) == BUSY
