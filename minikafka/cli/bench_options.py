@@ -16,8 +16,9 @@ Faults = Annotated[
     str,
     typer.Option(
         metavar="kill,power,pause,isolate,cut-in,cut-out,alone",
-        help="Faults to inject. isolate cuts a broker off from the others. cut-in and cut-out "
-        "do so in one direction. alone cuts the power of the last in-sync replica.",
+        help="Faults to inject. 'power' is a power loss, and 'alone' is a power loss of "
+        "the last in-sync replica. 'isolate' cuts a broker off from the others, and "
+        "'cut-in' and 'cut-out' block only its incoming or outgoing traffic.",
     ),
 ]
 Lag = Annotated[
@@ -26,8 +27,8 @@ Lag = Annotated[
         min=0,
         max=900,
         help="Make the followers lag before each fault, by delaying the leader's traffic "
-        "by this many milliseconds. Ignored with --processes, --target controller or "
-        "--fault alone.",
+        "by this many milliseconds. This does not apply with --processes, "
+        "--target=controller or --fault=alone.",
     ),
 ]
 Acks = Annotated[
@@ -46,8 +47,9 @@ Commits = Annotated[
     typer.Option(
         "--commit",
         metavar="each,every-N,async,auto-MS",
-        help="When the consumer commits: after each record, after every N, after each without "
-        "waiting, or automatically every MS milliseconds.",
+        help="When the consumer commits: 'each' after each record, 'every-N' after every N "
+        "records, 'async' after each record without waiting, and 'auto-MS' "
+        "automatically every MS milliseconds.",
     ),
 ]
 Rate = Annotated[
@@ -60,9 +62,14 @@ Rounds = Annotated[
 Unclean = Annotated[
     str, typer.Option(metavar="on,off", help="Whether to allow unclean leader elections.")
 ]
-Seed = Annotated[int, typer.Option(help="Random seed.")]
+Seed = Annotated[int, typer.Option(help="Seed for the experiment's random choices.")]
 Virtual = Annotated[
-    bool, typer.Option("--virtual", help="Run in simulated time. Requires the aiokafka client.")
+    bool,
+    typer.Option(
+        "--virtual",
+        help="Run in a simulation with a virtual clock, instead of on real sockets. The "
+        "experiment must use aiokafka as its client.",
+    ),
 ]
 JsonFile = Annotated[
     str | None, typer.Option("--json", metavar="FILE", help="Write the results as JSON.")
@@ -122,7 +129,11 @@ def bench_run(
         typer.Option(metavar="local|dask", help="Run on this machine or on a Dask cluster."),
     ] = None,
     scheduler: Annotated[
-        str | None, typer.Option(metavar="HOST:PORT", help="Address of the Dask scheduler.")
+        str | None,
+        typer.Option(
+            metavar="HOST:PORT",
+            help="Address of the Dask scheduler that distributes the runs with --engine dask.",
+        ),
     ] = None,
 ) -> int:
     """Run an experiment file, once for each combination of its settings.
@@ -313,7 +324,7 @@ def bench_rebalance(
         str,
         typer.Option(
             metavar="eager,cooperative,consumer",
-            help="Rebalance protocols to compare. consumer is the KIP-848 protocol.",
+            help="Rebalance protocols to compare. 'consumer' is the KIP-848 protocol.",
         ),
     ] = "eager,cooperative,consumer",
 ) -> int:

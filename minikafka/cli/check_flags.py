@@ -76,8 +76,8 @@ Key = Annotated[
     _option(
         _INPUT,
         "TEMPLATE",
-        "Template for the key of each input record, such as user-{n} with the "
-        "record's number. Default: {id}, its unique id.",
+        "Template for the key of each input record, such as user-{n}. {n} is the "
+        "record's number, and {id} is its unique id. Default: {id}.",
     ),
 ]
 Header = Annotated[
@@ -136,9 +136,10 @@ Results = Annotated[
     _option(
         _RESULTS,
         "COMMAND|stdout|stderr|http",
-        "Where to read the program's output if it is not in a topic: a shell command "
-        "that prints one item per line (such as an SQL query), stdout, stderr, or "
-        "http for its requests to a built-in server whose URL is {http}.",
+        "Where to read the program's output if it is not in a topic. Give a shell "
+        "command that prints one item per line (such as an SQL query), 'stdout' or "
+        "'stderr'. With 'http', the output is the requests that the program sends to "
+        "a built-in server, whose URL is the placeholder {http}.",
     ),
 ]
 Compare = Annotated[
@@ -146,10 +147,11 @@ Compare = Annotated[
     _option(
         _RESULTS,
         "ids|all|last",
-        "How to compare the application's output with that of a run without faults: "
-        "ids compares the output that mentions each input record's id, all compares "
-        "everything, and last compares the final value of each key. Default: ids if "
-        "the output contains them.",
+        "How to compare the application's output with that of a run without faults. "
+        "'ids' compares it for each input record, recognized by its id. 'all' "
+        "compares the whole output in any order, and 'last' only the final value of "
+        "each key. Default: 'ids' if the output contains the ids, and otherwise "
+        "whichever of the others is more repeatable.",
     ),
 ]
 Ignore = Annotated[
@@ -176,9 +178,9 @@ Repeats = Annotated[
     _option(
         _RESULTS,
         "none|unavoidable|any",
-        "When the application may process a record twice: never (none), after a fault "
-        "such as a kill but not after an orderly rebalance (unavoidable), or always "
-        "(any). Default: none.",
+        "Which duplicate processing the check accepts: 'none', 'any', or "
+        "'unavoidable', which accepts duplicates after a fault such as a kill, but "
+        "not after an orderly rebalance. Default: 'none'.",
     ),
 ]
 Late = Annotated[
@@ -186,7 +188,7 @@ Late = Annotated[
     _option(
         _RESULTS,
         "SECONDS",
-        "How long to wait for a record's output before reporting it as lost, counted "
+        "Seconds to wait for a record's output before reporting it as lost, counted "
         "from its offset commit or from the program's restart.",
     ),
 ]
@@ -203,8 +205,9 @@ File = Annotated[
     _option(
         _PROGRAM,
         "TEMPLATE",
-        "Copy this config file into {dir}, each run's temporary directory, and fill "
-        "in placeholders such as {address}, the brokers' address. Can be repeated.",
+        "Copy this config file into each run's temporary directory, and fill in its "
+        "placeholders, such as {address} for the brokers' address. The program's "
+        "arguments can name that directory as {dir}. Can be repeated.",
     ),
 ]
 Address = Annotated[
@@ -212,7 +215,8 @@ Address = Annotated[
     _option(
         _PROGRAM,
         "HOST:PORT",
-        "Start the brokers at this address, if it is hard-coded in the program.",
+        "Start the brokers at this HOST:PORT. Use this if the program has a "
+        "hard-coded bootstrap address.",
     ),
 ]
 Before = Annotated[
@@ -234,7 +238,7 @@ StartTimeout = Annotated[
     _option(
         _PROGRAM,
         "SECONDS",
-        "How long the program may take to start reading its input. Default: 60.",
+        "Seconds that the program may take to start reading its input. Default: 60.",
     ),
 ]
 Timeout = Annotated[
@@ -242,7 +246,7 @@ Timeout = Annotated[
     _option(
         _PROGRAM,
         "SECONDS",
-        "Time limit for the program to process the input records of each fault "
+        "Seconds that the program may take to process the input records of each fault "
         "scenario. Default: 120.",
     ),
 ]
@@ -259,8 +263,9 @@ Fault = Annotated[
     _option(
         _RUNS,
         "NAME",
-        "Inject only this fault, such as kill or pause. Can be repeated. With 'all', "
-        "mishandling aborted or malformed input records also fails the check.",
+        "Inject only this fault, such as 'kill' or 'pause'. Can be repeated. 'all' "
+        "selects every fault, and also fails the check if the program mishandles "
+        "aborted or malformed input records.",
     ),
 ]
 SkipFault = Annotated[

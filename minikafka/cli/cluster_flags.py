@@ -30,7 +30,9 @@ _LIFETIME = {
             "Run in the background, and return when the cluster is ready. Commands in this "
             "directory or below it use this cluster. Stop it with `minikafka down`."
         ),
-        "exit_with": _Help("Stop the cluster when this process exits.", "PID", least=0),
+        "exit_with": _Help(
+            "Stop the cluster when the process with this PID exits.", "PID", least=0
+        ),
     },
 }
 _CLUSTER = {
@@ -109,12 +111,12 @@ _CLUSTER = {
             "RELEASE",
         ),
         "defaults": _Help(
-            "Default values of the broker configs: kafka uses Apache Kafka's, and "
-            "minikafka shortens the timeouts for groups and failovers. Default: "
-            "minikafka.",
+            "Default values of the broker configs: 'kafka' uses Apache Kafka's, and "
+            "'minikafka' shortens the timeouts for groups and failovers. Default: "
+            "'minikafka'.",
             "minikafka|kafka",
         ),
-        "racks": _Help("The rack of each broker.", "RACK,..."),
+        "racks": _Help("Rack names, one for each broker, separated by commas.", "RACK,..."),
         "voters": _Help(
             "Number of voters in the metadata quorum. Default: 3, or 1 with fewer than 3 "
             "brokers."

@@ -102,8 +102,9 @@ InputFormat = Annotated[
         "--format",
         "-f",
         metavar="value|json",
-        help="With value, each line is a record's value. With json, each line is a whole record, "
-        'as printed by consume --format json and recover, or written as {"key": ..., "value": ...}.',
+        help="Format of the input lines. With 'value', each line is a record's value. With "
+        '\'json\', it is a whole record, such as {"key": ..., "value": ...} or a line '
+        "printed by `consume --format json` or `recover`.",
     ),
 ]
 Decode = Annotated[
@@ -133,8 +134,9 @@ OutputFormat = Annotated[
         "--format",
         "-f",
         metavar="value|key|full|json",
-        help="What to print besides the value: key adds the key, full also adds partition, "
-        "offset and timestamp, and json prints the whole record with its headers.",
+        help="What to print besides the value: 'key' adds the key, 'full' also adds "
+        "partition, offset and timestamp, and 'json' prints the whole record with its "
+        "headers.",
     ),
 ]
 AffectsResponse = Annotated[
@@ -158,9 +160,9 @@ MatrixSeeds = Annotated[
     int,
     typer.Option(
         min=1,
-        help="Number of simulations, each with another random seed, for each combination "
-        "of settings and fault. A number above 1 is raised to 25 where a predicted "
-        "outcome, such as data loss, has not occurred.",
+        help="Number of simulations for each combination of settings and fault. Unless "
+        "this is 1, a combination that Kafka's rules predict to harm records gets up "
+        "to 25 simulations to show that outcome.",
     ),
 ]
 InProcess = Annotated[
@@ -175,9 +177,12 @@ Profile = Annotated[
     str,
     typer.Option(
         metavar="NAME",
-        help="Preset that selects the simulated faults and client workloads: default, "
-        "calm, storm, swarm, disks, files, upkeep, groups, streams, transactions, "
-        "security, admin or late.",
+        help="Kind of simulation. 'default' has random faults, 'calm' none and 'storm' "
+        "many; 'swarm' varies the cluster's size and settings. 'groups', 'streams', "
+        "'transactions', 'security' and 'admin' exercise that feature. 'disks' "
+        "damages stored data, 'files' reads records from disk, 'upkeep' runs "
+        "retention and compaction, and 'late' delays metadata and transaction "
+        "markers.",
     ),
 ]
 Mutate = Annotated[
@@ -287,7 +292,9 @@ def down(
     timeout: Annotated[
         float,
         typer.Option(
-            min=0.1, metavar="SECONDS", help="How long to wait for the cluster to stop."
+            min=0.1,
+            metavar="SECONDS",
+            help="Fail if the cluster has not stopped after this many seconds.",
         ),
     ] = 120.0,
 ) -> int:
@@ -336,7 +343,8 @@ def health(
         str,
         typer.Argument(
             metavar="HOST:PORT",
-            help="Broker address to test if no environment variable sets the listeners.",
+            help="Address of the broker to connect to. If an environment variable such as "
+            "KAFKA_LISTENERS sets the broker's listeners, those are used instead.",
         ),
     ] = DEFAULT_SERVERS,
 ) -> int:
@@ -555,7 +563,8 @@ def recover(
         bool,
         typer.Option(
             "--list",
-            help="List the files that contain removed records, without printing the records.",
+            help="List the files that contain recoverable records, without printing the "
+            "records.",
         ),
     ] = False,
 ) -> int:

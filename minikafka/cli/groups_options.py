@@ -41,8 +41,8 @@ def groups_reset(
         str,
         typer.Option(
             metavar="earliest|latest|OFFSET|TIME",
-            help="Where the group resumes reading. Write a time as 2026-03-01T09:30+01:00; "
-            "without a zone, it is UTC.",
+            help="Where the group resumes reading: 'earliest', 'latest', an offset, or a time such as "
+            "2026-03-01T09:30+01:00. A time without a zone is in UTC.",
         ),
     ],
     topic: Annotated[

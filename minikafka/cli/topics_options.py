@@ -34,7 +34,10 @@ CommandConfig = Annotated[
 TimeoutSeconds = Annotated[
     float,
     typer.Option(
-        "--timeout", min=0.001, metavar="SECONDS", help="How long to wait for each response."
+        "--timeout",
+        min=0.001,
+        metavar="SECONDS",
+        help="Fail if the cluster does not respond within this many seconds.",
     ),
 ]
 TopicName = Annotated[str, typer.Argument(metavar="TOPIC", help="Name of the topic.")]
