@@ -23,37 +23,24 @@ Surface: TypeAlias = Mapping[str, tuple[str, ...]]
 """The members or parameters by name; each key ends in ` has` or ` takes`."""
 Found: TypeAlias = Iterator[tuple[str, list[str]]]
 
-MODULES = ("minikafka", "minikafka.sim")
+MODULES = ("minikafka", "minikafka.sim", "minikafka.testcontainers")
 RETURNED = frozenset({"broker", "init_producer_id", "list_offsets", "network", "overview"})
 """Members whose results have a class that no module exports, but that users work with."""
 INTERNAL = frozenset(
     [
-        "after_delay",
         "alone",
-        "arrival_ns",
-        "bury",
-        "clear_links",
-        "connect",
         "connection_taps",
         "cuts",
         "default",
-        "forget",
         "forwarded",
-        "getaddrinfo",
         "hosts",
-        "incarnations",
-        "join",
-        "listener",
         "loop",
-        "name_of",
         "noted",
         "on_crash",
         "powered",
         "program",
         "random",
-        "record",
         "skew_ns",
-        "split",
         "taps",
     ]
 )
