@@ -16,7 +16,7 @@ from dataclasses import replace
 from pathlib import Path
 
 from minikafka.selftest.mutations.all_mutations import MUTATIONS
-from minikafka.selftest.mutations.scores import SearchResult, score
+from minikafka.selftest.mutations.scores import SearchResult, search_seeds_for_bug
 
 ROOT = Path(__file__).resolve().parent.parent
 RESULTS = ROOT / "docs" / "maintainers" / "mutations.json"
@@ -51,9 +51,11 @@ def main() -> int:
     results = read_results()
     ids = options.ids or list(MUTATIONS)
     if options.missing:
-        ids = [name for name in ids if name not in results or not results[name].caught]
+        ids = [name for name in ids if name not in results or not results[name].is_bug_caught]
     for name in ids:
-        found = score(name, MUTATIONS[name], seeds_max=options.seeds_max, jobs=options.jobs)
+        found = search_seeds_for_bug(
+            name, MUTATIONS[name], seeds_max=options.seeds_max, jobs=options.jobs
+        )
         if name in results:
             found = replace(found, before=results[name].before)
         others = f" ({', '.join(found.others)} before)" if found.others else ""
@@ -62,7 +64,7 @@ def main() -> int:
         # Another process may have stored results in between.
         results = {**read_results(), name: found}
         write_results(results)
-    return int(not all(results[name].caught for name in ids))
+    return int(not all(results[name].is_bug_caught for name in ids))
 
 
 if __name__ == "__main__":

@@ -135,6 +135,6 @@ def targets_client(step: FaultStep) -> bool:
     return step.do in CLIENT_FAULTS and "client" in step.arguments
 
 
-def repair_action_for(fault_name: str) -> str | None:
+def repair_action_for_fault(fault_name: str) -> str | None:
     """Return the name of the fault that ends another one; None if it does not last."""
     return FAULT_KINDS[fault_name].repair if fault_name in FAULT_KINDS else None

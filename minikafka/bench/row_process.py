@@ -88,7 +88,7 @@ def run_rows_on_dask(
     from minikafka.sim.runner.dask_seeds import dask_cluster
     from minikafka.sim.runner.seed_runner import WorkerFailed
 
-    task = partial(_run_on_worker, is_virtual=is_virtual)
+    task = partial(_run_row_on_dask_worker, is_virtual=is_virtual)
     texts = list(map(json.encode, experiments))
     try:
         with dask_cluster(scheduler) as cluster, closing(cluster.map(task, texts)) as rows:
@@ -97,7 +97,7 @@ def run_rows_on_dask(
         raise ExperimentFailed(str(error)) from error
 
 
-def _run_on_worker(text: bytes, is_virtual: bool) -> bytes:
+def _run_row_on_dask_worker(text: bytes, is_virtual: bool) -> bytes:
     try:
         return json.encode(run_row(json.decode(text, type=Experiment), is_virtual))
     except ExperimentFailed as error:
@@ -111,12 +111,12 @@ def _write_json_line(value: object) -> None:
 
 
 def _call_when_stdin_closes(action: Callable[[], object]) -> None:
-    def wait() -> None:
+    def wait_for_eof_then_call() -> None:
         os.read(sys.stdin.fileno(), 1)
         with suppress(RuntimeError):  # the loop is closed
             action()
 
-    threading.Thread(target=wait, daemon=True).start()
+    threading.Thread(target=wait_for_eof_then_call, daemon=True).start()
 
 
 async def _run_until_interrupted(experiment: Experiment) -> ExperimentRow:
@@ -126,13 +126,13 @@ async def _run_until_interrupted(experiment: Experiment) -> ExperimentRow:
     loop = asyncio.get_running_loop()
     cancelled = asyncio.Event()
 
-    def cancel(_: int = 0) -> None:
+    def cancel_run(_: int = 0) -> None:
         if not cancelled.is_set():  # a second cancellation would end the repairs
             cancelled.set()
             task.cancel()
 
-    install_signal_handlers(loop, cancel, interrupting_signals())
-    _call_when_stdin_closes(partial(loop.call_soon_threadsafe, cancel))
+    install_signal_handlers(loop, cancel_run, interrupting_signals())
+    _call_when_stdin_closes(partial(loop.call_soon_threadsafe, cancel_run))
     return await task
 
 

@@ -24,7 +24,7 @@ from minikafka.bench.figures import (
     metric_value,
     unmet_expectations,
 )
-from minikafka.bench.file.sweep import SweepRow, read_sweep
+from minikafka.bench.file.sweep import SweepRow, parse_and_expand_sweep
 from minikafka.bench.results import ExperimentResults, ExperimentRow
 from minikafka.bench.row_process import run_row, run_rows_on_dask
 from minikafka.cli.failures import UsageFailed, translate_errors
@@ -76,7 +76,7 @@ def run_experiment_file(
     with translate_errors(command):
         _check_report_paths(files)
         text = read_text(file, "FILE")
-        sweep = read_sweep(text, file, changes, is_virtual=is_virtual)
+        sweep = parse_and_expand_sweep(text, file, changes, is_virtual=is_virtual)
     experiments = [sweep_row.experiment for sweep_row in sweep]
     if scheduler is not None:
         _reject_parallel_runs_on_one_cluster(command, sweep)
@@ -195,9 +195,13 @@ def _write_report_files(
         data = msgspec.json.encode(results if content is None else content)
         Path(files.json).write_bytes(msgspec.json.format(data) + b"\n")
     if files.report is not None:
-        Path(files.report).write_text(page.results_page(results), "utf-8")
+        Path(files.report).write_text(page.render_results_page(results), "utf-8")
     if files.chart is not None:
-        chart = charts.bar_chart(results, *bars) if bars else charts.timeline_chart(results)
+        chart = (
+            charts.render_bar_chart(results, *bars)
+            if bars
+            else charts.render_timeline_chart(results)
+        )
         Path(files.chart).write_text(chart, "utf-8")
 
 

@@ -12,7 +12,7 @@ import msgspec
 from minikafka import bench
 from minikafka.bench.clients.client_configs import CommitPolicy
 from minikafka.bench.figures import format_metric, metric_paths_by_column_title
-from minikafka.bench.file.sweep import parse_override_value, read_sweep
+from minikafka.bench.file.sweep import parse_and_expand_sweep, parse_override_value
 from minikafka.bench.results import ExperimentResults, ExperimentRow, FaultSpan
 from minikafka.cli.bench import BenchFiles, report_results, run_experiment_file
 from minikafka.cli.failures import translate_errors
@@ -137,7 +137,7 @@ def run_built_in_experiment(
         )
     content["client"] = _parse_flag_value("client", flags.get("client", "confluent-kafka"))
     columns = metric_paths_by_column_title(
-        read_sweep(file.read_text("utf-8"), file, changes)[0].experiment
+        parse_and_expand_sweep(file.read_text("utf-8"), file, changes)[0].experiment
     )
     return report_results(command, results, files, content, bars=next(iter(columns.items())))
 
@@ -255,7 +255,8 @@ def _failover_json_header(
 ) -> dict[str, Any]:
     """Return the keys beside `rows` that programs read from the JSON of `bench failover`."""
     first, *others = (
-        sweep_row.experiment for sweep_row in read_sweep(results.source, file, changes)
+        sweep_row.experiment
+        for sweep_row in parse_and_expand_sweep(results.source, file, changes)
     )
     client = first.producers[0].config
     has_processes = first.cluster.processes

@@ -67,7 +67,9 @@ def matrix(
         show_lines(summarize_cell(result) for result in results)
     else:
         _show_tables(results)
-    problems = [problem for result in results for problem in result.problems()]
+    problems = [
+        problem for result in results for problem in result.describe_unexpected_results()
+    ]
     for problem in problems:
         show_note(problem)
     return 1 if problems else 0
@@ -82,7 +84,7 @@ def _select_cells(
         cells = select_matrix_cells(rows, [name.strip().lower() for name in faults])
     if everything or rows or faults:
         return cells
-    return [cell for cell in cells if cell.main]
+    return [cell for cell in cells if cell.is_shown_by_default]
 
 
 def _run_cells(cells: Sequence[Cell], seeds: int) -> list[CellResult]:
@@ -104,7 +106,7 @@ def _run_cells(cells: Sequence[Cell], seeds: int) -> list[CellResult]:
 def _run_seeds_and_add_results(results: Sequence[CellResult], seeds: range) -> None:
     """Run these seeds of the cells: first all cells with the first seed, then with the next."""
     for index, seed, report in _run_cell_seeds([result.cell for result in results], seeds):
-        results[index].add(seed, report)
+        results[index].add_run(seed, report)
 
 
 def _run_cell_seeds(cells: Sequence[Cell], seeds: range) -> Iterator[tuple[int, int, Report]]:
@@ -112,7 +114,9 @@ def _run_cell_seeds(cells: Sequence[Cell], seeds: range) -> Iterator[tuple[int, 
     if not cells or not seeds:
         return
     options = {"cells": [cell.key for cell in cells]}
-    job = Job("minikafka.bench.matrix.all_tables:run_numbered", options, imports=(CLIENTS,))
+    job = Job(
+        "minikafka.bench.matrix.all_tables:run_cell_for_run_number", options, imports=(CLIENTS,)
+    )
     numbers = range(seeds.start * len(cells), seeds.stop * len(cells))
     with closing(run_seeds(job, numbers)) as reports:
         for report in with_progress(reports, len(numbers), lambda: "runs"):

@@ -19,7 +19,7 @@ from minikafka.sim.runner.seed_runner import WorkerFailed, run_seeds
 from minikafka.system import command_line
 
 TARGET = "minikafka.selftest.trial:run_trial"
-CHECK = "minikafka.selftest.trial:check_options"
+CHECK = "minikafka.selftest.trial:check_profile_and_mutation_exist"
 CLIENTS = "aiokafka"
 TIMELINE_LINES = 80
 

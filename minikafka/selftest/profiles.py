@@ -301,7 +301,7 @@ class TransactionPlan:
 
 
 @dataclass(frozen=True)
-class Shape:
+class TrialSetup:
     """The cluster and clients of one trial.
 
     Args:
@@ -347,10 +347,10 @@ def draw_fault_kinds(
     return drawn or profile.kinds[:1]
 
 
-def draw_trial_shape(profile: Profile, draws: Random, mutation: Mutation | None) -> Shape:
+def draw_trial_setup(profile: Profile, draws: Random, mutation: Mutation | None) -> TrialSetup:
     """Return the cluster, the topics and the clients of a trial."""
     shape = (
-        _draw_swarm_cluster(profile, draws)
+        _draw_fully_randomized_cluster(profile, draws)
         if profile.swarm
         else _draw_default_cluster(profile, draws)
     )
@@ -371,7 +371,9 @@ def draw_trial_shape(profile: Profile, draws: Random, mutation: Mutation | None)
     return replace(shape, config=config, acks=acks, racks=racks)
 
 
-def draw_groups(profile: Profile, seed: int, mutation: Mutation | None, shape: Shape) -> Shape:
+def add_random_consumer_groups(
+    profile: Profile, seed: int, mutation: Mutation | None, shape: TrialSetup
+) -> TrialSetup:
     """Return the trial's shape with its consumer groups, if it has any.
 
     A separate random generator draws them, so that they do not change the rest of the trial.
@@ -402,9 +404,9 @@ def draw_groups(profile: Profile, seed: int, mutation: Mutation | None, shape: S
     )
 
 
-def draw_transactions(
-    profile: Profile, seed: int, mutation: Mutation | None, shape: Shape
-) -> Shape:
+def add_random_transactional_clients(
+    profile: Profile, seed: int, mutation: Mutation | None, shape: TrialSetup
+) -> TrialSetup:
     """Return the trial's shape with its transactional applications, if it has any.
 
     A separate random generator draws them, as for groups.
@@ -432,8 +434,8 @@ def draw_transactions(
 
 
 def _draw_group_protocol(
-    profile: Profile, seed: int, mutation: Mutation | None, shape: Shape
-) -> Shape:
+    profile: Profile, seed: int, mutation: Mutation | None, shape: TrialSetup
+) -> TrialSetup:
     """Return the shape, in some trials with a last group that is not of the classic protocol.
 
     A separate random generator draws the protocol. So it does not affect other trials with
@@ -461,7 +463,7 @@ def _draw_group_protocol(
     return replace(shape, config=config, groups=(*others, plan))
 
 
-def draw_memory_limits(profile: Profile, seed: int, shape: Shape) -> Shape:
+def add_random_memory_limits(profile: Profile, seed: int, shape: TrialSetup) -> TrialSetup:
     """Return the trial's shape, perhaps with brokers that have little memory for records.
 
     A separate random generator draws it, as for groups.
@@ -477,14 +479,14 @@ def draw_memory_limits(profile: Profile, seed: int, shape: Shape) -> Shape:
     return replace(shape, config={**shape.config, **config})
 
 
-def _draw_default_cluster(profile: Profile, draws: Random) -> Shape:
+def _draw_default_cluster(profile: Profile, draws: Random) -> TrialSetup:
     topics = {"orders": draws.randint(1, 3), "events": 1}
     acks: tuple[Acks, ...] = tuple(
         1 if number and draws.random() < 0.5 else "all" for number in range(profile.producers)
     )
     brokers = draws.choice((3, 3, 3, 4))
     racks, config = _draw_racks(draws, brokers)
-    return Shape(
+    return TrialSetup(
         brokers,
         topics,
         {**_draw_timeouts(draws), **config},
@@ -508,7 +510,7 @@ def _rack_names(brokers: int) -> tuple[str, ...]:
     return tuple("abc"[broker % 3] for broker in range(brokers))
 
 
-def _draw_swarm_cluster(profile: Profile, draws: Random) -> Shape:
+def _draw_fully_randomized_cluster(profile: Profile, draws: Random) -> TrialSetup:
     brokers = draws.randint(3, 5)
     replication_factor = draws.randint(1, brokers)
     acks_choices: tuple[Acks, ...] = ("all", "all", 1, 0)
@@ -525,7 +527,7 @@ def _draw_swarm_cluster(profile: Profile, draws: Random) -> Shape:
         "unclean.leader.election.interval.ms": draws.choice((1_000, 5_000, 30_000)),
         **_draw_snapshot_configs(draws),
     }
-    return Shape(
+    return TrialSetup(
         brokers,
         {"orders": draws.randint(1, 6), "events": 1},
         config,

@@ -29,18 +29,18 @@ from minikafka.selftest.admin.admin_workload import AdminWorkload
 from minikafka.selftest.faults.group import GROUP_KINDS
 from minikafka.selftest.faults.quorum import QUORUM_KINDS, no_node_can_lead, restore_voters
 from minikafka.selftest.faults.transaction import TRANSACTION_KINDS
-from minikafka.selftest.histories.anomalies import Anomaly, Rules, find_anomalies
+from minikafka.selftest.histories.anomalies import AllowedAnomalies, Anomaly, find_anomalies
 from minikafka.selftest.histories.history import History
-from minikafka.selftest.mutations.all_mutations import planted_bug
+from minikafka.selftest.mutations.all_mutations import get_mutation
 from minikafka.selftest.profiles import (
     PROFILES,
     Profile,
-    Shape,
+    TrialSetup,
+    add_random_consumer_groups,
+    add_random_memory_limits,
+    add_random_transactional_clients,
     draw_fault_kinds,
-    draw_groups,
-    draw_memory_limits,
-    draw_transactions,
-    draw_trial_shape,
+    draw_trial_setup,
 )
 from minikafka.selftest.workloads.client_workload import ClientWorkload
 from minikafka.selftest.workloads.group_workload import GroupWorkload
@@ -78,7 +78,7 @@ IDLE_S = 2.0
 """Virtual seconds without client requests at the end of a trial."""
 
 
-def describe_unverified_broker(simulation: Simulation) -> str | None:
+def describe_broker_with_unverified_logs(simulation: Simulation) -> str | None:
     """Return which broker may still find damage: a disk does not show a missing file."""
     model = simulation.invariants.model
     for broker in simulation.brokers if model.has_had_damage else ():
@@ -90,7 +90,7 @@ def describe_unverified_broker(simulation: Simulation) -> str | None:
     return None
 
 
-async def give_up_lost_records(simulation: Simulation) -> None:
+async def delete_unrecoverable_log_files(simulation: Simulation) -> None:
     """Do what a broker advises for a hole without a copy: stop it, and delete the hole's files."""
     model = simulation.invariants.model
     for broker in simulation.brokers:
@@ -98,12 +98,12 @@ async def give_up_lost_records(simulation: Simulation) -> None:
             return
         logs = [replica.log for replica in model.brokers[broker.id].replicas]
         logs = [log for log in logs if log.holes and not log.awaits_copy]
-        if not any(_unrecoverable_holes(model, broker.id, log) for log in logs):
+        if not any(_unrecoverable_offset_gaps(model, broker.id, log) for log in logs):
             continue
         await broker.stop()
         for log in logs:
             expected = model.partition(log)
-            for hole in _unrecoverable_holes(model, broker.id, log):
+            for hole in _unrecoverable_offset_gaps(model, broker.id, log):
                 simulation.note(f"a user gives up the {hole} of {log.name}")
                 expected.record_abandoned_range(
                     expected.chains[broker.id], hole.start, hole.end
@@ -113,7 +113,9 @@ async def give_up_lost_records(simulation: Simulation) -> None:
         broker.restart()
 
 
-def _unrecoverable_holes(model: ClusterModel, broker: int, log: PartitionLog) -> list[Hole]:
+def _unrecoverable_offset_gaps(
+    model: ClusterModel, broker: int, log: PartitionLog
+) -> list[Hole]:
     """Return the holes of which no other replica has any batch."""
     chains = model.partition(log).chains
     state = model.state(log.topic_id, log.partition.partition)
@@ -143,12 +145,12 @@ def _replica_has_batch(chain: Chain, entry: Entry) -> bool:
     )
 
 
-def check_options(profile: str, mutate: str | None) -> None:
+def check_profile_and_mutation_exist(profile: str, mutate: str | None) -> None:
     """Raise ValueError for an unknown profile or planted bug."""
     if profile not in PROFILES:
         raise ValueError(f"no profile {profile!r}; there are: {', '.join(PROFILES)}")
     if mutate is not None:
-        planted_bug(mutate)
+        get_mutation(mutate)
 
 
 def run_trial(
@@ -172,14 +174,14 @@ def run_trial(
         until_s: virtual time at which to stop with `error:TimeLimit`.
 
     Raises:
-        ValueError: see `check_options`.
+        ValueError: see `check_profile_and_mutation_exist`.
     """
     drawn = draw_trial(seed, profile=profile, mutate=mutate)
-    _import_clients()
+    _import_client_libraries()
     silence_logs()
     shape = drawn.shape
 
-    async def scenario(simulation: Simulation) -> None:
+    async def run_workloads_under_faults(simulation: Simulation) -> None:
         trial = Trial(simulation, drawn.profile, shape, drawn.patience_s)
         await trial.run(
             partial(trial.inject_faults, drawn.kinds),
@@ -190,7 +192,7 @@ def run_trial(
     turn_bytes = SMALL_TURN_BYTES if drawn.profile.upkeep else log_cleaner.TURN_BYTES
     with patch.object(log_cleaner, "TURN_BYTES", turn_bytes):
         return run_scenario(
-            scenario,
+            run_workloads_under_faults,
             seed=seed,
             trace_file=trace_file,
             picture_file=picture_file,
@@ -220,7 +222,7 @@ class DrawnTrial(NamedTuple):
 
     profile: Profile
     kinds: tuple[Callable[..., Any], ...]
-    shape: Shape
+    shape: TrialSetup
     patience_s: float
 
     @property
@@ -233,29 +235,31 @@ def draw_trial(seed: int, *, profile: str = "default", mutate: str | None = None
     """Return the cluster, the clients and the kinds of faults of a seed.
 
     Raises:
-        ValueError: see `check_options`.
+        ValueError: see `check_profile_and_mutation_exist`.
     """
-    check_options(profile, mutate)
-    mutation = planted_bug(mutate) if mutate is not None else None
+    check_profile_and_mutation_exist(profile, mutate)
+    mutation = get_mutation(mutate) if mutate is not None else None
     if mutation is not None and profile == "default":
         profile = mutation.profile
     chosen = PROFILES[profile]
     draws = Random(f"{seed}:trial")  # noqa: S311 - reproducible
     kinds = draw_fault_kinds(chosen, draws, mutation)
-    shape = draw_groups(chosen, seed, mutation, draw_trial_shape(chosen, draws, mutation))
-    shape = draw_transactions(chosen, seed, mutation, shape)
-    shape = draw_memory_limits(chosen, seed, shape)
+    shape = add_random_consumer_groups(
+        chosen, seed, mutation, draw_trial_setup(chosen, draws, mutation)
+    )
+    shape = add_random_transactional_clients(chosen, seed, mutation, shape)
+    shape = add_random_memory_limits(chosen, seed, shape)
     patience_s = CONVERGE_S if mutation is None else mutation.patience_s or CONVERGE_S
     return DrawnTrial(chosen, kinds, shape, patience_s)
 
 
-def _warm_up() -> None:
+def _run_warm_up_trial() -> None:
     """Run a short trial, so that each child process inherits loaded and specialised code."""
     silence_logs()
     run_trial(0, seconds=5.0, profile="calm")
 
 
-run_trial.prepare = _warm_up  # type: ignore[attr-defined]  # for workers
+run_trial.prepare = _run_warm_up_trial  # type: ignore[attr-defined]  # for workers
 
 
 def _select_client_faults(
@@ -272,7 +276,7 @@ def _select_client_faults(
     return client_faults if has_clients and not selected else selected
 
 
-def _import_clients() -> None:
+def _import_client_libraries() -> None:
     # Import before the run, which replaces clocks and random numbers only in loaded modules.
     import aiokafka  # noqa: F401
 
@@ -283,7 +287,7 @@ class Trial:
     """One running trial."""
 
     def __init__(
-        self, simulation: Simulation, profile: Profile, shape: Shape, patience_s: float
+        self, simulation: Simulation, profile: Profile, shape: TrialSetup, patience_s: float
     ) -> None:
         self._simulation = simulation
         self._profile = profile
@@ -322,7 +326,7 @@ class Trial:
         for broker in simulation.brokers:
             broker.host.on_crash.append(partial(self._restart_if_halted, broker))
         if changes_voters and not await self._try_restore_voters():
-            await workload.stop()
+            await workload.stop_consumers()
             await transactions.stop()
             groups.stop()
             return
@@ -332,9 +336,9 @@ class Trial:
             await self._check_liveness_with_one_broker_down()
         await self._wait_for_sends(workload)
         if self._profile.admin:
-            await admin.finish(self._patience_s)
+            await admin.finish_and_verify_after_restarts(self._patience_s)
         await self._converge_and_stop_clients(workload, groups, transactions)
-        await self._check_idle_load()
+        await self._check_idle_brokers_do_little_work()
         # Sessions of stopped members may expire just now, which makes coordinators write.
         await simulation.converged(self._patience_s)
         await self._wait_for_disk_repair()
@@ -361,7 +365,7 @@ class Trial:
         """Wait until every send has ended (L5)."""
         try:
             async with asyncio.timeout(self._patience_s):
-                await workload.finish()
+                await workload.wait_for_producers()
         except TimeoutError:
             text = f"sends that never end, after {self._patience_s:g} s"
             self._simulation.violated("L5", text)
@@ -380,13 +384,13 @@ class Trial:
         simulation = self._simulation
         until_s = simulation.now + self._patience_s
         while (
-            problem := describe_unverified_broker(simulation)
+            problem := describe_broker_with_unverified_logs(simulation)
             or check_disks_repaired(simulation)
         ) is not None:
             if simulation.now > until_s:
                 raise Violation("L12", f"{problem}, after {self._patience_s:g} s")
             await simulation.sleep(IDLE_S)
-            await give_up_lost_records(simulation)
+            await delete_unrecoverable_log_files(simulation)
 
     async def _start_upkeep_workload(self, end_s: float) -> UpkeepWorkload:
         """Start the clients whose data expires, and the checks of retention and expiry."""
@@ -402,7 +406,7 @@ class Trial:
         simulation = self._simulation
         try:
             async with asyncio.timeout(EXPIRES_S):
-                await upkeep.finish()
+                await upkeep.wait_for_clients()
                 while describe_unexpired_data(simulation) is not None:
                     await simulation.sleep(IDLE_S)
         except TimeoutError:
@@ -419,7 +423,7 @@ class Trial:
         await groups.wait_until_converged(self._patience_s)
         await transactions.wait_until_converged(self._patience_s)
         await transactions.stop()
-        await workload.stop()
+        await workload.stop_consumers()
         if self._shape.groups:
             groups.stop()
             await self._simulation.converged(self._patience_s)
@@ -459,7 +463,7 @@ class Trial:
             workload.add_consumer(f"c{number}")
         workload.add_end_offset_poller("w0")
         if self._shape.racks:
-            workload.add_rack_reader(self._shape.racks[-1])
+            workload.add_rack_aware_consumer(self._shape.racks[-1])
         return workload
 
     async def inject_faults(self, kinds: tuple[Callable[..., Any], ...], end_s: float) -> None:
@@ -531,7 +535,7 @@ class Trial:
             return
         value = f"core-{topic}-{index}".encode()
         now_ms = int(simulation.now * 1000)
-        send = self._history.invoke_send("core", topic, index, value, -1, now_ms)
+        send = self._history.record_send_start("core", topic, index, value, -1, now_ms)
         until_s = simulation.now + CONVERGE_S
         while True:
             try:
@@ -543,10 +547,12 @@ class Trial:
                     return
                 await simulation.sleep(0.1)
                 continue
-            self._history.ok(send, result.base_offset, int(simulation.now * 1000))
+            self._history.record_send_success(
+                send, result.base_offset, int(simulation.now * 1000)
+            )
             return
 
-    async def _check_idle_load(self) -> None:
+    async def _check_idle_brokers_do_little_work(self) -> None:
         """Send no requests for a while, and check that the brokers do little work (L9)."""
         loop = self._simulation.loop
         before = loop.steps
@@ -558,11 +564,11 @@ class Trial:
     async def _run_final_checks(self, upkeep: UpkeepWorkload | None) -> None:
         """Check the logs, then the history of the clients, then the expiry of old data."""
         self._simulation.check(no_acked_lost, offsets_monotonic)
-        self._check_history()
+        self._check_client_history_for_anomalies()
         if upkeep is not None:
             await self._wait_for_data_expiry(upkeep)
 
-    def _check_history(self) -> None:
+    def _check_client_history_for_anomalies(self) -> None:
         simulation = self._simulation
         history = self._history
         for topic, count in self._shape.topics.items():
@@ -576,7 +582,7 @@ class Trial:
             for number in range(len(self._shape.acks))
             if self._is_producer_idempotent(number)
         )
-        rules = Rules(
+        rules = AllowedAnomalies(
             duplicates_allowed=True,
             reorder_allowed=True,
             idempotent=idempotent,
@@ -594,7 +600,7 @@ class Trial:
             raise Violation(first.name, first.text, Subject(topic_partition, first.offset))
 
     def _unexplained_anomalies(
-        self, anomalies: Sequence[Anomaly], rules: Rules
+        self, anomalies: Sequence[Anomaly], rules: AllowedAnomalies
     ) -> list[Anomaly]:
         """Return the anomalies that no permitted loss in their own partition explains."""
         model = self._simulation.invariants.model

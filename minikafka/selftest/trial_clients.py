@@ -16,8 +16,8 @@ from minikafka.selftest.profiles import (
     LEDGER,
     GroupPlan,
     Profile,
-    Shape,
     TransactionPlan,
+    TrialSetup,
 )
 from minikafka.selftest.trial import CONVERGE_S, Trial, silence_logs
 from minikafka.sim.simulation import Simulation
@@ -64,7 +64,7 @@ async def run_clients(
         for name, count in simulation.topics.items()
         if transactions is None or name not in (LEDGER, APPLIED)
     }
-    shape = Shape(
+    shape = TrialSetup(
         len(simulation.brokers),
         topics,
         simulation.config,

@@ -61,10 +61,10 @@ def build_test_from_trial(
         "changes_voters": drawn.changes_voters,
         "patience_s": drawn.patience_s,
     }
-    return _with_arguments(WrittenTest(seed, {}, ()), cluster, clients)
+    return _with_cluster_and_client_options(WrittenTest(seed, {}, ()), cluster, clients)
 
 
-def _with_arguments(
+def _with_cluster_and_client_options(
     test: WrittenTest, cluster: Mapping[str, Any], clients: Mapping[str, Any]
 ) -> WrittenTest:
     """Return the test with other arguments; those with the default value are left out."""
@@ -87,9 +87,9 @@ def _with_arguments(
     )
 
 
-def _edit_setting_client_options(**changes: Any) -> Edit:
+def _make_edit_that_sets_client_options(**changes: Any) -> Edit:
     """Return the edit that changes arguments of `run_clients`."""
-    return lambda test: _with_arguments(test, {}, changes)
+    return lambda test: _with_cluster_and_client_options(test, {}, changes)
 
 
 def _without_transactions(test: WrittenTest) -> WrittenTest:
@@ -98,23 +98,29 @@ def _without_transactions(test: WrittenTest) -> WrittenTest:
         for name, count in test.cluster["topics"].items()
         if name not in (LEDGER, APPLIED)
     }
-    return _with_arguments(test, {"topics": topics}, {"transactions": None})
+    return _with_cluster_and_client_options(test, {"topics": topics}, {"transactions": None})
 
 
 def _with_one_group(test: WrittenTest) -> WrittenTest:
-    return _with_arguments(test, {}, {"groups": test.clients.get("groups", [])[-1:]})
+    return _with_cluster_and_client_options(
+        test, {}, {"groups": test.clients.get("groups", [])[-1:]}
+    )
 
 
-def _edit_setting_consumer_count(count: int) -> Edit:
-    def edit(test: WrittenTest) -> WrittenTest | None:
+def _make_edit_that_limits_consumers(count: int) -> Edit:
+    def limit_consumers(test: WrittenTest) -> WrittenTest | None:
         has_more = test.clients.get("consumers", 0) > count
-        return _with_arguments(test, {}, {"consumers": count}) if has_more else None
+        return (
+            _with_cluster_and_client_options(test, {}, {"consumers": count})
+            if has_more
+            else None
+        )
 
-    return edit
+    return limit_consumers
 
 
-def _edit_slicing_producer_acks(start: int, end: int) -> Edit:
-    return lambda test: _with_arguments(
+def _make_edit_that_keeps_producer_range(start: int, end: int) -> Edit:
+    return lambda test: _with_cluster_and_client_options(
         test, {}, {"acks": test.clients.get("acks", [])[start:end]}
     )
 
@@ -125,7 +131,7 @@ def _without_last_broker(test: WrittenTest) -> WrittenTest | None:
     if count <= _BROKERS_MIN:
         return None
     racks = test.cluster.get("racks")
-    fewer = _with_arguments(
+    fewer = _with_cluster_and_client_options(
         test, {"brokers": count - 1, "racks": None if racks is None else racks[:-1]}, {}
     )
     return replace(
@@ -144,29 +150,31 @@ def _involves_broker(kind: RecordedFaultRun, broker: int) -> bool:
 def _with_one_topic(test: WrittenTest) -> WrittenTest:
     topics = dict(test.cluster["topics"])
     topics.pop("events", None)
-    return _with_arguments(test, {"topics": topics}, {})
+    return _with_cluster_and_client_options(test, {"topics": topics}, {})
 
 
 def _with_one_partition(test: WrittenTest) -> WrittenTest:
-    return _with_arguments(test, {"topics": dict.fromkeys(test.cluster["topics"], 1)}, {})
+    return _with_cluster_and_client_options(
+        test, {"topics": dict.fromkeys(test.cluster["topics"], 1)}, {}
+    )
 
 
 EDITS: tuple[Edit, ...] = (
     _without_transactions,
-    _edit_setting_client_options(groups=[], compacted=False),
+    _make_edit_that_sets_client_options(groups=[], compacted=False),
     _with_one_group,
-    _edit_setting_client_options(compacted=False),
-    _edit_setting_client_options(core=False),
-    lambda test: _with_arguments(test, {"racks": None}, {"rack": None}),
-    _edit_setting_consumer_count(0),
-    _edit_setting_consumer_count(1),
-    _edit_slicing_producer_acks(0, 0),
-    _edit_slicing_producer_acks(0, 1),
-    _edit_slicing_producer_acks(1, 2),
+    _make_edit_that_sets_client_options(compacted=False),
+    _make_edit_that_sets_client_options(core=False),
+    lambda test: _with_cluster_and_client_options(test, {"racks": None}, {"rack": None}),
+    _make_edit_that_limits_consumers(0),
+    _make_edit_that_limits_consumers(1),
+    _make_edit_that_keeps_producer_range(0, 0),
+    _make_edit_that_keeps_producer_range(0, 1),
+    _make_edit_that_keeps_producer_range(1, 2),
     _without_last_broker,
     _with_one_topic,
     _with_one_partition,
-    lambda test: _with_arguments(test, {"replication_factor": None}, {}),
-    _edit_setting_client_options(changes_voters=False),
+    lambda test: _with_cluster_and_client_options(test, {"replication_factor": None}, {}),
+    _make_edit_that_sets_client_options(changes_voters=False),
 )
 """Edits in the order in which they are tried."""

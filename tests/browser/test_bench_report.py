@@ -9,7 +9,7 @@ from typing import Any
 
 import pytest
 
-from minikafka.bench.report.page import results_page
+from minikafka.bench.report.page import render_results_page
 from minikafka.bench.results import ExperimentResults, FaultSpan, Stall
 from minikafka.check.check_options import CheckOptions
 from minikafka.check.findings import Finding
@@ -32,7 +32,7 @@ def show(page: Any, tmp_path: Path) -> Show:
 
     def open_page(results: ExperimentResults) -> None:
         path = tmp_path / "report.html"
-        path.write_text(results_page(results), "utf-8")
+        path.write_text(render_results_page(results), "utf-8")
         requests: list[str] = []
         page.on("request", lambda request: requests.append(request.url))
         page.context.set_offline(True)

@@ -16,9 +16,9 @@ def test_every_admin_scenario_completes_without_faults() -> None:
 
     async def scenario(s: Simulation) -> dict[str, str]:
         admin = AdminWorkload(s)
-        for task in [s.host("admin").spawn(admin.run(each)) for each in SCENARIOS]:
+        for task in [s.host("admin").spawn(admin.run_scenario(name)) for name in SCENARIOS]:
             await task
-        await admin.finish(60)
+        await admin.finish_and_verify_after_restarts(60)
         return admin.ended_early
 
     topics = {"orders": 2, "events": 1}

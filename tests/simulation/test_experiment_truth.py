@@ -180,7 +180,7 @@ def test_simulator_detects_losses_counted_before_replication_finishes(monkeypatc
     async def settle(self):
         pass
 
-    monkeypatch.setattr(log_reading.LogReader, "wait_for_final_logs", settle)
+    monkeypatch.setattr(log_reading.LogReader, "wait_until_logs_stop_changing", settle)
     assert any("lost is" in line for line in Truth(experiment_of(CUT)).differences())
 
 

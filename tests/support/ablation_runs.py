@@ -13,7 +13,7 @@ from minikafka.selftest.mutations.scores import (
     SECONDS,
     RecordedSeed,
     SearchResult,
-    score_reports,
+    find_bug_in_reports,
 )
 from minikafka.selftest.trial import run_trial
 from minikafka.sim.runner.job import Job, Report
@@ -114,4 +114,4 @@ def search(mutation: str) -> RecordedSeed | None:
         Job(_TRIAL, options, imports=("aiokafka",)), range(_SEARCHED_SEEDS), jobs=1
     )
     with closing(reports):
-        return score_reports(reports, MUTATIONS[mutation].caught_by).replay
+        return find_bug_in_reports(reports, MUTATIONS[mutation].caught_by).replay

@@ -60,7 +60,9 @@ class PauseTruth:
         for index, plan in enumerate(truth.experiment.producers):
             if plan.topic == partition.topic and partition.partition in plan.partitions:
                 number = truth.next_to_append[*partition, index]
-                due_s = SendSchedule(plan).planned_s(partition.partition, number)
+                due_s = SendSchedule(plan).planned_send_time_in_partition_s(
+                    partition.partition, number
+                )
                 if truth.zero_s + due_s < truth.simulation.now:
                     yield f"backlog of {plan.name}"
 

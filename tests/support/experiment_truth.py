@@ -16,7 +16,7 @@ from aiokafka import AIOKafkaProducer
 
 from minikafka.bench.clients import consuming
 from minikafka.bench.clients.client_configs import acks_of, resets_offset_to_latest
-from minikafka.bench.file.sweep import read_sweep
+from minikafka.bench.file.sweep import parse_and_expand_sweep
 from minikafka.bench.run.cluster_watch import ClusterMonitor
 from minikafka.bench.run.row_run import run_virtually
 from minikafka.core.records.record_parser import decode_records
@@ -30,7 +30,7 @@ QUIET_S = 15
 
 def experiment_of(text, changes=None):
     """Return the only experiment of a file's text."""
-    (row,) = read_sweep(text, Path("a.toml"), changes or {}, is_virtual=True)
+    (row,) = parse_and_expand_sweep(text, Path("a.toml"), changes or {}, is_virtual=True)
     return row.experiment
 
 
@@ -67,7 +67,7 @@ class Truth:
     def _spy_on_clients(self, stack):
         send, commit = AIOKafkaProducer.send, AIOKafkaProducer.commit_transaction
         process, runs, begin = (
-            consuming.ConsumingMember._process,
+            consuming.ConsumingMember._process_records,
             consuming._build_processed_range_events,
             ClusterMonitor.mark_load_start,
         )
@@ -109,7 +109,7 @@ class Truth:
         for owner, name, spy in (
             (AIOKafkaProducer, "send", spied_send),
             (AIOKafkaProducer, "commit_transaction", spied_commit),
-            (consuming.ConsumingMember, "_process", spied_process),
+            (consuming.ConsumingMember, "_process_records", spied_process),
             (consuming, "_build_processed_range_events", spied_runs),
             (ClusterMonitor, "mark_load_start", spied_begin),
         ):

@@ -70,20 +70,20 @@ class CommitPolicy(NamedTuple):
         return cls(int(number)) if kind == "every" else cls(interval_ms=int(number))
 
 
-def member_names(plan: ConsumerPlan) -> list[str]:
+def initial_member_client_ids(plan: ConsumerPlan) -> list[str]:
     """Return the client ids of the members with which a group starts."""
     return [f"{plan.name}-{number}" for number in range(1, plan.members + 1)]
 
 
-def check_installed(client: str) -> None:
+def check_client_library_installed(client: str) -> None:
     """Raise ValueError if a library cannot be imported."""
     if find_spec(_MODULES[client]) is None:
         raise ValueError(f"{client} is not installed; {install_advice(client)}")
 
 
-def check_setting(plan: ClientPlan, name: str) -> None:
+def check_library_accepts_setting(plan: ClientPlan, name: str) -> None:
     """Raise ValueError if the library of a plan does not take one of its settings."""
-    dotted = _to_dotted_name(name)
+    dotted = _to_dotted_setting_name(name)
     if dotted in _RESERVED_SETTINGS:
         raise ValueError(f"the experiment sets {dotted}: {_RESERVED_SETTINGS[dotted]}")
     if dotted in _WRITER_SETTINGS:
@@ -102,26 +102,29 @@ def check_setting(plan: ClientPlan, name: str) -> None:
         and is_idempotent(plan)
     ):
         raise ValueError('idempotence and transactions need acks = "all"')
-    value = _convert_value(plan.client, dotted, plan.config[name])
+    value = _convert_setting_for_library(plan.client, dotted, plan.config[name])
     if plan.client == "confluent-kafka":
         _validate_with_librdkafka(dotted, value)
         return
-    known = [_to_dotted_name(python_name) for python_name in _python_setting_names(plan)]
+    known = [
+        _to_dotted_setting_name(python_name)
+        for python_name in _settings_accepted_by_python_client(plan)
+    ]
     if dotted not in known:
         raise ValueError(f"{plan.client} has no setting {name!r}{did_you_mean(name, known)}")
 
 
 def build_client_config(
-    plan: ClientPlan, name: str, *, of_writer: bool = False
+    plan: ClientPlan, name: str, *, for_output_producer: bool = False
 ) -> dict[str, Any]:
     """Return the arguments of a client with the id `name`, without its address and login.
 
     Args:
-        of_writer: return those of the producer with which a consumer writes its results.
+        for_output_producer: return those of the producer with which a consumer writes its results.
     """
     config: dict[str, Any] = {"client.id": name}
     is_consumer = isinstance(plan, ConsumerPlan)
-    if isinstance(plan, ConsumerPlan) and not of_writer:
+    if isinstance(plan, ConsumerPlan) and not for_output_producer:
         commits = CommitPolicy.parse(plan.commit)
         config |= {
             "group.id": plan.group,
@@ -133,9 +136,11 @@ def build_client_config(
         config["transactional.id"] = name
     for key, value in plan.config.items():
         given = value.replace("{name}", name) if isinstance(value, str) else value
-        if not is_consumer or of_writer == (_to_dotted_name(key) in _WRITER_SETTINGS):
-            config[_to_dotted_name(key)] = _convert_value(
-                plan.client, _to_dotted_name(key), given
+        if not is_consumer or for_output_producer == (
+            _to_dotted_setting_name(key) in _WRITER_SETTINGS
+        ):
+            config[_to_dotted_setting_name(key)] = _convert_setting_for_library(
+                plan.client, _to_dotted_setting_name(key), given
             )
     if plan.client == "confluent-kafka":
         return {"log_level": 0} | config
@@ -144,9 +149,13 @@ def build_client_config(
 
 def client_setting_value(plan: ClientPlan, name: str, default: Any = None) -> Any:
     """Return the value that the file gives a setting, by Kafka's name."""
-    values = (value for key, value in plan.config.items() if _to_dotted_name(key) == name)
+    values = (
+        value for key, value in plan.config.items() if _to_dotted_setting_name(key) == name
+    )
     value = next(values, default)
-    return None if value is None else _convert_value("confluent-kafka", name, value)
+    return (
+        None if value is None else _convert_setting_for_library("confluent-kafka", name, value)
+    )
 
 
 def resets_offset_to_latest(plan: ConsumerPlan) -> bool:
@@ -154,7 +163,7 @@ def resets_offset_to_latest(plan: ConsumerPlan) -> bool:
     return client_setting_value(plan, "auto.offset.reset") in ("latest", "largest", "end")
 
 
-def reads_committed(plan: ConsumerPlan) -> bool:
+def uses_read_committed(plan: ConsumerPlan) -> bool:
     """Return True if a member waits for the end of each transaction, as librdkafka does by default."""
     default = "read_committed" if plan.client == "confluent-kafka" else None
     return bool(client_setting_value(plan, "isolation.level", default) == "read_committed")
@@ -203,12 +212,12 @@ def _kafka_python_default(name: str) -> Any:
     return import_module("kafka").KafkaProducer.DEFAULT_CONFIG.get(name)
 
 
-def _to_dotted_name(name: str) -> str:
+def _to_dotted_setting_name(name: str) -> str:
     plain = name.strip().lower()
     return plain if plain == "log_level" else plain.replace("_", ".")
 
 
-def _convert_value(client: str, name: str, value: Any) -> Any:
+def _convert_setting_for_library(client: str, name: str, value: Any) -> Any:
     """Return a value in the type that a library expects, also if it is written in quotes."""
     if isinstance(value, str) and not name.endswith(".id"):
         word = value.strip().lower()
@@ -228,7 +237,7 @@ def _convert_value(client: str, name: str, value: Any) -> Any:
     return None if (name, value) == ("compression.type", "none") else value
 
 
-def _python_setting_names(plan: ClientPlan) -> Collection[str]:
+def _settings_accepted_by_python_client(plan: ClientPlan) -> Collection[str]:
     kind = "KafkaConsumer" if isinstance(plan, ConsumerPlan) else "KafkaProducer"
     module = import_module(_MODULES[plan.client])
     if plan.client == "kafka-python":

@@ -18,7 +18,7 @@ from minikafka.bench.clients.events import (
     ProcessedRun,
     Rewound,
 )
-from minikafka.bench.clients.readers import READERS, Polled
+from minikafka.bench.clients.readers import READERS, PolledRecords
 from minikafka.bench.clients.senders import BatchWriter
 from minikafka.bench.experiment import ConsumerPlan
 
@@ -73,12 +73,12 @@ class ConsumingMember:
                     await self._reader.close()
                     control.report([Rewound()])
                     await self._subscribe()
-                await self._poll()
+                await self._poll_and_process_records()
             except Exception as error:  # noqa: BLE001 - an application goes on, too
                 control.report_error(error)
                 await asyncio.sleep(_RETRY_S)
         if self._uncommitted:
-            await self._commit(synchronous=True)
+            await self._commit_results_and_offsets(synchronous=True)
         await self._reader.close()
 
     async def _subscribe(self) -> None:
@@ -87,35 +87,35 @@ class ConsumingMember:
         await self._reader.start()
         self._must_rewind = False
 
-    async def _poll(self) -> None:
+    async def _poll_and_process_records(self) -> None:
         """Process one batch. Unless the file sets its size, it is what one step can process."""
         control = self._control
         every = self._commits.every
         records = await self._reader.poll(
-            self._batch_size or min(self._max_records_per_step(), _POLL_MAX)
+            self._batch_size or min(self._max_records_before_wait_or_commit(), _POLL_MAX)
         )
         overdue_s = control.now_s() + self._batch_limit_s
         is_idle = not records
         while records and not self._must_rewind:
-            count = self._max_records_per_step()
-            await self._process(records[:count])
+            count = self._max_records_before_wait_or_commit()
+            await self._process_records(records[:count])
             del records[:count]
             if every and self._uncommitted == every:
-                await self._commit(synchronous=self._commits.waits)
+                await self._commit_results_and_offsets(synchronous=self._commits.waits)
             if control.now_s() > overdue_s:
                 control.report([Overdue()])
                 overdue_s = float("inf")
         # An open transaction would hold up the readers of the results until more records arrive.
         if self._uncommitted and (not every or (is_idle and self._is_transactional)):
-            await self._commit(synchronous=True)
+            await self._commit_results_and_offsets(synchronous=True)
 
-    def _max_records_per_step(self) -> int:
+    def _max_records_before_wait_or_commit(self) -> int:
         """Return how many records the member can process before it has to wait or commit."""
         if self._plan.work_ms:
             return 1
         return self._commits.every - self._uncommitted if self._commits.every else _POLL_MAX
 
-    async def _process(self, records: Polled) -> None:
+    async def _process_records(self, records: PolledRecords) -> None:
         if self._plan.work_ms:
             await asyncio.sleep(self._plan.work_ms / 1000)
         self._control.report(
@@ -130,12 +130,14 @@ class ConsumingMember:
         )
         self._uncommitted += len(records)
 
-    async def _commit(self, *, synchronous: bool) -> None:
+    async def _commit_results_and_offsets(self, *, synchronous: bool) -> None:
         """Wait for the results, and then commit the offsets unless the client does that itself."""
         self._uncommitted = 0
         if self._writer is not None:
-            offsets = self._reader.transaction_offsets() if self._is_transactional else ()
-            if (error := await self._writer.commit(offsets)) is not None:
+            offsets = (
+                self._reader.pop_offsets_for_transaction() if self._is_transactional else ()
+            )
+            if (error := await self._writer.commit_batch(offsets)) is not None:
                 self._control.report_error(error)
                 self._must_rewind = True
         if self._commits.every and not (self._is_transactional or self._must_rewind):
@@ -145,7 +147,7 @@ class ConsumingMember:
                 self._control.report_error(failure)
 
 
-def _build_processed_range_events(records: Polled, at_s: float) -> list[ClientEvent]:
+def _build_processed_range_events(records: PolledRecords, at_s: float) -> list[ClientEvent]:
     events: list[ClientEvent] = []
     runs: dict[int, ProcessedRun] = {}
     for partition, offset, producer, number in records:

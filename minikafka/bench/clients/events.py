@@ -167,12 +167,15 @@ class ClientControl:
         return -1.0 if self.zero_s is None else asyncio.get_running_loop().time() - self.zero_s
 
 
-def record_id(
+def parse_producer_and_record_number(
     offset: int, key: bytes | None, headers: Sequence[tuple[str, Any]] | None = None
 ) -> tuple[int, int]:
     """Return the producer and the number of a record.
 
-    >>> record_id(5, b"bench-0-17"), record_id(5, b"17")
+    >>> (
+    ...     parse_producer_and_record_number(5, b"bench-0-17"),
+    ...     parse_producer_and_record_number(5, b"17"),
+    ... )
     ((0, 17), (-1, 5))
     """
     text = (headers[0][1] if headers and headers[0][0] == ID_HEADER else key) or b""

@@ -77,7 +77,7 @@ class ScheduledProducer:
         await sender.start()
         control.report([ClientReady()])
         while control.zero_s is None:
-            await sender.wait(0.01)
+            await sender.wait_for_deliveries(0.01)
         if self._task.is_restart:
             self._sent = self._reported = self._done = schedule.count_records_due(
                 control.now_s()
@@ -87,7 +87,7 @@ class ScheduledProducer:
         while (now_s := self._time() - control.zero_s) < control.end_s + FLUSH_S:
             due = schedule.count_records_due(min(now_s, control.end_s))
             if now_s >= control.end_s and self._sent >= due:
-                await sender.commit()
+                await sender.commit_batch()
                 if self._done >= self._sent:
                     break
             if now_s - reported_s >= _REPORT_S:
@@ -95,26 +95,28 @@ class ScheduledProducer:
                 reported_s = now_s
             count = min(due - self._sent, _CHUNK, self._room - self._sent + self._done)
             if count > 0:
-                await self._send(count, now_s, control.zero_s)
-                await sender.wait(0)
+                await self._send_due_records(count, now_s, control.zero_s)
+                await sender.wait_for_deliveries(0)
             else:
                 self._is_held |= due > self._sent
                 rest_s = schedule.planned_send_time_s(self._sent) - now_s
                 is_over = rest_s < 0 and due <= self._sent
-                await sender.wait(_REPORT_S if is_over else min(max(rest_s, 0.001), _REPORT_S))
+                await sender.wait_for_deliveries(
+                    _REPORT_S if is_over else min(max(rest_s, 0.001), _REPORT_S)
+                )
         self._report_progress()
         cpu = (control.cpu_s() - cpu_s) / max(now_s, 1.0)
         control.report([ProducerStatus(self._late, self._late_max_s, cpu)])
         await sender.close()
 
-    async def _send(self, count: int, now_s: float, load_start_s: float) -> None:
+    async def _send_due_records(self, count: int, now_s: float, load_start_s: float) -> None:
         late_s = now_s - self._schedule.planned_send_time_s(self._sent)
         if late_s < LATE_S:
             self._is_held = False
         elif not self._is_held:
             self._late += count
             self._late_max_s = max(self._late_max_s, late_s)
-        partition_and_number = self._schedule.partition_and_number
+        partition_and_number = self._schedule.partition_and_record_number
         send = self._sender.send
         value = self._value
         is_template = b"{n}" in value

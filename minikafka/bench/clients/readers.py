@@ -7,9 +7,14 @@ import sys
 from collections.abc import Callable, Iterable
 from typing import Any, TypeAlias
 
-from minikafka.bench.clients.events import ClientEvent, ClientReady, Revoked, record_id
+from minikafka.bench.clients.events import (
+    ClientEvent,
+    ClientReady,
+    Revoked,
+    parse_producer_and_record_number,
+)
 
-Polled: TypeAlias = list[tuple[int, int, int, int]]
+PolledRecords: TypeAlias = list[tuple[int, int, int, int]]
 """Partition, offset, producer and number of records."""
 _Report: TypeAlias = Callable[[list[ClientEvent]], Any]
 
@@ -34,7 +39,7 @@ class GroupReader:
         """Subscribe."""
         raise NotImplementedError
 
-    async def poll(self, max_records: int) -> Polled:
+    async def poll(self, max_records: int) -> PolledRecords:
         """Return the next records, or an empty list if none arrive within `POLL_S`."""
         raise NotImplementedError
 
@@ -49,9 +54,9 @@ class GroupReader:
             offsets := self._to_client_offsets(self._pop_offsets_of_assigned_partitions())
         ):
             self._unanswered += not synchronous
-            await self._commit(offsets, synchronous)
+            await self._commit_offsets(offsets, synchronous)
 
-    def transaction_offsets(self) -> tuple[object, ...]:
+    def pop_offsets_for_transaction(self) -> tuple[object, ...]:
         """Return the arguments of `send_offsets_to_transaction` for the processed records."""
         # Offsets of revoked partitions stay in, so that the coordinator can refuse the transaction.
         positions = self._positions
@@ -70,7 +75,7 @@ class GroupReader:
     def _on_assign(self, _: object, partitions: Iterable[Any]) -> None:
         numbers = sorted(topic_partition.partition for topic_partition in partitions)
         self._partitions |= set(numbers)
-        self._report([ClientReady(numbers, self._generation())])
+        self._report([ClientReady(numbers, self._generation_id())])
 
     def _on_revoke(self, _: object, partitions: Iterable[Any]) -> None:
         numbers = sorted(topic_partition.partition for topic_partition in partitions)
@@ -91,33 +96,37 @@ class GroupReader:
     def _to_client_offsets(self, positions: dict[int, int]) -> Any:
         raise NotImplementedError
 
-    async def _commit(self, offsets: Any, synchronous: bool) -> None:
+    async def _commit_offsets(self, offsets: Any, synchronous: bool) -> None:
         raise NotImplementedError
 
     def _group_metadata(self) -> Any:
         raise NotImplementedError
 
-    def _generation(self) -> int | None:
+    def _generation_id(self) -> int | None:
         raise NotImplementedError
 
 
-def _flatten_batches(batches: dict[Any, list[Any]]) -> Polled:
+def _flatten_batches(batches: dict[Any, list[Any]]) -> PolledRecords:
     return [
-        (record.partition, record.offset, *record_id(record.offset, record.key, record.headers))
+        (
+            record.partition,
+            record.offset,
+            *parse_producer_and_record_number(record.offset, record.key, record.headers),
+        )
         for records in batches.values()
         for record in records
     ]
 
 
-class _Confluent(GroupReader):
+class _ConfluentReader(GroupReader):
     async def start(self) -> None:
         from confluent_kafka import Consumer
 
         self._consumer = Consumer({**self._config, "on_commit": self._on_commit_response})
         self._consumer.subscribe([self._topic], self._on_assign, self._on_revoke)
 
-    async def poll(self, max_records: int) -> Polled:
-        records: Polled = []
+    async def poll(self, max_records: int) -> PolledRecords:
+        records: PolledRecords = []
         # `consume` would return records of partitions that were revoked in the same call.
         while len(records) < max_records:
             message: Any = self._consumer.poll(0 if records else POLL_S)
@@ -126,7 +135,9 @@ class _Confluent(GroupReader):
             if message.error() is not None:
                 raise RuntimeError(message.error().str())
             offset = message.offset()
-            producer, number = record_id(offset, message.key(), message.headers())
+            producer, number = parse_producer_and_record_number(
+                offset, message.key(), message.headers()
+            )
             records.append((message.partition(), offset, producer, number))
         return records
 
@@ -145,26 +156,26 @@ class _Confluent(GroupReader):
 
         return [TopicPartition(self._topic, *position) for position in positions.items()]
 
-    async def _commit(self, offsets: Any, synchronous: bool) -> None:
+    async def _commit_offsets(self, offsets: Any, synchronous: bool) -> None:
         self._consumer.commit(offsets=offsets, asynchronous=not synchronous)
 
     def _group_metadata(self) -> Any:
         return self._consumer.consumer_group_metadata()
 
-    def _generation(self) -> int | None:
+    def _generation_id(self) -> int | None:
         # librdkafka has no accessor in Python, but its serialized form begins with the generation.
         _, is_known, rest = self._group_metadata().partition(b"CGMDv2:")
         return int.from_bytes(rest[:4], sys.byteorder, signed=True) if is_known else None
 
 
-class _KafkaPython(GroupReader):
+class _KafkaPythonReader(GroupReader):
     async def start(self) -> None:
         from kafka import ConsumerRebalanceListener, KafkaConsumer
 
         self._consumer = KafkaConsumer(**self._config)
         self._subscribe(ConsumerRebalanceListener)
 
-    async def poll(self, max_records: int) -> Polled:
+    async def poll(self, max_records: int) -> PolledRecords:
         return _flatten_batches(
             self._consumer.poll(timeout_ms=POLL_S * 1000, max_records=max_records)
         )
@@ -177,7 +188,7 @@ class _KafkaPython(GroupReader):
             for number, offset in positions.items()
         }
 
-    async def _commit(self, offsets: Any, synchronous: bool) -> None:
+    async def _commit_offsets(self, offsets: Any, synchronous: bool) -> None:
         if synchronous:
             self._consumer.commit(offsets)
         else:
@@ -186,11 +197,11 @@ class _KafkaPython(GroupReader):
     def _group_metadata(self) -> Any:
         return getattr(self._consumer, "group_metadata", lambda: self._config["group_id"])()
 
-    def _generation(self) -> int | None:
+    def _generation_id(self) -> int | None:
         return getattr(self._group_metadata(), "generation_id", None)  # since kafka-python 3
 
 
-class _Aiokafka(GroupReader):
+class _AiokafkaReader(GroupReader):
     async def start(self) -> None:
         from aiokafka import AIOKafkaConsumer, ConsumerRebalanceListener
 
@@ -199,7 +210,7 @@ class _Aiokafka(GroupReader):
         self._subscribe(ConsumerRebalanceListener)
         await self._consumer.start()
 
-    async def poll(self, max_records: int) -> Polled:
+    async def poll(self, max_records: int) -> PolledRecords:
         await asyncio.sleep(0)  # `getmany` does not yield while it has records
         return _flatten_batches(
             await self._consumer.getmany(timeout_ms=POLL_S * 1000, max_records=max_records)
@@ -210,7 +221,7 @@ class _Aiokafka(GroupReader):
 
         return {TopicPartition(self._topic, number): at for number, at in positions.items()}
 
-    async def _commit(self, offsets: Any, synchronous: bool) -> None:
+    async def _commit_offsets(self, offsets: Any, synchronous: bool) -> None:
         if synchronous:
             await self._consumer.commit(offsets)
         else:
@@ -227,7 +238,7 @@ class _Aiokafka(GroupReader):
     def _group_metadata(self) -> Any:
         return self._config["group_id"]
 
-    def _generation(self) -> int | None:
+    def _generation_id(self) -> int | None:
         # aiokafka has no public accessor.
         return getattr(getattr(self._consumer, "_coordinator", None), "generation", None)
 
@@ -237,7 +248,7 @@ class _Aiokafka(GroupReader):
 
 
 READERS: dict[str, type[GroupReader]] = {
-    "aiokafka": _Aiokafka,
-    "confluent-kafka": _Confluent,
-    "kafka-python": _KafkaPython,
+    "aiokafka": _AiokafkaReader,
+    "confluent-kafka": _ConfluentReader,
+    "kafka-python": _KafkaPythonReader,
 }

@@ -14,8 +14,8 @@ class SendSchedule:
     >>> schedule = SendSchedule(ProducerPlan("orders", rate=10, partitions=[0, 0, 1]))
     >>> (
     ...     schedule.count_records_due(0.25),
-    ...     schedule.partition_and_number(4),
-    ...     schedule.planned_s(0, 3),
+    ...     schedule.partition_and_record_number(4),
+    ...     schedule.planned_send_time_in_partition_s(0, 3),
     ... )
     (3, (0, 3), 0.4)
     """
@@ -44,7 +44,7 @@ class SendSchedule:
         """Return the planned time of a record, counted over all partitions."""
         return self._start_s + index / self.rate
 
-    def partition_and_number(self, index: int) -> tuple[int, int]:
+    def partition_and_record_number(self, index: int) -> tuple[int, int]:
         """Return the partition of a record, and its number in that partition."""
         rounds, turn = divmod(index, len(self._slots))
         partition, rank = self._slots[turn]
@@ -56,12 +56,12 @@ class SendSchedule:
         turns = self._turns[partition]
         return rounds * len(turns) + bisect_left(turns, turn)
 
-    def planned_s(self, partition: int, record_number: int) -> float:
+    def planned_send_time_in_partition_s(self, partition: int, record_number: int) -> float:
         """Return the planned time of a record, by its number in its partition."""
         turns = self._turns[partition]
         rounds, rank = divmod(record_number, len(turns))
         return self.planned_send_time_s(rounds * len(self._slots) + turns[rank])
 
-    def interval_s(self, partition: int) -> float:
+    def mean_send_interval_s(self, partition: int) -> float:
         """Return the mean time between two records of a partition."""
         return len(self._slots) / len(self._turns[partition]) / self.rate

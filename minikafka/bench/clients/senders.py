@@ -48,15 +48,15 @@ class RecordSender:
         """Give a record to the client. This waits only if the client does."""
         raise NotImplementedError
 
-    async def wait(self, seconds: float) -> None:
+    async def wait_for_deliveries(self, seconds: float) -> None:
         """Let the client work, at most for this time."""
         await asyncio.sleep(seconds)
 
-    async def commit(self, offsets: Sequence[object] = ()) -> object:
+    async def commit_batch(self, offsets: Sequence[object] = ()) -> object:
         """Finish the current batch, if this sender has batches, and return its error."""
         return None
 
-    async def call(self, method: str, *arguments: object) -> None:
+    async def call_producer_method(self, method: str, *arguments: object) -> None:
         """Call a method that has the same name in all libraries."""
         if inspect.isawaitable(result := getattr(self._producer, method)(*arguments)):
             await result
@@ -65,7 +65,7 @@ class RecordSender:
         """Close the client."""
 
 
-class _Confluent(RecordSender):
+class _ConfluentSender(RecordSender):
     async def start(self) -> None:
         from confluent_kafka import Producer
 
@@ -107,14 +107,14 @@ class _Confluent(RecordSender):
                 self._on_delivery(partition, record_number, None, error)
             return
 
-    async def wait(self, seconds: float) -> None:
+    async def wait_for_deliveries(self, seconds: float) -> None:
         self._producer.poll(seconds)
 
     async def close(self) -> None:
         self._producer.purge(blocking=False)
 
 
-class _KafkaPython(RecordSender):
+class _KafkaPythonSender(RecordSender):
     async def start(self) -> None:
         from kafka import KafkaProducer
 
@@ -146,7 +146,7 @@ class _KafkaPython(RecordSender):
         self._producer.close(timeout=1)
 
 
-class _Aiokafka(RecordSender):
+class _AiokafkaSender(RecordSender):
     async def start(self) -> None:
         from aiokafka import AIOKafkaProducer
 
@@ -191,9 +191,9 @@ class _Aiokafka(RecordSender):
 
 
 SENDERS: dict[str, type[RecordSender]] = {
-    "aiokafka": _Aiokafka,
-    "confluent-kafka": _Confluent,
-    "kafka-python": _KafkaPython,
+    "aiokafka": _AiokafkaSender,
+    "confluent-kafka": _ConfluentSender,
+    "kafka-python": _KafkaPythonSender,
 }
 
 
@@ -238,15 +238,15 @@ class BatchWriter(RecordSender):
             if self._producer is None:
                 await self.start()
             if len(self._batch) == 1 and is_transactional(self._plan):
-                await self._producer.call("begin_transaction")
+                await self._producer.call_producer_method("begin_transaction")
             if self._error is None:
                 await self._producer.send(partition, record_number, key, value, headers)
         except Exception as error:  # noqa: BLE001 - each library has errors of its own
             self._error = error
         if len(self._batch) == getattr(self._plan, "transaction_records", None):
-            await self.commit()
+            await self.commit_batch()
 
-    async def commit(self, offsets: Sequence[object] = ()) -> object:
+    async def commit_batch(self, offsets: Sequence[object] = ()) -> object:
         """Wait for the batch, and commit its transaction together with a consumer's offsets."""
         batch = self._batch
         error = self._error
@@ -254,16 +254,18 @@ class BatchWriter(RecordSender):
         self._error = None
         try:
             if batch and error is None:
-                await self._producer.call("flush")
+                await self._producer.call_producer_method("flush")
                 while len(self._outcomes) < len(batch):
-                    await self._producer.wait(0.001)
+                    await self._producer.wait_for_deliveries(0.001)
                 error = next(
                     (outcome[3] for outcome in self._outcomes if outcome[3] is not None), None
                 )
             if batch and error is None and is_transactional(self._plan):
                 if offsets:
-                    await self._producer.call("send_offsets_to_transaction", *offsets)
-                await self._producer.call("commit_transaction")
+                    await self._producer.call_producer_method(
+                        "send_offsets_to_transaction", *offsets
+                    )
+                await self._producer.call_producer_method("commit_transaction")
         except Exception as failure:  # noqa: BLE001 - each library has errors of its own
             error = failure
         failures = ((partition, number, None, error) for partition, number in batch)

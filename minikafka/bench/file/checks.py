@@ -7,9 +7,9 @@ from typing import Any
 
 from minikafka.bench.clients.client_configs import (
     CommitPolicy,
-    check_installed,
-    check_setting,
-    member_names,
+    check_client_library_installed,
+    check_library_accepts_setting,
+    initial_member_client_ids,
     partition_for_each_key,
 )
 from minikafka.bench.experiment import (
@@ -18,7 +18,7 @@ from minikafka.bench.experiment import (
     Experiment,
     ProducerPlan,
 )
-from minikafka.bench.figures import check_metric_is_measured, parse_bounds
+from minikafka.bench.figures import check_metric_is_measured, parse_expected_bounds
 from minikafka.bench.file.config_checks import check_broker_configs, check_topic_configs
 from minikafka.bench.file.fault_checks import check_faults
 from minikafka.bench.file.tables import BadValue, KeyPath, attribute_errors_to, spelling_hint
@@ -54,7 +54,7 @@ def check_experiment(
         _check_consumer(consumer, ("consumers", index))
         _check_client(experiment, consumer, ("consumers", index), is_virtual)
         _check_output_topic(experiment, consumer, ("consumers", index, "writes_to"))
-        _add_unique_client_ids(names, member_names(consumer), ("consumers", index))
+        _add_unique_client_ids(names, initial_member_client_ids(consumer), ("consumers", index))
     check_faults(experiment, aliases, names, is_virtual)
     if experiment.seconds is not None and experiment.warm_up >= experiment.seconds:
         raise BadValue(("warm_up",), "warm_up must be shorter than seconds")
@@ -63,7 +63,7 @@ def check_experiment(
             check_metric_is_measured(figure, experiment)
     for figure, bound in experiment.expect.items():
         with attribute_errors_to(("expect", figure)):
-            parse_bounds(bound)
+            parse_expected_bounds(bound)
             check_metric_is_measured(figure, experiment)
 
 
@@ -118,10 +118,12 @@ def _check_client(
         raise BadValue((*path, "command"), "a command needs sockets: run without --virtual")
     if is_virtual and plan.client != "aiokafka":
         raise NeedsAiokafka((*path, "client"), "only aiokafka runs in virtual time")
-    _check_program(experiment, plan, path)
+    _check_client_command_or_library(experiment, plan, path)
 
 
-def _check_program(experiment: Experiment, plan: ClientPlan, path: KeyPath) -> None:
+def _check_client_command_or_library(
+    experiment: Experiment, plan: ClientPlan, path: KeyPath
+) -> None:
     for key, texts in (("command", plan.command), ("env", plan.env.values())):
         for text in texts:
             with attribute_errors_to((*path, key)):
@@ -130,10 +132,10 @@ def _check_program(experiment: Experiment, plan: ClientPlan, path: KeyPath) -> N
                     raise ValueError("{registry} needs schema_registry = true in [cluster]")
     if not plan.command:
         with attribute_errors_to((*path, "client")):
-            check_installed(plan.client)
+            check_client_library_installed(plan.client)
     for name in plan.config:
         with attribute_errors_to((*path, "config", name)):
-            check_setting(plan, name)
+            check_library_accepts_setting(plan, name)
 
 
 def _check_producer(experiment: Experiment, plan: ProducerPlan, path: KeyPath) -> None:

@@ -45,7 +45,7 @@ def check_topic_configs(configs: Mapping[str, Any], path: KeyPath) -> None:
     for name, value in configs.items():
         with attribute_errors_to((*path, name)):
             if name not in TOPIC_KEYS:
-                hint = _format_suggestion(nearest_topic_config(name))
+                hint = _format_config_name_suggestion(nearest_topic_config(name))
                 raise ValueError(f"a topic has no config {name!r}{hint}")
             LogConfig.resolve(BrokerConfig.parse(1, {}), {name: config_text(value)})
 
@@ -90,8 +90,8 @@ def _check_dynamic_config(name: str, text: str) -> None:
 
 
 def _unknown_config_message(name: str) -> str:
-    return f"a broker has no config {name!r}{_format_suggestion(nearest_broker_config(name))}"
+    return f"a broker has no config {name!r}{_format_config_name_suggestion(nearest_broker_config(name))}"
 
 
-def _format_suggestion(name: str | None) -> str:
+def _format_config_name_suggestion(name: str | None) -> str:
     return "" if name is None else f"; did you mean {name}?"

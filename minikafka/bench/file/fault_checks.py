@@ -7,7 +7,7 @@ from typing import Any
 
 from msgspec import structs
 
-from minikafka.bench.clients.client_configs import member_names
+from minikafka.bench.clients.client_configs import initial_member_client_ids
 from minikafka.bench.experiment import Experiment, FaultStep
 from minikafka.bench.fault_kinds import (
     BROKER_ARGUMENTS,
@@ -18,7 +18,7 @@ from minikafka.bench.fault_kinds import (
     ClusterCall,
     fault_class_for,
     parse_broker_role,
-    repair_action_for,
+    repair_action_for_fault,
     targets_client,
 )
 from minikafka.bench.file.config_checks import check_config_change
@@ -28,9 +28,9 @@ from minikafka.bench.file.tables import (
     attribute_errors_to,
     convert_value,
     flatten_table,
-    normalize_word,
     require_table,
     spelling_hint,
+    to_snake_case,
 )
 from minikafka.cluster.cluster_config import first_broker_id
 from minikafka.core.base.placeholders import check_placeholders
@@ -96,10 +96,10 @@ class _FaultChecker:
 
     def check_step(self, step: FaultStep, path: KeyPath) -> None:
         known = [*FAULT_KINDS, "wait", "join"]
-        if normalize_word(step.do) not in known:
-            hint = spelling_hint(_SYNONYMS.get(normalize_word(step.do), step.do), known)
+        if to_snake_case(step.do) not in known:
+            hint = spelling_hint(_SYNONYMS.get(to_snake_case(step.do), step.do), known)
             raise BadValue((*path, "do"), f"there is no fault {step.do!r}{hint}")
-        step.do = normalize_word(step.do)
+        step.do = to_snake_case(step.do)
         step.arguments = self._parse_arguments(step, path)
         if step.do in ("fail_next", "lose_response"):
             self._check_request_fault(step, path)
@@ -112,12 +112,12 @@ class _FaultChecker:
                     **step.arguments
                 )  # checks its numbers
         if not targets_client(step) and step.do not in _BY_PROTOCOL:
-            self._check_cluster_support(step, path)
+            self._check_cluster_supports_fault(step, path)
 
     def _parse_arguments(self, step: FaultStep, path: KeyPath) -> dict[str, Any]:
         types: dict[str, Any] = {"group": str} if step.do == "join" else {}
         required = list(types)
-        if step.do in CLIENT_FAULTS and "client" in map(normalize_word, step.arguments):
+        if step.do in CLIENT_FAULTS and "client" in map(to_snake_case, step.arguments):
             types = {"client": str}
             required = ["client"]
         elif step.do in FAULT_KINDS:
@@ -126,7 +126,7 @@ class _FaultChecker:
             required = [field.name for field in fields if field.required]
         arguments: dict[str, Any] = {}
         for key, value in step.arguments.items():
-            name = normalize_word(key)
+            name = to_snake_case(key)
             at = (*path, key)
             if name not in types:
                 hint = spelling_hint(key, [*types, *_OWN_KEYS])
@@ -141,15 +141,15 @@ class _FaultChecker:
             else:
                 arguments[name] = convert_value(value, types[name], at)
                 if name == "client" and step.do in CLIENT_FAULTS:
-                    arguments[name] = self._resolve_clients(arguments[name], at)
+                    arguments[name] = self._resolve_client_names(arguments[name], at)
                 else:
-                    self._check_reference(name, arguments[name], at)
+                    self._check_client_group_or_topic_exists(name, arguments[name], at)
         for name in required:
             if name not in arguments:
                 raise BadValue((*path, "do"), f"{step.do} needs a line {name} = …")
         return arguments
 
-    def _check_reference(self, name: str, value: Any, path: KeyPath) -> None:
+    def _check_client_group_or_topic_exists(self, name: str, value: Any, path: KeyPath) -> None:
         known = {
             "client": self._clients,
             "group": self._groups,
@@ -161,12 +161,14 @@ class _FaultChecker:
                 path, f"the file has no {name} {value!r}{spelling_hint(value, names)}"
             )
 
-    def _resolve_clients(self, text: str, path: KeyPath) -> list[str]:
+    def _resolve_client_names(self, text: str, path: KeyPath) -> list[str]:
         """Return the clients that a fault hits in turn: one, or "each of" a group."""
         group = text.removeprefix("each of ").strip()
-        self._check_reference("client" if group == text else "group", group, path)
+        self._check_client_group_or_topic_exists(
+            "client" if group == text else "group", group, path
+        )
         plans = [plan for plan in self._experiment.consumers if plan.group == group != text]
-        return [name for plan in plans for name in member_names(plan)] or [text]
+        return [name for plan in plans for name in initial_member_client_ids(plan)] or [text]
 
     def _check_request_fault(self, step: FaultStep, path: KeyPath) -> None:
         from minikafka.broker.requests.fault_rule import FaultRule
@@ -187,11 +189,17 @@ class _FaultChecker:
             items = [item for item in items if item != CLIENTS] + [*self._clients]
         if not items or (path[-1] == "to" and len(items) > 1):
             raise BadValue(path, f"{path[-1]} must name one broker")
-        may_be_each = path[-1] in ("broker", "to") and len(items) == 1
-        return [self._parse_broker(item, path, path[-1] == "to", may_be_each) for item in items]
+        allows_each_role = path[-1] in ("broker", "to") and len(items) == 1
+        return [
+            self._parse_broker(item, path, path[-1] == "to", allows_each_role) for item in items
+        ]
 
     def _parse_broker(
-        self, broker_spec: Any, path: KeyPath, is_one: bool, may_be_each: bool
+        self,
+        broker_spec: Any,
+        path: KeyPath,
+        must_be_single_broker: bool,
+        allows_each_role: bool,
     ) -> int | str:
         value = (
             self._aliases.get(broker_spec, broker_spec)
@@ -205,7 +213,7 @@ class _FaultChecker:
         if text.isdecimal() and text.isascii():
             first = first_broker_id(cluster.config)
             added = sum(
-                normalize_word(s.do) == "add_broker" and s.repeat != 0 and (s.repeat or 1)
+                to_snake_case(s.do) == "add_broker" and s.repeat != 0 and (s.repeat or 1)
                 for s in self._experiment.faults
             )
             last = first + cluster.brokers + added * self._experiment.rounds - 1
@@ -233,8 +241,14 @@ class _FaultChecker:
             raise BadValue(
                 path, f"{text!r} names no broker{' or client' if clients else ''}{hint}"
             )
-        if (is_one and parsed.role in _SEVERAL) or (parsed.role == "each" and not may_be_each):
-            fix = "name one broker" if is_one else "it works only alone, as broker or to"
+        if (must_be_single_broker and parsed.role in _SEVERAL) or (
+            parsed.role == "each" and not allows_each_role
+        ):
+            fix = (
+                "name one broker"
+                if must_be_single_broker
+                else "it works only alone, as broker or to"
+            )
             raise BadValue(path, f"{path[-1]} cannot be {text!r}: {fix}")
         return " ".join(parsed).strip()
 
@@ -259,7 +273,7 @@ class _FaultChecker:
                 step.seconds is not None
                 and step.until is None
                 and step.do != "wait"
-                and repair_action_for(step.do) is None,
+                and repair_action_for_fault(step.do) is None,
                 f"{step.do} has no end: remove seconds",
             ),
         )
@@ -267,7 +281,7 @@ class _FaultChecker:
             if is_wrong:
                 raise BadValue((*path, key), message)
 
-    def _check_cluster_support(self, step: FaultStep, path: KeyPath) -> None:
+    def _check_cluster_supports_fault(self, step: FaultStep, path: KeyPath) -> None:
         cluster = self._experiment.cluster
         given = [name for name in step.arguments if name != "broker"]
         needed = "schema_registry" if "schema_registry" in step.do else _NEEDS.get(step.do)
@@ -283,7 +297,7 @@ class _FaultChecker:
             raise BadValue((*path, "do"), message)
         if cluster.bootstrap_servers is None:
             return
-        for name in filter(None, (step.do, repair_action_for(step.do))):
+        for name in filter(None, (step.do, repair_action_for_fault(step.do))):
             if name not in cluster.commands:
                 example = f'{name} = "docker … kafka-{{broker}}"'
                 message = f"{step.do} needs a command: add {example} to [cluster.commands]"

@@ -21,10 +21,10 @@ from minikafka.bench.file.tables import (
     KeyPath,
     find_key_line,
     flatten_table,
-    normalize_word,
     parse_experiment,
     require_table,
     spelling_hint,
+    to_snake_case,
 )
 
 FILE_CHARACTERS_MAX = 200_000
@@ -61,7 +61,7 @@ def parse_override_value(text: str) -> Any:
         return text.strip()
 
 
-def read_sweep(
+def parse_and_expand_sweep(
     text: str, file: Path, changes: Mapping[str, Any], *, is_virtual: bool = False
 ) -> list[SweepRow]:
     """Return the rows of a file, in the order of its sweep.
@@ -113,7 +113,7 @@ def _suggest_aiokafka_options(
     }
     if not switch.items() <= changes.items():
         with suppress(ValueError):
-            read_sweep(text, file, {**changes, **switch}, is_virtual=True)
+            parse_and_expand_sweep(text, file, {**changes, **switch}, is_virtual=True)
             return "add " + " ".join(f"--set {key}=aiokafka" for key in switch)
     return "run without --virtual, because this experiment does not work with aiokafka"
 
@@ -122,9 +122,9 @@ class _ExperimentToml:
     """The tables of a file, and the origin of each value that was changed."""
 
     def __init__(self, data: dict[str, Any], origins: dict[KeyPath, _Origin]) -> None:
-        self.data = {normalize_word(key): value for key, value in data.items()}
+        self.data = {to_snake_case(key): value for key, value in data.items()}
         self.origins = origins | {
-            (normalize_word(key),): (key,) for key in data if normalize_word(key) != key
+            (to_snake_case(key),): (key,) for key in data if to_snake_case(key) != key
         }
 
     @contextmanager
@@ -152,7 +152,7 @@ class _ExperimentToml:
             name = key.removeprefix("sweep.")
             if key.startswith("choices.") and key.count(".") > 1:
                 _, choice, option = key.split(".", 2)
-                self._choices().setdefault(choice, {})[option] = value
+                self._get_or_create_choices_table().setdefault(choice, {})[option] = value
             elif name != key or name in sweep:
                 sweep[name] = value if name != key and isinstance(value, list) else [value]
                 self.origins["sweep", name] = f"--set {key}"
@@ -166,7 +166,7 @@ class _ExperimentToml:
             raise BadValue(
                 ("sweep",), f"the sweep has {count:,} rows: use at most {ROWS_MAX:,}"
             )
-        for name in self._choices():
+        for name in self._get_or_create_choices_table():
             if name not in sweep and name not in changes:
                 message = f"no row uses these choices: add a line {name} = […] to [sweep]"
                 raise BadValue(("choices", name), message)
@@ -175,16 +175,12 @@ class _ExperimentToml:
     def apply_override(self, key: str, value: Any, origin: _Origin) -> None:
         """Set the value of a dotted key, or all values of a choice."""
         try:
-            if key not in self._choices():
+            if key not in self._get_or_create_choices_table():
                 self._set_nested_value(self.data, (), key.split("."), value, origin)
                 return
-            options = require_table(self._choices()[key], ("choices", key))
+            options = require_table(self._get_or_create_choices_table()[key], ("choices", key))
             name = next(
-                (
-                    option
-                    for option in options
-                    if normalize_word(option) == normalize_word(value)
-                ),
+                (option for option in options if to_snake_case(option) == to_snake_case(value)),
                 None,
             )
             if name is None:
@@ -196,11 +192,11 @@ class _ExperimentToml:
             raise BadValue(mistake.path or ("",), str(mistake)) from None
         path = ("choices", key, name)
         for inner, inner_value in flatten_table(require_table(options[name], path)).items():
-            if inner in self._choices():
+            if inner in self._get_or_create_choices_table():
                 raise BadValue((*path, inner), "a choice cannot name another choice")
             self.apply_override(inner, inner_value, (*path, inner))
 
-    def _choices(self) -> dict[str, Any]:
+    def _get_or_create_choices_table(self) -> dict[str, Any]:
         return require_table(self.data.setdefault("choices", {}), ("choices",))
 
     def _set_nested_value(

@@ -94,7 +94,7 @@ def find_key_line(text: str, path: KeyPath) -> int | None:
 
     def count_path_keys_defined_by_line(count: int) -> int:
         whole = (parse_first_lines(line) for line in range(count, len(lines) + 1))
-        return _count_existing_keys(next(data for length, data in whole if length), path)
+        return _count_existing_path_keys(next(data for length, data in whole if length), path)
 
     deepest = count_path_keys_defined_by_line(len(lines))
     if not deepest:
@@ -107,7 +107,7 @@ def find_key_line(text: str, path: KeyPath) -> int | None:
     return next((line for line in range(first, last + 1) if key.search(lines[line - 1])), first)
 
 
-def _count_existing_keys(data: Any, path: KeyPath) -> int:
+def _count_existing_path_keys(data: Any, path: KeyPath) -> int:
     """Return how many keys of the path exist. A key with dots may be written without quotes."""
     for done, key in enumerate(path):
         if isinstance(key, int):
@@ -122,7 +122,7 @@ def _count_existing_keys(data: Any, path: KeyPath) -> int:
     return len(path)
 
 
-def normalize_word(word: object) -> str:
+def to_snake_case(word: object) -> str:
     """Return a word in lower case, with underscores for spaces and hyphens."""
     return "_".join(str(word).lower().replace("-", " ").replace("_", " ").split())
 
@@ -152,25 +152,25 @@ def parse_experiment(data: Mapping[str, Any]) -> Experiment:
     """Return the experiment of a file's tables; raise `BadValue`."""
     parts = ("cluster", "topics", "producers", "consumers", "faults")
     simple = {key: value for key, value in data.items() if key not in (*parts, *_OUTSIDE)}
-    experiment = _parse_struct(Experiment, simple, (), hidden_keys=("folder",), others=_OUTSIDE)
+    experiment = _parse_struct(
+        Experiment, simple, (), hidden_keys=("folder",), extra_keys_to_suggest=_OUTSIDE
+    )
     experiment.cluster = _parse_struct(ClusterPlan, data.get("cluster", {}), ("cluster",))
     for name, topic in require_table(data.get("topics", {}), ("topics",)).items():
         experiment.topics[name] = _parse_struct(TopicPlan, topic, ("topics", name))
     for path, entry in _array_of_tables(data, "producers"):
-        experiment.producers.append(
-            _parse_struct(ProducerPlan, _check_client_keys(entry, path), path)
-        )
+        _reject_client_keys_without_effect(entry, path)
+        experiment.producers.append(_parse_struct(ProducerPlan, entry, path))
     for path, entry in _array_of_tables(data, "consumers"):
-        experiment.consumers.append(
-            _parse_struct(ConsumerPlan, _check_client_keys(entry, path), path)
-        )
+        _reject_client_keys_without_effect(entry, path)
+        experiment.consumers.append(_parse_struct(ConsumerPlan, entry, path))
     for path, entry in _array_of_tables(data, "faults"):
         own = {
             key: entry[key]
             for key in entry
-            if normalize_word(key) in FaultStep.__struct_fields__
+            if to_snake_case(key) in FaultStep.__struct_fields__
         }
-        if normalize_word(entry.get("do")) == "drop_idle":
+        if to_snake_case(entry.get("do")) == "drop_idle":
             own.pop("after", None)  # its method has an argument of this name
         step = _parse_struct(FaultStep, own, path, hidden_keys=("arguments",))
         step.arguments = {key: value for key, value in entry.items() if key not in own}
@@ -190,7 +190,7 @@ def convert_value(value: Any, target_type: Any, path: KeyPath) -> Any:
     ]
     if isinstance(value, str):
         value = next(
-            (word for word in words if normalize_word(word) == normalize_word(value)), value
+            (word for word in words if to_snake_case(word) == to_snake_case(value)), value
         )
     try:
         return msgspec.convert(value, target_type, strict=False)
@@ -212,16 +212,15 @@ def _array_of_tables(
     return [((name, index), entry) for index, entry in enumerate(entries)]
 
 
-def _check_client_keys(entry: dict[str, Any], path: KeyPath) -> dict[str, Any]:
-    has_command = any(normalize_word(key) == "command" for key in entry)
+def _reject_client_keys_without_effect(entry: dict[str, Any], path: KeyPath) -> None:
+    has_command = any(to_snake_case(key) == "command" for key in entry)
     for key in entry:
-        if has_command and normalize_word(key) in _OF_LIBRARIES:
+        if has_command and to_snake_case(key) in _OF_LIBRARIES:
             raise BadValue(
                 (*path, key), f"{key} has no effect on a command: remove one of both"
             )
-        if not has_command and normalize_word(key) == "env":
+        if not has_command and to_snake_case(key) == "env":
             raise BadValue((*path, key), "env has an effect only on a command: remove it")
-    return entry
 
 
 def _parse_struct(
@@ -229,7 +228,7 @@ def _parse_struct(
     data: object,
     path: KeyPath,
     hidden_keys: Iterable[str] = (),
-    others: Iterable[str] = (),
+    extra_keys_to_suggest: Iterable[str] = (),
 ) -> S:
     fields = {
         field.name: field
@@ -238,11 +237,12 @@ def _parse_struct(
     }
     values = {}
     for key, value in require_table(data, path).items():
-        field = fields.get(normalize_word(key))
+        field = fields.get(to_snake_case(key))
         at = (*path, key)
         if field is None:
             raise BadValue(
-                at, f"there is no key {key!r} here{spelling_hint(key, [*fields, *others])}"
+                at,
+                f"there is no key {key!r} here{spelling_hint(key, [*fields, *extra_keys_to_suggest])}",
             )
         if field.name in FLAT_TABLES:
             value_type = field.type.__args__[1]

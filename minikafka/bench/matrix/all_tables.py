@@ -39,7 +39,7 @@ def all_cells() -> tuple[Cell, ...]:
     )
 
 
-def cell_of(key: tuple[str, str]) -> Cell:
+def find_cell_by_row_and_column(key: tuple[str, str]) -> Cell:
     """Return the cell with these names of row and column."""
     return next(cell for cell in all_cells() if cell.key == key)
 
@@ -76,7 +76,7 @@ def select_matrix_cells(rows: Sequence[str] = (), columns: Sequence[str] = ()) -
     return selected
 
 
-def run_numbered(
+def run_cell_for_run_number(
     seed: int, trace_file: str | None = None, *, cells: Sequence[Sequence[str]]
 ) -> Report:
     """Run one cell of several: all with seed 0, then all with seed 1, and so on.
@@ -86,19 +86,21 @@ def run_numbered(
         cells: the names of the row and the column of each cell.
     """
     row, column = cells[seed % len(cells)]
-    return replace(run_cell(cell_of((row, column)), seed // len(cells)), seed=seed)
+    return replace(
+        run_cell(find_cell_by_row_and_column((row, column)), seed // len(cells)), seed=seed
+    )
 
 
 def run_cell(cell: Cell, seed: int) -> Report:
     """Run one cell; the report's text is the outcome as JSON."""
 
-    async def scenario(simulation: Simulation) -> CellOutcome:
+    async def simulate_cell(simulation: Simulation) -> CellOutcome:
         cell_run = cell.table.new_run(simulation, cell.row)
         await cell_run.run(cell.column)
         return cell_run.outcome
 
     result = run(
-        scenario, seed=seed, keep_trace=False, **cell.table.options, **cell.row.options
+        simulate_cell, seed=seed, keep_trace=False, **cell.table.options, **cell.row.options
     )
     text = result.text() if result.error is not None else json.dumps(asdict(result.value))
     return Report(

@@ -38,7 +38,7 @@ async def _run_without_fault(run: ProducerRun) -> None:
 
 async def _restart_leader(run: ProducerRun) -> None:
     await run.wait_for_unreplicated_record()
-    run.add_step("broker 2, the leader, shuts down cleanly")
+    run.log_event("broker 2, the leader, shuts down cleanly")
     await run.leader.stop()
     run.leader.restart()
     await sleep(_SETTLED_S)
@@ -46,31 +46,31 @@ async def _restart_leader(run: ProducerRun) -> None:
 
 async def _kill_leader(run: ProducerRun) -> None:
     await run.wait_for_unreplicated_record()
-    run.add_step("broker 2, the leader, is killed")
+    run.log_event("broker 2, the leader, is killed")
     run.leader.crash("kill")
     await sleep(_SETTLED_S)
 
 
 async def _cut_leader_power(run: ProducerRun) -> None:
     await run.wait_for_unreplicated_record()
-    run.add_step("broker 2, the leader, loses power")
+    run.log_event("broker 2, the leader, loses power")
     run.leader.crash("power")
     await sleep(_SETTLED_S)
 
 
 async def _isolate_follower(run: ProducerRun) -> None:
     await run.sleep_random_time()
-    run.add_step("broker 3, a follower, is cut off")
-    run.isolate(run.followers[0])
+    run.log_event("broker 3, a follower, is cut off")
+    run.isolate_from_other_brokers(run.followers[0])
     await sleep(_SETTLED_S)
 
 
 async def _isolate_leader(run: ProducerRun) -> None:
     await run.sleep_random_time()
-    run.add_step(
+    run.log_event(
         "broker 2, the leader, is cut off from all other brokers, but not from the producer"
     )
-    run.isolate(run.leader)
+    run.isolate_from_other_brokers(run.leader)
     await sleep(_SETTLED_S)
 
 
@@ -78,20 +78,20 @@ async def _shrink_isr_to_leader(run: ProducerRun) -> None:
     """Cut the followers off, and let the leader write as the only in-sync replica."""
     await sleep(_HISTORY_S)
     await run.sleep_random_time()
-    run.add_step("both followers are cut off")
+    run.log_event("both followers are cut off")
     for follower in run.followers:
-        run.isolate(follower)
+        run.isolate_from_other_brokers(follower)
     cluster = run.simulation.cluster
     await run.simulation.wait_until(
         lambda: cluster.describe(TOPIC, 0).isr == {run.leader.id}, 15.0
     )
-    run.add_step("broker 2, the leader, is the only in-sync replica")
+    run.log_event("broker 2, the leader, is the only in-sync replica")
     await run.sleep_random_time()
 
 
 async def _lose_last_replica(run: ProducerRun) -> None:
     await _shrink_isr_to_leader(run)
-    run.add_step("broker 2 is lost for good, and the followers are connected again")
+    run.log_event("broker 2 is lost for good, and the followers are connected again")
     run.leader.crash("power")
     run.simulation.network.heal()
     await sleep(_SETTLED_S)
@@ -99,13 +99,13 @@ async def _lose_last_replica(run: ProducerRun) -> None:
 
 async def _cut_power_of_last_replica(run: ProducerRun) -> None:
     await _shrink_isr_to_leader(run)
-    run.add_step("broker 2 loses power")
+    run.log_event("broker 2 loses power")
     run.leader.crash("power")
     await sleep(0.5)
-    run.add_step("broker 2 is back, with what its disk had stored")
+    run.log_event("broker 2 is back, with what its disk had stored")
     run.leader.restart()
     await sleep(_SETTLED_S / 2)
-    run.add_step("the followers are connected again")
+    run.log_event("the followers are connected again")
     run.simulation.network.heal()
     await sleep(_SETTLED_S)
 
@@ -113,15 +113,15 @@ async def _cut_power_of_last_replica(run: ProducerRun) -> None:
 async def _lose_responses(run: ProducerRun) -> None:
     for _ in range(_REPEATS):
         await run.sleep_random_time()
-        run.add_step("the connection breaks after a write, before the response")
+        run.log_event("the connection breaks after a write, before the response")
         run.simulation.cluster.lose_response("Produce", topic=TOPIC)
     await sleep(1.0)
 
 
-async def _refuse_batch(run: ProducerRun) -> None:
+async def _inject_retriable_produce_errors(run: ProducerRun) -> None:
     for _ in range(_REPEATS):
         await run.sleep_random_time()
-        run.add_step("the leader refuses one of several batches with an error that passes")
+        run.log_event("the leader refuses one of several batches with an error that passes")
         rule = FaultRule("Produce", error="NOT_LEADER_OR_FOLLOWER", times=1)
         run.simulation.cluster.faults.add(rule)
     await sleep(1.0)
@@ -129,18 +129,18 @@ async def _refuse_batch(run: ProducerRun) -> None:
 
 async def _pause_leader(run: ProducerRun) -> None:
     await run.sleep_random_time()
-    run.add_step("broker 2, the leader, stands still for longer than its session")
+    run.log_event("broker 2, the leader, stands still for longer than its session")
     run.leader.pause(_PAUSE_S)
     await sleep(_PAUSE_S + _SETTLED_S)
 
 
-async def _cut_all_power(run: ProducerRun) -> None:
+async def _cut_power_of_all_brokers(run: ProducerRun) -> None:
     await run.sleep_random_time()
-    run.add_step("all replicas lose power at once")
+    run.log_event("all replicas lose power at once")
     for broker in (run.leader, *run.followers):
         broker.crash("power")
     await sleep(0.5)
-    run.add_step("all are back, with what their disks had stored")
+    run.log_event("all are back, with what their disks had stored")
     for broker in (run.leader, *run.followers):
         broker.restart()
     await sleep(_SETTLED_S)
@@ -148,7 +148,7 @@ async def _cut_all_power(run: ProducerRun) -> None:
 
 async def _kill_two_replicas(run: ProducerRun) -> None:
     await run.wait_for_unreplicated_record()
-    run.add_step("broker 2, the leader, and broker 3 are killed")
+    run.log_event("broker 2, the leader, and broker 3 are killed")
     run.leader.crash("kill")
     run.followers[0].crash("kill")
     await sleep(_SETTLED_S)
@@ -156,7 +156,7 @@ async def _kill_two_replicas(run: ProducerRun) -> None:
 
 async def _kill_controller(run: ProducerRun) -> None:
     await run.sleep_random_time()
-    run.add_step("the controller is killed")
+    run.log_event("the controller is killed")
     run.controller.crash("kill")
     await sleep(_SETTLED_S)
 
@@ -188,8 +188,12 @@ _FAULTS = (
         "The connection breaks after a write, before the response",
         _lose_responses,
     ),
-    Column("batch-refused", "One of several batches gets an error that passes", _refuse_batch),
-    Column("all-power-loss", "All replicas lose power at once", _cut_all_power),
+    Column(
+        "batch-refused",
+        "One of several batches gets an error that passes",
+        _inject_retriable_produce_errors,
+    ),
+    Column("all-power-loss", "All replicas lose power at once", _cut_power_of_all_brokers),
     Column("none", "No fault", _run_without_fault, main=False),
     Column("leader-restarted", "The leader is restarted cleanly", _restart_leader, main=False),
     Column("follower-cut-off", "One follower is cut off", _isolate_follower, main=False),

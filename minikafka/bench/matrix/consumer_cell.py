@@ -16,8 +16,8 @@ from minikafka.bench.matrix.table import (
     Column,
     MatrixTable,
     Row,
-    order_name,
-    order_number,
+    format_order_name,
+    parse_order_number,
 )
 from minikafka.cluster.client.errors import ConnectionLost
 from minikafka.core.base.errors import KafkaError
@@ -70,7 +70,7 @@ class _BillingScenario(CellRun):
         for topic in (ORDERS, INVOICES):
             await simulation.cluster.create_topic(topic)
         numbers = range(1, _COUNT + 1)
-        orders = [order_name(number).encode() for number in numbers]
+        orders = [format_order_name(number).encode() for number in numbers]
         for at in range(0, _COUNT, _AT_ONCE):
             await simulation.cluster.client().produce(ORDERS, 0, orders[at : at + _AT_ONCE])
         await fault.cause(self)
@@ -81,17 +81,17 @@ class _BillingScenario(CellRun):
             if host.name.startswith(APPLICATION):
                 host.program = None
                 host.crash()
-        invoices = [order_number(record.value) for record in simulation.records(INVOICES)]
+        invoices = [parse_order_number(record.value) for record in simulation.records(INVOICES)]
         self.outcome.count_delivery_anomalies(
             numbers, invoices, "LD"
         )  # their order does not matter
         for letter, name in self.outcome.examples.items():
-            self.add_step(f"{name} has {'no' if letter == 'L' else 'more than one'} invoice")
+            self.log_event(f"{name} has {'no' if letter == 'L' else 'more than one'} invoice")
 
-    def start(self, name: str) -> Host:
+    def start_consumer_process(self, name: str) -> Host:
         """Start a process of the application on a new host."""
         host = self.simulation.host(name)
-        self.tasks.append(host.start(lambda: _Process(self, name).run()))
+        self.tasks.append(host.start(lambda: _ConsumerProcess(self, name).run()))
         return host
 
     async def wait_for_some_orders(self) -> None:
@@ -100,7 +100,7 @@ class _BillingScenario(CellRun):
         await asyncio.sleep(self.draws.uniform(0, _COUNT * _WORK_S / 2))
 
 
-class _Process:
+class _ConsumerProcess:
     """One process of the application."""
 
     def __init__(self, billing: _BillingScenario, name: str) -> None:
@@ -151,24 +151,24 @@ class _Process:
         await self._consumer.start()
         if billing.commit == "automatic-other-thread":
             host = billing.simulation.host(self._name)
-            billing.tasks.append(host.spawn(self._process_queue()))
+            billing.tasks.append(host.spawn(self._process_queued_records()))
 
     # --- orders of work ----------------------------------------------------------------------
 
     async def commit_then_process(self, records: Sequence[Any]) -> None:
         """Commit the offsets of a poll, then process its records."""
-        await self._commit(records[-1])
-        await self._process(records)
+        await self._commit_offset_after(records[-1])
+        await self._produce_invoices(records)
 
     async def process_then_commit(self, records: Sequence[Any]) -> None:
         """Process the records of a poll, then commit their offsets."""
-        await self._process(records)
-        await self._commit(records[-1])
+        await self._produce_invoices(records)
+        await self._commit_offset_after(records[-1])
 
     async def process_with_auto_commit(self, records: Sequence[Any]) -> None:
         """Process the records of a poll; a later poll commits their offsets."""
         self._polled = records[-1]
-        await self._process(records)
+        await self._produce_invoices(records)
 
     async def process_in_background(self, records: Sequence[Any]) -> None:
         """Pass records to another task; a later poll commits their offsets."""
@@ -194,11 +194,11 @@ class _Process:
         await self._producer.end(committed=True)
         self._billing.last_step_s = self._billing.simulation.now
 
-    async def _process_queue(self) -> None:
+    async def _process_queued_records(self) -> None:
         while True:
-            await self._process(await self._waiting.get())
+            await self._produce_invoices(await self._waiting.get())
 
-    async def _process(self, records: Sequence[Any]) -> None:
+    async def _produce_invoices(self, records: Sequence[Any]) -> None:
         for record in records:
             await asyncio.sleep(_WORK_S)
             await self._producer.send_and_wait(INVOICES, record.value)
@@ -211,18 +211,18 @@ class _Process:
             self._committed_s = now_s
             newest = self._polled
             self._polled = None
-            await self._commit(newest)
+            await self._commit_offset_after(newest)
 
-    async def _commit(self, record: Any) -> None:
+    async def _commit_offset_after(self, record: Any) -> None:
         await self._consumer.commit({ClientPartition(ORDERS, 0): record.offset + 1})
 
 
 _ORDERS_OF_WORK = {
-    "first": _Process.commit_then_process,
-    "last": _Process.process_then_commit,
-    "automatic": _Process.process_with_auto_commit,
-    "automatic-other-thread": _Process.process_in_background,
-    "transaction": _Process.process_in_transaction,
+    "first": _ConsumerProcess.commit_then_process,
+    "last": _ConsumerProcess.process_then_commit,
+    "automatic": _ConsumerProcess.process_with_auto_commit,
+    "automatic-other-thread": _ConsumerProcess.process_in_background,
+    "transaction": _ConsumerProcess.process_in_transaction,
 }
 
 _ROWS = (
@@ -239,24 +239,24 @@ _ROWS = (
 
 
 async def _kill_consumer(billing: _BillingScenario) -> None:
-    host = billing.start("billing")
+    host = billing.start_consumer_process("billing")
     await billing.wait_for_some_orders()
-    billing.add_step("the application is killed, and started again")
+    billing.log_event("the application is killed, and started again")
     host.crash()
     await asyncio.sleep(0.2)
     host.restart()
 
 
 async def _pause_consumer(billing: _BillingScenario) -> None:
-    host = billing.start("billing")
+    host = billing.start_consumer_process("billing")
     await billing.wait_for_some_orders()
-    billing.add_step(
+    billing.log_event(
         "the application stands still for longer than its session, and another starts"
     )
     host.pause(_PAUSE_S)
-    billing.start("billing-2")
+    billing.start_consumer_process("billing-2")
     await asyncio.sleep(_PAUSE_S)
-    billing.add_step("the first one continues")
+    billing.log_event("the first one continues")
 
 
 _FAULTS = (

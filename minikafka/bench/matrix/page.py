@@ -76,7 +76,9 @@ def render_page(results: Sequence[CellResult]) -> str:
     return "\n".join([*parts, _END])
 
 
-def results_grid(results: Sequence[CellResult]) -> tuple[list[str], list[list[str]]]:
+def results_to_header_and_rows(
+    results: Sequence[CellResult],
+) -> tuple[list[str], list[list[str]]]:
     """Return the results of one table as its column titles and its rows."""
     columns = list(dict.fromkeys(result.cell.column.name for result in results))
     rows: dict[str, dict[str, str]] = {}
@@ -91,7 +93,7 @@ def results_grid(results: Sequence[CellResult]) -> tuple[list[str], list[list[st
 
 def _render_section(table: MatrixTable, results: Sequence[CellResult]) -> list[str]:
     """Return the parts of the page for one table."""
-    main = [result for result in results if result.cell.main]
+    main = [result for result in results if result.cell.is_shown_by_default]
     rare_columns = [
         result for result in results if result.cell.row.main and not result.cell.column.main
     ]
@@ -112,7 +114,7 @@ def _render_section(table: MatrixTable, results: Sequence[CellResult]) -> list[s
 
 
 def _render_markdown_table(results: Sequence[CellResult]) -> str:
-    columns, rows = results_grid(results)
+    columns, rows = results_to_header_and_rows(results)
     lines = [columns, ["---"] * len(columns), *rows]
     return "".join(f"| {' | '.join(line)} |\n" for line in lines)
 

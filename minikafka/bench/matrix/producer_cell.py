@@ -7,7 +7,7 @@ import logging
 from random import Random
 
 from minikafka.bench.matrix.retrying_producer import RetryingProducer
-from minikafka.bench.matrix.table import LETTERS, CellRun, Column, Row, order_number
+from minikafka.bench.matrix.table import LETTERS, CellRun, Column, Row, parse_order_number
 from minikafka.cluster.client.cluster_connections import parse_bootstrap_servers
 from minikafka.sim.placed_topic import create_placed_topic
 from minikafka.sim.simulation import BrokerHost, Simulation
@@ -62,10 +62,10 @@ class ProducerRun(CellRun):
         host = simulation.host("producer")
         sending = host.spawn(producer.run())
         writing = host.spawn(self._produce_bursts())
-        watching = simulation.loop.create_task(self._watch_leader())
+        watching = simulation.loop.create_task(self._record_leader_changes())
         await fault.cause(self)
         if simulation.now - producer.last_success_s > _FRESH_S or self._leader_id() is None:
-            self.outcome.add("U")
+            self.outcome.count_affected_record("U")
         writing.cancel()
         await self._repair_cluster(fault)
         host.crash()
@@ -91,7 +91,7 @@ class ProducerRun(CellRun):
         while self._producer.last_success_s == before_s:  # noqa: ASYNC110 - in virtual time
             await asyncio.sleep(_SUCCESS_POLL_S)
 
-    def isolate(self, broker: BrokerHost) -> None:
+    def isolate_from_other_brokers(self, broker: BrokerHost) -> None:
         """Cut the links between a broker and all other brokers."""
         others = [other.host for other in self.simulation.brokers if other is not broker]
         self.simulation.network.partition(broker.host, others)
@@ -118,12 +118,12 @@ class ProducerRun(CellRun):
                 self._producer.produce(number)
             await asyncio.sleep(_GAP_S)
 
-    async def _watch_leader(self) -> None:
+    async def _record_leader_changes(self) -> None:
         """Add each new leader to the story."""
         known: int | None = self.leader.id
         while True:
             if (leader := self._leader_id()) != known:
-                self.add_step(
+                self.log_event(
                     "no broker can lead" if leader is None else f"broker {leader} leads"
                 )
                 known = leader
@@ -142,22 +142,22 @@ class ProducerRun(CellRun):
         """Count the outcomes, and add the story of the record with the worst one."""
         outcome = self.outcome
         records = self.simulation.cluster.records(TOPIC, 0, isolation="read_uncommitted")
-        stored = [order_number(record.value) for record in records]
+        stored = [parse_order_number(record.value) for record in records]
         outcome.count_delivery_anomalies(self._producer.written, stored, "LDR")
         if name := next(filter(None, map(outcome.examples.get, LETTERS)), None):
             value = name.encode()
-            outcome.story += self._producer.stories[order_number(value)]
+            outcome.story += self._producer.stories[parse_order_number(value)]
             outcome.story.sort(key=lambda line: line[0])
             offsets = [str(record.offset) for record in records if record.value == value]
             where = f"at offset {' and '.join(offsets)}" if offsets else "not there"
-            self.add_step(f"in the end, {name} is {where}")
+            self.log_event(f"in the end, {name} is {where}")
 
     def _is_fully_replicated(self) -> bool:
         """Return True if every record has a result, and consumers can read the whole log."""
         state = self.simulation.cluster.describe(TOPIC, 0)
         leader = state.replica_states.get(state.leader)
         is_readable = leader is not None and leader.high_watermark == leader.log_end_offset
-        return is_readable and self._producer.idle
+        return is_readable and self._producer.is_idle
 
     def _leader_id(self) -> int | None:
         return self.simulation.cluster.leader(TOPIC, 0)

@@ -7,7 +7,7 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
-from minikafka.bench.matrix.all_tables import cell_of
+from minikafka.bench.matrix.all_tables import find_cell_by_row_and_column
 from minikafka.bench.matrix.table import LETTERS, Cell
 from minikafka.core.base.words import format_count, format_list
 from minikafka.sim.runner.job import Report
@@ -39,7 +39,7 @@ class CellResult:
     counts: dict[str, int] = field(default_factory=dict)
     errors: dict[int, str] = field(default_factory=dict)
 
-    def add(self, seed: int, report: Report) -> None:
+    def add_run(self, seed: int, report: Report) -> None:
         """Add a run."""
         if not report.ok:
             self.errors[seed] = report.text.strip().rpartition("\n")[2] or report.verdict
@@ -58,10 +58,12 @@ class CellResult:
     def missing_outcome_codes(self) -> str:
         """The letters that must appear in some run and have not."""
         return "".join(
-            letter for letter in self.cell.required if letter not in self.first_seeds
+            letter
+            for letter in self.cell.required_outcome_codes
+            if letter not in self.first_seeds
         )
 
-    def problems(self) -> list[str]:
+    def describe_unexpected_results(self) -> list[str]:
         """Return how the runs contradict Kafka's rules; empty if they do not."""
         name = f"{self.cell.row.title}; {self.cell.column.name}"
         problems = []
@@ -73,7 +75,7 @@ class CellResult:
         problems += [
             f"{name}: {PHRASES[letter]} with seed {self.first_seeds[letter]}, which Kafka rules out"
             for letter in self.first_seeds
-            if letter not in self.cell.expected.upper()
+            if letter not in self.cell.expected_outcome_codes.upper()
         ]
         problems += [
             f"{name}: no run shows that {PHRASES[letter]}, and some must ({_format_run_count(self.runs)})"
@@ -94,7 +96,7 @@ class CellResult:
                 }
                 for letter in self.outcome_codes
             },
-            "problems": self.problems(),
+            "problems": self.describe_unexpected_results(),
         }
 
 
@@ -110,7 +112,7 @@ def results_to_json(results: Iterable[CellResult]) -> str:
 def results_from_json(text: str) -> list[CellResult]:
     """Return the results that `results_to_json` has written."""
     return [
-        CellResult(cell_of((row, column)), runs, first_seeds, counts)
+        CellResult(find_cell_by_row_and_column((row, column)), runs, first_seeds, counts)
         for row, column, runs, first_seeds, counts in json.loads(text)
     ]
 

@@ -19,7 +19,7 @@ from collections import defaultdict, deque
 from dataclasses import dataclass
 from random import Random
 
-from minikafka.bench.matrix.table import order_name
+from minikafka.bench.matrix.table import format_order_name
 from minikafka.cluster.client.cluster_connections import RemoteCluster
 from minikafka.cluster.client.connection import ClientConnection
 from minikafka.cluster.client.errors import ConnectionLost
@@ -113,7 +113,7 @@ class RetryingProducer:
         self._loop = asyncio.get_running_loop()
 
     @property
-    def idle(self) -> bool:
+    def is_idle(self) -> bool:
         """True if every record has a result."""
         return not self._queue and not self._in_flight
 
@@ -146,7 +146,7 @@ class RetryingProducer:
                 await self._connect()
                 continue
             self._queue.popleft()
-            self._transmit(link, batch)
+            self._send_produce_request(link, batch)
 
     def _next_batch(self) -> _Batch | None:
         """Return the first batch of the queue if it may be sent now."""
@@ -179,7 +179,9 @@ class RetryingProducer:
                     link = self._links[leader.broker_id] = await ClientConnection.open(
                         leader.host, leader.port, "producer", CONNECT_S, handshake=False
                     )
-                    self._receivers.append(self._loop.create_task(self._receive(link)))
+                    self._receivers.append(
+                        self._loop.create_task(self._receive_responses(link))
+                    )
                 self._leader = leader.broker_id
                 self._asked = leader.host, leader.port
                 return
@@ -191,14 +193,14 @@ class RetryingProducer:
 
     # --- one request -------------------------------------------------------------------------
 
-    def _transmit(self, link: ClientConnection, batch: _Batch) -> None:
+    def _send_produce_request(self, link: ClientConnection, batch: _Batch) -> None:
         if self._producer_id >= 0 and batch.sequence < 0:
             batch.sequence = self._next_sequence
             self._next_sequence += 1
         batch.attempts += 1
         now_ms = int(self._loop.time() * 1000)
         built = build_batch(
-            [DecodedRecord(0, now_ms, None, order_name(batch.number).encode())],
+            [DecodedRecord(0, now_ms, None, format_order_name(batch.number).encode())],
             producer_id=self._producer_id,
             producer_epoch=self._epoch if self._producer_id >= 0 else -1,
             base_sequence=batch.sequence,
@@ -226,7 +228,7 @@ class RetryingProducer:
         if batch in self._in_flight and batch.attempts == attempt and not link.is_closed:
             link.stream.transport.abort()
 
-    async def _receive(self, link: ClientConnection) -> None:
+    async def _receive_responses(self, link: ClientConnection) -> None:
         """Pass responses to the batches in their order; then fail those without a response."""
         try:
             while True:
@@ -250,12 +252,12 @@ class RetryingProducer:
             self._record_success(batch, f"a broker reports that it has {news}")
             return
         if batch.attempts <= _FAILURES_MAX:
-            self._add_story_step(
+            self._log_batch_event(
                 batch, f"{{}} failed with {code.name}: the producer sends it again"
             )
         backoff_s = min(RETRY_S * 2 ** (batch.attempts - 1), RETRY_S_MAX)
         batch.retry_at_s = self._loop.time() + backoff_s
-        self._requeue(batch)
+        self._requeue_batch(batch)
         if code in _GAPS:
             if batch.sequence == self._acknowledged + 1:
                 self._bump_epoch()
@@ -265,14 +267,14 @@ class RetryingProducer:
     def _record_success(self, batch: _Batch, step: str) -> None:
         self.last_success_s = self._loop.time()
         self.written.append(batch.number)
-        self._add_story_step(batch, step)
+        self._log_batch_event(batch, step)
 
-    def _add_story_step(self, batch: _Batch, text: str) -> None:
+    def _log_batch_event(self, batch: _Batch, text: str) -> None:
         """Add a line to the story of a record; `{}` stands for its name."""
-        line = self._loop.time(), text.format(order_name(batch.number))
+        line = self._loop.time(), text.format(format_order_name(batch.number))
         self.stories[batch.number].append(line)
 
-    def _requeue(self, batch: _Batch) -> None:
+    def _requeue_batch(self, batch: _Batch) -> None:
         self._queue.appendleft(batch)
         if batch.sequence >= 0:
             retried = [queued for queued in self._queue if queued.sequence >= 0]

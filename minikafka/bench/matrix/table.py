@@ -82,20 +82,20 @@ class CellOutcome:
     counts: dict[str, int] = field(default_factory=dict)
     story: list[tuple[float, str]] = field(default_factory=list)
 
-    def add(self, letter: str, record: str = "") -> None:
+    def count_affected_record(self, outcome_code: str, record: str = "") -> None:
         """Count a record, and keep the first as an example."""
-        self.examples.setdefault(letter, record)
-        self.counts[letter] = self.counts.get(letter, 0) + 1
+        self.examples.setdefault(outcome_code, record)
+        self.counts[outcome_code] = self.counts.get(outcome_code, 0) + 1
 
     def count_delivery_anomalies(
-        self, expected_orders: Iterable[int], stored: Sequence[int], letters: str
+        self, expected_orders: Iterable[int], stored: Sequence[int], outcome_codes: str
     ) -> None:
         """Count lost, duplicated and reordered records with the ledger of experiments.
 
         Args:
             expected_orders: the numbers of the records that must be in the log.
             stored: the numbers in the log, in the order of their offsets.
-            letters: the outcomes that matter.
+            outcome_codes: the outcomes that matter.
         """
         log = StoredRecords()
         reordered = list[int]()
@@ -108,17 +108,17 @@ class CellOutcome:
             - log.numbers[0]
         )
         numbers = {"L": chain(*lost), "D": chain(*log.copies[0]), "R": iter(reordered)}
-        for letter in letters:
+        for letter in outcome_codes:
             for number in numbers[letter]:
-                self.add(letter, order_name(number))
+                self.count_affected_record(letter, format_order_name(number))
 
 
-def order_name(number: int) -> str:
+def format_order_name(number: int) -> str:
     """Return the value of a numbered record, which is also its name in a story."""
     return f"order-{number}"
 
 
-def order_number(value: bytes | None) -> int:
+def parse_order_number(value: bytes | None) -> int:
     """Return the number in a record's value."""
     return int((value or b"").removeprefix(b"order-"))
 
@@ -136,7 +136,7 @@ class CellRun(ABC):
         self.draws = Random(f"{simulation.seed}:{generator}")  # noqa: S311 - reproducible
         self.outcome = CellOutcome()
 
-    def add_step(self, text: str) -> None:
+    def log_event(self, text: str) -> None:
         """Add a line to the story."""
         self.outcome.story.append((self.simulation.now, text))
 
@@ -177,16 +177,16 @@ class Cell(NamedTuple):
         return self.row.name, self.column.name
 
     @property
-    def expected(self) -> str:
+    def expected_outcome_codes(self) -> str:
         """The expected letters, as `Row.expected` writes them."""
         return self.row.expected.split()[self.table.columns.index(self.column)].strip(".")
 
     @property
-    def required(self) -> str:
+    def required_outcome_codes(self) -> str:
         """The letters that must appear in some run."""
-        return "".join(filter(str.isupper, self.expected))
+        return "".join(filter(str.isupper, self.expected_outcome_codes))
 
     @property
-    def main(self) -> bool:
+    def is_shown_by_default(self) -> bool:
         """True if the cell matters to most users."""
         return self.row.main and self.column.main

@@ -57,14 +57,16 @@ class _BankTransferScenario(CellRun):
         visible = Counter(value.partition(":")[0] for value in set(values))
         for name, committed in self.decisions.items():
             if visible[name] == 1 or (visible[name] and committed is False):
-                outcome.add("T", name)
+                outcome.count_affected_record("T", name)
             elif committed and not visible[name]:
-                outcome.add("L", name)
+                outcome.count_affected_record("L", name)
         if len(set(values)) < len(values):
-            outcome.add("D", next(value for value in values if values.count(value) > 1))
+            outcome.count_affected_record(
+                "D", next(value for value in values if values.count(value) > 1)
+            )
         if shown := outcome.examples.get("T") or outcome.examples.get("L"):
             parts = [value for value in values if value.startswith(f"{shown}:")]
-            self.add_step(f"the consumer gets {' and '.join(parts) or f'nothing of {shown}'}")
+            self.log_event(f"the consumer gets {' and '.join(parts) or f'nothing of {shown}'}")
 
     async def start_producer(self) -> OwnProducer:
         """Start a producer with the application's transactional id."""
@@ -74,18 +76,20 @@ class _BankTransferScenario(CellRun):
         await producer.init_producer_id(_TIMEOUT_MS)
         return producer
 
-    async def debit(self, producer: OwnProducer) -> str:
+    async def begin_transfer_with_debit(self, producer: OwnProducer) -> str:
         """Begin a transaction with its first record; return its name."""
         name = f"transfer-{len(self.decisions) + 1}"
         self.decisions[name] = None
-        await self._send(producer, name, 0)
+        await self._send_transfer_record(producer, name, 0)
         return name
 
-    async def credit(self, producer: OwnProducer, name: str) -> None:
+    async def send_credit_record(self, producer: OwnProducer, name: str) -> None:
         """Write the second record, to another partition."""
-        await self._send(producer, name, 1)
+        await self._send_transfer_record(producer, name, 1)
 
-    async def _send(self, producer: OwnProducer, name: str, partition: int) -> None:
+    async def _send_transfer_record(
+        self, producer: OwnProducer, name: str, partition: int
+    ) -> None:
         value = f"{name}:{('debit', 'credit')[partition]}".encode()
         await producer.send(producer.next_batch(TopicPartition(TOPIC, partition), [value]))
 
@@ -95,20 +99,20 @@ class _BankTransferScenario(CellRun):
         """Commit or abort a transaction; return the request."""
         request = await producer.end(committed=committed)
         self.decisions[name] = committed
-        self.add_step(f"the producer {'commits' if committed else 'aborts'} {name}")
+        self.log_event(f"the producer {'commits' if committed else 'aborts'} {name}")
         return request
 
-    async def transfer(self, producer: OwnProducer) -> Shape:
+    async def write_and_commit_transfer(self, producer: OwnProducer) -> Shape:
         """Write and commit a whole transaction; return the last request."""
-        name = await self.debit(producer)
-        await self.credit(producer, name)
+        name = await self.begin_transfer_with_debit(producer)
+        await self.send_credit_record(producer, name)
         return await self.end_transaction(producer, name, committed=True)
 
-    async def try_to_finish_aborted_transaction(self, producer: OwnProducer, name: str) -> None:
+    async def try_to_commit_aborted_transaction(self, producer: OwnProducer, name: str) -> None:
         """Try to complete a transaction that the coordinator must have aborted."""
         self.decisions[name] = False
         with suppress(KafkaError):
-            await self.credit(producer, name)
+            await self.send_credit_record(producer, name)
         with suppress(KafkaError):
             await self.end_transaction(producer, name, committed=True)
 
@@ -125,63 +129,63 @@ def _has_no_open_transaction(simulation: Simulation) -> bool:
 
 async def _repeat_commit_request(bank: _BankTransferScenario) -> None:
     producer = await bank.start_producer()
-    request = await bank.transfer(producer)
-    name = await bank.debit(producer)
-    bank.add_step(f"the commit request arrives a second time, during {name}")
+    request = await bank.write_and_commit_transfer(producer)
+    name = await bank.begin_transfer_with_debit(producer)
+    bank.log_event(f"the commit request arrives a second time, during {name}")
     with suppress(KafkaError, ConnectionLost):
         await producer.resend_end_txn(request)
-    await bank.credit(producer, name)
+    await bank.send_credit_record(producer, name)
     await bank.end_transaction(producer, name, committed=False)
     await producer.close()
 
 
 async def _kill_coordinator(bank: _BankTransferScenario) -> None:
     producer = await bank.start_producer()
-    await bank.transfer(producer)
+    await bank.write_and_commit_transfer(producer)
     coordinator = bank.simulation.cluster.leader(TRANSACTIONS_TOPIC, 0)
-    transferring = bank.simulation.loop.create_task(bank.transfer(producer))
+    transferring = bank.simulation.loop.create_task(bank.write_and_commit_transfer(producer))
     await asyncio.sleep(bank.draws.uniform(0, 3 * _DECISION_S))
-    bank.add_step("the coordinator is killed")
+    bank.log_event("the coordinator is killed")
     bank.simulation.broker(coordinator).crash()
     await transferring
-    await bank.transfer(producer)
+    await bank.write_and_commit_transfer(producer)
     await producer.close()
 
 
 async def _kill_producer(bank: _BankTransferScenario) -> None:
     producer = await bank.start_producer()
-    await bank.transfer(producer)
-    name = await bank.debit(producer)
-    bank.add_step(f"the producer is killed during {name}, and started again")
+    await bank.write_and_commit_transfer(producer)
+    name = await bank.begin_transfer_with_debit(producer)
+    bank.log_event(f"the producer is killed during {name}, and started again")
     await producer.close()
     bank.decisions[name] = False
     successor = await bank.start_producer()
-    await bank.transfer(successor)
+    await bank.write_and_commit_transfer(successor)
     await successor.close()
 
 
 async def _fence_producer(bank: _BankTransferScenario) -> None:
     producer = await bank.start_producer()
-    await bank.transfer(producer)
-    name = await bank.debit(producer)
-    bank.add_step(f"another producer with the same transactional.id starts during {name}")
+    await bank.write_and_commit_transfer(producer)
+    name = await bank.begin_transfer_with_debit(producer)
+    bank.log_event(f"another producer with the same transactional.id starts during {name}")
     successor = await bank.start_producer()
-    await bank.try_to_finish_aborted_transaction(producer, name)
-    await bank.transfer(successor)
+    await bank.try_to_commit_aborted_transaction(producer, name)
+    await bank.write_and_commit_transfer(successor)
     await successor.close()
     await producer.close()
 
 
 async def _let_transaction_time_out(bank: _BankTransferScenario) -> None:
     producer = await bank.start_producer()
-    await bank.transfer(producer)
-    name = await bank.debit(producer)
-    bank.add_step(f"the producer stands still during {name}, for longer than its timeout")
+    await bank.write_and_commit_transfer(producer)
+    name = await bank.begin_transfer_with_debit(producer)
+    bank.log_event(f"the producer stands still during {name}, for longer than its timeout")
     await asyncio.sleep(2 * _TIMEOUT_MS / 1000)
-    await bank.try_to_finish_aborted_transaction(producer, name)
+    await bank.try_to_commit_aborted_transaction(producer, name)
     await producer.close()
     successor = await bank.start_producer()
-    await bank.transfer(successor)
+    await bank.write_and_commit_transfer(successor)
     await successor.close()
 
 

@@ -25,7 +25,7 @@ _NAMES_MAX = 480
 _VALUES = 110
 
 
-def timeline_chart(results: ExperimentResults) -> str:
+def render_timeline_chart(results: ExperimentResults) -> str:
     """Draw the throughput, the faults and the pauses of each row, on the same scales."""
     timeline = Timeline(results.rows, _INNER, is_brief=True)
     parts = []
@@ -44,7 +44,7 @@ def timeline_chart(results: ExperimentResults) -> str:
     return _render_svg(results.title, shared_settings_text(results.rows), top, parts)
 
 
-def bar_chart(results: ExperimentResults, figure: str, path: str) -> str:
+def render_bar_chart(results: ExperimentResults, figure: str, path: str) -> str:
     """Draw one figure as a bar for each row. The bar of a row that lost records is red.
 
     Args:

@@ -36,7 +36,7 @@ _GUIDE = (
 )
 
 
-def results_page(results: ExperimentResults) -> str:
+def render_results_page(results: ExperimentResults) -> str:
     """Return the page: the table, each row over time on shared scales, and the file."""
     rows = results.rows
     clock = "in the simulator, in virtual time" if results.is_virtual else "in real time"
@@ -57,7 +57,7 @@ def results_page(results: ExperimentResults) -> str:
             if problem
         ),
         *_render_verdict(rows),
-        _results_table(rows),
+        _render_results_table(rows),
         element("h2", "", "Over time"),
         element(
             "p", "dim", _GUIDE + (" All rows have the same scales." if len(rows) > 1 else "")
@@ -100,7 +100,7 @@ def _render_verdict(rows: Sequence[ExperimentRow]) -> Iterator[Markup]:
             yield element("p", "bad verdict", element("b", "", f"{text} is in {where}."))
 
 
-def _results_table(rows: Sequence[ExperimentRow]) -> Markup:
+def _render_results_table(rows: Sequence[ExperimentRow]) -> Markup:
     settings = list(dict.fromkeys(title for row in rows for title in row.setting))
     figures = list(dict.fromkeys(title for row in rows for title in row.figures))
     head = [element("th", "", title) for title in ("row", *settings, "records")]
@@ -142,7 +142,7 @@ def _render_row_section(
         element(
             "div",
             "",
-            *(() if row.story is None else _render_story(row.story)),
+            *(() if row.story is None else _render_record_history(row.story)),
             *_render_event_tables(row),
         ),
         id=f"row-{number}",
@@ -153,7 +153,7 @@ def _format_time(at_s: float | None) -> str:
     return "" if at_s is None else seconds_text(at_s)
 
 
-def _render_story(story: RowStory) -> Iterator[Markup]:
+def _render_record_history(story: RowStory) -> Iterator[Markup]:
     steps = [(_format_time(at_s) or "at the end", text) for at_s, text in story.steps]
     yield element("h4", "bad", story.title)
     yield table(("time", "step"), steps, 1)

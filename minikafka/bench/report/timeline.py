@@ -74,7 +74,7 @@ def _non_null_values(lists: Iterable[Sequence[float | None]]) -> list[float]:
     return [value for values in lists for value in values if value is not None]
 
 
-def _end_s(row: ExperimentRow) -> float:
+def _timeline_end_s(row: ExperimentRow) -> float:
     series = row.series
     lists: list[Sequence[float | None]] = [series.acknowledged, series.latency_p99_ms]
     lists += [*series.processed.values(), *series.lag.values(), series.isr]
@@ -116,7 +116,7 @@ def _smooth_rates(row: ExperimentRow, rates: Sequence[float], window_s: float) -
     return _average_in_windows(rates, max(1, round(window_s / row.series.step_s)))
 
 
-def _rate_axis(rows: Sequence[ExperimentRow], window_s: float) -> Axis:
+def _build_throughput_axis(rows: Sequence[ExperimentRow], window_s: float) -> Axis:
     most = 0.0
     for row in rows:
         counted = (row.series.acknowledged, *row.series.processed.values())
@@ -128,7 +128,7 @@ def _rate_axis(rows: Sequence[ExperimentRow], window_s: float) -> Axis:
     return linear_axis(most * 1.05)
 
 
-def _text_element(kind: str, text: str, anchor: str, x: float, y: float) -> Markup:
+def _svg_text_element(kind: str, text: str, anchor: str, x: float, y: float) -> Markup:
     return element("text", kind, text, text_anchor=anchor, x=x, y=y)
 
 
@@ -152,9 +152,9 @@ class Timeline:
     ) -> None:
         self.width = width
         self._right = width - _RIGHT
-        self._time = time_axis(max([0.0, *map(_end_s, rows)]), width // 64)
+        self._time = time_axis(max([0.0, *map(_timeline_end_s, rows)]), width // 64)
         self._window_s = round_step(self._time.high / _WINDOWS_MAX)
-        self._rate = _rate_axis(rows, self._window_s)
+        self._rate = _build_throughput_axis(rows, self._window_s)
         series = [] if is_brief else [row.series for row in rows]
         latencies = _non_null_values(
             v for s in series for v in (s.latency_p50_ms, s.latency_p99_ms)
@@ -211,7 +211,7 @@ class Timeline:
             ("replicas", "Replicas in the smallest ISR", self._isr, sizes, 48),
         ]
         shapes, top = self._draw_lanes(
-            row, "harms", "Harmed records", self._bars_for_affected_records(row), self._top
+            row, "harms", "Harmed records", self._bars_for_record_anomalies(row), self._top
         )
         for kind, title, axis, curves, height in panels:
             if axis is None:
@@ -252,7 +252,7 @@ class Timeline:
                     taken.append((left, left + width))
                     text, anchor = (f"▾ {text}", "start") if fits else (f"{text} ▾", "end")
                     x += -3 if fits else 3
-                    yield _text_element("named", text, anchor, x, line * _LINE + 12), line
+                    yield _svg_text_element("named", text, anchor, x, line * _LINE + 12), line
                     break
 
     def _draw_panel_header(
@@ -286,7 +286,9 @@ class Timeline:
         yield element("path", "grid", d=lines)
         for at_s in self._time.ticks:
             text = f"{number_text(at_s)} s"
-            yield _text_element("tick time", text, "middle", self._time_to_x(at_s), bottom + 17)
+            yield _svg_text_element(
+                "tick time", text, "middle", self._time_to_x(at_s), bottom + 17
+            )
         for fault in row.faults:
             x = self._time_to_x(fault.at_s)
             text = f"{seconds_text(fault.at_s)}: {fault.text}"
@@ -321,7 +323,7 @@ class Timeline:
             )
         peak = max([0, *_non_null_values(values for _, _, values in curves)])
         if peak > axis.high:
-            yield _text_element(
+            yield _svg_text_element(
                 "quiet", f"cut off; peak {peak:,.0f}", "end", self._right - 4, top + 13
             )
         for index in range(_PROBES if self._has_probes else 0):
@@ -366,7 +368,7 @@ class Timeline:
             path.append(f"H{round(self._time_to_x(len(heights) * step_s))}")
         return "".join(path)
 
-    def _bars_for_affected_records(
+    def _bars_for_record_anomalies(
         self, row: ExperimentRow
     ) -> Iterator[tuple[str, list[_Bar]]]:
         for kind, group in self._harms:
@@ -421,13 +423,13 @@ class Timeline:
                 element("text", "", *parts, x=_LEFT - 8, y=top + 14, text_anchor="end")
             )
             shapes += self._draw_lane(
-                bars, top, is_ranked=kind == "pauses", is_full=kind == "leaders"
+                bars, top, highlights_longest=kind == "pauses", bars_fill_lane=kind == "leaders"
             )
             top += _LANE
         return [element("g", kind, *shapes)], top + _FOOT
 
     def _draw_lane(
-        self, bars: Sequence[_Bar], top: int, *, is_ranked: bool, is_full: bool
+        self, bars: Sequence[_Bar], top: int, *, highlights_longest: bool, bars_fill_lane: bool
     ) -> list[Markup]:
         """Return the bars. The longest ones that do not overlap get their label.
 
@@ -450,20 +452,24 @@ class Timeline:
                 left = x + width if x + width + room <= self.width else x - room
                 label = "length"
             extent = (
-                (left, left + room) if is_full else (min(x, left), max(x + width, left + room))
+                (left, left + room)
+                if bars_fill_lane
+                else (min(x, left), max(x + width, left + room))
             )
             span = f"From {seconds_text(bar.from_s)} to {seconds_text(bar.to_s)}"
             hint = element("title", "", f"{span}, {bar.hint}")
             geometry = {"x": x, "y": top + 2, "width": width, "height": _LANE - 4}
             rect = element("rect", f"stall {bar.kind}", hint, **geometry)
-            least_s = _LABELLED_SHARE * (bars[0].to_s - bars[0].from_s) if is_ranked else 0.0
-            fits = _is_interval_free(*extent, taken) and (room <= width or not is_full)
+            least_s = (
+                _LABELLED_SHARE * (bars[0].to_s - bars[0].from_s) if highlights_longest else 0.0
+            )
+            fits = _is_interval_free(*extent, taken) and (room <= width or not bars_fill_lane)
             if fits and bar.to_s - bar.from_s >= least_s:
                 taken.append(extent)
                 major += [
                     rect,
-                    _text_element(label, bar.label, "middle", left + room / 2, top + 14),
+                    _svg_text_element(label, bar.label, "middle", left + room / 2, top + 14),
                 ]
             else:
                 minor.append(rect)
-        return [element("g", "minor" if is_ranked else "", *minor), *major]
+        return [element("g", "minor" if highlights_longest else "", *minor), *major]

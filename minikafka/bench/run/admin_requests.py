@@ -39,13 +39,13 @@ async def create_topic(
     name: str,
     plan: TopicPlan,
     brokers: Sequence[int],
-    on_taken: Callable[[], None],
+    on_already_exists: Callable[[], None],
 ) -> None:
     """Create a topic.
 
     Args:
         brokers: the only brokers for its replicas; empty for any.
-        on_taken: is called if the topic exists.
+        on_already_exists: is called if the topic exists.
 
     Raises:
         ExperimentFailed: the topic exists, or the cluster refuses it.
@@ -59,27 +59,27 @@ async def create_topic(
         for number in range(plan.partitions if brokers else 0)
     ]
 
-    async def create(client: RemoteCluster, _: int) -> bool:
+    async def try_to_create_topic(client: RemoteCluster, _: int) -> bool:
         try:
             await client.admin.create_topic(name, plan.partitions, factor, configs, replicas)
         except KafkaError as error:
             if error.code != ErrorCode.TOPIC_ALREADY_EXISTS:
                 raise
-            on_taken()
+            on_already_exists()
             raise topic_exists_error(name) from None
         return True
 
-    await monitor.retry(create, f"the creation of topic {name}")
+    await monitor.retry_on_healthy_broker(try_to_create_topic, f"the creation of topic {name}")
     monitor.topics.append(name)
 
 
-async def fill_topic(monitor: ClusterMonitor, name: str, plan: TopicPlan) -> None:
+async def produce_initial_records(monitor: ClusterMonitor, name: str, plan: TopicPlan) -> None:
     """Write the records that a topic has at the start, evenly to its partitions."""
     left = [len(range(n, plan.records, plan.partitions)) for n in range(plan.partitions)]
     # The event loop of the simulator has its own wall clock, and refuses the real one.
     wall_ns = getattr(asyncio.get_running_loop(), "wall_ns", time.time_ns)
 
-    async def write(remote: RemoteCluster, _: int) -> bool:
+    async def produce_remaining_records(remote: RemoteCluster, _: int) -> bool:
         client = RemoteClient(remote, LoopClock(monitor.now_s, lambda: wall_ns() // 1_000_000))
         for number in range(plan.partitions):
             while count := min(left[number], _BATCH):
@@ -87,13 +87,15 @@ async def fill_topic(monitor: ClusterMonitor, name: str, plan: TopicPlan) -> Non
                 left[number] -= count
         return True
 
-    await monitor.retry(write, f"the writing of the records of {name}")
+    await monitor.retry_on_healthy_broker(
+        produce_remaining_records, f"the writing of the records of {name}"
+    )
 
 
 async def delete_topic(monitor: ClusterMonitor, name: str) -> None:
     """Delete a topic, and wait until all brokers have noticed."""
 
-    async def delete(client: RemoteCluster, _: int) -> bool:
+    async def try_to_delete_topic(client: RemoteCluster, _: int) -> bool:
         try:
             await client.admin.delete_topic(name)
         except KafkaError as error:
@@ -106,59 +108,65 @@ async def delete_topic(monitor: ClusterMonitor, name: str) -> None:
             ]
         )
 
-    await monitor.retry(delete, f"the deletion of topic {name}")
+    await monitor.retry_on_healthy_broker(try_to_delete_topic, f"the deletion of topic {name}")
     monitor.topics = [topic for topic in monitor.topics if topic != name]
 
 
-async def group_state(monitor: ClusterMonitor, group: str) -> str:
+async def fetch_group_state(monitor: ClusterMonitor, group: str) -> str:
     """Return the state of a group, such as "Empty"; "Dead" if it does not exist."""
 
     async def send_request(client: RemoteCluster, _: int) -> str:
         shape: Shape = {"states_filter": [], "types_filter": []}
         response = await client.request(
-            await monitor.coordinator(group), ApiKey.LIST_GROUPS, shape
+            await monitor.wait_for_coordinator(group), ApiKey.LIST_GROUPS, shape
         )
         check(response.error_code)
         own = (listing for listing in response.groups if listing.group_id == group)
         return next((optional(listing, "group_state", "Empty") for listing in own), "Dead")
 
-    return await monitor.retry(send_request, f"the request for the state of group {group}")
+    return await monitor.retry_on_healthy_broker(
+        send_request, f"the request for the state of group {group}"
+    )
 
 
 async def delete_group(monitor: ClusterMonitor, group: str) -> None:
     """Delete a group. A group that still has a killed member is left to expire."""
 
-    async def delete(client: RemoteCluster, _: int) -> bool:
+    async def try_to_delete_group(client: RemoteCluster, _: int) -> bool:
         shape: Shape = {"groups_names": [group]}
         response = await client.request(
-            await monitor.coordinator(group), ApiKey.DELETE_GROUPS, shape
+            await monitor.wait_for_coordinator(group), ApiKey.DELETE_GROUPS, shape
         )
         if KafkaError(code := response.results[0].error_code).retriable:
             check(code)
         return True
 
-    await monitor.retry(delete, f"the deletion of group {group}")
+    await monitor.retry_on_healthy_broker(try_to_delete_group, f"the deletion of group {group}")
 
 
-async def all_partitions(monitor: ClusterMonitor) -> dict[TopicPartition, RemotePartition]:
+async def describe_all_partitions(
+    monitor: ClusterMonitor,
+) -> dict[TopicPartition, RemotePartition]:
     """Return the partitions of all topics."""
-    return await monitor.retry(
+    return await monitor.retry_on_healthy_broker(
         partial(monitor.describe_partitions, topics=None), "the list of topics"
     )
 
 
 async def offsets_partition_for_group(monitor: ClusterMonitor, group: str) -> TopicPartition:
     """Return the partition whose leader coordinates a group."""
-    await monitor.coordinator(group)  # creates the topic
+    await monitor.wait_for_coordinator(group)  # creates the topic
 
     async def count_partitions(client: RemoteCluster, broker: int) -> int | None:
         return len(await monitor.describe_partitions(client, broker, [_OFFSETS_TOPIC])) or None
 
-    partitions = await monitor.retry(count_partitions, f"the description of {_OFFSETS_TOPIC}")
+    partitions = await monitor.retry_on_healthy_broker(
+        count_partitions, f"the description of {_OFFSETS_TOPIC}"
+    )
     return TopicPartition(_OFFSETS_TOPIC, abs(java_hash(group)) % (1 << 31) % partitions)
 
 
-async def reassign(
+async def alter_partition_reassignment(
     monitor: ClusterMonitor, partition: TopicPartition, replicas: Sequence[int] | None
 ) -> None:
     """Begin to move a partition to other brokers; None cancels its move."""
@@ -173,7 +181,7 @@ async def reassign(
         check(result.error_code, result.error_message)
         return True
 
-    await monitor.retry(send_request, f"the reassignment of {partition}")
+    await monitor.retry_on_healthy_broker(send_request, f"the reassignment of {partition}")
 
 
 async def set_config(monitor: ClusterMonitor, change: SetConfig) -> None:
@@ -198,18 +206,18 @@ async def set_config(monitor: ClusterMonitor, change: SetConfig) -> None:
 
     if change.broker in monitor.down:
         raise RuntimeError(f"broker {change.broker} is not running")
-    await monitor.retry(send_request, f"the change of {', '.join(texts)}")
+    await monitor.retry_on_healthy_broker(send_request, f"the change of {', '.join(texts)}")
     if change.topic is not None:
         history = monitor.topic_configs[change.topic]
         history.append((monitor.now_s(), history[-1][1] | texts))
 
 
-async def elect_preferred(
+async def elect_preferred_leaders(
     monitor: ClusterMonitor, layouts: Mapping[TopicPartition, tuple[int, ...]]
 ) -> None:
     """Wait until partitions have these replicas, and let the first replica of each one lead."""
 
-    async def elect(client: RemoteCluster, broker: int) -> bool:
+    async def try_to_elect_leaders(client: RemoteCluster, broker: int) -> bool:
         now = await monitor.describe_partitions(
             client, broker, sorted({partition.topic for partition in layouts})
         )
@@ -228,14 +236,16 @@ async def elect_preferred(
             check((await client.request(broker, ApiKey.ELECT_LEADERS, shape)).error_code)
         return not wrong
 
-    await monitor.retry(elect, f"the election of the leader of {listed(list(layouts))}")
+    await monitor.retry_on_healthy_broker(
+        try_to_elect_leaders, f"the election of the leader of {listed(list(layouts))}"
+    )
 
 
 async def move_leader(
     monitor: ClusterMonitor, partition: TopicPartition, new_leader: int
 ) -> None:
     """Make a broker the first replica of a partition, and elect it."""
-    now = (await all_partitions(monitor))[partition]
+    now = (await describe_all_partitions(monitor))[partition]
     if now.leader != new_leader:
         others = sorted(
             (replica for replica in now.replicas if replica != new_leader),
@@ -247,5 +257,5 @@ async def move_leader(
             else (new_leader, *others)[: len(now.replicas)]
         )
         if replicas != now.replicas:
-            await reassign(monitor, partition, replicas)
-        await elect_preferred(monitor, {partition: replicas})
+            await alter_partition_reassignment(monitor, partition, replicas)
+        await elect_preferred_leaders(monitor, {partition: replicas})

@@ -38,13 +38,13 @@ async def resolve_endpoints(
         if role is None:
             endpoints.append(name)
         elif role.role == "coordinator of":
-            endpoints.append(await monitor.coordinator(role.of))
+            endpoints.append(await monitor.wait_for_coordinator(role.of))
         else:
 
             async def find_brokers(*_: object, role: BrokerRole = role) -> list[int] | None:
                 return _brokers_with_role(monitor, role, rng, excluded_endpoints) or None
 
-            brokers = await monitor.retry(
+            brokers = await monitor.retry_on_healthy_broker(
                 find_brokers, f"the wait for a broker that is {name!r}"
             )
             endpoints += (

@@ -290,7 +290,7 @@ class Observations:
         cure = "Set enable.idempotence=true, which needs acks=all."
         return OutcomeCause(outcome, "retry", _RETRIES[outcome], "", cure, settings)
 
-    def explain_skips(
+    def explain_skipped_records(
         self, group: str, key: StreamKey, skipped: NumberRanges
     ) -> Iterator[OutcomeCause]:
         """Yield why a group has passed some records of a stream without processing them."""
@@ -302,7 +302,7 @@ class Observations:
         is_automatic = any(
             not (CommitPolicy.parse(p.commit).every or is_transactional(p)) for p in plans
         )
-        parts = list(log.offsets(key[0], skipped))
+        parts = list(log.offsets_of_records(key[0], skipped))
         suspects: dict[tuple[int, SkippedRange | None], None] = {}
         for offset in (offset for part in parts for offset in (part[0], part[-1])):
             jump = jumps[bisect_right(jumps, offset, key=lambda jump: jump.first) - 1]
@@ -320,7 +320,7 @@ class Observations:
                 "skipped", group, {k: _SKIPS[k] for k in events if events[k]}
             )
 
-    def explain_repeats(self, group: str) -> Iterator[OutcomeCause]:
+    def explain_reprocessed_records(self, group: str) -> Iterator[OutcomeCause]:
         """Yield a cause for each kind of event after which the group processed records again."""
         for partition, kind in self._ledger.groups[group].repeat_reasons:
             kinds = {kind: _REPEATS[kind]} if kind in _REPEATS else {}

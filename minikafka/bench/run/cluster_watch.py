@@ -91,7 +91,7 @@ class ClusterMonitor:
         return [broker for broker in self.brokers if broker not in self.struck]
 
     @asynccontextmanager
-    async def client(self, timeout_s: float = _REQUEST_S) -> AsyncIterator[RemoteCluster]:
+    async def open_client(self, timeout_s: float = _REQUEST_S) -> AsyncIterator[RemoteCluster]:
         """Yield a client with connections of its own."""
         client = RemoteCluster(self._bootstrap, timeout_s, self._security)
         client.brokers = self.brokers
@@ -109,7 +109,7 @@ class ClusterMonitor:
             self.brokers |= client.brokers
             return len(self.brokers) >= brokers
 
-        await self.retry(lists_all_brokers, f"the start of {brokers} brokers")
+        await self.retry_on_healthy_broker(lists_all_brokers, f"the start of {brokers} brokers")
 
     async def restart_polling(self) -> None:
         """Restart the polling tasks. Call this at the start and whenever `struck` changes."""
@@ -145,7 +145,7 @@ class ClusterMonitor:
             self._snapshot_leader_and_isr(partition, 0.0) for partition in self.partitions
         ]
 
-    async def retry(
+    async def retry_on_healthy_broker(
         self,
         step: Callable[[RemoteCluster, int], Awaitable[T | None]],
         description: str,
@@ -163,7 +163,7 @@ class ClusterMonitor:
         reason = ""
         while self._time() < deadline_s:
             try:
-                async with self.client(10 * _REQUEST_S) as client:
+                async with self.open_client(10 * _REQUEST_S) as client:
                     # Any broker forwards requests to the controller.
                     client.controller = self._choose_broker_to_query(failures)
                     result = await step(client, client.controller)
@@ -191,18 +191,18 @@ class ClusterMonitor:
         return _parse_partitions(response)
 
     @staticmethod
-    def are_in_sync(partitions: Mapping[TopicPartition, RemotePartition]) -> bool:
+    def have_leader_and_full_isr(partitions: Mapping[TopicPartition, RemotePartition]) -> bool:
         """Return True if each partition has a leader and all its replicas in the ISR."""
         return all(p.leader >= 0 and len(p.isr) == len(p.replicas) for p in partitions.values())
 
-    async def wait_in_sync(self, brokers: Sequence[int] = ()) -> None:
+    async def wait_until_replicas_in_sync(self, brokers: Sequence[int] = ()) -> None:
         """Wait until all partitions of the experiment and of Kafka's own topics are in sync.
 
         Args:
             brokers: wait only for the replicas of these brokers, and for their own answer.
         """
 
-        async def are_ready(client: RemoteCluster, informant: int) -> bool:
+        async def are_brokers_and_replicas_ready(client: RemoteCluster, informant: int) -> bool:
             for broker in dict.fromkeys((informant, *brokers)):
                 everything = await self.describe_partitions(client, broker, None)
                 if not set(self.topics) <= {partition.topic for partition in everything}:
@@ -217,13 +217,17 @@ class ClusterMonitor:
             await self._poll_metadata(client, informant)
             return True
 
-        await self.retry(are_ready, "the wait for all replicas to be in sync")
+        await self.retry_on_healthy_broker(
+            are_brokers_and_replicas_ready, "the wait for all replicas to be in sync"
+        )
 
-    async def coordinator(self, group: str) -> int:
+    async def wait_for_coordinator(self, group: str) -> int:
         """Return the coordinator of a group; wait for one."""
 
         fetch = partial(self.find_coordinator, group)
-        return await self.retry(fetch, f"the search for the coordinator of {group}")
+        return await self.retry_on_healthy_broker(
+            fetch, f"the search for the coordinator of {group}"
+        )
 
     async def find_coordinator(
         self, group: str, client: RemoteCluster, broker: int
@@ -244,17 +248,17 @@ class ClusterMonitor:
         for group in list(self.coordinators):
             await self.find_coordinator(group, client, broker)
 
-    async def configs(self, topic: str | None) -> dict[str, str]:
+    async def describe_configs(self, topic: str | None) -> dict[str, str]:
         """Return the configs of a topic, or of a broker; none if the login may not read them."""
 
-        async def fetch(client: RemoteCluster, broker: int) -> dict[str, str]:
+        async def fetch_configs(client: RemoteCluster, broker: int) -> dict[str, str]:
             return {
                 config.name: config.value or ""
                 for config in await client.configs(topic or broker)
             }
 
         try:
-            return await self.retry(fetch, "the request for configs")
+            return await self.retry_on_healthy_broker(fetch_configs, "the request for configs")
         except ExperimentFailed:
             return {}
 
@@ -272,7 +276,7 @@ class ClusterMonitor:
         self, step: Callable[[RemoteCluster, int], Awaitable[None]]
     ) -> None:
         failures = 0
-        async with self.client() as client:
+        async with self.open_client() as client:
             while True:
                 try:
                     await step(client, self._choose_broker_to_query(failures))
@@ -282,7 +286,9 @@ class ClusterMonitor:
                 if step != self._poll_quorum:
                     leaders = {state.leader for state in self.partitions.values()}
                     is_eager |= bool(self.struck & leaders)
-                    is_changing = self.struck or not self.are_in_sync(self.partitions)
+                    is_changing = self.struck or not self.have_leader_and_full_isr(
+                        self.partitions
+                    )
                     calm_s = _SELDOM_S / 4 if is_changing else _SELDOM_S
                 else:
                     calm_s = _SELDOM_S
@@ -296,11 +302,13 @@ class ClusterMonitor:
             if old is None or new.leader_epoch >= old.leader_epoch:
                 self.partitions[partition] = new
                 if old is None or replace(old, replicas=new.replicas) != new:
-                    self._record_change(self._snapshot_leader_and_isr(partition, self.now_s()))
+                    self._record_role_change(
+                        self._snapshot_leader_and_isr(partition, self.now_s())
+                    )
 
     async def _track_stale_leadership(self, broker: int) -> None:
         """Note for how long a broker acts as the leader of partitions that it has lost."""
-        async with self.client() as client:
+        async with self.open_client() as client:
             while True:
                 with suppress(KafkaError, OSError):
                     response = await client.request(
@@ -329,7 +337,7 @@ class ClusterMonitor:
         if quorum.leader_id >= 0 and quorum.leader_epoch > self._controller_epoch:
             self._controller_epoch = quorum.leader_epoch
             self.controller = int(quorum.leader_id)
-            self._record_change(
+            self._record_role_change(
                 RoleChange(round(self.now_s(), 3), "controller", self.controller)
             )
 
@@ -340,7 +348,7 @@ class ClusterMonitor:
             round(at_s, 3), str(partition), leader, list(state.isr), state.leader_epoch
         )
 
-    def _record_change(self, change: RoleChange) -> None:
+    def _record_role_change(self, change: RoleChange) -> None:
         if len(self.changes) < ROLE_CHANGES_MAX:
             self.changes.append(change)
         for listener in self.on_change:

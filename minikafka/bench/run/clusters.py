@@ -68,11 +68,11 @@ async def open_bench_cluster(experiment: Experiment) -> AsyncIterator[BenchClust
     plan = experiment.cluster
     if plan.bootstrap_servers is not None:
         login = {name: config_text(value) for name, value in plan.client_config.items()}
-        apply_fault = partial(_run_command, plan, experiment.folder)
+        apply_fault = partial(_run_fault_shell_command, plan, experiment.folder)
         yield BenchCluster(plan.bootstrap_servers, apply_fault, login or None, is_kept=True)
     elif plan.processes:
         with tempfile.TemporaryDirectory(prefix="minikafka-bench-") as folder:
-            brokers = _Processes(plan, folder)
+            brokers = _BrokerProcesses(plan, folder)
             try:
                 await brokers.start()
                 yield BenchCluster(brokers.servers, brokers.apply_fault)
@@ -94,7 +94,7 @@ async def open_bench_cluster(experiment: Experiment) -> AsyncIterator[BenchClust
             yield wrap_local_cluster(cluster, plan)
 
 
-def free_ports(count: int) -> list[int]:
+def find_free_ports(count: int) -> list[int]:
     """Return ports that are free now."""
     with ExitStack() as stack:
         listeners = (socket.create_server((_HOST, 0)) for _ in range(count))
@@ -110,7 +110,7 @@ def shell_command_for_fault(plan: ClusterPlan, fault: Fault) -> str:
     return expand(plan.commands[fault.name], values, foreign=True)
 
 
-async def _run_command(plan: ClusterPlan, folder: str, fault: Fault) -> None:
+async def _run_fault_shell_command(plan: ClusterPlan, folder: str, fault: Fault) -> None:
     """Run the user's command for a fault in the system's shell, and wait for its end."""
     command = shell_command_for_fault(plan, fault)
     process = BenchProcess(command, {}, folder)
@@ -125,13 +125,13 @@ async def _run_command(plan: ClusterPlan, folder: str, fault: Fault) -> None:
         )
 
 
-class _Processes:
+class _BrokerProcesses:
     """One process of `minikafka broker` for each broker, with files. All are voters."""
 
     def __init__(self, plan: ClusterPlan, folder: str) -> None:
         self._plan = plan
         self._folder = folder
-        ports = free_ports(2 * plan.brokers)
+        ports = find_free_ports(2 * plan.brokers)
         ids = range(1, plan.brokers + 1)
         self._addresses = {broker: f"{_HOST}:{ports.pop()}" for broker in ids}
         self._voters = ",".join(f"{broker}@{_HOST}:{ports.pop()}" for broker in ids)
@@ -140,7 +140,7 @@ class _Processes:
 
     async def start(self) -> None:
         for broker in self._addresses:
-            await self._start(broker)
+            await self._start_broker(broker)
 
     async def close(self) -> None:
         while self._running:
@@ -153,7 +153,7 @@ class _Processes:
             state = "running" if broker in self._running else "not running"
             raise ExperimentFailed(f"{fault.name} is impossible: broker {broker} is {state}")
         if fault.name == "restart":
-            await self._start(broker)
+            await self._start_broker(broker)
         elif fault.name in ("pause", "resume"):
             self._running[broker].pause(fault.name == "pause")
         else:
@@ -162,7 +162,7 @@ class _Processes:
                 await self._running[broker].wait(TIMEOUT_S)
             await self._running.pop(broker).kill()
 
-    async def _start(self, broker: int) -> None:
+    async def _start_broker(self, broker: int) -> None:
         command = [sys.executable, "-m", "minikafka", "broker", "--node-id", str(broker)]
         command += ["--voters", self._voters, "--listen", self._addresses[broker]]
         command += ["--data", str(Path(self._folder, str(broker)))]

@@ -27,7 +27,7 @@ class Connectivity:
         """Return the fault that has cut the link between two brokers."""
         return self._cuts.get(frozenset((one, other))) if one != other else None
 
-    def fault_between(self, one: int, other: int) -> FaultSpan | None:
+    def fault_separating_brokers(self, one: int, other: int) -> FaultSpan | None:
         """Return a fault that keeps two brokers from exchanging requests."""
         return (
             self.fault_keeping_broker_down(one)
@@ -44,5 +44,6 @@ class Connectivity:
         return [
             voter
             for voter in voters
-            if 2 * sum(not self.fault_between(voter, other) for other in voters) > len(voters)
+            if 2 * sum(not self.fault_separating_brokers(voter, other) for other in voters)
+            > len(voters)
         ]

@@ -20,14 +20,14 @@ from minikafka.bench.fault_kinds import (
     UNDO,
     SetConfig,
     fault_class_for,
-    repair_action_for,
+    repair_action_for_fault,
     targets_client,
 )
 from minikafka.bench.results import FaultSpan
 from minikafka.bench.run.admin_requests import (
+    alter_partition_reassignment,
     move_leader,
     offsets_partition_for_group,
-    reassign,
     set_config,
 )
 from minikafka.bench.run.broker_choice import resolve_endpoints
@@ -128,24 +128,24 @@ class FaultRunner:
                 for step in self._experiment.faults:
                     previous = group.create_task(self._run_step(step, previous))
 
-    async def wait_for_pending_changes(self) -> None:
+    async def wait_for_pending_cluster_changes(self) -> None:
         """Wait for the faults and repairs that were under way when `run` was cancelled."""
         await asyncio.gather(*self._changes, return_exceptions=True)
 
     async def repair_all(self) -> None:
         """End the faults that last, after `run` has ended or was cancelled."""
-        await self.wait_for_pending_changes()
+        await self.wait_for_pending_cluster_changes()
         while self._active:
             injections = [
                 injection
                 for injection in self._active
                 if injection.step is self._active[-1].step
             ]
-            await self._run_shielded(
-                *(self._repair(injection, is_shown=False) for injection in injections)
+            await self._await_shielded_from_cancellation(
+                *(self._repair_fault(injection, is_shown=False) for injection in injections)
             )
 
-    def fault_spans_until_repair(self) -> list[FaultSpan]:
+    def fault_spans_including_final_repairs(self) -> list[FaultSpan]:
         """Return `spans` with the repairs that followed the load, which a pause can outlast."""
         return [
             structs.replace(
@@ -177,7 +177,7 @@ class FaultRunner:
                 until_s = max(until_s, end_s + held_s)
         return until_s - now_s
 
-    def end_exhausted_faults(self) -> None:
+    def end_request_faults_at_hit_limit(self) -> None:
         """End the faults of requests that have hit as many requests as they should."""
         for injection in [
             injection
@@ -218,16 +218,16 @@ class FaultRunner:
         if step.at is None and previous is not None:
             await asyncio.wait([previous])
         now_s = self._monitor.now_s
-        due_s = now_s() + self._draw_seconds(step.after) if step.at is None else step.at
+        due_s = now_s() + self._choose_duration_s(step.after) if step.at is None else step.at
         for _ in count() if step.every and step.repeat is None else range(step.repeat or 1):
             await asyncio.sleep(max(0.0, due_s - now_s()))
             for arguments in self._arguments_per_target(step):
                 await self._run_step_once(step, arguments)
-            due_s = max(due_s + self._draw_seconds(step.every), now_s())
+            due_s = max(due_s + self._choose_duration_s(step.every), now_s())
             if step.every is None:
-                due_s += self._draw_seconds(step.after)
+                due_s += self._choose_duration_s(step.after)
 
-    def _draw_seconds(self, seconds: float | list[float] | None) -> float:
+    def _choose_duration_s(self, seconds: float | list[float] | None) -> float:
         return self._draws.uniform(*seconds) if isinstance(seconds, list) else seconds or 0.0
 
     async def _run_step_once(self, step: FaultStep, arguments: dict[str, Any]) -> None:
@@ -243,14 +243,16 @@ class FaultRunner:
         first = injections[0]
         self._begun[id(step)] += 1
         if is_of_cluster:
-            await self._run_shielded(*map(self._inject_cluster_fault, injections))
+            await self._await_shielded_from_cancellation(
+                *map(self._inject_cluster_fault, injections)
+            )
         elif step.do == "join":
             client = await self._load.add_group_member(arguments["group"])
             self._record_injection(first, f"{client.name} was started")
             await self._wait_until(lambda: client.joined_s is None, TIMEOUT_S)
         elif step.do != "wait":
             (first.span.client,) = arguments["client"]
-            await self._run_shielded(self._inject_client_fault(first))
+            await self._await_shielded_from_cancellation(self._inject_client_fault(first))
         await self._finish_step(step, injections)
 
     async def _finish_step(self, step: FaultStep, injections: list[_Injection]) -> None:
@@ -269,18 +271,18 @@ class FaultRunner:
             await asyncio.sleep(max(0.0, first.span.at_s + step.seconds - watch.now_s()))
         injections = [injection for injection in injections if injection in self._active]
         if injections and (step.until, step.seconds) != (None, None):
-            await self._run_shielded(
-                *(self._repair(injection, is_shown=True) for injection in injections)
+            await self._await_shielded_from_cancellation(
+                *(self._repair_fault(injection, is_shown=True) for injection in injections)
             )
             struck = sorted(broker for injection in injections for broker in injection.struck)
             if (name := first.span.client) is not None:
                 await self._wait_until(lambda: self._load.clients[name].is_ready, TIMEOUT_S)
             elif struck and not watch.struck:
-                await watch.wait_in_sync(struck)
+                await watch.wait_until_replicas_in_sync(struck)
                 for injection in injections:
                     injection.span.in_sync_s = round(watch.now_s(), 3)
 
-    async def _run_shielded(self, *changes: Any) -> None:
+    async def _await_shielded_from_cancellation(self, *changes: Any) -> None:
         """Finish changes of the cluster even if the end of the load cancels the step."""
         tasks = [asyncio.create_task(change) for change in changes]
         self._changes = [task for task in self._changes if not task.done()] + tasks
@@ -311,7 +313,7 @@ class FaultRunner:
     def _record_injection(self, injection: _Injection, text: str) -> None:
         injection.span.text = text
         injection.span.at_s = round(self._monitor.now_s(), 3)
-        injection.span.lasts = repair_action_for(injection.span.do) is not None
+        injection.span.lasts = repair_action_for_fault(injection.span.do) is not None
         self.spans.append(injection.span)
         self._injections.append(injection)
 
@@ -355,7 +357,7 @@ class FaultRunner:
             await watch.restart_polling()
         # This comes first, because a command that fails may have had its effect.
         if fault.repair is not None:
-            self._undo.plan_fault_repair(injection, fault, _repair_for(injection))
+            self._undo.plan_fault_repair(injection, fault, _repair_action_for(injection))
         injection.rule = await self._apply_fault(fault)
         self._update_active_faults(injection)
         await watch.restart_polling()
@@ -368,11 +370,11 @@ class FaultRunner:
                 do == "heal" or other.span.brokers == injection.span.brokers
             )
             needs_no_resume = other.span.do == "pause" and do in ("crash", "stop")
-            if is_same and (repair_action_for(other.span.do) == do or needs_no_resume):
+            if is_same and (repair_action_for_fault(other.span.do) == do or needs_no_resume):
                 other.span.ended_s = injection.span.at_s
                 self._deactivate_fault(other)
                 self._undo.mark_undone(other)
-        if repair_action_for(do) is not None:
+        if repair_action_for_fault(do) is not None:
             self._active.append(injection)
         self._update_faulty_brokers()
 
@@ -380,7 +382,7 @@ class FaultRunner:
         down = [
             injection
             for injection in self._active
-            if repair_action_for(injection.span.do) == "restart"
+            if repair_action_for_fault(injection.span.do) == "restart"
         ]
         self._monitor.struck = {
             broker for injection in self._active for broker in injection.struck
@@ -394,8 +396,8 @@ class FaultRunner:
         if injection in self._failing_over and lacks_successor:
             self._failing_over.remove(injection)
 
-    async def _repair(self, injection: _Injection, *, is_shown: bool) -> None:
-        do = repair_action_for(injection.span.do)
+    async def _repair_fault(self, injection: _Injection, *, is_shown: bool) -> None:
+        do = repair_action_for_fault(injection.span.do)
         assert do is not None
         injection.repaired_s = round(self._monitor.now_s(), 3)
         injection.span.ended_s = injection.repaired_s if is_shown else None
@@ -405,7 +407,7 @@ class FaultRunner:
         elif hasattr(injection.rule, "remove"):
             injection.rule.remove()
         else:
-            await self._apply_fault(_repair_for(injection))
+            await self._apply_fault(_repair_action_for(injection))
             self._undo.mark_undone(injection)
             for other in list(self._active) if do == "heal" and is_shown else ():
                 is_sibling = other.step is injection.step  # repaired together with this one
@@ -419,9 +421,9 @@ class FaultRunner:
         try:
             if isinstance(fault, MoveLeader):
                 await move_leader(watch, TopicPartition(fault.topic, fault.partition), fault.to)
-                await watch.wait_in_sync([fault.to])
+                await watch.wait_until_replicas_in_sync([fault.to])
             elif isinstance(fault, Reassign):
-                await reassign(
+                await alter_partition_reassignment(
                     watch, TopicPartition(fault.topic, fault.partition), fault.replicas
                 )
             elif isinstance(fault, SetConfig):
@@ -452,7 +454,7 @@ class FaultRunner:
         }
         injections = step_injections if injection.struck else self._active
         conditions: dict[Until, Callable[[], bool]] = {
-            "in sync": lambda: self._monitor.are_in_sync(partitions),
+            "in sync": lambda: self._monitor.have_leader_and_full_isr(partitions),
             "isr shrinks": lambda: any(len(partitions[p].isr) < n for p, n in before.items()),
             "alone": lambda: any(len(state.isr) <= 1 for state in partitions.values()),
             "failover": lambda: not any(other in self._failing_over for other in injections),
@@ -474,7 +476,7 @@ class FaultRunner:
         span = self._last.span
         if planned_s <= (span.led_s or span.ended_s or math.inf):
             return "during"
-        is_over = self._last not in self._active and self._monitor.are_in_sync(
+        is_over = self._last not in self._active and self._monitor.have_leader_and_full_isr(
             self._monitor.partitions
         )
         return "before" if is_over else "after"
@@ -510,7 +512,7 @@ class FaultRunner:
                     self._failing_over.remove(injection)
 
 
-def _repair_for(injection: _Injection) -> Fault:
+def _repair_action_for(injection: _Injection) -> Fault:
     """Return the fault that ends a lasting one."""
     fault = injection.fault
     assert fault is not None

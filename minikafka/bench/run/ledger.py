@@ -18,7 +18,11 @@ from minikafka.bench.clients.schedule import SendSchedule
 from minikafka.bench.experiment import ConsumerPlan, Experiment
 from minikafka.bench.results import Stall
 from minikafka.bench.run.number_ranges import NumberRanges
-from minikafka.bench.run.time_series import LatencyHistogram, TimeSeries, weighted_latencies
+from minikafka.bench.run.time_series import (
+    LatencyHistogram,
+    TimeSeries,
+    latencies_ms_with_counts,
+)
 from minikafka.core.base.ids import TopicPartition
 
 StreamKey: TypeAlias = tuple[int, TopicPartition]
@@ -148,10 +152,10 @@ class StoredRecords:
             offset = at
         self._add_consecutive_records(producer, first, count, offset)
 
-    def offsets(self, producer: int, numbers: NumberRanges) -> Iterator[range]:
+    def offsets_of_records(self, producer: int, numbers: NumberRanges) -> Iterator[range]:
         """Yield the offsets of some records, unless they were read too long ago."""
         for of, first, count, offset in self._recent:
-            for part in numbers.within(first, first + count) if of == producer else ():
+            for part in numbers.ranges_within(first, first + count) if of == producer else ():
                 yield range(offset + part.start - first, offset + part.stop - first)
 
     def _add_consecutive_records(
@@ -161,7 +165,7 @@ class StoredRecords:
             return
         numbers = self.numbers[producer]
         behind = max(0, min(count, numbers.end - first))
-        for copies in numbers.within(first, first + count):
+        for copies in numbers.ranges_within(first, first + count):
             self.copies[producer].add(number := copies.start, len(copies))
             if self.second_copy is None:
                 earlier = (
@@ -203,12 +207,14 @@ class PartitionOwners:
     def assign(self, member: str, partitions: Iterable[TopicPartition], at_s: float) -> None:
         """Let a member work on partitions."""
         for partition in partitions:
-            self.release(self._owners.get(partition, ""), "rebalance", at_s, [partition])
+            self.release_partitions(
+                self._owners.get(partition, ""), "rebalance", at_s, [partition]
+            )
             self._owners[partition] = member
             self._end_partition_idle_period(partition, at_s)
         self.overdue.discard(member)
 
-    def release(
+    def release_partitions(
         self,
         member: str,
         reason: str,
@@ -223,7 +229,9 @@ class PartitionOwners:
                     partition, self._idle.setdefault(partition, (at_s, reason))[1]
                 )
 
-    def track_position(self, member: str, partition: TopicPartition, run: ProcessedRun) -> str:
+    def update_position_and_get_rewind_reason(
+        self, member: str, partition: TopicPartition, run: ProcessedRun
+    ) -> str:
         """Follow a partition's position, and return the reason why it last moved back.
 
         That is the first handover after the work on the records, because later ones find them
@@ -243,7 +251,7 @@ class PartitionOwners:
             if (self._owners[partition], reason) == (member, "pause"):
                 self._end_partition_idle_period(partition, at_s)
 
-    def close(self, end_s: float) -> None:
+    def end_idle_periods(self, end_s: float) -> None:
         """Count the times that lasted until the end of the load."""
         for partition in list(self._idle):
             self._end_partition_idle_period(partition, end_s)
@@ -333,7 +341,8 @@ class Ledger:
             schedule = SendSchedule(plan)
             for number in () if plan.command else schedule.partitions:
                 self.streams[index, TopicPartition(plan.topic, number)] = RecordStream(
-                    partial(schedule.planned_s, number), schedule.interval_s(number)
+                    partial(schedule.planned_send_time_in_partition_s, number),
+                    schedule.mean_send_interval_s(number),
                 )
 
     def record_acks(self, producer: int, run: AckedRun) -> None:
@@ -345,7 +354,9 @@ class Ledger:
         self._record_write_stall(stream, partition, due_s, run.at_s)
         stream.acked.add(run.first, run.count)
         stream.acked_s = run.at_s
-        latencies = weighted_latencies(run.at_s, stream.planned_s, numbers, stream.interval_s)
+        latencies = latencies_ms_with_counts(
+            run.at_s, stream.planned_s, numbers, stream.interval_s
+        )
         self.series.record_written(run.at_s, run.count, latencies)
         if stream.planned_s(run.first) >= self._experiment.warm_up:
             phase = self.phase_of(stream.planned_s(run.first))
@@ -370,9 +381,9 @@ class Ledger:
         stream = self.streams.get(key)
         due_s = max(account.processed_s.get(partition, run.at_s), plan.start)
         jumps = account.jumps[partition]
-        reason = account.owners.track_position(member, partition, run)
+        reason = account.owners.update_position_and_get_rewind_reason(member, partition, run)
         again = None
-        for again in numbers.within(run.first, run.first + run.count):
+        for again in numbers.ranges_within(run.first, run.first + run.count):
             account.again[key].add(again.start, len(again))
             account.first_repeat = account.first_repeat or (key, again.start, run.at_s, member)
             is_copy = run.offset + again.start - run.first >= jumps[-1].first
@@ -389,7 +400,7 @@ class Ledger:
             due_s = max(due_s, stream.planned_s(min(numbers.end, run.first)))
             if again is None and stream.planned_s(run.first) >= self._experiment.warm_up:
                 span = range(run.first, run.first + run.count)
-                latencies = weighted_latencies(
+                latencies = latencies_ms_with_counts(
                     run.at_s, stream.planned_s, span, stream.interval_s
                 )
                 account.latencies.add(latencies)

@@ -10,7 +10,10 @@ from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from minikafka.bench.clients.client_configs import client_setting_value, member_names
+from minikafka.bench.clients.client_configs import (
+    client_setting_value,
+    initial_member_client_ids,
+)
 from minikafka.bench.clients.events import (
     AckedRun,
     ClientEvent,
@@ -39,7 +42,7 @@ from minikafka.bench.experiment import (
 )
 from minikafka.bench.fault_kinds import targets_client
 from minikafka.bench.run.cluster_watch import TIMEOUT_S, ClusterMonitor
-from minikafka.bench.run.clusters import BenchCluster, free_ports
+from minikafka.bench.run.clusters import BenchCluster, find_free_ports
 from minikafka.bench.run.ledger import Ledger
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.base.placeholders import address_placeholder_values, expand
@@ -109,21 +112,24 @@ class Load:
         }
         for index, group in enumerate(experiment.consumers):
             self.clients |= {
-                name: LoadClient(name, index, group) for name in member_names(group)
+                name: LoadClient(name, index, group)
+                for name in initial_member_client_ids(group)
             }
 
     async def connect_clients(self) -> None:
         """Start the clients of Python, and wait until they have connected."""
         own = [client for client in self.clients.values() if not client.plan.command]
         for client in own:
-            await self.start(client.name)
+            await self.start_client(client.name)
         if not await self.wait_until(lambda: all(client.is_ready for client in own), TIMEOUT_S):
             late = next(client.name for client in own if not client.is_ready)
             reason = f"; {self.notes[late]}" if late in self.notes else ""
             raise ExperimentFailed(f"{late} did not connect within {TIMEOUT_S:g} s{reason}")
-        await self.wait_until(lambda: all(map(self._is_balanced, self._ledger.groups)), _END_S)
+        await self.wait_until(
+            lambda: all(map(self._is_group_fully_assigned, self._ledger.groups)), _END_S
+        )
 
-    def _is_balanced(self, group: str) -> bool:
+    def _is_group_fully_assigned(self, group: str) -> bool:
         """Return True if each member that can have a partition has one, and none is left."""
         members = [
             client
@@ -143,16 +149,16 @@ class Load:
         for client in self.clients.values():
             self._send_start_and_end_times(client)
 
-    def end(self) -> None:
+    def stop_sending(self) -> None:
         """End the schedules now, and the commands that produce."""
         self.end_s = min(self.end_s, self._monitor.now_s())
         for name, account in self._ledger.groups.items():
             account.lag_at_end = self._ledger.lag(name)
-            account.owners.close(self.end_s)
+            account.owners.end_idle_periods(self.end_s)
             account.stopped_s = account.owners.stopped_s
         for client in self.clients.values():
             if client.plan.command and isinstance(client.plan, ProducerPlan):
-                self._ask_to_end(client)
+                self._ask_client_to_end(client)
             self._send_start_and_end_times(client)
 
     async def supervise_clients(self) -> None:
@@ -162,9 +168,9 @@ class Load:
             plan = client.plan
             if plan.command and self._has_begun and now_s < self.end_s:
                 if not client.is_started and now_s >= plan.start:
-                    await self.start(client.name)
+                    await self.start_client(client.name)
                 elif client.is_ready and plan.stop is not None and now_s >= plan.stop:
-                    self._ask_to_end(client)
+                    self._ask_client_to_end(client)
             is_wanted = client.is_ready or not plan.command
             if is_wanted and client.handle is not None and (failure := client.handle.failure):
                 text = f"{client.name} ended with {failure}"
@@ -185,12 +191,12 @@ class Load:
             await asyncio.sleep(_POLL_S)
         return True
 
-    async def start(self, name: str) -> None:
+    async def start_client(self, name: str) -> None:
         """Start a client that is down."""
         client = self.clients[name]
         if client.is_running:
             raise ExperimentFailed(f"restart is impossible: {name} is running")
-        await self._kill(client)
+        await self._kill_client(client)
         client.handle = self._create_handle(client)
         client.is_started = True
         client.is_ready = bool(client.plan.command)
@@ -205,7 +211,7 @@ class Load:
         name = f"{plan.name}-{1 + sum(client.plan is plan for client in self.clients.values())}"
         client = self.clients[name] = LoadClient(name, index, plan)
         client.joined_s = None if plan.command else self._monitor.now_s()
-        await self.start(name)
+        await self.start_client(name)
         return client
 
     async def apply_client_fault(self, fault_name: str, name: str) -> None:
@@ -213,35 +219,35 @@ class Load:
         client = self.clients[name]
         if fault_name == "restart":
             if isinstance(client.plan, ConsumerPlan) or self._monitor.now_s() < self.end_s:
-                await self.start(name)
+                await self.start_client(name)
             return
         if client.handle is None:
             raise ExperimentFailed(f"{fault_name} is impossible: {name} is not running")
         if fault_name in ("pause", "resume"):
             client.handle.pause(fault_name == "pause")
         elif fault_name == "stop":
-            await self._stop([client])
+            await self._stop_clients_gracefully([client])
         if fault_name in ("crash", "stop"):
             fault_name = "crash" if client.is_running else "stop"
-            await self._kill(client)
+            await self._kill_client(client)
         if isinstance(client.plan, ConsumerPlan):
             account = self._ledger.groups[client.plan.group]
             if fault_name == "resume":
                 account.owners.resume_member(name, self._monitor.now_s())
             else:
-                account.owners.release(name, fault_name, self._monitor.now_s())
+                account.owners.release_partitions(name, fault_name, self._monitor.now_s())
                 if fault_name != "pause":
                     account.repeats.append(0)
 
-    async def stop(self) -> None:
+    async def stop_all_clients(self) -> None:
         """End all clients: cleanly, and by force those that take too long."""
-        await self._stop(list(self.clients.values()))
+        await self._stop_clients_gracefully(list(self.clients.values()))
         await self.close()
 
-    async def _stop(self, clients: list[LoadClient]) -> None:
+    async def _stop_clients_gracefully(self, clients: list[LoadClient]) -> None:
         batch_s = 0.0
         for client in clients:
-            self._ask_to_end(client)
+            self._ask_client_to_end(client)
             if isinstance(plan := client.plan, ConsumerPlan):  # a member finishes its batch
                 batch_s = max(
                     batch_s,
@@ -254,14 +260,14 @@ class Load:
     async def close(self) -> None:
         """Kill the clients that still run."""
         for client in self.clients.values():
-            await self._kill(client)
+            await self._kill_client(client)
 
-    def _ask_to_end(self, client: LoadClient) -> None:
+    def _ask_client_to_end(self, client: LoadClient) -> None:
         if client.handle is not None and client.is_running:
             client.handle.ask_to_end()
             client.is_ready = False
 
-    async def _kill(self, client: LoadClient) -> None:
+    async def _kill_client(self, client: LoadClient) -> None:
         if client.is_running and isinstance(client.plan, ConsumerPlan):
             self._ledger.groups[client.plan.group].kills += 1
         handle = client.handle
@@ -296,7 +302,7 @@ class Load:
             "registry": cluster.registry,
             "dir": str(self._environment),
             "name": client.name,
-            "free_port": str(free_ports(1)[0]),
+            "free_port": str(find_free_ports(1)[0]),
         }
         variables = {name: expand(value, values) for name, value in plan.env.items()}
         words = [expand(word, values, foreign=True) for word in plan.command]
@@ -336,7 +342,7 @@ class Load:
             text = f"A batch of {client.name} took longer than max.poll.interval.ms."
             self.notes.setdefault(f"overdue {plan.group}", text)
         elif isinstance(event, Rewound):
-            account.owners.release(client.name, "rewind", now_s)
+            account.owners.release_partitions(client.name, "rewind", now_s)
         elif isinstance(event, ClientReady | Revoked):
             partitions = [TopicPartition(plan.topic, number) for number in event.partitions]
             at_s = now_s if self._has_begun else 0.0
@@ -349,7 +355,7 @@ class Load:
             else:
                 client.partitions -= set(event.partitions)
                 if in_load or now_s >= self.end_s or not self._has_begun:  # not at its `stop`
-                    # `_ask_to_end` leaves a client that is not ready.
+                    # `_ask_client_to_end` leaves a client that is not ready.
                     why = "rebalance" if client.is_ready else "stop"
-                    account.owners.release(client.name, why, at_s, partitions)
+                    account.owners.release_partitions(client.name, why, at_s, partitions)
                 account.revoked.update(partitions if in_load else ())

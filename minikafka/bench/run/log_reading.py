@@ -9,7 +9,7 @@ from functools import partial
 from typing import cast
 
 from minikafka.bench.clients.client_configs import resets_offset_to_latest
-from minikafka.bench.clients.events import record_id
+from minikafka.bench.clients.events import parse_producer_and_record_number
 from minikafka.bench.experiment import Experiment, ExperimentFailed
 from minikafka.bench.fault_kinds import SIDES
 from minikafka.bench.run.cluster_watch import TIMEOUT_S, ClusterMonitor
@@ -65,7 +65,7 @@ class LogReader:
             groups or has_writer or any(partition.topic in results for partition in written)
         ):
             return
-        async with watch.client() as client:
+        async with watch.open_client() as client:
             while True:
                 for partition in written:
                     if watch.partitions[partition].leader not in watch.struck:
@@ -94,7 +94,7 @@ class LogReader:
             p.topic for p in experiment.producers if any(p.name in ends for ends in sides)
         }
         topics &= {plan.topic for plan in experiment.consumers}
-        async with watch.client() as client:
+        async with watch.open_client() as client:
             while topics:
                 await asyncio.sleep(_POLL_S)
                 for partition in self._ledger.ends:
@@ -110,7 +110,7 @@ class LogReader:
 
     async def read_records_before_they_expire(self, topics: Collection[str]) -> None:
         """Read the records of some topics before retention deletes them, until cancelled."""
-        async with self._monitor.client() as client:
+        async with self._monitor.open_client() as client:
             while topics:
                 await asyncio.sleep(_TRAIL_S)
                 for partition, stored in self._ledger.stored.items():
@@ -119,7 +119,7 @@ class LogReader:
                         with suppress(KafkaError, OSError):
                             await self._read_to_end(client, partition, stored)
 
-    async def wait_for_final_logs(self) -> None:
+    async def wait_until_logs_stop_changing(self) -> None:
         """Wait until the logs are final, and store their ends.
 
         Only then is a missing record lost. Before, it may lie above the high watermark, or behind
@@ -139,8 +139,8 @@ class LogReader:
 
         try:
             if self._doubt is None:
-                await self._monitor.wait_in_sync()
-                await self._monitor.retry(
+                await self._monitor.wait_until_replicas_in_sync()
+                await self._monitor.retry_on_healthy_broker(
                     are_logs_final, "the wait for all records to be committed"
                 )
         except ExperimentFailed as error:
@@ -158,7 +158,9 @@ class LogReader:
         ledger = self._ledger
         timeout_s = TIMEOUT_S if self._doubt is None else _UNSETTLED_S
 
-        async def read(partition: TopicPartition, client: RemoteCluster, _: int) -> bool:
+        async def read_rest_of_partition(
+            partition: TopicPartition, client: RemoteCluster, _: int
+        ) -> bool:
             start = await self._list_offset(client, partition, _EARLIEST)
             if start == 0 or may_have_lost_committed_records(partition):
                 ledger.stored[partition] = StoredRecords()
@@ -169,15 +171,17 @@ class LogReader:
         for partition in ledger.ends:
             doubt = self._doubt
             try:
-                await self._monitor.retry(
-                    partial(read, partition), f"the read of {partition}", timeout_s
+                await self._monitor.retry_on_healthy_broker(
+                    partial(read_rest_of_partition, partition),
+                    f"the read of {partition}",
+                    timeout_s,
                 )
             except ExperimentFailed as error:
                 doubt = doubt or str(error)
             ledger.stored[partition].doubt = doubt
         for group in ledger.groups:
             with suppress(ExperimentFailed):  # `ahead` then lacks the partitions
-                await self._monitor.retry(
+                await self._monitor.retry_on_healthy_broker(
                     partial(self._read_unconsumed_records, group), group, timeout_s
                 )
 
@@ -202,11 +206,11 @@ class LogReader:
         client: RemoteCluster,
         partition: TopicPartition,
         time: int,
-        level: int | None = _WATERMARK,
+        isolation_level: int | None = _WATERMARK,
     ) -> int:
         leader = self._monitor.partitions[partition].leader
         offsets = await client.list_offsets(
-            partition.topic, leader, [partition.partition], time, level
+            partition.topic, leader, [partition.partition], time, isolation_level
         )
         return offsets[partition.partition]
 
@@ -238,7 +242,10 @@ class LogReader:
             records, stored.position = read_partition(
                 partition, result, position, "read_committed"
             )
-            stored.add((r.offset, *record_id(r.offset, r.key, r.headers)) for r in records)
+            stored.add(
+                (r.offset, *parse_producer_and_record_number(r.offset, r.key, r.headers))
+                for r in records
+            )
             if stored.position == position:
                 raise KafkaError(ErrorCode.OFFSET_NOT_AVAILABLE)
 

@@ -41,7 +41,7 @@ class NumberRanges:
     def add(self, first: int, count: int) -> int:
         """Add `count` numbers from `first` on; return how many of them were in the set."""
         end = first + count
-        known = sum(map(len, self.within(first, end)))
+        known = sum(map(len, self.ranges_within(first, end)))
         low = bisect_left(self._ends, first)
         high = bisect_right(self._starts, end)
         if low < high:
@@ -52,7 +52,7 @@ class NumberRanges:
         self._count += count - known
         return known
 
-    def within(self, first: int, end: int) -> Iterator[range]:
+    def ranges_within(self, first: int, end: int) -> Iterator[range]:
         """Yield the parts of the set from `first` to before `end`."""
         for index in range(bisect_right(self._ends, first), bisect_left(self._starts, end)):
             yield range(max(first, self._starts[index]), min(end, self._ends[index]))
@@ -61,7 +61,7 @@ class NumberRanges:
         rest = NumberRanges()
         for own in self:
             first = own.start
-            for taken in (*other.within(own.start, own.stop), range(own.stop, own.stop)):
+            for taken in (*other.ranges_within(own.start, own.stop), range(own.stop, own.stop)):
                 if taken.start > first:
                     rest.add(first, taken.start - first)
                 first = taken.stop

@@ -7,7 +7,7 @@ from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from itertools import pairwise
 
-from minikafka.bench.clients.client_configs import acks_of, reads_committed
+from minikafka.bench.clients.client_configs import acks_of, uses_read_committed
 from minikafka.bench.experiment import Experiment
 from minikafka.bench.results import FaultSpan, Stall
 from minikafka.bench.run.backlogs import find_backlogs
@@ -52,23 +52,23 @@ class PauseCauses:
         self._partitions = {str(partition): partition for partition in ledger.ends}
         self._controllers = [change for change in monitor.changes if change.of == "controller"]
 
-    def explain(self, stall: Stall, writes: Sequence[Stall]) -> str:
+    def explain_stall(self, stall: Stall, write_stalls: Sequence[Stall]) -> str:
         """Return the states in which a partition spent a pause, in the order of time.
 
         Args:
-            writes: the pauses of writes.
+            write_stalls: the pauses of writes.
         """
         partition = self._partitions[stall.partition]
-        of_group = list(self._group_blocked_spans(stall, writes))
+        of_group = list(self._group_blocked_spans(stall, write_stalls))
         of_clients = list(self._client_blocked_spans(partition, stall.group))
         phases: dict[str, float] = defaultdict(float)
         for from_s, to_s in pairwise(self._state_change_times(stall, [*of_group, *of_clients])):
             at_s = (from_s + to_s) / 2
             text = (
-                _state_at(of_group, at_s)
+                _description_of_span_at(of_group, at_s)
                 or self._explain_unavailability(partition, at_s, stall.group)
-                or _state_at(of_clients, at_s)
-                or self._overlapping_faults(partition, at_s)
+                or _description_of_span_at(of_clients, at_s)
+                or self._describe_overlapping_faults(partition, at_s)
             )
             if text is None and phases.keys() - {_UNEXPLAINED}:
                 waiting = "no member read it" if stall.group else _RETRYING
@@ -88,18 +88,20 @@ class PauseCauses:
         within = (time for time in times if stall.from_s < time < stall.to_s)
         return sorted({stall.from_s, stall.to_s, *within})
 
-    def _group_blocked_spans(self, stall: Stall, writes: Sequence[Stall]) -> Iterator[_Span]:
+    def _group_blocked_spans(
+        self, stall: Stall, write_stalls: Sequence[Stall]
+    ) -> Iterator[_Span]:
         """Yield the times in which a group could not read, even from a healthy partition."""
         if stall.group is None:
             return
         partition = self._partitions[stall.partition]
         yield from self._spans_without_coordinator(stall.group)
-        yield from self._open_transactions(stall.group, partition)
+        yield from self._spans_with_abandoned_transaction(stall.group, partition)
         for idle, from_s, to_s, why in self._ledger.groups[stall.group].owners.idle_spans:
             if idle == partition:
                 yield from_s, to_s, _IDLE.get(why, "the group was rebalancing")
         if sum(plan.topic == partition.topic for plan in self._experiment.producers) == 1:
-            for pause in writes:
+            for pause in write_stalls:
                 if pause.partition == stall.partition:
                     yield pause.from_s, pause.to_s, "writes paused, too"
 
@@ -113,13 +115,13 @@ class PauseCauses:
                 text = f"the group had no new coordinator since {fault.text}"
                 yield max(from_s, fault.at_s), min(to_s, fault.ended_s or math.inf), text
 
-    def _open_transactions(
+    def _spans_with_abandoned_transaction(
         self, group: str, partition: TopicPartition
     ) -> Iterator[tuple[float, float, str]]:
         """Yield the times in which a producer was down with records of an unfinished transaction."""
         ledger = self._ledger
         experiment = self._experiment
-        if not any(reads_committed(p) for p in experiment.consumers if p.group == group):
+        if not any(uses_read_committed(p) for p in experiment.consumers if p.group == group):
             return
         for index, producer in enumerate(experiment.producers):
             acked = sum(len(s.acked) for key, s in ledger.streams.items() if key[0] == index)
@@ -209,7 +211,7 @@ class PauseCauses:
         self, leader: int, isr: Sequence[int], links: Connectivity, at_s: float
     ) -> str | None:
         """Return what a leader waited for, if it could not reach a replica in its ISR."""
-        barriers = (links.fault_between(leader, follower) for follower in isr)
+        barriers = (links.fault_separating_brokers(leader, follower) for follower in isr)
         if (barrier := next(filter(None, barriers), None)) is None:
             return None
         if self._lacks_quorum(at_s):
@@ -228,7 +230,9 @@ class PauseCauses:
         cuts = [links.fault_cutting_link(broker, voter) for voter in candidates]
         return cuts[0] if cuts and all(cuts) else None
 
-    def _overlapping_faults(self, partition: TopicPartition, at_s: float) -> str | None:
+    def _describe_overlapping_faults(
+        self, partition: TopicPartition, at_s: float
+    ) -> str | None:
         # A member of a group cannot delay writes.
         writers = [p.name for p in self._experiment.producers if p.topic == partition.topic]
         texts = [
@@ -240,5 +244,5 @@ class PauseCauses:
         return f"the pause overlapped with {these}: {'; '.join(texts)}" if texts else None
 
 
-def _state_at(spans: Sequence[_Span], at_s: float) -> str | None:
+def _description_of_span_at(spans: Sequence[_Span], at_s: float) -> str | None:
     return next((text for from_s, to_s, text in spans if from_s <= at_s < to_s), None)

@@ -30,7 +30,7 @@ from minikafka.bench.run.ledger import Ledger, StreamKey
 from minikafka.bench.run.number_ranges import NumberRanges
 from minikafka.core.base.ids import TopicPartition
 
-States: TypeAlias = dict[str, NumberRanges]
+RecordNumbersByState: TypeAlias = dict[str, NumberRanges]
 """The numbers of one stream's records, by their state."""
 
 
@@ -49,12 +49,16 @@ class RecordStates:
         self.writes = {
             key: self._classify_writes(key, schedules[key[0]], end_s) for key in ledger.streams
         }
-        self.reads: dict[str, dict[StreamKey, States]] = {name: {} for name in ledger.groups}
+        self.reads: dict[str, dict[StreamKey, RecordNumbersByState]] = {
+            name: {} for name in ledger.groups
+        }
         for plan in experiment.consumers:
             if not plan.command:
                 self.reads[plan.group] |= dict(self._classify_reads(plan))
 
-    def _classify_writes(self, key: StreamKey, schedule: SendSchedule, end_s: float) -> States:
+    def _classify_writes(
+        self, key: StreamKey, schedule: SendSchedule, end_s: float
+    ) -> RecordNumbersByState:
         producer, topic_partition = key
         stream = self._ledger.streams[key]
         log = self._ledger.stored[topic_partition]
@@ -79,7 +83,7 @@ class RecordStates:
                 range(run.first, run.first + run.count)
                 for run in stream.samples
                 if run.offset >= 0
-                and not any(log.unread.within(run.offset, run.offset + run.count))
+                and not any(log.unread.ranges_within(run.offset, run.offset + run.count))
             )
         return {
             "kept": acked & stored,
@@ -90,7 +94,9 @@ class RecordStates:
             "unknown": unknown,
         }
 
-    def _classify_reads(self, plan: ConsumerPlan) -> Iterator[tuple[StreamKey, States]]:
+    def _classify_reads(
+        self, plan: ConsumerPlan
+    ) -> Iterator[tuple[StreamKey, RecordNumbersByState]]:
         account = self._ledger.groups[plan.group]
         topic = self._experiment.topics[plan.topic]
         for partition in range(topic.partitions):

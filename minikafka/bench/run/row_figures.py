@@ -20,14 +20,14 @@ from minikafka.bench.results import (
 )
 from minikafka.bench.run.ledger import Ledger, StreamKey
 from minikafka.bench.run.number_ranges import NumberRanges
-from minikafka.bench.run.record_states import RecordStates, States
+from minikafka.bench.run.record_states import RecordNumbersByState, RecordStates
 from minikafka.bench.run.time_series import LatencyHistogram
 
 _HARMS_MAX = 200
 """The limit for each kind. Harms are merged if a drawing could not tell them apart."""
 
 
-def build_row(
+def build_result_row(
     experiment: Experiment,
     ledger: Ledger,
     states: RecordStates,
@@ -54,7 +54,7 @@ def build_row(
         histograms = (
             histogram for key, histogram in ledger.latencies.items() if key[1] == phase
         )
-        row.latency_by_phase_ms[phase] = LatencyHistogram(histograms).latency()
+        row.latency_by_phase_ms[phase] = LatencyHistogram(histograms).percentiles()
     row.series = ledger.series.to_series(end_s, list(ledger.groups), roles)
     sizes = (len(role.isr) for role in roles if role.of != "controller" and role.at_s <= end_s)
     row.isr_min = min(sizes, default=None)
@@ -64,14 +64,14 @@ def build_row(
         row.groups[name].caught_up_s = _catch_up_time_s(experiment, row, name)
         stalls += account.stalls.stalls()
     row.stalls = sorted(stalls, key=lambda stall: stall.from_s)
-    row.harms = list(_find_affected_records(ledger, states, end_s))
+    row.harms = list(_find_records_with_anomalies(ledger, states, end_s))
     _set_failover_times(row)
     return row
 
 
 def _set_failover_times(row: ExperimentRow) -> None:
-    def longest_time_from_fault_to(name: str) -> float | None:
-        times = ((getattr(fault, name), fault.at_s) for fault in row.faults)
+    def longest_time_from_fault_to(time_field: str) -> float | None:
+        times = ((getattr(fault, time_field), fault.at_s) for fault in row.faults)
         return max(
             (round(at - since, 3) for at, since in times if at is not None), default=None
         )
@@ -84,7 +84,7 @@ def _set_failover_times(row: ExperimentRow) -> None:
         row.recovered_s = max(*ends, *(role.at_s for role in row.roles))
 
 
-def _count_by_state(streams: Iterable[States]) -> Counter[str]:
+def _count_by_state(streams: Iterable[RecordNumbersByState]) -> Counter[str]:
     totals: Counter[str] = Counter()
     for states in streams:
         totals.update({name: len(numbers) for name, numbers in states.items()})
@@ -116,7 +116,7 @@ def _compute_write_figures(
         ),
         records_per_s=round(acknowledged / end_s, 1),
         longest_pause_s=round(max(stream.longest_pause_s for stream in streams.values()), 3),
-        latency_ms=LatencyHistogram(latencies).latency(),
+        latency_ms=LatencyHistogram(latencies).percentiles(),
         states=dict(totals),
     )
 
@@ -166,7 +166,7 @@ def _compute_group_figures(
         figures.rebalances = sum(account.generations.values())
     figures.stopped_s = round(account.stopped_s, 3)
     figures.joined_s = None if account.joined_s is None else round(account.joined_s, 3)
-    figures.latency_ms = account.latencies.latency()
+    figures.latency_ms = account.latencies.percentiles()
     return figures
 
 
@@ -190,28 +190,30 @@ def _catch_up_time_s(experiment: Experiment, row: ExperimentRow, group: str) -> 
     return round(max(0.0, max(behind, default=0) * step_s - max(ends)), 3)
 
 
-def _find_affected_records(
+def _find_records_with_anomalies(
     ledger: Ledger, states: RecordStates, end_s: float
 ) -> Iterator[AffectedRecords]:
     spans_by_outcome: dict[tuple[Any, str | None], list[tuple[float, float, int]]] = (
         defaultdict(list)
     )
 
-    def add(kind: str, group: str | None, key: StreamKey, numbers: NumberRanges) -> None:
+    def add_send_time_spans(
+        kind: str, group: str | None, key: StreamKey, numbers: NumberRanges
+    ) -> None:
         time_s = ledger.streams[key].planned_s
         spans_by_outcome[kind, group] += [
             (time_s(p.start), time_s(p.stop - 1), len(p)) for p in numbers
         ]
 
     for key, own in states.writes.items():
-        add("lost", None, key, own["lost"])
-        add("failed", None, key, own["failed"] | own["failed_but_stored"])
-        add("unknown", None, key, own["unknown"])
-        add("duplicated", None, key, ledger.stored[key[1]].copies[key[0]])
+        add_send_time_spans("lost", None, key, own["lost"])
+        add_send_time_spans("failed", None, key, own["failed"] | own["failed_but_stored"])
+        add_send_time_spans("unknown", None, key, own["unknown"])
+        add_send_time_spans("duplicated", None, key, ledger.stored[key[1]].copies[key[0]])
         for group, reads in states.reads.items():
             if key in reads:
-                add("skipped", group, key, reads[key]["skipped"])
-                add("repeated", group, key, ledger.groups[group].again[key])
+                add_send_time_spans("skipped", group, key, reads[key]["skipped"])
+                add_send_time_spans("repeated", group, key, ledger.groups[group].again[key])
     for (kind, group_name), spans in spans_by_outcome.items():
         last: AffectedRecords | None = None
         for from_s, to_s, count in sorted(spans):

@@ -15,7 +15,7 @@ from typing import TYPE_CHECKING, TypeAlias
 from minikafka.bench.clients.producing import FLUSH_S
 from minikafka.bench.experiment import Experiment, ExperimentFailed, ProducerPlan
 from minikafka.bench.results import ExperimentRow
-from minikafka.bench.run.admin_requests import create_topic, fill_topic
+from minikafka.bench.run.admin_requests import create_topic, produce_initial_records
 from minikafka.bench.run.broker_choice import resolve_endpoints
 from minikafka.bench.run.causes import Observations
 from minikafka.bench.run.cluster_watch import ClusterMonitor
@@ -26,7 +26,7 @@ from minikafka.bench.run.load import Load
 from minikafka.bench.run.log_reading import LogReader
 from minikafka.bench.run.pauses import PauseCauses
 from minikafka.bench.run.record_states import RecordStates
-from minikafka.bench.run.row_figures import build_row
+from minikafka.bench.run.row_figures import build_result_row
 from minikafka.bench.run.stories import (
     add_explanations,
     describe_implicit_settings,
@@ -65,7 +65,7 @@ async def run_on_sockets(experiment: Experiment, progress: Progress) -> Experime
     """Run one row in real time; raise `ExperimentFailed` if it cannot go on."""
     with tempfile.TemporaryDirectory(prefix="minikafka-bench-") as folder:
         async with open_bench_cluster(experiment) as cluster:
-            return await _Run(experiment, cluster, Path(folder), progress).execute()
+            return await _ExperimentRun(experiment, cluster, Path(folder), progress).execute()
 
 
 def run_virtually(
@@ -84,14 +84,14 @@ def run_virtually(
     plan = experiment.cluster
     rows: list[ExperimentRow] = []
 
-    async def scenario(simulation: Simulation) -> None:
+    async def run_experiment(simulation: Simulation) -> None:
         if observe is not None:
             observe(simulation)
         cluster = wrap_local_cluster(simulation.cluster, plan, simulation)
-        rows.append(await _Run(experiment, cluster, simulation, progress).execute())
+        rows.append(await _ExperimentRun(experiment, cluster, simulation, progress).execute())
 
     result = sim.run(
-        scenario,
+        run_experiment,
         seed=experiment.seed,
         brokers=plan.brokers,
         config=plan.config,
@@ -110,7 +110,7 @@ def run_virtually(
     return rows[0]
 
 
-class _Run:
+class _ExperimentRun:
     def __init__(
         self,
         experiment: Experiment,
@@ -157,7 +157,7 @@ class _Run:
                 await leaving
 
     async def _clean_up(self) -> None:
-        await self._faults.wait_for_pending_changes()
+        await self._faults.wait_for_pending_cluster_changes()
         await self._load.close()
         await self._undo.undo_all()
         await self._monitor.close()
@@ -177,7 +177,7 @@ class _Run:
         await self._reader.read_remaining_records(observations.may_have_lost_committed_records)
         ledger.record_unfinished_stalls(end_s)
         states = RecordStates(experiment, ledger, end_s)
-        row = build_row(experiment, ledger, states, end_s, roles, spans)
+        row = build_result_row(experiment, ledger, states, end_s, roles, spans)
         row.not_covered = self._faults.skipped_fault_reasons()
         row.conditions = self._conditions
         row.notes = [
@@ -191,13 +191,13 @@ class _Run:
         pauses = PauseCauses(
             experiment,
             ledger,
-            self._faults.fault_spans_until_repair(),
+            self._faults.fault_spans_including_final_repairs(),
             self._monitor,
             observations,
         )
         writes = [stall for stall in row.stalls if stall.group is None]
         for stall in row.stalls:
-            stall.cause = pauses.explain(stall, writes)
+            stall.cause = pauses.explain_stall(stall, writes)
         add_explanations(row, experiment, ledger, states, observations)
         return row
 
@@ -208,7 +208,7 @@ class _Run:
         await watch.connect(1 if self._cluster.is_kept else experiment.cluster.brokers)
         await watch.restart_polling()
         await self._undo.capture_initial_state()
-        self._limit_retention()
+        self._limit_retention_to_fit_memory()
         draws = Seeds(experiment.seed).generator("topics")
         for name, topic in experiment.topics.items():
             brokers = await resolve_endpoints(watch, topic.brokers or (), draws)
@@ -218,24 +218,24 @@ class _Run:
                 watch, name, topic, [int(broker) for broker in brokers], on_taken
             )
         for group in self._ledger.groups:
-            await watch.coordinator(group)
-        await watch.wait_in_sync(sorted(watch.brokers))
+            await watch.wait_for_coordinator(group)
+        await watch.wait_until_replicas_in_sync(sorted(watch.brokers))
         configs = {}
         for name, topic in experiment.topics.items():
-            await fill_topic(watch, name, topic)
+            await produce_initial_records(watch, name, topic)
             given = experiment.cluster.config | topic.config
             configs[name] = {key: config_text(value) for key, value in given.items()}
-            configs[name] |= await watch.configs(name)
+            configs[name] |= await watch.describe_configs(name)
             watch.topic_configs[name] = [(0.0, configs[name])]
             for number in range(topic.partitions):
                 end = len(range(number, topic.records, topic.partitions))
                 self._ledger.record_end_offset(TopicPartition(name, number), end, None)
         self._conditions = list(
-            describe_implicit_settings(experiment, await watch.configs(None), configs)
+            describe_implicit_settings(experiment, await watch.describe_configs(None), configs)
         )
         await self._load.connect_clients()
 
-    def _limit_retention(self) -> None:
+    def _limit_retention_to_fit_memory(self) -> None:
         """Let a topic in memory delete old records if the load would fill the memory."""
         experiment = self._experiment
         plan = self._experiment.cluster
@@ -279,7 +279,7 @@ class _Run:
         is_here = not (self._is_virtual or plan.processes or self._cluster.is_kept)
         cpu_s = time.process_time if is_here else float
         began_s = cpu_s()
-        waited_s = self._processor_wait_s()
+        waited_s = self._seconds_spent_waiting_for_cpu()
         async with asyncio.TaskGroup() as group:
             expiring = [name for name in experiment.topics if self._has_retention_config(name)]
             readers = (
@@ -296,15 +296,15 @@ class _Run:
             else:
                 await asyncio.sleep(max(0.0, experiment.seconds - watch.now_s()))
             faults.cancel()
-            load.end()
+            load.stop_sending()
             self._cpu_s = cpu_s() - began_s
-            self._late_s = max(self._late_s, self._processor_wait_s() - waited_s)
+            self._late_s = max(self._late_s, self._seconds_spent_waiting_for_cpu() - waited_s)
             await asyncio.wait([faults])
             await self._wait_for_clients_to_finish()
             for task in background_tasks:
                 task.cancel()
 
-    def _processor_wait_s(self) -> float:
+    def _seconds_spent_waiting_for_cpu(self) -> float:
         return (
             0.0 if self._is_virtual else sum(cpu_wait_seconds_by_thread([os.getpid()]).values())
         )
@@ -313,7 +313,7 @@ class _Run:
         shown = -1
         while True:
             await self._load.supervise_clients()
-            self._faults.end_exhausted_faults()
+            self._faults.end_request_faults_at_hit_limit()
             now_s = self._monitor.now_s()
             spans = self._faults.spans
             self._ledger.sample_lags(now_s)
@@ -334,7 +334,7 @@ class _Run:
             lambda: not any(client.is_running for client in producers), FLUSH_S + 5
         )
         await asyncio.sleep(max(0.0, arrival_s - self._monitor.now_s()))
-        await self._reader.wait_for_final_logs()
+        await self._reader.wait_until_logs_stop_changing()
         consumers = self._experiment.consumers
         results = {plan.writes_to for plan in consumers if plan.writes_to}
         written = results | {plan.topic for plan in self._experiment.producers}
@@ -342,6 +342,6 @@ class _Run:
             plan.group for plan in consumers if plan.stop is None and plan.topic in written
         ]
         await load.wait_until(lambda: not any(map(ledger.lag, groups)), DRAIN_S)
-        await load.stop()
+        await load.stop_all_clients()
         if results or any(plan.command for plan in consumers):
-            await self._reader.wait_for_final_logs()
+            await self._reader.wait_until_logs_stop_changing()

@@ -71,16 +71,16 @@ def add_explanations(
                 row.causes.append(observations.explain_duplicates_or_reordering(of, index))
     for name, streams in states.reads.items():
         skips = (
-            observations.explain_skips(name, key, own["skipped"])
+            observations.explain_skipped_records(name, key, own["skipped"])
             for key, own in streams.items()
         )
-        row.causes += chain(*skips, observations.explain_repeats(name))
+        row.causes += chain(*skips, observations.explain_reprocessed_records(name))
     row.causes = list({repr(cause): cause for cause in row.causes}.values())
     row.story = (
-        _lost_record_story(row, experiment, ledger, losses[0])
+        _history_of_lost_record(row, experiment, ledger, losses[0])
         if losses
-        else _duplicate_record_story(row, experiment, ledger)
-        or _skipped_or_repeated_record_story(row, experiment, ledger, states)
+        else _history_of_duplicate_record(row, experiment, ledger)
+        or _history_of_skipped_or_repeated_record(row, experiment, ledger, states)
     )
     parts = list(_describe_writes(row, ledger)) if experiment.producers else []
     parts += _describe_backlogs(experiment, ledger)
@@ -92,7 +92,7 @@ def add_explanations(
     for move in (fault for fault in row.faults if fault.do == "reassign"):
         took = "had not finished at the end of the load"
         took = took if move.ended_s is None else f"took {move.ended_s - move.at_s:.1f} s"
-        parts.append(f"{_to_sentence(move.text)} The move {took}.")
+        parts.append(f"{_capitalize_and_add_period(move.text)} The move {took}.")
     row.sentence = " ".join(filter(None, parts))
 
 
@@ -106,7 +106,7 @@ def _first_loss_per_cause(
         records: list[tuple[int, AckedRun | None]] = [
             (part.start, run)
             for run in (ledger.streams[key].samples if lost else ())
-            for part in lost.within(run.first, run.first + run.count)
+            for part in lost.ranges_within(run.first, run.first + run.count)
         ]
         for number, run in records or [(part.start, None) for part in lost]:
             offset = -1 if run is None or run.offset < 0 else run.offset + number - run.first
@@ -149,7 +149,7 @@ def _describe_latency(figures: WriteFigures) -> str:
     return f"{latency.p50:,.0f} ms, and the p99 was {latency.p99:,.0f} ms"
 
 
-def _format_count_with_verb(count: int, noun: str = "record") -> str:
+def _format_count_with_was_or_were(count: int, noun: str = "record") -> str:
     return f"{format_count(count, noun)} {'was' if count == 1 else 'were'}"
 
 
@@ -159,7 +159,7 @@ def _describe_outcomes(row: ExperimentRow) -> Iterator[str]:
         anyway = f", although the log has {stored:,} of them" if stored else ""
         yield f"{format_count(row.failed, 'record')} got no acknowledgement{anyway}."
     if row.states.get("unsent"):
-        yield f"{_format_count_with_verb(row.states['unsent'])} never sent, because a producer was down or blocked."
+        yield f"{_format_count_with_was_or_were(row.states['unsent'])} never sent, because a producer was down or blocked."
     if row.acknowledged is None:
         yield f"The brokers stored {format_count(row.stored, 'record')}."
     elif row.lost:
@@ -172,7 +172,7 @@ def _describe_outcomes(row: ExperimentRow) -> Iterator[str]:
             else "No record was acknowledged."
         )
     if row.unknown:
-        yield f"The run cannot tell whether {_format_count_with_verb(row.unknown)} stored."
+        yield f"The run cannot tell whether {_format_count_with_was_or_were(row.unknown)} stored."
 
 
 def _describe_writes(row: ExperimentRow, ledger: Ledger) -> Iterator[str]:
@@ -192,7 +192,7 @@ def _describe_writes(row: ExperimentRow, ledger: Ledger) -> Iterator[str]:
     if row.duplicated:
         yield f"The log has {format_count(row.duplicated, 'duplicate')}{_describe_causes(row, 'duplicated')}"
     if row.reordered:
-        yield f"{_format_count_with_verb(row.reordered)} stored out of order{_describe_causes(row, 'reordered')}"
+        yield f"{_format_count_with_was_or_were(row.reordered)} stored out of order{_describe_causes(row, 'reordered')}"
 
 
 def _describe_backlogs(experiment: Experiment, ledger: Ledger) -> Iterator[str]:
@@ -215,10 +215,10 @@ def _describe_reads(row: ExperimentRow, name: str) -> Iterator[str]:
         again = f"It processed {format_count(figures.repeated, 'record')} again"
         yield f"{again}{_describe_causes(row, 'repeated', name)}"
     if figures.dirty:
-        yield f"{_format_count_with_verb(figures.dirty, 'processed record')} later lost or aborted."
+        yield f"{_format_count_with_was_or_were(figures.dirty, 'processed record')} later lost or aborted."
     if figures.results_missing is not None:
-        twice = _format_count_with_verb(figures.results_duplicated or 0, "result")
-        yield f"{_format_count_with_verb(figures.results_missing, 'result')} missing, and {twice} duplicated."
+        twice = _format_count_with_was_or_were(figures.results_duplicated or 0, "result")
+        yield f"{_format_count_with_was_or_were(figures.results_missing, 'result')} missing, and {twice} duplicated."
     if figures.unknown:
         yield f"The run cannot tell whether it missed {format_count(figures.unknown, 'record')}."
 
@@ -229,9 +229,7 @@ def _describe_group_delays(
     figures = row.groups[name]
     topics = {plan.topic for plan in experiment.consumers if plan.group == name}
     if figures.rebalances:
-        revoked = (
-            f", in which {_format_count_with_verb(figures.revoked or 0, 'partition')} revoked"
-        )
+        revoked = f", in which {_format_count_with_was_or_were(figures.revoked or 0, 'partition')} revoked"
         rebalances = format_count(figures.rebalances, "rebalance")
         yield f"It went through {rebalances}{revoked if figures.revoked else ''}."
     if figures.stopped_s:
@@ -261,7 +259,7 @@ def _events_between(
 ) -> Story:
     """Return the faults and the new leaders of a partition in a time."""
     steps: Story = [
-        (fault.at_s, _to_sentence(fault.text))
+        (fault.at_s, _capitalize_and_add_period(fault.text))
         for fault in row.faults
         if fault.at_s <= to_s
         and (fault.at_s >= from_s or (fault.ended_s is not None and fault.ended_s >= from_s))
@@ -279,12 +277,12 @@ def _events_between(
     return steps[:_STEPS_MAX]
 
 
-def _to_sentence(text: str) -> str:
+def _capitalize_and_add_period(text: str) -> str:
     is_name = not text.startswith(("broker", "the ", "all "))
     return f"{text}." if is_name else f"{text[0].upper()}{text[1:]}."
 
 
-def _build_story(
+def _build_record_history(
     row: ExperimentRow,
     kind: Literal["lost", "duplicated", "skipped", "repeated"],
     title: str,
@@ -305,7 +303,7 @@ def _record_label(experiment: Experiment, key: StreamKey, record_number: int) ->
     return f"Record {record_number} of {experiment.producers[key[0]].name} in {key[1]}"
 
 
-def _lost_record_story(
+def _history_of_lost_record(
     row: ExperimentRow, experiment: Experiment, ledger: Ledger, loss: _Loss
 ) -> RowStory:
     of = str(loss.key[1])
@@ -326,10 +324,10 @@ def _lost_record_story(
     steps += _events_between(row, of, planned_s - _AROUND_S, next(elected, row.seconds))
     steps.append((None, f"{of} does not have the record."))
     title = f"{_record_label(experiment, loss.key, loss.number)} was lost"
-    return _build_story(row, "lost", title, steps)
+    return _build_record_history(row, "lost", title, steps)
 
 
-def _duplicate_record_story(
+def _history_of_duplicate_record(
     row: ExperimentRow, experiment: Experiment, ledger: Ledger
 ) -> RowStory | None:
     for partition, stored in ledger.stored.items():
@@ -351,11 +349,11 @@ def _duplicate_record_story(
             (None, f"{partition} has the record {first}, and again at offset {copy.offset}.")
         )
         title = f"{_record_label(experiment, key, copy.number)} was stored twice"
-        return _build_story(row, "duplicated", title, steps)
+        return _build_record_history(row, "duplicated", title, steps)
     return None
 
 
-def _skipped_or_repeated_record_story(
+def _history_of_skipped_or_repeated_record(
     row: ExperimentRow, experiment: Experiment, ledger: Ledger, states: RecordStates
 ) -> RowStory | None:
     def describe_planned_send(key: StreamKey, record_number: int) -> tuple[float, Story]:
@@ -371,14 +369,14 @@ def _skipped_or_repeated_record_story(
                 steps += _events_between(row, str(key[1]), from_s - _AROUND_S, from_s + 10)
                 steps.append((None, f"{group} is past the record's offset in {key[1]}."))
                 title = f"{_record_label(experiment, key, first.start)} was skipped by {group}"
-                return _build_story(row, "skipped", title, steps, group)
+                return _build_record_history(row, "skipped", title, steps, group)
         if account.first_repeat is not None:
             key, number, at_s, member = account.first_repeat
             from_s, steps = describe_planned_send(key, number)
             steps += _events_between(row, str(key[1]), from_s, at_s)
             steps.append((at_s, f"{member} processed the record a second time."))
             title = f"{_record_label(experiment, key, number)} was processed twice by {group}"
-            return _build_story(row, "repeated", title, steps, group)
+            return _build_record_history(row, "repeated", title, steps, group)
     return None
 
 

@@ -19,7 +19,7 @@ ACCURACY = 0.01  # the relative error of a percentile; the sketch grows with its
 _LEAST_MS = 0.01
 
 
-def weighted_latencies(
+def latencies_ms_with_counts(
     at_s: float, planned_s: Callable[[int], float], numbers: range, interval_s: float
 ) -> list[tuple[float, int]]:
     """Return (milliseconds, count) for records that ended together, the slowest first.
@@ -46,7 +46,7 @@ class LatencyHistogram:
             self.merge(other)
 
     def add(self, latencies: Sequence[tuple[float, int]]) -> None:
-        """Add the result of `weighted_latencies`."""
+        """Add the result of `latencies_ms_with_counts`."""
         for latency_ms, count in latencies:
             self._sketch.add(latency_ms, count)
         self._max_ms = max(self._max_ms or 0.0, latencies[0][0])
@@ -57,7 +57,7 @@ class LatencyHistogram:
             self._sketch.merge(other._sketch)
             self._max_ms = max(self._max_ms or 0.0, other._max_ms)
 
-    def latency(self) -> Latency:
+    def percentiles(self) -> Latency:
         """Return the percentiles."""
         if self._max_ms is None:
             return Latency()
@@ -70,13 +70,13 @@ class LatencyHistogram:
 
 
 @dataclass(slots=True)
-class _Step:
+class _TimeBucket:
     written: int = 0
     latencies: LatencyHistogram = field(default_factory=LatencyHistogram)
     processed: Counter[str] = field(default_factory=Counter)
     lag: dict[str, int] = field(default_factory=dict)
 
-    def merge(self, other: _Step) -> _Step:
+    def merge(self, other: _TimeBucket) -> _TimeBucket:
         self.written += other.written
         self.latencies.merge(other.latencies)
         self.processed += other.processed
@@ -89,36 +89,36 @@ class TimeSeries:
 
     def __init__(self) -> None:
         self._step_s = 0.1
-        self._steps: list[_Step] = []
+        self._steps: list[_TimeBucket] = []
 
     def record_written(
         self, at_s: float, count: int, latencies: Sequence[tuple[float, int]]
     ) -> None:
         """Count acknowledged records."""
-        step = self._step_at(at_s)
+        step = self._bucket_at(at_s)
         step.written += count
         if latencies:
             step.latencies.add(latencies)
 
     def record_processed(self, at_s: float, group: str, count: int) -> None:
         """Count processed records."""
-        self._step_at(at_s).processed[group] += count
+        self._bucket_at(at_s).processed[group] += count
 
     def record_lag(self, at_s: float, group: str, lag: int) -> None:
         """Store the lag of a group; a step shows its greatest one."""
-        step = self._step_at(at_s)
+        step = self._bucket_at(at_s)
         step.lag[group] = max(lag, step.lag.get(group, 0))
 
     def to_series(
         self, end_s: float, groups: Sequence[str], roles: Sequence[RoleChange]
     ) -> Series:
         """Return all whole steps up to a time, or up to the last record."""
-        self._step_at(end_s)
+        self._bucket_at(end_s)
         steps = self._steps
         step_s = self._step_s
         used = (index for index, step in enumerate(steps) if step.written or step.processed)
         steps = steps[: max(1, round(end_s / step_s), *(index + 1 for index in used))]
-        latencies = [step.latencies.latency() for step in steps]
+        latencies = [step.latencies.percentiles() for step in steps]
         return Series(
             step_s,
             [round(step.written / step_s, 1) for step in steps],
@@ -129,13 +129,13 @@ class TimeSeries:
             _smallest_isr_size_per_step(roles, step_s, len(steps)),
         )
 
-    def _step_at(self, at_s: float) -> _Step:
+    def _bucket_at(self, at_s: float) -> _TimeBucket:
         while (index := int(max(0.0, at_s) / self._step_s)) >= STEPS_MAX:
-            steps = self._steps + [_Step()] * (len(self._steps) % 2)
+            steps = self._steps + [_TimeBucket()] * (len(self._steps) % 2)
             self._steps = [a.merge(b) for a, b in zip(steps[::2], steps[1::2], strict=True)]
             self._step_s *= 2
         if index >= len(self._steps):
-            self._steps += [_Step() for _ in range(index + 1 - len(self._steps))]
+            self._steps += [_TimeBucket() for _ in range(index + 1 - len(self._steps))]
         return self._steps[index]
 
 

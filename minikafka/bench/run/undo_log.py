@@ -57,12 +57,12 @@ class UndoLog:
             return
         watch = self._monitor
         groups = [plan.group for plan in self._experiment.consumers]
-        states = {group: await admin.group_state(watch, group) for group in groups}
+        states = {group: await admin.fetch_group_state(watch, group) for group in groups}
         for group, state in states.items():
             if state not in ("Empty", "Dead"):
                 fix = "give the group of the experiment another id, or stop these members"
                 raise ExperimentFailed(f"the group {group} has members on the cluster: {fix}")
-        for partition, now in (await admin.all_partitions(watch)).items():
+        for partition, now in (await admin.describe_all_partitions(watch)).items():
             if partition.topic in self._experiment.topics:
                 raise admin.topic_exists_error(partition.topic)
             self._replicas[partition] = now.replicas
@@ -73,13 +73,17 @@ class UndoLog:
             text = (
                 f"The group {group} may still exist. Run: {tool} --group {shlex.quote(group)}"
             )
-            self._add(("group", group), _DATA, text, partial(admin.delete_group, watch, group))
+            self._register_undo_action(
+                ("group", group), _DATA, text, partial(admin.delete_group, watch, group)
+            )
 
     def plan_topic_deletion(self, topic: str) -> None:
         """Plan the deletion of a topic."""
         tool = f"minikafka topics delete {shlex.quote(topic)} -b {self._servers}"
         text = f"The topic {topic} may still exist. Run: {tool}"
-        self._add(topic, _DATA, text, partial(admin.delete_topic, self._monitor, topic))
+        self._register_undo_action(
+            topic, _DATA, text, partial(admin.delete_topic, self._monitor, topic)
+        )
 
     def plan_fault_repair(self, key: object, fault: Fault, repair: Fault) -> None:
         """Plan the repair of a fault, and the return of the leaders that it may displace."""
@@ -87,21 +91,23 @@ class UndoLog:
             return
         command = shell_command_for_fault(self._experiment.cluster, repair)
         text = f"This fault may still last: {fault}. Run: {command}"
-        self._add(key, _FAULT, text, partial(self._cluster.apply_fault, repair))
+        self._register_undo_action(
+            key, _FAULT, text, partial(self._cluster.apply_fault, repair)
+        )
         tool = f"kafka-leader-election.sh --bootstrap-server {self._servers} --all-topic-partitions"
         text = f"Other topics may have other leaders. Run: {tool} --election-type preferred"
-        self._add("leaders?", _LAYOUT + 1, text, self._restore_leaders)
+        self._register_undo_action("leaders?", _LAYOUT + 1, text, self._restore_leaders)
 
     def plan_replica_restore(self, partition: TopicPartition) -> None:
         """Plan the return of a partition that other applications share."""
 
         async def restore() -> None:
-            await admin.reassign(self._monitor, partition, replicas)
-            await admin.elect_preferred(self._monitor, {partition: replicas})
+            await admin.alter_partition_reassignment(self._monitor, partition, replicas)
+            await admin.elect_preferred_leaders(self._monitor, {partition: replicas})
 
         if replicas := self._replicas.get(partition, ()):
             fix = "Restore them with kafka-reassign-partitions.sh."
-            self._add(
+            self._register_undo_action(
                 partition,
                 _LAYOUT,
                 f"The replicas of {partition} were {list(replicas)}. {fix}",
@@ -126,16 +132,16 @@ class UndoLog:
                     self.mark_undone(key)
             except (ExperimentFailed, OSError) as error:
                 is_broken |= change.stage == _FAULT
-                self._add(
+                self._register_undo_action(
                     key, change.stage, f"{change.text} (Our attempt: {error})", change.undo
                 )
 
     async def _restore_leaders(self) -> None:
-        await self._monitor.wait_in_sync()
+        await self._monitor.wait_until_replicas_in_sync()
         if self._preferred:
-            await admin.elect_preferred(self._monitor, self._preferred)
+            await admin.elect_preferred_leaders(self._monitor, self._preferred)
 
-    def _add(
+    def _register_undo_action(
         self, key: object, stage: int, text: str, undo: Callable[[], Awaitable[object]]
     ) -> None:
         if self._cluster.is_kept:

@@ -89,7 +89,7 @@ class Admin:
         self._coordinators: dict[Coordinator, int] = {}
         self._others: list[Admin] = []
 
-    def create_sibling(self, suffix: str, login: ClientLogin | None = None) -> Admin:
+    def create_additional_client(self, suffix: str, login: ClientLogin | None = None) -> Admin:
         """Return a client with another client id, which `close` closes, too."""
         self._others.append(
             Admin(self.simulation, f"{self.name}-{suffix}", self._changes, login)
@@ -98,13 +98,15 @@ class Admin:
 
     # --- checks ------------------------------------------------------------------------------
 
-    def expect_at_end(
+    def expect_value_at_end_of_trial(
         self, text: str, read_back: Callable[[], Awaitable[object]], expected: object
     ) -> None:
         """Register a confirmed change, which is read back at the end of the trial (A1)."""
         self._changes.append(ConfirmedChange(f"{self.name}: {text}", read_back, expected, self))
 
-    def check_timeout_elapsed(self, description: str, since_s: float, timeout_ms: int) -> None:
+    def check_timeout_was_not_early(
+        self, description: str, since_s: float, timeout_ms: int
+    ) -> None:
         """Fail the run if a broker timed out too early (A2)."""
         waited_ms = (self.simulation.now - since_s) * 1000
         if waited_ms < timeout_ms - 1:  # brokers count whole milliseconds
@@ -153,7 +155,7 @@ class Admin:
         await client.create_topic(self.name + suffix, partitions, 3, configs)
         return TopicPartition(self.name + suffix, 0)
 
-    async def configure(
+    async def alter_configs(
         self, resource_type: int, name: str, config: Mapping[str, object]
     ) -> None:
         """Set configs of a resource; `resource_type` is Kafka's number of its type."""
@@ -211,7 +213,9 @@ class Admin:
     ) -> None:
         """Send a request that must fail with this error (A3)."""
         response = await self.request(key, request, to, versions, allowed=(code,))
-        self.check_equal(f"the error of {key.name}", set(error_codes(response)), {code})
+        self.check_equal(
+            f"the error of {key.name}", set(find_nested_error_codes(response)), {code}
+        )
 
     async def _send_once(
         self,
@@ -225,9 +229,9 @@ class Admin:
         sent_s = self.simulation.now
         response = await connection.request(key, version, request)
         self.simulation.operations += 1
-        for code in error_codes(response):
+        for code in find_nested_error_codes(response):
             if code is ErrorCode.REQUEST_TIMED_OUT and key in _OWN_TIMEOUT:
-                self.check_timeout_elapsed(f"{key.name} timed out", sent_s, TIMEOUT_MS)
+                self.check_timeout_was_not_early(f"{key.name} timed out", sent_s, TIMEOUT_MS)
             if code not in allowed:
                 raise KafkaError(code, f"{key.name} v{version}")
         return response
@@ -290,11 +294,11 @@ class Admin:
             await self._connections.popitem()[1].close()
 
 
-def error_codes(entity: Any) -> Iterator[ErrorCode]:
+def find_nested_error_codes(entity: Any) -> Iterator[ErrorCode]:
     """Yield all errors in a response."""
     if isinstance(entity, list | tuple):
         for item in entity:
-            yield from error_codes(item)
+            yield from find_nested_error_codes(item)
         return
     names: Sequence[str] = getattr(entity, "__struct_fields__", ())
     if dataclasses.is_dataclass(entity):
@@ -302,7 +306,7 @@ def error_codes(entity: Any) -> Iterator[ErrorCode]:
     for name in names:
         value = getattr(entity, name)
         if not name.endswith("error_code"):
-            yield from error_codes(value)
+            yield from find_nested_error_codes(value)
         elif value:
             yield ErrorCode(int(value))
 
@@ -342,7 +346,9 @@ def build_fetch_request(
     )
 
 
-async def read_all(admin: Admin, partition: TopicPartition) -> dict[int, DecodedRecord]:
+async def fetch_all_records(
+    admin: Admin, partition: TopicPartition
+) -> dict[int, DecodedRecord]:
     """Return what a read_committed consumer receives, by offset."""
     by_offset: dict[int, DecodedRecord] = {}
     offset = await list_offset(admin, partition, -2)

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Awaitable, Callable
 from itertools import count, cycle
 from random import Random
 from typing import TYPE_CHECKING
@@ -21,15 +20,15 @@ from minikafka.selftest.admin.transaction_scenarios import TRANSACTION_SCENARIOS
 if TYPE_CHECKING:
     from minikafka.sim.simulation import Simulation
 
-SCENARIOS = (
-    *TOPIC_SCENARIOS,
-    *CLUSTER_SCENARIOS,
-    *TRANSACTION_SCENARIOS,
-    *GROUP_SCENARIOS,
-    *SHARE_SCENARIOS,
-    *MISTAKEN_SCENARIOS,
-)
-"""Every scenario, in a fixed order."""
+SCENARIOS = {
+    **TOPIC_SCENARIOS,
+    **CLUSTER_SCENARIOS,
+    **TRANSACTION_SCENARIOS,
+    **GROUP_SCENARIOS,
+    **SHARE_SCENARIOS,
+    **MISTAKEN_SCENARIOS,
+}
+"""Every scenario by its id, in a fixed order."""
 _AT_ONCE = 4
 _HOST = "admin"
 _READ_ATTEMPTS = 5
@@ -52,30 +51,30 @@ class AdminWorkload:
     def start(self, end_s: float) -> None:
         """Run scenarios in a drawn order, some at once, until a virtual time."""
         draws = Random(f"{self._simulation.seed}:admin")  # noqa: S311 - reproducible
-        order = cycle(draws.sample(SCENARIOS, len(SCENARIOS)))
+        order = cycle(draws.sample(list(SCENARIOS), len(SCENARIOS)))
 
         async def run_scenarios() -> None:
             while self._simulation.now < end_s:
-                await self.run(next(order))
+                await self.run_scenario(next(order))
                 await asyncio.sleep(draws.uniform(0.1, 1.0))
 
         host = self._simulation.host(_HOST)
         self._tasks = [host.spawn(run_scenarios(), name=_HOST) for _ in range(_AT_ONCE)]
 
-    async def run(self, scenario: Callable[[Admin], Awaitable[None]]) -> None:
+    async def run_scenario(self, scenario_id: str) -> None:
         """Run one scenario, up to its first request that fails."""
-        # The name seeds the client's random choices, so renaming a scenario changes every trial.
-        name = f"{scenario.__name__}-{next(self._numbers)}"
+        # The id seeds the client's random choices, so changing it changes every trial.
+        name = f"{scenario_id}-{next(self._numbers)}"
         admin = Admin(self._simulation, name, self._changes)
         try:
-            await scenario(admin)
+            await SCENARIOS[scenario_id](admin)
         except (KafkaError, ConnectionLost, TimeoutError) as error:
             self.ended_early[name] = repr(error)
             self._simulation.note(f"{name} ends early: {error!r}")
         finally:
             await admin.close()
 
-    async def finish(self, patience_s: float) -> None:
+    async def finish_and_verify_after_restarts(self, patience_s: float) -> None:
         """Let the scenarios end, and check what was confirmed after a restart of each broker."""
         simulation = self._simulation
         for task in self._tasks:
@@ -85,10 +84,12 @@ class AdminWorkload:
             await broker.stop()
             broker.restart()
             await simulation.converged(patience_s)
-            await simulation.host(_HOST).spawn(self._check_confirmed_changes(), name=_HOST)
+            await simulation.host(_HOST).spawn(
+                self._check_confirmed_changes_persist(), name=_HOST
+            )
         self._check_broker_invariants()
 
-    async def _check_confirmed_changes(self) -> None:
+    async def _check_confirmed_changes_persist(self) -> None:
         for text, read_back, expected, admin in self._changes:
             actual: object = None
             for _ in range(_READ_ATTEMPTS):

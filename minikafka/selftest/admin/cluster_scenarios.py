@@ -29,7 +29,7 @@ _ALLOW = 3
 _UNKNOWN_NODE = 99
 
 
-async def described_cluster(admin: Admin) -> None:
+async def describe_cluster_quorum_and_configs(admin: Admin) -> None:
     """Read the brokers, the quorum, the features and the configs, as tools do."""
     broker = await admin.resolve_broker(None)
     software = {"client_software_name": "trial", "client_software_version": "1"}
@@ -68,19 +68,19 @@ async def described_cluster(admin: Admin) -> None:
     )
 
 
-async def client_metrics(admin: Admin) -> None:
+async def subscribe_and_push_client_metrics(admin: Admin) -> None:
     """Subscribe to the metrics of a client, and push them."""
     config = {"metrics": "*", "interval.ms": 1_000, "match": f"client_id={admin.name}"}
-    await admin.configure(_CLIENT_METRICS, admin.name, config)
+    await admin.alter_configs(_CLIENT_METRICS, admin.name, config)
 
-    async def is_listed() -> bool:
+    async def is_subscription_listed() -> bool:
         shape = {"resource_types": [_CLIENT_METRICS]}
         response = await admin.request(ApiKey.LIST_CONFIG_RESOURCES, shape)
         return any(
             resource.resource_name == admin.name for resource in response.config_resources
         )
 
-    admin.expect_at_end("the subscription exists", is_listed, True)
+    admin.expect_value_at_end_of_trial("the subscription exists", is_subscription_listed, True)
     await admin.wait_for_metadata_propagation()
     broker = await admin.resolve_broker(None)
     instance = {"client_instance_id": uuid.UUID(int=admin.draws.getrandbits(128))}
@@ -90,7 +90,7 @@ async def client_metrics(admin: Admin) -> None:
     await admin.request(ApiKey.PUSH_TELEMETRY, instance | push, broker)
 
 
-async def quotas(admin: Admin) -> None:
+async def set_and_exceed_client_quotas(admin: Admin) -> None:
     """Limit a client, and exceed its limits."""
     partition = await admin.create_topic()
     limits = {
@@ -107,11 +107,11 @@ async def quotas(admin: Admin) -> None:
 
     async def describe_quotas() -> dict[str, float]:
         match = {"entity_type": "client-id", "match_type": 0, "match": admin.name}
-        reader = admin.create_sibling("reader")
+        reader = admin.create_additional_client("reader")
         response = await reader.request(ApiKey.DESCRIBE_CLIENT_QUOTAS, {"components": [match]})
         return {quota.key: quota.value for entry in response.entries for quota in entry.values}
 
-    admin.expect_at_end("the quotas", describe_quotas, limits)
+    admin.expect_value_at_end_of_trial("the quotas", describe_quotas, limits)
     await admin.wait_for_metadata_propagation()
     for _ in range(2):
         await produce(admin, partition, build_keyed_batch(admin, [b"k"], b"v" * 380))
@@ -125,7 +125,7 @@ async def quotas(admin: Admin) -> None:
     await admin.create_topic("-more", 2)
 
 
-async def scram_users(admin: Admin) -> None:
+async def create_and_delete_scram_credentials(admin: Admin) -> None:
     """Store two credentials of a user, and delete one."""
     secret = {"iterations": 4_096, "salt": b"salt", "salted_password": b"p" * 32}
     key = ApiKey.ALTER_USER_SCRAM_CREDENTIALS
@@ -141,23 +141,23 @@ async def scram_users(admin: Admin) -> None:
         own = [result for result in response.results if result.user == admin.name]
         return [info.mechanism for result in own for info in result.credential_infos]
 
-    admin.expect_at_end("the mechanisms of the user", describe_mechanisms, [2])
+    admin.expect_value_at_end_of_trial("the mechanisms of the user", describe_mechanisms, [2])
 
 
-async def delegation_tokens(admin: Admin) -> None:
+async def renew_and_expire_delegation_tokens(admin: Admin) -> None:
     """Log in, create two tokens, renew one, and let the other one expire."""
     renewer = {"principal_type": "User", "principal_name": admin.name}
     create = {"renewers": [renewer], "max_lifetime": -1}
     anonymous = ErrorCode.DELEGATION_TOKEN_REQUEST_NOT_ALLOWED
     await admin.expect_error(anonymous, ApiKey.CREATE_DELEGATION_TOKEN, create)
     try:
-        await admin.create_sibling("thief", password_login("PLAIN", "app", "wrong")).connection(
-            1
-        )
+        await admin.create_additional_client(
+            "thief", password_login("PLAIN", "app", "wrong")
+        ).connection(1)
         admin.check_equal("the result of a wrong password", "a login", "an error")
     except KafkaError as error:
         admin.check_equal("its error", error.code, ErrorCode.SASL_AUTHENTICATION_FAILED)
-    user = admin.create_sibling("user", password_login("PLAIN", "app", "secret"))
+    user = admin.create_additional_client("user", password_login("PLAIN", "app", "secret"))
     kept, gone = [await user.request(ApiKey.CREATE_DELEGATION_TOKEN, create) for _ in range(2)]
     await user.request(
         ApiKey.RENEW_DELEGATION_TOKEN, {"hmac": kept.hmac, "renew_period": 10**7}
@@ -171,10 +171,10 @@ async def delegation_tokens(admin: Admin) -> None:
         response = await user.request(ApiKey.DESCRIBE_DELEGATION_TOKEN, shape)
         return {token.token_id for token in response.tokens} & {kept.token_id, gone.token_id}
 
-    admin.expect_at_end("the tokens", describe_token_ids, {kept.token_id})
+    admin.expect_value_at_end_of_trial("the tokens", describe_token_ids, {kept.token_id})
 
 
-async def permissions(admin: Admin) -> None:
+async def deny_and_allow_access_with_acls(admin: Admin) -> None:
     """Deny all access to a topic, a group and a transactional id, and then allow the last one."""
     partition = await admin.create_topic()
     kinds = (ResourceType.TOPIC, ResourceType.GROUP, ResourceType.TRANSACTIONAL_ID)
@@ -223,7 +223,7 @@ async def permissions(admin: Admin) -> None:
         response = await admin.request(ApiKey.DESCRIBE_ACLS, shape)
         return sorted(resource.resource_type for resource in response.resources)
 
-    admin.expect_at_end(
+    admin.expect_value_at_end_of_trial(
         "the types of the denied resources", denied_resource_types, list(kinds[:-1])
     )
 
@@ -288,12 +288,12 @@ def _requests_needing_group_acl(name: str) -> list[tuple[ApiKey, Shape, int]]:
     ]
 
 
-CLUSTER_SCENARIOS = (
-    described_cluster,
-    client_metrics,
-    quotas,
-    scram_users,
-    delegation_tokens,
-    permissions,
-)
-"""Every scenario of this file, in a fixed order."""
+CLUSTER_SCENARIOS = {
+    "described_cluster": describe_cluster_quorum_and_configs,
+    "client_metrics": subscribe_and_push_client_metrics,
+    "quotas": set_and_exceed_client_quotas,
+    "scram_users": create_and_delete_scram_credentials,
+    "delegation_tokens": renew_and_expire_delegation_tokens,
+    "permissions": deny_and_allow_access_with_acls,
+}
+"""Every scenario of this file by its id, in a fixed order."""

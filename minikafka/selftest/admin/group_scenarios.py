@@ -139,12 +139,14 @@ async def delete_group(admin: Admin) -> None:
     """Delete the scenario's group, which has no members."""
     await admin.request(ApiKey.DELETE_GROUPS, {"groups_names": [admin.name]}, admin.group)
 
-    async def is_listed() -> bool:
+    async def is_group_listed() -> bool:
         response = await admin.request(ApiKey.LIST_GROUPS, {}, admin.group)
         return any(group.group_id == admin.name for group in response.groups)
 
-    admin.expect_at_end("the deleted group is listed", is_listed, False)
-    admin.expect_at_end("its offsets", partial(_fetch_committed_offsets, admin), {})
+    admin.expect_value_at_end_of_trial("the deleted group is listed", is_group_listed, False)
+    admin.expect_value_at_end_of_trial(
+        "its offsets", partial(_fetch_committed_offsets, admin), {}
+    )
 
 
 async def _commit_offsets(
@@ -176,7 +178,7 @@ async def _fetch_committed_offsets(admin: Admin) -> dict[TopicId, int]:
     }
 
 
-async def deleted_offsets(admin: Admin) -> None:
+async def commit_and_delete_offsets(admin: Admin) -> None:
     """Commit offsets without a member, and delete some: by request, or with their topic."""
     own = (await admin.create_topic()).topic
     await _commit_offsets(admin, [_ORDERS, _EVENTS, own], {})
@@ -187,7 +189,7 @@ async def deleted_offsets(admin: Admin) -> None:
         await admin.request(
             ApiKey.OFFSET_DELETE, {"group_id": admin.name, "topics": topics}, admin.group
         )
-        admin.expect_at_end(
+        admin.expect_value_at_end_of_trial(
             "the offsets",
             partial(_fetch_committed_offsets, admin),
             {admin.topic_id(_ORDERS): 7},
@@ -198,7 +200,7 @@ async def deleted_offsets(admin: Admin) -> None:
     await admin.request(ApiKey.DELETE_TOPICS, shape)
 
 
-async def static_members(admin: Admin) -> None:
+async def rejoin_and_remove_static_member(admin: Admin) -> None:
     """Join a classic group twice with one instance id, and remove the member."""
     first, second = (_ClassicMember(admin, "instance") for _ in range(2))
     await first.join(_EVENTS, syncs=False)  # the next join changes the subscription (G16)
@@ -216,7 +218,7 @@ async def static_members(admin: Admin) -> None:
     await delete_group(admin)
 
 
-async def migration(admin: Admin) -> None:
+async def upgrade_and_downgrade_group_protocol(admin: Admin) -> None:
     """Upgrade a classic group with a member of the consumer protocol, and downgrade it again."""
     classic = _ClassicMember(admin, admin.draws.choice((None, "instance")))
     key = ApiKey.CONSUMER_GROUP_HEARTBEAT
@@ -241,7 +243,7 @@ async def migration(admin: Admin) -> None:
     await delete_group(admin)
 
 
-async def subscriptions(admin: Admin) -> None:
+async def subscribe_by_regex(admin: Admin) -> None:
     """Subscribe by a regular expression, beside a static member with other topics."""
     key = ApiKey.CONSUMER_GROUP_HEARTBEAT
     draws = admin.draws
@@ -277,7 +279,7 @@ async def subscriptions(admin: Admin) -> None:
     await delete_group(admin)
 
 
-async def streams_application(admin: Admin) -> None:
+async def start_and_shut_down_streams_application(admin: Admin) -> None:
     """Start an application that joins two topics, shut it down, and delete its group."""
     left, right = [
         (await admin.create_topic(suffix, 2)).topic for suffix in ("-left", "-right")
@@ -327,11 +329,11 @@ async def streams_application(admin: Admin) -> None:
     await delete_group(admin)
 
 
-GROUP_SCENARIOS = (
-    deleted_offsets,
-    static_members,
-    migration,
-    subscriptions,
-    streams_application,
-)
-"""Every scenario of this file, in a fixed order."""
+GROUP_SCENARIOS = {
+    "deleted_offsets": commit_and_delete_offsets,
+    "static_members": rejoin_and_remove_static_member,
+    "migration": upgrade_and_downgrade_group_protocol,
+    "subscriptions": subscribe_by_regex,
+    "streams_application": start_and_shut_down_streams_application,
+}
+"""Every scenario of this file by its id, in a fixed order."""

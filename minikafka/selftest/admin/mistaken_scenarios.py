@@ -27,7 +27,7 @@ _JOIN: Shape = {
 _ORDERS = [{"name": "orders", "partitions": [{"partition_index": 0}]}]
 
 
-async def absent_things(admin: Admin) -> None:
+async def request_nonexistent_resources(admin: Admin) -> None:
     """Use a group, a topic and a transactional id that do not exist."""
     name = admin.name
     group = {"group_id": admin.name}
@@ -89,7 +89,7 @@ async def absent_things(admin: Admin) -> None:
     await admin.request(ApiKey.DESCRIBE_CONFIGS, {"resources": [settings]})
 
 
-async def foreign_group(admin: Admin) -> None:
+async def send_invalid_requests_to_consumer_group(admin: Admin) -> None:
     """Use a consumer group as one of another kind, with wrong epochs, or while it has members."""
     key = ApiKey.CONSUMER_GROUP_HEARTBEAT
     group = {"group_id": admin.name}
@@ -131,7 +131,7 @@ async def foreign_group(admin: Admin) -> None:
     await delete_group(admin)
 
 
-async def forbidden_writes(admin: Admin) -> None:
+async def attempt_forbidden_writes(admin: Admin) -> None:
     """Write where no client may, write too much, and delete records of a compacted topic."""
     config = {"cleanup.policy": "compact", "internal.segment.bytes": 200}
     partition = await admin.create_topic(config=config)
@@ -153,5 +153,9 @@ async def forbidden_writes(admin: Admin) -> None:
     )
 
 
-MISTAKEN_SCENARIOS = (absent_things, foreign_group, forbidden_writes)
-"""Every scenario of this file, in a fixed order."""
+MISTAKEN_SCENARIOS = {
+    "absent_things": request_nonexistent_resources,
+    "foreign_group": send_invalid_requests_to_consumer_group,
+    "forbidden_writes": attempt_forbidden_writes,
+}
+"""Every scenario of this file by its id, in a fixed order."""

@@ -33,7 +33,7 @@ async def _join_share_group(admin: Admin, name: str, *topics: str) -> HeartbeatM
     return member
 
 
-async def dead_letters(admin: Admin) -> None:
+async def move_records_to_dead_letter_queue(admin: Admin) -> None:
     """Read committed records in small lots; reject some, and release others too often."""
     partition = await admin.create_topic()
     draws = admin.draws
@@ -44,10 +44,10 @@ async def dead_letters(admin: Admin) -> None:
         "errors.deadletterqueue.topic.name": f"dlq.{admin.name}",
         "errors.deadletterqueue.copy.record.enable": "true",
     }
-    await admin.configure(GROUP_RESOURCE, admin.name, config)
+    await admin.alter_configs(GROUP_RESOURCE, admin.name, config)
     await admin.wait_for_metadata_propagation()
     producer = ScenarioProducer(admin, partition)
-    await producer.initialize()
+    await producer.init_producer_id()
     _, hidden, _ = [
         await producer.write_transaction(_KEYS, b"v", committed=commits)
         for commits in (True, False, True)
@@ -87,7 +87,7 @@ async def dead_letters(admin: Admin) -> None:
     await delete_group(admin)
 
 
-async def share_offsets(admin: Admin) -> None:
+async def alter_and_delete_share_offsets(admin: Admin) -> None:
     """Let members with different topics leave, then set one start offset, and delete another."""
     kept, gone = [await admin.create_topic(suffix, 2) for suffix in ("-kept", "-gone")]
     await produce(admin, kept, build_keyed_batch(admin, _KEYS, b"v"))
@@ -121,13 +121,15 @@ async def share_offsets(admin: Admin) -> None:
             if not partition.partition_index
         }
 
-    admin.expect_at_end("the start offsets", describe_start_offsets, {kept: 2})
+    admin.expect_value_at_end_of_trial("the start offsets", describe_start_offsets, {kept: 2})
 
 
-async def deleted_under_a_member(admin: Admin) -> None:
+async def delete_records_acquired_by_member(admin: Admin) -> None:
     """Acquire records of which an administrator deletes some; renew, and acknowledge too much."""
     partition = await admin.create_topic()
-    await admin.configure(GROUP_RESOURCE, admin.name, {"share.auto.offset.reset": "earliest"})
+    await admin.alter_configs(
+        GROUP_RESOURCE, admin.name, {"share.auto.offset.reset": "earliest"}
+    )
     await admin.wait_for_metadata_propagation()
     for _ in range(2):
         await produce(admin, partition, build_keyed_batch(admin, _KEYS, b"v"))
@@ -179,5 +181,9 @@ async def deleted_under_a_member(admin: Admin) -> None:
     await member.heartbeat(member_epoch=-1)
 
 
-SHARE_SCENARIOS = (dead_letters, deleted_under_a_member, share_offsets)
-"""Every scenario of this file, in a fixed order."""
+SHARE_SCENARIOS = {
+    "dead_letters": move_records_to_dead_letter_queue,
+    "deleted_under_a_member": delete_records_acquired_by_member,
+    "share_offsets": alter_and_delete_share_offsets,
+}
+"""Every scenario of this file by its id, in a fixed order."""

@@ -19,17 +19,17 @@ from minikafka.selftest.admin.admin_client import (
     build_fetch_request,
     build_keyed_batch,
     build_produce_request,
-    error_codes,
+    fetch_all_records,
+    find_nested_error_codes,
     list_offset,
     produce,
-    read_all,
 )
 
 _KEYS = (b"a", b"b", b"c")
 _SMALL = {"internal.segment.bytes": 400}
 
 
-async def grown_topic(admin: Admin) -> None:
+async def add_partitions_and_replace_configs(admin: Admin) -> None:
     """Add partitions to a topic, and replace its configs."""
     name = (await admin.create_topic(config={"retention.bytes": 10**6})).topic
     assignments = admin.draws.choice((None, [{"broker_ids": [3, 1, 2]}]))
@@ -49,7 +49,7 @@ async def grown_topic(admin: Admin) -> None:
                 return indexes
             cursor = {"topic_name": name, "partition_index": page.next_cursor.partition_index}
 
-    admin.expect_at_end("the topic has two partitions", list_partitions, [0, 1])
+    admin.expect_value_at_end_of_trial("the topic has two partitions", list_partitions, [0, 1])
     resource = {"resource_type": TOPIC_RESOURCE, "resource_name": name}
     configs = [{"name": "flush.messages", "value": "1"}]
     await admin.request(ApiKey.ALTER_CONFIGS, {"resources": [resource | {"configs": configs}]})
@@ -60,13 +60,13 @@ async def grown_topic(admin: Admin) -> None:
         [result] = (await admin.request(ApiKey.DESCRIBE_CONFIGS, shape)).results
         return {config.name: config.value for config in result.configs}
 
-    admin.expect_at_end(
+    admin.expect_value_at_end_of_trial(
         "its configs", describe_configs, {"flush.messages": "1", "retention.bytes": "-1"}
     )
     await produce(admin, TopicPartition(name, 1), build_keyed_batch(admin, _KEYS, b"v"))
 
 
-async def deleted_topic(admin: Admin) -> None:
+async def auto_create_and_delete_topic(admin: Admin) -> None:
     """Let a Metadata request create a topic, and delete the topic by name or by id."""
     name = admin.name
     partition = TopicPartition(admin.name, 0)
@@ -88,13 +88,13 @@ async def deleted_topic(admin: Admin) -> None:
         response = await admin.request(ApiKey.METADATA, {"topics": None}, None, 1)
         return any(topic.name == name for topic in response.topics)
 
-    admin.expect_at_end("the deleted topic exists", topic_exists, False)
+    admin.expect_value_at_end_of_trial("the deleted topic exists", topic_exists, False)
     await admin.wait_for_metadata_propagation()
     await admin.expect_error(ErrorCode.UNKNOWN_TOPIC_ID, ApiKey.FETCH, old, None, 13)
     await admin.expect_error(ErrorCode.UNKNOWN_TOPIC_ID, ApiKey.DELETE_TOPICS, by_id, None, 6)
 
 
-async def deleted_records(admin: Admin) -> None:
+async def delete_records_up_to_mid_batch(admin: Admin) -> None:
     """Move the log start offset into a batch."""
     partition = await admin.create_topic(config=_SMALL)
     for _ in range(4):
@@ -111,7 +111,7 @@ async def deleted_records(admin: Admin) -> None:
     await admin.request(ApiKey.DELETE_RECORDS, build_delete_records_request(start), partition)
     # As in Kafka, the leader does not wait for a replica that is fenced.
     if before == admin.image.partition(partition) and before and len(before.isr) == 3:
-        admin.expect_at_end(
+        admin.expect_value_at_end_of_trial(
             "the log start offset", partial(list_offset, admin, partition, -2), start
         )
     out_of_range = ErrorCode.OFFSET_OUT_OF_RANGE
@@ -120,7 +120,7 @@ async def deleted_records(admin: Admin) -> None:
     )
 
 
-async def formats(admin: Admin) -> None:
+async def produce_with_every_codec_and_find_by_timestamp(admin: Admin) -> None:
     """Write with every codec, and find records by their time."""
     config = {
         **_SMALL,
@@ -134,7 +134,7 @@ async def formats(admin: Admin) -> None:
         written[await produce(admin, partition, batch)] = codec.name.encode()
 
     async def read_values() -> dict[int, bytes | None]:
-        records = await read_all(admin, partition)
+        records = await fetch_all_records(admin, partition)
         times = [record.timestamp_ms for record in records.values()]
         for asked in (admin.draws.choice(times), -3):
             least = max(times) if asked < 0 else asked
@@ -145,10 +145,10 @@ async def formats(admin: Admin) -> None:
         admin.check_equal("the tiered offset", await list_offset(admin, partition, -5), -1)
         return {at: records[at].value for at in written if at in records}
 
-    admin.expect_at_end("the acknowledged records", read_values, written)
+    admin.expect_value_at_end_of_trial("the acknowledged records", read_values, written)
 
 
-async def waiting_fetch(admin: Admin) -> None:
+async def fetch_with_unmet_min_bytes(admin: Admin) -> None:
     """Fetch in a session, with a minimum that the records do not reach."""
     partition = await admin.create_topic()
     await produce(admin, partition, build_keyed_batch(admin, _KEYS, b"v"))
@@ -158,7 +158,9 @@ async def waiting_fetch(admin: Admin) -> None:
     )
     sent_s = admin.simulation.now
     response = await admin.request(ApiKey.FETCH, request, leader, (13, 13))
-    admin.check_timeout_elapsed("a fetch below its minimum ended", sent_s, request.max_wait_ms)
+    admin.check_timeout_was_not_early(
+        "a fetch below its minimum ended", sent_s, request.max_wait_ms
+    )
     [topic] = request.topics
     request.session_id = response.session_id
     request.session_epoch = 1
@@ -174,7 +176,7 @@ async def waiting_fetch(admin: Admin) -> None:
     await admin.request(ApiKey.OFFSET_FOR_LEADER_EPOCH, shape, partition)
 
 
-async def fault_rules(admin: Admin) -> None:
+async def produce_under_injected_request_faults(admin: Admin) -> None:
     """Write under fault rules, which state whether a request takes effect."""
     partition = await admin.create_topic(partitions=2)
     await produce(admin, partition, build_keyed_batch(admin, [b"first"], b"v"))
@@ -201,7 +203,11 @@ async def fault_rules(admin: Admin) -> None:
             if fault_rule.hold:
                 admin.simulation.loop.call_later(0.5, fault.remove)
             try:
-                if not any(error_codes(await connection.request(ApiKey.PRODUCE, 13, request))):
+                if not any(
+                    find_nested_error_codes(
+                        await connection.request(ApiKey.PRODUCE, 13, request)
+                    )
+                ):
                     confirmed.add(key)
             except ConnectionLost:
                 if not (fault_rule.drop and fault.fired):
@@ -221,13 +227,17 @@ async def fault_rules(admin: Admin) -> None:
         await admin.request(ApiKey.METADATA, {"topics": [{"name": partition.topic}]})
 
     async def read_keys() -> set[bytes | None]:
-        stored_keys = {record.key for record in (await read_all(admin, partition)).values()}
+        stored_keys = {
+            record.key for record in (await fetch_all_records(admin, partition)).values()
+        }
         return stored_keys & {*confirmed, b"refused", b"dropped"}
 
-    admin.expect_at_end("the records that were written under fault rules", read_keys, confirmed)
+    admin.expect_value_at_end_of_trial(
+        "the records that were written under fault rules", read_keys, confirmed
+    )
 
 
-async def throttled_move(admin: Admin) -> None:
+async def reassign_replica_under_throttle(admin: Admin) -> None:
     """Remove a replica and add it again under a replication quota, then elect it."""
     throttled = {
         f"{side}.replication.throttled.replicas": "*" for side in ("leader", "follower")
@@ -236,8 +246,8 @@ async def throttled_move(admin: Admin) -> None:
     rates = {f"{side}.replication.throttled.rate": 500 for side in ("leader", "follower")}
     for _ in range(3):
         await produce(admin, partition, build_keyed_batch(admin, _KEYS, b"v" * 200))
-    await admin.configure(BROKER_RESOURCE, "", rates)
-    await admin.configure(TOPIC_RESOURCE, partition.topic, throttled)
+    await admin.alter_configs(BROKER_RESOURCE, "", rates)
+    await admin.alter_configs(TOPIC_RESOURCE, partition.topic, throttled)
     topics = [{"name": partition.topic, "partition_indexes": [0]}]
     for replicas in ([1, 2], [3, 1, 2]):
         part = {"partition_index": 0, "replicas": replicas}
@@ -260,13 +270,13 @@ async def throttled_move(admin: Admin) -> None:
     await admin.request(ApiKey.ALTER_REPLICA_LOG_DIRS, {"dirs": [move]}, partition)
 
 
-TOPIC_SCENARIOS = (
-    grown_topic,
-    deleted_topic,
-    deleted_records,
-    formats,
-    waiting_fetch,
-    fault_rules,
-    throttled_move,
-)
-"""Every scenario of this file, in a fixed order."""
+TOPIC_SCENARIOS = {
+    "grown_topic": add_partitions_and_replace_configs,
+    "deleted_topic": auto_create_and_delete_topic,
+    "deleted_records": delete_records_up_to_mid_batch,
+    "formats": produce_with_every_codec_and_find_by_timestamp,
+    "waiting_fetch": fetch_with_unmet_min_bytes,
+    "fault_rules": produce_under_injected_request_faults,
+    "throttled_move": reassign_replica_under_throttle,
+}
+"""Every scenario of this file by its id, in a fixed order."""

@@ -13,7 +13,7 @@ from minikafka.selftest.admin.admin_client import (
     Coordinator,
     build_keyed_batch,
     build_produce_request,
-    read_all,
+    fetch_all_records,
 )
 
 _TIMEOUT_MS = 4_000
@@ -39,7 +39,7 @@ class ScenarioProducer:
         }
         self._sequence = 0
 
-    async def initialize(self) -> None:
+    async def init_producer_id(self) -> None:
         """Get a producer id, or the next epoch of the present one (KIP-360)."""
         shape = self.identity | {"transaction_timeout": _TIMEOUT_MS}
         response = await self._admin.request(
@@ -84,7 +84,9 @@ class ScenarioProducer:
             await admin.request(ApiKey.END_TXN, shape, self.coordinator, (0, 4))
         except KafkaError as error:
             if error.code in _ABORTED and not admin.simulation.invariants.model.may_have_lost:
-                admin.check_timeout_elapsed("a transaction was aborted", begun_s, _TIMEOUT_MS)
+                admin.check_timeout_was_not_early(
+                    "a transaction was aborted", begun_s, _TIMEOUT_MS
+                )
             raise
         return int(written.topics[0].partitions[0].base_offset)
 
@@ -124,16 +126,16 @@ class ScenarioProducer:
         )
 
 
-async def long_transactions(admin: Admin) -> None:
+async def run_consecutive_slow_transactions(admin: Admin) -> None:
     """Run transactions that exceed their timeout only together."""
     producer = ScenarioProducer(admin, await admin.create_topic())
-    await producer.initialize()
+    await producer.init_producer_id()
     for _ in range(3):
         await producer.write_transaction([b"k"], b"v", committed=True, open_s=1.5)
-    await producer.initialize()
+    await producer.init_producer_id()
 
 
-async def compacted_transactions(admin: Admin) -> None:
+async def commit_and_abort_during_compaction(admin: Admin) -> None:
     """Commit and abort values of some keys, while the brokers compact their topic."""
     config = {
         "cleanup.policy": "compact",
@@ -142,7 +144,7 @@ async def compacted_transactions(admin: Admin) -> None:
     }
     partition = await admin.create_topic(config=config)
     producer = ScenarioProducer(admin, partition)
-    await producer.initialize()
+    await producer.init_producer_id()
     newest: dict[bytes | None, bytes | None] = {}
     for number in range(6):
         keys = admin.draws.sample([b"a", b"b", b"c", b"d"], 2)
@@ -153,11 +155,15 @@ async def compacted_transactions(admin: Admin) -> None:
 
     async def read_values() -> dict[bytes | None, bytes | None]:
         return {
-            record.key: record.value for record in (await read_all(admin, partition)).values()
+            record.key: record.value
+            for record in (await fetch_all_records(admin, partition)).values()
         }
 
-    admin.expect_at_end("the committed values", read_values, newest)
+    admin.expect_value_at_end_of_trial("the committed values", read_values, newest)
 
 
-TRANSACTION_SCENARIOS = (long_transactions, compacted_transactions)
-"""Every scenario of this file, in a fixed order."""
+TRANSACTION_SCENARIOS = {
+    "long_transactions": run_consecutive_slow_transactions,
+    "compacted_transactions": commit_and_abort_during_compaction,
+}
+"""Every scenario of this file by its id, in a fixed order."""

@@ -31,7 +31,7 @@ __all__ = [
     "copied_log",
     "damage_after_all_stop",
     "deleted_files",
-    "is_topic_log",
+    "is_topic_log_file",
     "killed_repair",
     "missing_segment",
     "old_backup",
@@ -72,7 +72,7 @@ async def damage_after_all_stop(simulation: Simulation, draws: Random) -> None:
 
 async def changed_index(simulation: Simulation, draws: Random) -> None:
     """Shut a broker down cleanly, and flip one bit of a file that it can build again."""
-    await _change_disk_while_stopped(simulation, draws, _flip_bit_in_derived_file)
+    await _change_disk_while_stopped(simulation, draws, _flip_bit_in_rebuildable_file)
 
 
 async def copied_log(simulation: Simulation, draws: Random) -> None:
@@ -99,10 +99,10 @@ async def old_backup(simulation: Simulation, draws: Random) -> None:
     last = draws.choice(simulation.brokers)
     backup = dict[str, bytes]()
 
-    def back_up(_: Simulation, broker: BrokerHost, __: Random) -> None:
+    def back_up_logs(_: Simulation, broker: BrokerHost, __: Random) -> None:
         backup.update((name, broker.disk.content(name)) for name in broker.disk.list(""))
 
-    await _change_disk_while_stopped(simulation, draws, back_up, last=last)
+    await _change_disk_while_stopped(simulation, draws, back_up_logs, last=last)
     if backup:
         restore = partial(
             draws.choice((_restore_all_logs, _restore_all_logs, _restore_one_log)), backup
@@ -227,7 +227,7 @@ def _random_log_directories(broker: BrokerHost, draws: Random, count: int) -> li
     return draws.sample(logs, count) if len(logs) >= count else []
 
 
-def _flip_bit_in_derived_file(
+def _flip_bit_in_rebuildable_file(
     simulation: Simulation, broker: BrokerHost, draws: Random
 ) -> None:
     disk = broker.disk
@@ -243,7 +243,7 @@ def _flip_bit_in_derived_file(
 
 def _copy_log_files(simulation: Simulation, broker: BrokerHost, draws: Random) -> None:
     disk = broker.disk
-    logs = [name.rpartition("/")[0] for name in disk.list("") if is_topic_log(name)]
+    logs = [name.rpartition("/")[0] for name in disk.list("") if is_topic_log_file(name)]
     if not logs:
         return
     log = draws.choice(logs)
@@ -267,7 +267,7 @@ def _random_log_file(broker: BrokerHost, draws: Random) -> str | None:
     return draws.choice(names) if names else None
 
 
-def is_topic_log(name: str) -> bool:
+def is_topic_log_file(name: str) -> bool:
     """Return True for a file with records of a topic."""
     return name.endswith(".log") and not name.startswith("__") and is_partition_log_file(name)
 

@@ -15,7 +15,11 @@ from minikafka.broker.coordinators.group_registry import OFFSETS_TOPIC
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.wire.shapes import Shape, build_request
 from minikafka.core.wire.versions import ApiKey
-from minikafka.selftest.faults.steps import partitions, restart_if_down, wait_at_most
+from minikafka.selftest.faults.steps import (
+    partitions_in_latest_metadata,
+    restart_if_down,
+    wait_at_most,
+)
 from minikafka.sim.chaos import crash_for_a_while, pick_broker_to_take_down
 
 if TYPE_CHECKING:
@@ -27,7 +31,6 @@ if TYPE_CHECKING:
 __all__ = [
     "GROUP_KINDS",
     "MEMBER_HOST",
-    "ask_coordinator",
     "coordinator_cut",
     "coordinator_kill",
     "coordinator_pause",
@@ -38,6 +41,7 @@ __all__ = [
     "mute_leader",
     "pick_running_host",
     "pick_stoppable_leader",
+    "send_to_group_coordinator",
 ]
 
 
@@ -71,7 +75,9 @@ def pick_stoppable_leader(
     simulation: Simulation, draws: Random, topic_name: str
 ) -> BrokerHost | None:
     """Return a random leader of a topic's partitions that may be stopped, or None."""
-    leaders = [partition.leader for partition in partitions(simulation, topic_name)]
+    leaders = [
+        partition.leader for partition in partitions_in_latest_metadata(simulation, topic_name)
+    ]
     return pick_broker_to_take_down(simulation, draws, leaders)
 
 
@@ -125,13 +131,17 @@ async def isolate_until_leadership_lost(
     others = [other.host.name for other in simulation.brokers if other is not broker]
     simulation.network.partition(broker.host, others)
     await wait_at_most(
-        simulation, draws.uniform(1, 12), lambda: _is_deposed(simulation, broker, topic)
+        simulation,
+        draws.uniform(1, 12),
+        lambda: _has_lost_all_leaderships(simulation, broker, topic),
     )
     simulation.network.reconnect(broker.host, others)
 
 
-def _is_deposed(simulation: Simulation, broker: BrokerHost, topic: str) -> bool:
-    leaders = [partition.leader for partition in partitions(simulation, topic)]
+def _has_lost_all_leaderships(simulation: Simulation, broker: BrokerHost, topic: str) -> bool:
+    leaders = [
+        partition.leader for partition in partitions_in_latest_metadata(simulation, topic)
+    ]
     return bool(leaders) and broker.id not in leaders
 
 
@@ -196,7 +206,7 @@ async def _heartbeat_without_syncing(
             key = ApiKey.HEARTBEAT
             version = 3
             shape["generation_id"] = generation_id
-        response = await ask_coordinator(simulation, "g0", key, version, shape)
+        response = await send_to_group_coordinator(simulation, "g0", key, version, shape)
         code = ErrorCode(response.error_code)
         if joining and code in (ErrorCode.NONE, ErrorCode.MEMBER_ID_REQUIRED):
             member_id = response.member_id
@@ -211,7 +221,7 @@ async def _heartbeat_without_syncing(
             await asyncio.sleep(1.0)
 
 
-async def ask_coordinator(
+async def send_to_group_coordinator(
     simulation: Simulation, group: str, key: ApiKey, version: int, shape: Shape
 ) -> Any:
     """Send a request to the coordinator of a group until one responds."""

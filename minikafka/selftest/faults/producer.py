@@ -33,7 +33,7 @@ BRIEF = {"retention.ms": 2_000, "segment.ms": 500}
 
 
 @dataclass
-class _Sent:
+class _SentBatch:
     """One batch. `offset` is set when the batch is acknowledged."""
 
     epoch: int
@@ -54,9 +54,9 @@ class _PipelinedProducer:
         self._epoch = identity.producer_epoch
         self._draws = draws
         self._next = 0
-        self._done: list[_Sent] = []
+        self._done: list[_SentBatch] = []
 
-    async def send_round(self) -> None:
+    async def send_batches_until_acknowledged(self) -> None:
         """Send some batches, and retry until all are acknowledged.
 
         Raises:
@@ -79,18 +79,18 @@ class _PipelinedProducer:
             self._epoch = self._epoch + 1
             self._next = 0
 
-    def _next_batch(self) -> _Sent:
+    def _next_batch(self) -> _SentBatch:
         count = self._draws.randint(1, 3)
         now_timestamp_ms = self._loop.wall_ms()
         values = [b"%d-%d" % (self._producer_id, self._next + at) for at in range(count)]
         records = tuple(
             Record(PIPELINED, 0, -1, now_timestamp_ms, None, value) for value in values
         )
-        sent = _Sent(self._epoch, self._next, records)
+        sent = _SentBatch(self._epoch, self._next, records)
         self._next += count
         return sent
 
-    async def _send_all(self, batches: list[_Sent]) -> None:
+    async def _send_all(self, batches: list[_SentBatch]) -> None:
         """Send batches concurrently and in order. Drop some requests and some responses."""
         loop = asyncio.get_running_loop()
         on_the_way = [
@@ -106,7 +106,7 @@ class _PipelinedProducer:
             if self._draws.random() >= _LOST:
                 sent.offset = offset
 
-    async def _send_batch(self, sent: _Sent) -> int:
+    async def _send_batch(self, sent: _SentBatch) -> int:
         async with asyncio.timeout(_ANSWER_S):
             result = await self._client.produce(
                 PIPELINED,
@@ -133,7 +133,7 @@ async def pipelined_producer(simulation: Simulation, draws: Random) -> None:
             simulation, client, await client.init_producer_id(), draws
         )
         for _ in range(draws.randint(3, 8)):
-            await pipeline.send_round()
+            await pipeline.send_batches_until_acknowledged()
     except (KafkaError, TimeoutError):
         return
 

@@ -17,8 +17,12 @@ from minikafka.core.base.errors import KafkaError
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.transactions.metadata import V2
 from minikafka.core.wire.versions import ApiKey
-from minikafka.selftest.faults.replication import find_controller_host, is_fenced, leads
-from minikafka.selftest.faults.steps import all_running, wait_at_most
+from minikafka.selftest.faults.replication import (
+    find_controller_host,
+    is_fenced,
+    leads_any_partition,
+)
+from minikafka.selftest.faults.steps import are_all_brokers_running, wait_at_most
 
 if TYPE_CHECKING:
     from minikafka.sim.rules.invariants import Answer
@@ -42,7 +46,7 @@ _WITHIN_S = 20.0
 
 async def fenced_follower(simulation: Simulation, draws: Random) -> None:
     """Cut a follower off from the controller only, until its leader has applied the fencing."""
-    target = _claim_fault_target(simulation, draws, "fenced_follower")
+    target = _choose_target_and_block_other_faults(simulation, draws, "fenced_follower")
     if target is None:
         return
     follower = target[2]
@@ -61,7 +65,7 @@ async def fenced_follower(simulation: Simulation, draws: Random) -> None:
 
 async def late_leader(simulation: Simulation, draws: Random) -> None:
     """Delay the metadata of a leader while one of its followers is fenced and fetches again."""
-    target = _claim_fault_target(simulation, draws, "late_leader")
+    target = _choose_target_and_block_other_faults(simulation, draws, "late_leader")
     if target is None:
         return
     _, leader, follower, controller = target
@@ -91,7 +95,7 @@ async def late_leader(simulation: Simulation, draws: Random) -> None:
 
 async def late_wish(simulation: Simulation, draws: Random) -> None:
     """Delay a leader's request to add a follower to the ISR until that broker has restarted."""
-    target = _claim_fault_target(simulation, draws, "late_wish")
+    target = _choose_target_and_block_other_faults(simulation, draws, "late_wish")
     if target is None:
         return
     name, leader, follower, controller = target
@@ -126,7 +130,7 @@ async def late_wish(simulation: Simulation, draws: Random) -> None:
 
 async def returned_replica(simulation: Simulation, draws: Random) -> None:
     """Reassign a replica away from a follower and back, while the follower cannot fetch."""
-    target = _claim_fault_target(simulation, draws, "returned_replica")
+    target = _choose_target_and_block_other_faults(simulation, draws, "returned_replica")
     if target is None:
         return
     name, leader, follower, _ = target
@@ -161,7 +165,7 @@ async def late_answer(simulation: Simulation, draws: Random) -> None:
     The leader truncates the batches that only it had, but the delayed responses still have
     them.
     """
-    target = _claim_fault_target(simulation, draws, "late_answer")
+    target = _choose_target_and_block_other_faults(simulation, draws, "late_answer")
     if target is None:
         return
     _, leader, follower, _ = target
@@ -177,7 +181,9 @@ async def late_answer(simulation: Simulation, draws: Random) -> None:
         network.partition(leader.host, others)
         await wait_at_most(simulation, _WITHIN_S, lambda: is_fenced(simulation, leader))
         network.reconnect(leader.host, others)
-        await wait_at_most(simulation, _WITHIN_S, lambda: leads(simulation, leader))
+        await wait_at_most(
+            simulation, _WITHIN_S, lambda: leads_any_partition(simulation, leader)
+        )
         await asyncio.sleep(slowest / 2)
     finally:
         simulation.alone.clear()
@@ -187,7 +193,7 @@ async def late_answer(simulation: Simulation, draws: Random) -> None:
 
 async def unclean_topic(simulation: Simulation, draws: Random) -> None:
     """Create a topic that permits unclean elections, and make it lose committed records."""
-    if simulation.alone or not all_running(simulation):
+    if simulation.alone or not are_all_brokers_running(simulation):
         return
     simulation.alone["unclean_topic"] = None
     cluster = simulation.cluster
@@ -283,13 +289,15 @@ FaultTarget = tuple[TopicPartition, "BrokerHost", "BrokerHost", "BrokerHost"]
 """A partition, its leader, one of its followers, and the controller on a third broker."""
 
 
-def _claim_fault_target(simulation: Simulation, draws: Random, name: str) -> FaultTarget | None:
+def _choose_target_and_block_other_faults(
+    simulation: Simulation, draws: Random, name: str
+) -> FaultTarget | None:
     """Choose the target of a fault, and block other exclusive faults.
 
     Return None if a broker is not running, another exclusive fault is active, or no target
     fits.
     """
-    if simulation.alone or not all_running(simulation):
+    if simulation.alone or not are_all_brokers_running(simulation):
         return None
     targets = list(_candidate_targets(simulation))
     if not targets:

@@ -18,7 +18,7 @@ from minikafka.core.base.ids import TopicPartition
 from minikafka.core.transactions.metadata import V2
 from minikafka.core.wire.shapes import build_request
 from minikafka.core.wire.versions import ApiKey
-from minikafka.selftest.faults.steps import exclusive
+from minikafka.selftest.faults.steps import run_as_exclusive_fault
 from minikafka.sim.clients.own_producer import OwnProducer
 
 if TYPE_CHECKING:
@@ -39,7 +39,7 @@ async def awkward_producer(simulation: Simulation, draws: Random) -> None:
         return
     image = simulation.invariants.model.image
     interference = suppress(KafkaError, ConnectionLost, TimeoutError)  # by another fault
-    with exclusive(simulation, "awkward_producer"), interference:
+    with run_as_exclusive_fault(simulation, "awkward_producer"), interference:
         if image is not None and _TOPIC not in image.topics:
             await simulation.cluster.create_topic(_TOPIC, partitions=2, config=_CONFIG)
         # Run the producer on a host that stays up. The task of a fault has no host.

@@ -16,15 +16,15 @@ from minikafka.core.base.ids import short_id
 from minikafka.core.wire.versions import ApiKey
 from minikafka.selftest.faults.group import (
     MEMBER_HOST,
-    ask_coordinator,
     member_hosts,
     pick_running_host,
+    send_to_group_coordinator,
 )
 from minikafka.selftest.faults.steps import (
-    all_running,
-    exclusive,
-    partitions,
+    are_all_brokers_running,
+    partitions_in_latest_metadata,
     restart_if_down,
+    run_as_exclusive_fault,
     wait_at_most,
 )
 
@@ -43,11 +43,11 @@ async def refused_removal(simulation: Simulation, draws: Random) -> None:
 
     This needs `min.insync.replicas` of all three replicas.
     """
-    follower = _find_offsets_follower(simulation)
+    follower = _find_offsets_topic_follower(simulation)
     host = pick_running_host(simulation, draws, MEMBER_HOST)
     if follower is None or host is None or simulation.alone:
         return
-    with exclusive(simulation, "refused_removal"):
+    with run_as_exclusive_fault(simulation, "refused_removal"):
         follower.crash()
         host.crash()
         try:
@@ -58,9 +58,13 @@ async def refused_removal(simulation: Simulation, draws: Random) -> None:
             restart_if_down(host)
 
 
-def _find_offsets_follower(simulation: Simulation) -> BrokerHost | None:
+def _find_offsets_topic_follower(simulation: Simulation) -> BrokerHost | None:
     """Return a broker that only follows in `__consumer_offsets`, if all brokers run."""
-    states = partitions(simulation, OFFSETS_TOPIC) if all_running(simulation) else []
+    states = (
+        partitions_in_latest_metadata(simulation, OFFSETS_TOPIC)
+        if are_all_brokers_running(simulation)
+        else []
+    )
     leaders = [state.leader for state in states]
     ids = [replica for state in states for replica in state.replicas if replica not in leaders]
     return next((broker for broker in simulation.brokers if broker.id in ids), None)
@@ -75,7 +79,7 @@ async def stubborn_member(simulation: Simulation, draws: Random) -> None:
     if group is None or simulation.alone:
         return
     hosts = member_hosts(simulation, group)
-    with exclusive(simulation, "stubborn_member"):
+    with run_as_exclusive_fault(simulation, "stubborn_member"):
         for host in hosts:
             host.crash()
         await wait_at_most(
@@ -123,7 +127,7 @@ async def _heartbeat_without_revoking(
     key = ApiKey.CONSUMER_GROUP_HEARTBEAT
     has_joined = False
     while True:
-        response = await ask_coordinator(simulation, group, key, 0, shape)
+        response = await send_to_group_coordinator(simulation, group, key, 0, shape)
         if response.error_code == ErrorCode.NONE:
             shape["member_epoch"] = response.member_epoch
             shape["topic_partitions"] = None

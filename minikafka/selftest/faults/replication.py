@@ -11,8 +11,12 @@ from random import Random
 from typing import TYPE_CHECKING
 
 from minikafka.core.base.errors import KafkaError
-from minikafka.selftest.faults.disk import is_topic_log, random_checksummed_position
-from minikafka.selftest.faults.steps import all_running, partitions, wait_at_most
+from minikafka.selftest.faults.disk import is_topic_log_file, random_checksummed_position
+from minikafka.selftest.faults.steps import (
+    are_all_brokers_running,
+    partitions_in_latest_metadata,
+    wait_at_most,
+)
 from minikafka.sim.chaos import restart_after
 
 if TYPE_CHECKING:
@@ -29,7 +33,7 @@ __all__ = [
     "late_controller",
     "late_fetch",
     "late_follower",
-    "leads",
+    "leads_any_partition",
     "lost_wish",
     "narrow_link",
     "remade_topic",
@@ -43,7 +47,7 @@ _LEFT_WITHIN_S = 5.0
 
 def _random_leader(simulation: Simulation, draws: Random) -> BrokerHost | None:
     """Return a random partition leader other than the controller, which has to stay healthy."""
-    leaders = [partition.leader for partition in partitions(simulation)]
+    leaders = [partition.leader for partition in partitions_in_latest_metadata(simulation)]
     candidates = [
         broker
         for broker in simulation.brokers
@@ -131,7 +135,7 @@ async def _restart_broker(simulation: Simulation, broker: BrokerHost) -> None:
 async def clean_restart(simulation: Simulation, draws: Random) -> None:
     """Shut a leader down cleanly, which moves its leaderships at once, and start it again."""
     leader = _random_leader(simulation, draws)
-    if leader is not None and all_running(simulation):
+    if leader is not None and are_all_brokers_running(simulation):
         simulation.faults += 1
         await _restart_broker(simulation, leader)
 
@@ -152,16 +156,20 @@ async def late_follower(simulation: Simulation, draws: Random) -> None:
             await _restart_broker(simulation, leader)
         else:
             await _isolate_until_fenced(simulation, leader)
-        await wait_at_most(simulation, _FENCED_WITHIN_S, lambda: leads(simulation, leader))
+        await wait_at_most(
+            simulation, _FENCED_WITHIN_S, lambda: leads_any_partition(simulation, leader)
+        )
         await asyncio.sleep(draws.uniform(1.0, 3.0))
     finally:
         simulation.alone.clear()
         simulation.network.reconnect(*pair)
 
 
-def leads(simulation: Simulation, broker: BrokerHost) -> bool:
+def leads_any_partition(simulation: Simulation, broker: BrokerHost) -> bool:
     """Return True if a broker leads a partition in the newest metadata."""
-    return any(partition.leader == broker.id for partition in partitions(simulation))
+    return any(
+        partition.leader == broker.id for partition in partitions_in_latest_metadata(simulation)
+    )
 
 
 async def late_controller(simulation: Simulation, draws: Random) -> None:
@@ -209,7 +217,11 @@ async def lost_wish(simulation: Simulation, draws: Random) -> None:
 
 def _has_left_isr(simulation: Simulation, leader: BrokerHost, other: BrokerHost) -> bool:
     """Return True if `other` has left the ISR of a partition that `leader` leads."""
-    led = [state for state in partitions(simulation) if state.leader == leader.id]
+    led = [
+        state
+        for state in partitions_in_latest_metadata(simulation)
+        if state.leader == leader.id
+    ]
     return any(other.id in state.replicas and other.id not in state.isr for state in led)
 
 
@@ -232,10 +244,10 @@ async def bit_rot(simulation: Simulation, draws: Random) -> None:
 
     The batch's checksum covers the bit.
     """
-    if not all_running(simulation):
+    if not are_all_brokers_running(simulation):
         return
     broker = draws.choice(simulation.brokers)
-    names = [name for name in broker.disk.list("") if is_topic_log(name)]
+    names = [name for name in broker.disk.list("") if is_topic_log_file(name)]
     if not names or _is_controller(simulation, broker):
         return
     name = names[draws.randrange(len(names))]
@@ -252,7 +264,7 @@ async def bit_rot(simulation: Simulation, draws: Random) -> None:
 async def remade_topic(simulation: Simulation, draws: Random) -> None:
     """Delete a topic while one of its replicas is down, and create a topic of the same name."""
     broker = _random_leader(simulation, draws)
-    if broker is None or not all_running(simulation):
+    if broker is None or not are_all_brokers_running(simulation):
         return
     simulation.faults += 1
     cluster = simulation.cluster

@@ -12,12 +12,14 @@ if TYPE_CHECKING:
     from minikafka.sim.simulation import Simulation
 
 
-def all_running(simulation: Simulation) -> bool:
+def are_all_brokers_running(simulation: Simulation) -> bool:
     """Return True if every broker has started."""
     return all(broker.running for broker in simulation.brokers)
 
 
-def partitions(simulation: Simulation, topic: str | None = None) -> list[PartitionImage]:
+def partitions_in_latest_metadata(
+    simulation: Simulation, topic: str | None = None
+) -> list[PartitionImage]:
     """Return the partitions of one topic, or of all topics, in the newest metadata."""
     image = simulation.invariants.model.image
     topics = () if image is None else image.topics.values()
@@ -30,7 +32,7 @@ def partitions(simulation: Simulation, topic: str | None = None) -> list[Partiti
 
 
 @contextlib.contextmanager
-def exclusive(simulation: Simulation, fault_name: str) -> Iterator[None]:
+def run_as_exclusive_fault(simulation: Simulation, fault_name: str) -> Iterator[None]:
     """Count a fault, and block other exclusive faults during the block."""
     simulation.faults += 1
     simulation.alone[fault_name] = None

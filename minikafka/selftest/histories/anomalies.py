@@ -12,14 +12,14 @@ from dataclasses import dataclass
 from itertools import islice, pairwise
 from typing import NamedTuple, TypeAlias
 
-from minikafka.selftest.histories.history import NO_PARTITION, History, Place, Send
+from minikafka.selftest.histories.history import NO_PARTITION, History, Send, TopicAndPartition
 
 FOUND_MAX = 100
 """The maximum number of anomalies that each check reports."""
 _NEAR = 3
 _FINAL_READER = "the final reader"
 
-_ObservedRecord: TypeAlias = tuple[str, Place, Sequence[tuple[int, bytes]]]
+_ObservedRecord: TypeAlias = tuple[str, TopicAndPartition, Sequence[tuple[int, bytes]]]
 """The process that reports records, their partition, and (offset, value) of each."""
 
 
@@ -33,12 +33,12 @@ class Anomaly(NamedTuple):
 
     name: str
     text: str
-    topic_partition: Place | None = None
+    topic_partition: TopicAndPartition | None = None
     offset: int = -1
 
 
 @dataclass(frozen=True, slots=True)
-class Rules:
+class AllowedAnomalies:
     """The anomalies that the settings of a run allow.
 
     Args:
@@ -58,11 +58,11 @@ class Rules:
     loss_allowed: bool = False
     acks1_loss_allowed: bool = True
 
-    def may_repeat(self, process: str) -> bool:
+    def allows_duplicates_from(self, process: str) -> bool:
         """Return True if a record that a process sent once may be in the log twice."""
         return self.duplicates_allowed and (self.loss_allowed or process not in self.idempotent)
 
-    def may_reorder(self, process: str) -> bool:
+    def allows_reordering_from(self, process: str) -> bool:
         """Return True if the records of a process may be in the log in another order."""
         return self.reorder_allowed and (self.loss_allowed or process not in self.idempotent)
 
@@ -73,7 +73,7 @@ class Rules:
         return send.acks == -1 or (send.acks == 1 and not self.acks1_loss_allowed)
 
 
-def find_anomalies(history: History, rules: Rules) -> list[Anomaly]:
+def find_anomalies(history: History, rules: AllowedAnomalies) -> list[Anomaly]:
     """Return the anomalies that the `rules` do not allow, most informative first.
 
     Each check reports at most `FOUND_MAX`.
@@ -82,7 +82,7 @@ def find_anomalies(history: History, rules: Rules) -> list[Anomaly]:
         ValueError: two sends to one topic have the same value.
     """
     index = _HistoryIndex(history)
-    passes = [_find_unknown_values(index)]
+    passes = [_find_values_never_sent(index)]
     if not rules.loss_allowed:
         # After a loss, offsets are assigned again, and consumers that had read them skip records.
         passes.insert(0, _find_inconsistent_offsets(index, rules))
@@ -109,11 +109,11 @@ class _HistoryIndex:
         for send in history.sends:
             if self.sends.setdefault((send.topic_partition[0], send.value), send) is not send:
                 raise ValueError(f"{send.value!r} was sent twice to {send.topic_partition[0]}")
-        self.first: dict[Place, dict[bytes, int]] = {}
+        self.first: dict[TopicAndPartition, dict[bytes, int]] = {}
         for topic_partition, records in history.final.items():
             self.first[topic_partition] = {value: offset for offset, value in reversed(records)}
 
-    def reads(self) -> Iterator[_ObservedRecord]:
+    def polled_and_final_records(self) -> Iterator[_ObservedRecord]:
         """Yield all polls, then the final contents."""
         for poll in self.history.polls:
             if not poll.positioned:
@@ -121,16 +121,18 @@ class _HistoryIndex:
         for topic_partition, records in self.history.final.items():
             yield _FINAL_READER, topic_partition, records
 
-    def reads_and_acks(self, rules: Rules) -> Iterator[_ObservedRecord]:
-        """Yield `reads`, then the offsets that were acknowledged to producers."""
-        yield from self.reads()
+    def read_and_acknowledged_records(
+        self, rules: AllowedAnomalies
+    ) -> Iterator[_ObservedRecord]:
+        """Yield `polled_and_final_records`, then the offsets that were acknowledged to producers."""
+        yield from self.polled_and_final_records()
         for send in self.history.sends:
             if send.offset is None or send.topic_partition[1] == NO_PARTITION:
                 continue
             if rules.must_be_durable(send):
                 yield send.process, send.topic_partition, [(send.offset, send.value)]
 
-    def final_position(self, send: Send) -> tuple[Place, int] | None:
+    def position_in_final_log(self, send: Send) -> tuple[TopicAndPartition, int] | None:
         """Return the final partition and offset of a record, or None if it is lost."""
         topic, partition = send.topic_partition
         candidates = [send.topic_partition]
@@ -144,14 +146,14 @@ class _HistoryIndex:
                 return topic_partition, offset
         return None
 
-    def has_final_content(self, send: Send) -> bool:
+    def is_final_log_known(self, send: Send) -> bool:
         """Return True if the final content of the record's partition is known."""
         topic, partition = send.topic_partition
         if partition == NO_PARTITION:
             return any(topic_partition[0] == topic for topic_partition in self.first)
         return send.topic_partition in self.first
 
-    def describe_log_near(self, topic_partition: Place, offset: int) -> str:
+    def describe_log_near(self, topic_partition: TopicAndPartition, offset: int) -> str:
         """Describe the final content near an offset."""
         records = self.history.final.get(topic_partition, [])
         middle = bisect_left(records, (offset,))
@@ -162,19 +164,21 @@ class _HistoryIndex:
         return f"in the end, {_format_partition(topic_partition)} has [{near}] there"
 
 
-def _format_partition(topic_partition: Place) -> str:
+def _format_partition(topic_partition: TopicAndPartition) -> str:
     topic, partition = topic_partition
     return f"{topic}-{'?' if partition == NO_PARTITION else partition}"
 
 
-def _partition_if_known(send: Send) -> Place | None:
+def _partition_if_known(send: Send) -> TopicAndPartition | None:
     return None if send.topic_partition[1] == NO_PARTITION else send.topic_partition
 
 
-def _find_inconsistent_offsets(index: _HistoryIndex, rules: Rules) -> Iterator[Anomaly]:
+def _find_inconsistent_offsets(
+    index: _HistoryIndex, rules: AllowedAnomalies
+) -> Iterator[Anomaly]:
     """Find offsets at which two different values were seen."""
-    seen: dict[Place, dict[int, tuple[bytes, str]]] = {}
-    for process, topic_partition, records in index.reads_and_acks(rules):
+    seen: dict[TopicAndPartition, dict[int, tuple[bytes, str]]] = {}
+    for process, topic_partition, records in index.read_and_acknowledged_records(rules):
         at = seen.setdefault(topic_partition, {})
         for offset, value in records:
             first = at.get(offset)
@@ -190,10 +194,10 @@ def _find_inconsistent_offsets(index: _HistoryIndex, rules: Rules) -> Iterator[A
                 )
 
 
-def _find_unknown_values(index: _HistoryIndex) -> Iterator[Anomaly]:
+def _find_values_never_sent(index: _HistoryIndex) -> Iterator[Anomaly]:
     """Find values that were read, although they were never sent or their send failed."""
-    looked_at: dict[Place, set[bytes]] = {}
-    for process, topic_partition, records in index.reads():
+    looked_at: dict[TopicAndPartition, set[bytes]] = {}
+    for process, topic_partition, records in index.polled_and_final_records():
         topic, partition = topic_partition
         done = looked_at.setdefault(topic_partition, set())
         for offset, value in records:
@@ -218,14 +222,14 @@ def _find_unknown_values(index: _HistoryIndex) -> Iterator[Anomaly]:
                 )
 
 
-def _find_lost_writes(index: _HistoryIndex, rules: Rules) -> Iterator[Anomaly]:
+def _find_lost_writes(index: _HistoryIndex, rules: AllowedAnomalies) -> Iterator[Anomaly]:
     """Find records that were acknowledged or read, but are missing at the end."""
     reported: set[tuple[str, bytes]] = set()
     for send in index.history.sends:
         if (
             rules.must_be_durable(send)
-            and index.has_final_content(send)
-            and index.final_position(send) is None
+            and index.is_final_log_known(send)
+            and index.position_in_final_log(send) is None
         ):
             reported.add((send.topic_partition[0], send.value))
             text = f"{send.value!r} of {send.process} was acknowledged"
@@ -254,11 +258,11 @@ def _find_lost_writes(index: _HistoryIndex, rules: Rules) -> Iterator[Anomaly]:
                 yield Anomaly("lost-write", text, poll.topic_partition, offset)
 
 
-def _find_duplicates(index: _HistoryIndex, rules: Rules) -> Iterator[Anomaly]:
+def _find_duplicates(index: _HistoryIndex, rules: AllowedAnomalies) -> Iterator[Anomaly]:
     """Find values that appear at two offsets of a topic."""
     reported: set[tuple[str, bytes]] = set()
-    seen: dict[str, dict[bytes, tuple[Place, int]]] = {}
-    for process, topic_partition, records in index.reads_and_acks(rules):
+    seen: dict[str, dict[bytes, tuple[TopicAndPartition, int]]] = {}
+    for process, topic_partition, records in index.read_and_acknowledged_records(rules):
         if rules.loss_allowed and process != _FINAL_READER:
             continue  # a lost record may be sent again, to another offset
         at = seen.setdefault(topic_partition[0], {})
@@ -271,7 +275,7 @@ def _find_duplicates(index: _HistoryIndex, rules: Rules) -> Iterator[Anomaly]:
                 and (topic_partition[0], value) not in reported
             ):
                 send = index.sends.get((topic_partition[0], value))
-                if rules.may_repeat("" if send is None else send.process):
+                if rules.allows_duplicates_from("" if send is None else send.process):
                     continue
                 reported.add((topic_partition[0], value))
                 text = f"{value!r} is at offset {first[1]} of {_format_partition(first[0])} and at {offset}"
@@ -280,12 +284,12 @@ def _find_duplicates(index: _HistoryIndex, rules: Rules) -> Iterator[Anomaly]:
                 yield Anomaly("duplicate", text, topic_partition, offset)
 
 
-def _find_reordered_sends(index: _HistoryIndex, rules: Rules) -> Iterator[Anomaly]:
+def _find_reordered_sends(index: _HistoryIndex, rules: AllowedAnomalies) -> Iterator[Anomaly]:
     """Find acknowledged records that are stored after a later send of the same process."""
-    stored: dict[tuple[str, Place], list[tuple[int, int, bytes]]] = {}
+    stored: dict[tuple[str, TopicAndPartition], list[tuple[int, int, bytes]]] = {}
     for number, send in enumerate(index.history.sends):
-        at = index.final_position(send) if send.outcome == "ok" else None
-        if at is not None and not rules.may_reorder(send.process):
+        at = index.position_in_final_log(send) if send.outcome == "ok" else None
+        if at is not None and not rules.allows_reordering_from(send.process):
             stored.setdefault((send.process, at[0]), []).append((at[1], number, send.value))
     for (_, topic_partition), records in stored.items():
         latest = (-1, -1, b"")
@@ -300,7 +304,7 @@ def _find_reordered_sends(index: _HistoryIndex, rules: Rules) -> Iterator[Anomal
 
 def _find_nonmonotonic_polls(index: _HistoryIndex) -> Iterator[Anomaly]:
     """Find polls that return an offset below the consumer's position."""
-    position: dict[tuple[str, Place], int] = {}
+    position: dict[tuple[str, TopicAndPartition], int] = {}
     for poll in index.history.polls:
         key = (poll.process, poll.topic_partition)
         if poll.positioned:
@@ -333,7 +337,7 @@ def _find_skipped_records(index: _HistoryIndex) -> Iterator[Anomaly]:
         topic_partition: {offset: rank for rank, offset in enumerate(log_offsets)}
         for topic_partition, log_offsets in offsets.items()
     }
-    due: dict[tuple[str, Place], int | None] = {}  # rank of the record to come next
+    due: dict[tuple[str, TopicAndPartition], int | None] = {}  # rank of the record to come next
     for poll in index.history.polls:
         key = (poll.process, poll.topic_partition)
         ranked = ranks.get(poll.topic_partition)

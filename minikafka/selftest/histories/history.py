@@ -12,7 +12,7 @@ from dataclasses import dataclass, field
 from typing import Literal, TypeAlias
 
 Outcome: TypeAlias = Literal["open", "ok", "fail", "info"]
-Place: TypeAlias = tuple[str, int]
+TopicAndPartition: TypeAlias = tuple[str, int]
 """Topic and partition."""
 NO_PARTITION = -1
 """The partition of a send while the client has not reported its choice."""
@@ -30,7 +30,7 @@ class Send:
     """
 
     process: str
-    topic_partition: Place
+    topic_partition: TopicAndPartition
     value: bytes
     acks: int
     invoked_ms: int
@@ -50,7 +50,7 @@ class Poll:
     """
 
     process: str
-    topic_partition: Place
+    topic_partition: TopicAndPartition
     records: tuple[tuple[int, bytes], ...]
     at_ms: int
     positioned: bool = False
@@ -68,9 +68,9 @@ class History:
 
     sends: list[Send] = field(default_factory=list)
     polls: list[Poll] = field(default_factory=list)
-    final: dict[Place, list[tuple[int, bytes]]] = field(default_factory=dict)
+    final: dict[TopicAndPartition, list[tuple[int, bytes]]] = field(default_factory=dict)
 
-    def invoke_send(
+    def record_send_start(
         self,
         process: str,
         topic: str,
@@ -85,24 +85,24 @@ class History:
         self.sends.append(send)
         return send
 
-    def ok(
+    def record_send_success(
         self, send: Send, offset: int | None, now_ms: int, *, partition: int | None = None
     ) -> None:
         """Record that a send was acknowledged, at `offset` if that is known."""
         if partition is not None:
             send.topic_partition = (send.topic_partition[0], partition)
         send.offset = offset
-        self._complete(send, "ok", now_ms)
+        self._set_send_outcome(send, "ok", now_ms)
 
-    def fail(self, send: Send, now_ms: int) -> None:
+    def record_send_failure(self, send: Send, now_ms: int) -> None:
         """Record that a send certainly did not take effect."""
-        self._complete(send, "fail", now_ms)
+        self._set_send_outcome(send, "fail", now_ms)
 
-    def info(self, send: Send, now_ms: int) -> None:
+    def record_unknown_send_outcome(self, send: Send, now_ms: int) -> None:
         """Record that it is unknown whether a send took effect."""
-        self._complete(send, "info", now_ms)
+        self._set_send_outcome(send, "info", now_ms)
 
-    def _complete(self, send: Send, outcome: Outcome, now_ms: int) -> None:
+    def _set_send_outcome(self, send: Send, outcome: Outcome, now_ms: int) -> None:
         send.outcome = outcome
         send.completed_ms = now_ms
 

@@ -36,7 +36,7 @@ from minikafka.selftest.mutations.transaction_participant import TRANSACTED_MUTA
 from minikafka.selftest.mutations.upkeep import UPKEEP_MUTATIONS
 from minikafka.selftest.mutations.voter import VOTER_MUTATIONS
 
-__all__ = ["MUTATIONS", "Mutation", "mutated", "planted_bug"]
+__all__ = ["MUTATIONS", "Mutation", "get_mutation", "mutated"]
 
 
 def _respond_immediately(self: Any, buffers: Any) -> None:
@@ -84,7 +84,7 @@ MUTATIONS: dict[str, Mutation] = {
 """All planted bugs, by id."""
 
 
-def planted_bug(mutation_id: str) -> Mutation:
+def get_mutation(mutation_id: str) -> Mutation:
     """Return a planted bug; raise ValueError for an unknown id."""
     if mutation_id not in MUTATIONS:
         message = (
@@ -102,6 +102,6 @@ def mutated(mutation_id: str | None) -> Iterator[None]:
         ValueError: there is no such planted bug.
     """
     with contextlib.ExitStack() as planted:
-        for replacement in () if mutation_id is None else planted_bug(mutation_id).patches():
+        for replacement in () if mutation_id is None else get_mutation(mutation_id).patches():
             planted.enter_context(patch.object(*replacement))
         yield

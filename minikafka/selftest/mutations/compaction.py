@@ -7,10 +7,15 @@ from typing import Any
 from minikafka.core.log import compaction
 from minikafka.core.log.compaction import Backlog
 from minikafka.core.log.partition_log import PartitionLog
-from minikafka.selftest.mutations.mutation import Mutation, Patch, replacing, with_groups
+from minikafka.selftest.mutations.mutation import (
+    Mutation,
+    Patch,
+    patch_by_replacing,
+    with_groups,
+)
 
 
-@replacing(compaction, "_should_retain")
+@patch_by_replacing(compaction, "_should_retain")
 def _should_retain_that_drops_newest_record_of_key(
     record: Any, newest: Any, expired: bool
 ) -> bool:
@@ -37,13 +42,13 @@ def replace_segments_unchecked(self: Any, sources: Any, batches: Any) -> bool:
 def _bug_that_compacts_beyond_the_watermark() -> list[Patch]:
     real_backlog = compaction.backlog
 
-    def backlog(log: Any, now_timestamp_ms: int) -> Backlog:
+    def compaction_backlog_of_all_closed_segments(log: Any, now_timestamp_ms: int) -> Backlog:
         count = len(log.segments) - 1
         has_new_records = log.compacted_to < log.segments[count].base_offset
         result = real_backlog(log, now_timestamp_ms)
         return result._replace(segments=count, ratio=1.0 if has_new_records else 0.0)
 
-    def replace(self: Any, sources: Any, batches: Any) -> bool:
+    def replace_segments_ignoring_watermark(self: Any, sources: Any, batches: Any) -> bool:
         items = self._segments.items
         first = self._segments.index_of(sources[0].base_offset)
         count = len(sources)
@@ -51,7 +56,10 @@ def _bug_that_compacts_beyond_the_watermark() -> list[Patch]:
             return False
         return replace_segments_unchecked(self, sources, batches)
 
-    return [(compaction, "backlog", backlog), (PartitionLog, "replace", replace)]
+    return [
+        (compaction, "backlog", compaction_backlog_of_all_closed_segments),
+        (PartitionLog, "replace", replace_segments_ignoring_watermark),
+    ]
 
 
 COMPACTION_MUTATIONS: dict[str, Mutation] = {

@@ -11,22 +11,22 @@ from minikafka.core.groups.consumer import consumer_change, consumer_heartbeat
 from minikafka.core.groups.state.consumer_group import ConsumerGroup
 from minikafka.core.groups.state.group_timers import Timers
 from minikafka.selftest.mutations.group import wait_for_commit_that_answers_before_committing
-from minikafka.selftest.mutations.mutation import Mutation, Patch, returning, with_groups
+from minikafka.selftest.mutations.mutation import Mutation, Patch, patch_to_return, with_groups
 
 
 def _bug_that_assigns_partitions_pending_revocation() -> list[Patch]:
-    def claim(self: Any, member: Any) -> None:
+    def claim_only_assigned_partitions(self: Any, member: Any) -> None:
         for partition in partition_pairs(member.assigned):
             self.owners[partition] = member.member_id
 
-    def release(self: Any, member: Any) -> None:
+    def release_only_assigned_partitions(self: Any, member: Any) -> None:
         for partition in () if member is None else partition_pairs(member.assigned):
             if self.owners.get(partition) == member.member_id:
                 del self.owners[partition]
 
     return [
-        (ConsumerGroup, "_claim_partitions", claim),
-        (ConsumerGroup, "_release_partitions", release),
+        (ConsumerGroup, "_claim_partitions", claim_only_assigned_partitions),
+        (ConsumerGroup, "_release_partitions", release_only_assigned_partitions),
     ]
 
 
@@ -65,19 +65,19 @@ CONSUMER_MUTATIONS: dict[str, Mutation] = {
     "revocation-unawaited": _consumers(
         "partitions to give up count as given up at once",
         ("G5",),
-        returning(consumer_change._ReconciliationStep, "still_owns", False),
+        patch_to_return(consumer_change._ReconciliationStep, "still_owns", False),
         ("member_kill", "member_pause"),
     ),
     "revocation-unbounded": _consumers(
         "a member that does not give up its partitions keeps them for ever",
         ("L7",),
-        returning(consumer_change, "update_rebalance_timeout", None),
+        patch_to_return(consumer_change, "update_rebalance_timeout", None),
         ("stubborn_member", "member_pause"),
     ),
     "stale-epoch-commits": _consumers(
         "a member can commit in any epoch, and after its removal",
         ("G3",),
-        returning(ConsumerGroup, "check_commit", None),
+        patch_to_return(ConsumerGroup, "check_commit", None),
         ("member_pause", "member_kill"),
     ),
     "member-told-early": _consumers(

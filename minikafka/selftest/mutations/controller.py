@@ -15,14 +15,21 @@ from minikafka.core.metadata import alter_partition, controller, image_builder, 
 from minikafka.core.metadata.controller import Controller
 from minikafka.core.metadata.controller_commands import BrokerRegistration
 from minikafka.core.metadata.metadata_records import PartitionChanged
-from minikafka.selftest.mutations.mutation import Mutation, Patch, returning, wrapping
+from minikafka.selftest.mutations.mutation import (
+    Mutation,
+    Patch,
+    patch_by_wrapping,
+    patch_to_return,
+)
 
 
 def _bug_that_keeps_the_epoch_of_a_leader_elected_again() -> list[Patch]:
     original = leadership._partition_change_record
     apply = image_builder._APPLY[PartitionChanged]
 
-    def _changed(topic_id: Any, number: int, old: Any, target: Any, new: Any) -> Any:
+    def build_change_record_with_old_leader_epoch(
+        topic_id: Any, number: int, old: Any, target: Any, new: Any
+    ) -> Any:
         record = original(topic_id, number, old, target, new)
         if record is not None and old.last_known_elr == (record.leader,):
             return replace(record, leader_epoch=old.leader_epoch)
@@ -42,12 +49,12 @@ def _bug_that_keeps_the_epoch_of_a_leader_elected_again() -> list[Patch]:
 
     table = {**image_builder._APPLY, PartitionChanged: apply_without_epoch_check}
     return [
-        (leadership, "_partition_change_record", _changed),
+        (leadership, "_partition_change_record", build_change_record_with_old_leader_epoch),
         (image_builder, "_APPLY", table),
     ]
 
 
-@wrapping(leadership, "elect")
+@patch_by_wrapping(leadership, "elect")
 def _elect_that_elects_uncleanly_without_need(
     original: Any, partition: Any, isr: Any, is_alive: Any, **more: Any
 ) -> tuple[int, bool]:
@@ -59,7 +66,7 @@ def _elect_that_elects_uncleanly_without_need(
     return leader, unclean
 
 
-@wrapping(alter_partition, "_isr_change_error")
+@patch_by_wrapping(alter_partition, "_isr_change_error")
 def _isr_change_error_that_ignores_the_partition_epoch(
     original: Any, image: Any, sender: int, partition: Any, change: Any
 ) -> Any:
@@ -70,7 +77,7 @@ def _isr_change_error_that_ignores_the_partition_epoch(
 def _bug_that_accepts_duplicate_registration() -> list[Patch]:
     original = Controller.register_broker
 
-    def register_broker(self: Any, command: Any, now_ms: int) -> Any:
+    def register_without_fencing_old_incarnation(self: Any, command: Any, now_ms: int) -> Any:
         decision = original(self, command, now_ms)
         if len(decision.records) < 2:
             return decision
@@ -80,7 +87,7 @@ def _bug_that_accepts_duplicate_registration() -> list[Patch]:
 
     return [
         (Controller, "_is_live", lambda self, broker, now_ms: False),
-        (Controller, "register_broker", register_broker),
+        (Controller, "register_broker", register_without_fencing_old_incarnation),
     ]
 
 
@@ -103,7 +110,7 @@ CONTROLLER_MUTATIONS: dict[str, Mutation] = {
     "M24": Mutation(
         "the controller takes every shutdown for a clean one",
         ("R18", "C7", "R3"),
-        returning(controller, "is_clean_shutdown", True),
+        patch_to_return(controller, "is_clean_shutdown", True),
         ("kill", "power_loss"),
         ancestor="KIP-966",
         tier=1,
@@ -111,7 +118,7 @@ CONTROLLER_MUTATIONS: dict[str, Mutation] = {
     "M26": Mutation(
         "the controller accepts a fenced replica in the ISR",
         ("C5", "C3"),
-        returning(alter_partition, "_all_eligible", True),
+        patch_to_return(alter_partition, "_all_eligible", True),
         ("late_leader",),
         ancestor="KAFKA-13916, KAFKA-14140",
         config={
@@ -124,7 +131,7 @@ CONTROLLER_MUTATIONS: dict[str, Mutation] = {
     "fenced-wish": Mutation(
         "a leader requests an ISR with a fenced replica",
         ("R9",),
-        returning(ReplicaManager, "_is_isr_eligible", True),
+        patch_to_return(ReplicaManager, "_is_isr_eligible", True),
         ("fenced_follower",),
         ancestor="KAFKA-13916",
         config={"broker.session.timeout.ms": 3_000},

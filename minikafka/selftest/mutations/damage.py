@@ -9,20 +9,20 @@ from minikafka.broker.replicas import log_repair, replica_manager
 from minikafka.core.log import repairing, segments
 from minikafka.core.log.checking import mended_start
 from minikafka.core.log.stored_logs import StoredLogs
-from minikafka.selftest.mutations.mutation import Mutation, Patch, wrapping
+from minikafka.selftest.mutations.mutation import Mutation, Patch, patch_by_wrapping
 
 
 def _bug_that_truncates_damaged_logs() -> list[Patch]:
     return [(mended_start, "replace_damage_with_placeholders", lambda *arguments: False)]
 
 
-def _bug_that_overlooks_holes() -> list[Patch]:
+def _bug_that_overlooks_offset_gaps_in_logs() -> list[Patch]:
     return [
         (module, "read_holes", lambda storage, name: ()) for module in (repairing, segments)
     ]
 
 
-@wrapping(StoredLogs, "_try_load_log")
+@patch_by_wrapping(StoredLogs, "_try_load_log")
 def _try_load_log_that_counts_damage_as_unclean(
     original: Any, self: Any, storage: Any, name: str, *more: Any
 ) -> Any:
@@ -30,37 +30,39 @@ def _try_load_log_that_counts_damage_as_unclean(
 
 
 def _bug_that_deletes_whole_directories() -> list[Patch]:
-    def log_names(storage: Any) -> list[str]:
+    def list_all_directories_as_logs(storage: Any) -> list[str]:
         return list(dict.fromkeys(name.rpartition("/")[0] for name in storage.list("")))
 
-    def delete_log(storage: Any, log_name: str, now_ms: int) -> None:
+    def delete_all_files_in_log_directory(storage: Any, log_name: str, now_ms: int) -> None:
         for name in storage.list(f"{log_name}/"):
             storage.delete(name)
 
     original = replica_manager.delete_strays
 
-    def delete_strays(storage: Any, hosted: Any, topic_names: Any, now_ms: int) -> list[str]:
+    def delete_stray_logs_ignoring_topic_names(
+        storage: Any, hosted: Any, topic_names: Any, now_ms: int
+    ) -> list[str]:
         return original(storage, hosted, {}, now_ms)
 
     return [
-        (replica_manager, "log_names", log_names),
-        (replica_manager, "set_directory_aside", delete_log),
+        (replica_manager, "log_names", list_all_directories_as_logs),
+        (replica_manager, "set_directory_aside", delete_all_files_in_log_directory),
         (replica_manager, "belongs_to_other_partition", lambda *arguments: False),
-        (replica_manager, "delete_strays", delete_strays),
+        (replica_manager, "delete_strays", delete_stray_logs_ignoring_topic_names),
     ]
 
 
 def _bug_that_skips_log_verification() -> list[Patch]:
-    def verification(log: Any) -> Iterator[int]:
+    def mark_log_verified_without_reading(log: Any) -> Iterator[int]:
         log.unverified_below = 0
         yield 0
 
-    def on_damage(self: Any, damage: Any) -> None:
+    def ignore_damage(self: Any, damage: Any) -> None:
         """Leave the file as it is."""
 
     return [
-        (log_repair, "verify_and_repair", verification),
-        (log_repair.LogRepair, "on_damage", on_damage),
+        (log_repair, "verify_and_repair", mark_log_verified_without_reading),
+        (log_repair.LogRepair, "on_damage", ignore_damage),
     ]
 
 
@@ -93,7 +95,7 @@ DAMAGE_MUTATIONS: dict[str, Mutation] = {
     "damage-unnoticed": Mutation(
         "a broker takes the empty batches of a hole for its records",
         ("R1", "R14"),
-        _bug_that_overlooks_holes,
+        _bug_that_overlooks_offset_gaps_in_logs,
         ("changed_log", "short_log", "missing_segment"),
     ),
     "damage-unclean": Mutation(

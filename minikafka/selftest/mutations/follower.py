@@ -10,10 +10,16 @@ from minikafka.broker.replicas.replica_fetcher import FollowedPartition, Replica
 from minikafka.broker.replicas.replica_manager import ReplicaManager
 from minikafka.core.log.epoch_cache import EpochCache
 from minikafka.core.replication.follower import PartitionFollower
-from minikafka.selftest.mutations.mutation import RESTLESS, Mutation, Patch, restless, wrapping
+from minikafka.selftest.mutations.mutation import (
+    RESTLESS,
+    Mutation,
+    Patch,
+    patch_by_wrapping,
+    restless,
+)
 
 
-@wrapping(ReplicaManager, "_become_follower")
+@patch_by_wrapping(ReplicaManager, "_become_follower")
 def _become_follower_that_truncates_to_watermark(
     original: Any, self: Any, partition: Any, state: Any
 ) -> None:
@@ -23,7 +29,7 @@ def _become_follower_that_truncates_to_watermark(
         partition.log.truncate_to(partition.log.high_watermark)
 
 
-@wrapping(EpochCache, "end_offset_for")
+@patch_by_wrapping(EpochCache, "end_offset_for")
 def _end_offset_for_that_echoes_requested_epoch(
     original: Any, self: Any, epoch: int, log_end_offset: int
 ) -> tuple[int, int]:
@@ -31,14 +37,14 @@ def _end_offset_for_that_echoes_requested_epoch(
     return (epoch if known >= 0 else known), end
 
 
-@wrapping(ReplicaManager, "get_leader_partition")
+@patch_by_wrapping(ReplicaManager, "get_leader_partition")
 def _get_leader_partition_that_serves_any_epoch(
     original: Any, self: Any, topic: str, index: int, epoch: int = -1, **kw: Any
 ) -> Any:
     return original(self, topic, index, -1, **kw)
 
 
-@wrapping(fetch_targets, "find_partition", k01_fetch)
+@patch_by_wrapping(fetch_targets, "find_partition", k01_fetch)
 def _find_partition_that_serves_any_epoch_in_sessions(
     original: Any, replicas: Any, target: Any, *, from_replica: bool
 ) -> Any:
@@ -48,7 +54,7 @@ def _find_partition_that_serves_any_epoch_in_sessions(
     return original(replicas, target, from_replica=from_replica)
 
 
-@wrapping(ReplicaFetcher, "_apply_partition_response")
+@patch_by_wrapping(ReplicaFetcher, "_apply_partition_response")
 def _apply_partition_response_that_advances_watermark_before_truncating(
     original: Any, self: Any, followed: Any, result: Any
 ) -> Any:
@@ -64,7 +70,7 @@ def _bug_that_accepts_stale_fetch_responses() -> list[Patch]:
     return [(FollowedPartition, "valid_from", always)]
 
 
-@wrapping(PartitionFollower, "on_records")
+@patch_by_wrapping(PartitionFollower, "on_records")
 def _on_records_that_skips_a_batch(
     original: Any, self: Any, batches: Any, watermark: int, log_start: int
 ) -> None:
@@ -74,7 +80,7 @@ def _on_records_that_skips_a_batch(
     original(self, batches, watermark, log_start)
 
 
-@wrapping(fetch_operation, "read_target")
+@patch_by_wrapping(fetch_operation, "read_target")
 def _read_target_that_reads_past_watermark(
     original: Any, *args: Any, from_replica: bool, **kw: Any
 ) -> Any:

@@ -26,14 +26,14 @@ from minikafka.core.log.partition_log import PartitionLog
 from minikafka.selftest.mutations.mutation import (
     Mutation,
     Patch,
-    replacing,
-    returning,
+    patch_by_replacing,
+    patch_by_wrapping,
+    patch_to_return,
     with_groups,
-    wrapping,
 )
 
 
-@wrapping(GroupCoordinator, "_replay_group")
+@patch_by_wrapping(GroupCoordinator, "_replay_group")
 def _replay_group_that_loads_generation_0(original: Any, self: Any, record: Any) -> None:
     original(self, record)
     group = self.group(record.group_id)
@@ -41,7 +41,7 @@ def _replay_group_that_loads_generation_0(original: Any, self: Any, record: Any)
         group.generation_id = 0
 
 
-@wrapping(committed_offsets, "commit_offsets")
+@patch_by_wrapping(committed_offsets, "commit_offsets")
 def _commit_offsets_that_lets_any_generation_commit(
     original: Any, table: Any, command: Any, now: Any
 ) -> Any:
@@ -59,7 +59,7 @@ def _commit_offsets_that_lets_any_generation_commit(
     return original(table, wanted, now)
 
 
-@wrapping(GroupCoordinatorRunner, "_load")
+@patch_by_wrapping(GroupCoordinatorRunner, "_load")
 def _load_that_replays_log_backwards(original: Any, self: Any) -> None:
     forwards = PartitionLog.batches
     with patch.object(PartitionLog, "batches", lambda log: reversed(list(forwards(log)))):
@@ -69,7 +69,9 @@ def _load_that_replays_log_backwards(original: Any, self: Any) -> None:
 def _bug_that_hands_out_former_assignments() -> list[Patch]:
     original = syncing.sync_group
 
-    def sync_group(table: Any, command: Any, answer: Any, now: Any) -> Any:
+    def sync_group_with_former_assignment(
+        table: Any, command: Any, answer: Any, now: Any
+    ) -> Any:
         group = table.groups.get(command.group_id)
         leader = None if group is None else group.members.get(group.leader)
         if (
@@ -89,12 +91,12 @@ def _bug_that_hands_out_former_assignments() -> list[Patch]:
         return NOTHING
 
     return [
-        (syncing, "sync_group", sync_group),
+        (syncing, "sync_group", sync_group_with_former_assignment),
         (rebalance, "reset_assignment", rebalance.send_assignment),
     ]
 
 
-@wrapping(rebalance, "complete_join_phase", membership)
+@patch_by_wrapping(rebalance, "complete_join_phase", membership)
 def _complete_join_phase_that_keeps_members_that_did_not_rejoin(
     original: Any, table: Any, group: Any, now: Any
 ) -> Any:
@@ -105,7 +107,7 @@ def _complete_join_phase_that_keeps_members_that_did_not_rejoin(
     return decision
 
 
-@wrapping(ClassicGroup, "replace_static")
+@patch_by_wrapping(ClassicGroup, "replace_static")
 def _replace_static_that_keeps_replaced_static_member(
     original: Any, self: Any, instance_id: str, old_id: str, new_id: str
 ) -> Any:
@@ -115,7 +117,7 @@ def _replace_static_that_keeps_replaced_static_member(
     return new
 
 
-@replacing(committed_offsets, "expired_offsets")
+@patch_by_replacing(committed_offsets, "expired_offsets")
 def _expired_offsets_that_lets_offsets_of_members_expire(
     table: Any, known: Any, group: Any, now: Any
 ) -> Any:
@@ -128,7 +130,7 @@ def _expired_offsets_that_lets_offsets_of_members_expire(
     return gone, len(gone) == len(mine)
 
 
-@wrapping(rebalance, "build_join_answer", membership)
+@patch_by_wrapping(rebalance, "build_join_answer", membership)
 def _build_join_answer_that_sends_leader_partial_member_list(
     original: Any, group: Any, member_id: str
 ) -> Any:
@@ -136,7 +138,7 @@ def _build_join_answer_that_sends_leader_partial_member_list(
     return replace(answer, members=answer.members[:1])
 
 
-@wrapping(GroupCoordinatorRunner, "_append_or_wait")
+@patch_by_wrapping(GroupCoordinatorRunner, "_append_or_wait")
 def _append_or_wait_that_applies_records_before_append(
     original: Any, self: Any, decision: Any, answer: Any
 ) -> None:
@@ -145,7 +147,7 @@ def _append_or_wait_that_applies_records_before_append(
     original(self, decision, answer)
 
 
-@wrapping(GroupCoordinatorRunner, "_wait_for_commit")
+@patch_by_wrapping(GroupCoordinatorRunner, "_wait_for_commit")
 def wait_for_commit_that_answers_before_committing(
     original: Any, self: Any, decision: Any, end_offset: int, answer: Any
 ) -> None:
@@ -156,7 +158,7 @@ def wait_for_commit_that_answers_before_committing(
     original(self, decision, end_offset, answer)
 
 
-@wrapping(GroupCoordinatorRunner, "_append_or_wait")
+@patch_by_wrapping(GroupCoordinatorRunner, "_append_or_wait")
 def _append_or_wait_that_serves_reads_from_uncommitted_state(
     original: Any, self: Any, decision: Any, answer: Any
 ) -> None:
@@ -201,7 +203,7 @@ GROUP_MUTATIONS: dict[str, Mutation] = {
     "M79": with_groups(
         "a member that never sends SyncGroup stays in the group",
         ("L7",),
-        returning(rebalance, "_schedule_sync_timeout", None),
+        patch_to_return(rebalance, "_schedule_sync_timeout", None),
         ("mute_leader",),
         ancestor="KAFKA-12890",
     ),
@@ -215,7 +217,7 @@ GROUP_MUTATIONS: dict[str, Mutation] = {
     "heartbeat-unheard": with_groups(
         "heartbeats do not extend a session",
         ("G6",),
-        returning(syncing, "schedule_heartbeat_timeout", None, committed_offsets),
+        patch_to_return(syncing, "schedule_heartbeat_timeout", None, committed_offsets),
         ("member_pause",),
         ancestor="KIP-62",
     ),

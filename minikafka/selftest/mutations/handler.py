@@ -10,9 +10,9 @@ from minikafka.core.groups.state.classic_group import ClassicGroup
 from minikafka.selftest.mutations.mutation import (
     Mutation,
     Patch,
+    patch_by_wrapping,
     transactional,
     with_groups,
-    wrapping,
 )
 
 _FETCHES_PER_ERROR = 20
@@ -22,17 +22,17 @@ def _bug_that_fails_some_fetches() -> list[Patch]:
     original = k01_fetch._resolve_targets
     count = 0
 
-    def targets(request: Any, *more: Any) -> Any:
+    def resolve_fetch_targets_or_raise_periodically(request: Any, *more: Any) -> Any:
         nonlocal count
         count += 1
         if count % _FETCHES_PER_ERROR == 0:
             raise KeyError(request.session_id)
         return original(request, *more)
 
-    return [(k01_fetch, "_resolve_targets", targets)]
+    return [(k01_fetch, "_resolve_targets", resolve_fetch_targets_or_raise_periodically)]
 
 
-@wrapping(ClassicGroup, "check_member")
+@patch_by_wrapping(ClassicGroup, "check_member")
 def _check_member_that_raises_for_removed_member(
     original: Any, self: Any, member_id: str, instance_id: str | None
 ) -> None:
@@ -45,7 +45,7 @@ def _bug_that_raises_for_group_without_offsets() -> list[Patch]:
     return [(OffsetTable, "of_group", lambda self, group_id: self._groups[group_id])]
 
 
-@wrapping(k27_write_txn_markers, "_reject_late_marker")
+@patch_by_wrapping(k27_write_txn_markers, "_reject_late_marker")
 def _reject_late_marker_that_raises_for_unknown_producer(
     original: Any, broker: Any, topic_partition: Any, producer: tuple[int, int]
 ) -> None:

@@ -21,20 +21,20 @@ from minikafka.core.transactions.metadata import TransactionMetadata
 from minikafka.selftest.mutations.mutation import (
     Mutation,
     Patch,
-    replacing,
-    returning,
+    patch_by_replacing,
+    patch_by_wrapping,
+    patch_to_return,
     transactional,
     with_groups,
-    wrapping,
 )
 
 
-@wrapping(alter_partition, "_all_eligible")
+@patch_by_wrapping(alter_partition, "_all_eligible")
 def _all_eligible_that_ignores_broker_epochs(original: Any, image: Any, new_isr: Any) -> Any:
     return original(image, tuple((broker, -1) for broker, _ in new_isr))
 
 
-@wrapping(ReplicaManager, "_become_leader")
+@patch_by_wrapping(ReplicaManager, "_become_leader")
 def _become_leader_that_caches_epoch_only_at_first_append(
     original: Any, self: Any, partition: Any, state: Any
 ) -> None:
@@ -42,38 +42,40 @@ def _become_leader_that_caches_epoch_only_at_first_append(
     partition.log.epochs.truncate_from_end(partition.log.log_end_offset)
 
 
-@replacing(Compaction, "_compact_marker")
+@patch_by_replacing(Compaction, "_compact_marker")
 def _compact_marker_that_compacts_markers_too_early(self: Any, batch: Any) -> Any:
     return None if batch.next_offset < self._log.log_end_offset else batch
 
 
 def _bug_that_never_advances_follower_log_start() -> list[Patch]:
-    def low_watermark(replicas: Any, partition: Any) -> int:
+    def low_watermark_ignoring_followers(replicas: Any, partition: Any) -> int:
         return int(partition.log.log_start_offset)
 
     original = PartitionFollower.on_records
 
-    def on_records(self: Any, batches: Any, high_watermark: int, log_start: int) -> None:
+    def append_fetched_records_ignoring_log_start(
+        self: Any, batches: Any, high_watermark: int, log_start: int
+    ) -> None:
         original(self, batches, high_watermark, 0)
 
     return [
-        (record_deletion, "_low_watermark", low_watermark),
-        (PartitionFollower, "on_records", on_records),
+        (record_deletion, "_low_watermark", low_watermark_ignoring_followers),
+        (PartitionFollower, "on_records", append_fetched_records_ignoring_log_start),
     ]
 
 
-@wrapping(PendingOffsets, "end_transaction")
+@patch_by_wrapping(PendingOffsets, "end_transaction")
 def _end_transaction_that_commits_aborted_offsets(original: Any, self: Any, record: Any) -> Any:
     return original(self, replace(record, committed=True))
 
 
-@wrapping(membership, "_rejoin")
+@patch_by_wrapping(membership, "_rejoin")
 def _rejoin_that_overlooks_new_subscriptions(original: Any, join: Any, member: Any) -> Any:
     member.protocols = join.command.protocols
     return original(join, member)
 
 
-@wrapping(TransactionMetadata, "with_partitions")
+@patch_by_wrapping(TransactionMetadata, "with_partitions")
 def _with_partitions_that_reuses_first_transaction_start_time(
     original: Any, self: Any, *arguments: Any
 ) -> Any:
@@ -82,7 +84,7 @@ def _with_partitions_that_reuses_first_transaction_start_time(
     return replace(after, start_timestamp_ms=self.start_timestamp_ms) if has_begun else after
 
 
-@wrapping(GroupCoordinatorRunner, "_decode_batch")
+@patch_by_wrapping(GroupCoordinatorRunner, "_decode_batch")
 def _decode_batch_that_loads_no_tombstones(original: Any, self: Any, batch: Any) -> list[Any]:
     records = original(self, batch)
     return [
@@ -90,7 +92,7 @@ def _decode_batch_that_loads_no_tombstones(original: Any, self: Any, batch: Any)
     ]
 
 
-@wrapping(k02_list_offsets, "_find_by_timestamp")
+@patch_by_wrapping(k02_list_offsets, "_find_by_timestamp")
 def _find_by_timestamp_that_skips_exact_timestamp_match(
     original: Any, log: Any, timestamp: int
 ) -> Any:
@@ -154,7 +156,7 @@ HISTORY_MUTATIONS: dict[str, Mutation] = {
     "waiting-member-expires": with_groups(
         "the session of a member expires while it waits for the response to its JoinGroup",
         ("G6",),
-        returning(ClassicGroupMember, "has_satisfied_heartbeat", False),
+        patch_to_return(ClassicGroupMember, "has_satisfied_heartbeat", False),
         ("mute_leader",),
         ancestor="KIP-62",
     ),

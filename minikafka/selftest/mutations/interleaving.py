@@ -14,15 +14,15 @@ from minikafka.core.log.producer_state import ProducerStates
 from minikafka.selftest.mutations.compaction import replace_segments_unchecked
 from minikafka.selftest.mutations.mutation import (
     Mutation,
-    replacing,
-    returning,
+    patch_by_replacing,
+    patch_by_wrapping,
+    patch_to_return,
     transactional,
     with_groups,
-    wrapping,
 )
 
 
-@wrapping(CoordinatorRunner, "read_stable")
+@patch_by_wrapping(CoordinatorRunner, "read_stable")
 def _read_stable_that_reads_offsets_before_pending_commits(
     original: Any, self: Any, query: Any
 ) -> Any:
@@ -31,8 +31,8 @@ def _read_stable_that_reads_offsets_before_pending_commits(
     return original(self, lambda coordinator: result)
 
 
-@wrapping(ProducerIds, "next")
-async def _races_on_next_producer_id(original: Any, self: Any) -> Any:
+@patch_by_wrapping(ProducerIds, "next")
+async def _bug_that_races_on_next_producer_id(original: Any, self: Any) -> Any:
     producer_id = await original(self)
     self._next = producer_id
     await asyncio.sleep(0)
@@ -40,7 +40,7 @@ async def _races_on_next_producer_id(original: Any, self: Any) -> Any:
     return producer_id
 
 
-@wrapping(ProducerStates, "_apply_marker")
+@patch_by_wrapping(ProducerStates, "_apply_marker")
 def _apply_marker_that_clears_verification_on_marker(
     original: Any, self: Any, batch: Any
 ) -> None:
@@ -52,7 +52,7 @@ INTERLEAVING_MUTATIONS: dict[str, Mutation] = {
     "compaction-replaces-blindly": Mutation(
         "a compaction replaces segments that were truncated or deleted since it began",
         ("S4", "R2", "R14", "R15", "R21", "P4"),
-        replacing(PartitionLog, "replace")(replace_segments_unchecked),
+        patch_by_replacing(PartitionLog, "replace")(replace_segments_unchecked),
         ("busy_broker",),
         ancestor="KAFKA-6264",
         profile="upkeep",
@@ -60,7 +60,7 @@ INTERLEAVING_MUTATIONS: dict[str, Mutation] = {
     "verified-once": transactional(
         "a leader appends a verified batch although its transaction has ended meanwhile",
         ("T5", "T3", "L6"),
-        returning(UnverifiedTransaction, "check_not_ended", None),
+        patch_to_return(UnverifiedTransaction, "check_not_ended", None),
         ("awkward_producer", "application_pause"),
         ancestor="KIP-890",
     ),
@@ -74,14 +74,14 @@ INTERLEAVING_MUTATIONS: dict[str, Mutation] = {
     "producer-id-race": transactional(
         "two producers that ask at the same time get the same producer id",
         ("P7", "C10"),
-        _races_on_next_producer_id,
+        _bug_that_races_on_next_producer_id,
         ("busy_broker", "application_kill"),
         ancestor="KIP-730",
     ),
     "late-marker-ends-next": transactional(
         "a marker that arrives late ends the next transaction of its producer",
         ("T2", "T3", "T5", "read-committed", "atomicity"),
-        returning(k27_write_txn_markers, "_reject_late_marker", None),
+        patch_to_return(k27_write_txn_markers, "_reject_late_marker", None),
         ("late_marker",),
         ancestor="KIP-890",
     ),

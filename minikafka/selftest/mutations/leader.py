@@ -15,24 +15,24 @@ from minikafka.selftest.mutations.mutation import (
     RESTLESS,
     Mutation,
     Patch,
-    replacing,
+    patch_by_replacing,
+    patch_by_wrapping,
+    patch_to_return,
     restless,
-    returning,
-    wrapping,
 )
 
 
-@replacing(leader, "may_join")
-def _may_join_that_ignores_epoch_start(end: int, watermark: int, start: int) -> bool:
+@patch_by_replacing(leader, "may_join")
+def _may_join_isr_that_ignores_epoch_start(end: int, watermark: int, start: int) -> bool:
     return end >= 0 and end >= watermark
 
 
-@replacing(leader, "may_join")
-def _may_join_that_ignores_watermark(end: int, watermark: int, start: int) -> bool:
+@patch_by_replacing(leader, "may_join")
+def _may_join_isr_that_ignores_watermark(end: int, watermark: int, start: int) -> bool:
     return end >= 0 and end >= start
 
 
-@replacing(PartitionLeader, "_holds_back_high_watermark")
+@patch_by_replacing(PartitionLeader, "_holds_back_high_watermark")
 def _holds_back_high_watermark_that_ignores_pending_isr(
     self: Any, replica: int, progress: Any, now_ms: int
 ) -> bool:
@@ -40,7 +40,7 @@ def _holds_back_high_watermark_that_ignores_pending_isr(
 
 
 def _bug_that_advances_watermark_on_majority() -> list[Patch]:
-    def maybe_advance(self: Any, now_ms: int) -> bool:
+    def advance_watermark_to_majority_offset(self: Any, now_ms: int) -> bool:
         ends = [self.log.log_end_offset]
         ends += [progress.log_end_offset for progress in self.progress.values()]
         lowest = sorted(ends, reverse=True)[len(ends) // 2]
@@ -50,10 +50,12 @@ def _bug_that_advances_watermark_on_majority() -> list[Patch]:
         return moved
 
     assert "maybe_advance_high_watermark" in MetadataLeader.__dict__, "it has its own rule"
-    return [(PartitionLeader, "maybe_advance_high_watermark", maybe_advance)]
+    return [
+        (PartitionLeader, "maybe_advance_high_watermark", advance_watermark_to_majority_offset)
+    ]
 
 
-@replacing(PartitionLeader, "maybe_advance_high_watermark")
+@patch_by_replacing(PartitionLeader, "maybe_advance_high_watermark")
 def _maybe_advance_high_watermark_that_advances_watermark_under_min_isr(
     self: Any, now_ms: int
 ) -> bool:
@@ -67,14 +69,14 @@ def _maybe_advance_high_watermark_that_advances_watermark_under_min_isr(
     return moved
 
 
-@wrapping(PartitionLeader, "append")
+@patch_by_wrapping(PartitionLeader, "append")
 def _append_that_writes_under_min_isr(
     original: Any, self: Any, batch: Any, acks: int, now_timestamp_ms: int, *origin: Any
 ) -> Any:
     return original(self, batch, 1, now_timestamp_ms, *origin)
 
 
-@wrapping(IsrChanges, "maybe_request_change")
+@patch_by_wrapping(IsrChanges, "maybe_request_change")
 def _maybe_request_change_that_shrinks_isr_without_controller(
     original: Any, self: Any, partition: Any
 ) -> None:
@@ -84,7 +86,7 @@ def _maybe_request_change_that_shrinks_isr_without_controller(
         leader.isr = tuple(member for member in leader.isr if member in leader.pending_isr)
 
 
-@wrapping(ReplicaManager, "_become_follower")
+@patch_by_wrapping(ReplicaManager, "_become_follower")
 def _become_follower_that_keeps_leading_when_deposed(
     original: Any, self: Any, partition: Any, state: Any
 ) -> None:
@@ -92,19 +94,19 @@ def _become_follower_that_keeps_leading_when_deposed(
         original(self, partition, state)
 
 
-@replacing(IsrChanges, "_on_failure")
+@patch_by_replacing(IsrChanges, "_on_failure")
 def _on_failure_that_never_retries_alter_partition(self: Any, change: Any, code: Any) -> None:
     """Leave the ISR change pending, regardless of the controller's response."""
 
 
-@replacing(leader, "is_caught_up")
+@patch_by_replacing(leader, "is_caught_up")
 def _is_caught_up_that_evicts_idle_followers_from_isr(
     end: int, leader_end: int, caught_up: int, now: int, lag_max: int
 ) -> bool:
     return now - caught_up <= lag_max
 
 
-@wrapping(FollowerProgress, "on_fetch")
+@patch_by_wrapping(FollowerProgress, "on_fetch")
 def _on_fetch_that_keeps_lagging_followers_in_isr(
     original: Any, self: Any, offset: int, start: int, end: int, epoch: int, now_ms: int
 ) -> Any:
@@ -117,7 +119,7 @@ MUTATIONS: dict[str, Mutation] = {
     "M06": restless(
         "a follower joins the ISR at the high watermark, even below the start of the epoch",
         ("R9", "R4", "lost-write"),
-        _may_join_that_ignores_epoch_start,
+        _may_join_isr_that_ignores_epoch_start,
         ("flap", "late_fetch", "kill"),
         ancestor="KAFKA-7128",
         tier=1,
@@ -125,7 +127,7 @@ MUTATIONS: dict[str, Mutation] = {
     "M07": Mutation(
         "a follower joins the ISR at the start of the epoch, even below the high watermark",
         ("R9", "R4"),
-        _may_join_that_ignores_watermark,
+        _may_join_isr_that_ignores_watermark,
         ("slow_link", "narrow_link", "isolate"),
         ancestor="Vanlightly, Kafka replication, ISR expansion",
         config={"min.insync.replicas": 1},
@@ -160,7 +162,7 @@ MUTATIONS: dict[str, Mutation] = {
     "M16": Mutation(
         "the leader responds to acks=all when it has appended the batch",
         ("R11",),
-        returning(k00_produce._PendingAck, "is_complete", True),
+        patch_to_return(k00_produce._PendingAck, "is_complete", True),
         ancestor="definition of acks=all",
         tier=1,
     ),
@@ -218,7 +220,7 @@ MUTATIONS: dict[str, Mutation] = {
     "M42": restless(
         "a new leader returns its high watermark as the latest offset before it has the true one",
         ("R8",),
-        returning(k02_list_offsets, "_high_watermark_may_be_stale", False),
+        patch_to_return(k02_list_offsets, "_high_watermark_may_be_stale", False),
         ("flap", "kill", "slow_link"),
         ancestor="KIP-207",
     ),

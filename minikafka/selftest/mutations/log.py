@@ -10,24 +10,30 @@ from minikafka.core.log import file_batches, partition_log, recovery, retention
 from minikafka.core.log.fail_stop import FailStopStorage
 from minikafka.core.log.partition_log import PartitionLog
 from minikafka.core.records.batch import HEADER_BYTES, PREFIX_BYTES, Batch
-from minikafka.selftest.mutations.mutation import RESTLESS, Mutation, Patch, replacing, wrapping
+from minikafka.selftest.mutations.mutation import (
+    RESTLESS,
+    Mutation,
+    Patch,
+    patch_by_replacing,
+    patch_by_wrapping,
+)
 from minikafka.sim.engine.disk import SimDisk
 
 
-@replacing(replica_manager, "claim_directory")
+@patch_by_replacing(replica_manager, "claim_directory")
 def _claim_directory_that_ignores_topic_id(
     storage: Any, name: str, topic_id: Any, now_ms: int
 ) -> None:
     """Use the directory without checking its topic id."""
 
 
-@wrapping(PartitionLog, "_open")
+@patch_by_wrapping(PartitionLog, "_open")
 def _open_that_starts_with_watermark_at_log_end(original: Any, self: Any) -> None:
     original(self)
     self.high_watermark = self.log_end_offset
 
 
-@wrapping(PartitionLog, "truncate_to")
+@patch_by_wrapping(PartitionLog, "truncate_to")
 def _truncate_to_that_keeps_dangling_epochs(original: Any, self: Any, offset: int) -> None:
     if offset < self.log_end_offset:
         original(self, offset)
@@ -40,29 +46,29 @@ def _bug_that_deletes_beyond_watermark() -> list[Patch]:
 
     log_class = partition_log.PartitionLog
 
-    def count_deletable_segments(
+    def count_deletable_segments_ignoring_watermark(
         segments: Any, config: Any, high_watermark: int, *more: Any
     ) -> int:
         return real_retained(segments, config, segments[-1].next_offset, *more)
 
-    def advance_log_start(self: Any, offset: int) -> None:
+    def advance_log_start_ignoring_watermark(self: Any, offset: int) -> None:
         if offset > self.log_start_offset:
             self.log_start_offset = offset
             self.epochs.truncate_from_start(offset)
             self._delete_segments_below_log_start()
 
     return [
-        (retention, "count_deletable_segments", count_deletable_segments),
-        (log_class, "advance_log_start", advance_log_start),
+        (retention, "count_deletable_segments", count_deletable_segments_ignoring_watermark),
+        (log_class, "advance_log_start", advance_log_start_ignoring_watermark),
     ]
 
 
-@replacing(file_batches, "check_crc", received_batches)
+@patch_by_replacing(file_batches, "check_crc", received_batches)
 def _check_crc_that_skips_crc_check(batch: Any) -> None:
     """Accept the batch without checking its CRC."""
 
 
-@wrapping(recovery, "read_valid_batches")
+@patch_by_wrapping(recovery, "read_valid_batches")
 def _read_valid_batches_that_keeps_a_torn_tail(
     original: Any, storage: Any, name: str, position: int = 0, *more: int
 ) -> Iterator[Any]:
@@ -77,7 +83,7 @@ def _read_valid_batches_that_keeps_a_torn_tail(
         yield Batch(memoryview(bytearray(rest + bytes(size - len(rest)))))
 
 
-@replacing(FailStopStorage, "append")
+@patch_by_replacing(FailStopStorage, "append")
 def _append_that_ignores_write_errors(self: Any, name: str, data: Any) -> int:
     try:
         position: int = self._storage.append(name, data)
@@ -86,7 +92,7 @@ def _append_that_ignores_write_errors(self: Any, name: str, data: Any) -> int:
     return position
 
 
-@replacing(SimDisk, "fsync")
+@patch_by_replacing(SimDisk, "fsync")
 def _fsync_that_forgets_fsync(self: Any, name: str) -> None:
     """Return without making the file durable."""
 

@@ -6,11 +6,11 @@ from typing import Any
 
 from minikafka.core.log import recovery, segments
 from minikafka.core.replication.progress import FollowerProgress
-from minikafka.selftest.mutations.mutation import Mutation, transactional, wrapping
+from minikafka.selftest.mutations.mutation import Mutation, patch_by_wrapping, transactional
 from minikafka.selftest.mutations.transaction_coordinator import bug_that_accepts_late_end_txn
 
 
-@wrapping(segments, "load_segments")
+@patch_by_wrapping(segments, "load_segments")
 def _load_segments_that_drops_torn_files(
     original: Any, storage: Any, log_name: str, *more: Any
 ) -> Any:
@@ -24,7 +24,7 @@ def _load_segments_that_drops_torn_files(
     return loaded, [whole, *lost[1:]]
 
 
-@wrapping(FollowerProgress, "on_fetch")
+@patch_by_wrapping(FollowerProgress, "on_fetch")
 def _on_fetch_that_never_lowers_follower_end_offset(
     original: Any, self: Any, fetch_offset: int, *more: int
 ) -> Any:

@@ -92,7 +92,7 @@ transactional = partial(Mutation, profile="transactions", transactions=True)
 """Returns a planted bug that only trials with transactions expose."""
 
 
-def replacing(owner: Any, name: str, *importers: Any) -> _PatchDecorator:
+def patch_by_replacing(owner: Any, name: str, *importers: Any) -> _PatchDecorator:
     """Turn a function into the `patches` of a bug that puts it in the place of `owner.name`.
 
     Args:
@@ -101,27 +101,27 @@ def replacing(owner: Any, name: str, *importers: Any) -> _PatchDecorator:
     return lambda function: lambda: [(target, name, function) for target in (owner, *importers)]
 
 
-def returning(
+def patch_to_return(
     owner: Any, name: str, value: object, *importers: Any
 ) -> Callable[[], list[Patch]]:
     """Return the `patches` of a bug in which `owner.name` does nothing but return `value`."""
-    return replacing(owner, name, *importers)(lambda *arguments, **named: value)
+    return patch_by_replacing(owner, name, *importers)(lambda *arguments, **named: value)
 
 
-def wrapping(owner: Any, name: str, *importers: Any) -> _PatchDecorator:
-    """Do what `replacing` does, and pass the replaced function as the first argument."""
+def patch_by_wrapping(owner: Any, name: str, *importers: Any) -> _PatchDecorator:
+    """Do what `patch_by_replacing` does, and pass the replaced function as the first argument."""
 
-    def patches(function: Callable[..., Any]) -> list[Patch]:
+    def build_patches(function: Callable[..., Any]) -> list[Patch]:
         with_real = partial(function, getattr(owner, name))
 
         # Unlike a partial, a plain function in a class receives `self`.
         @wraps(with_real)
-        def replacement(*arguments: Any, **named: Any) -> Any:
+        def call_with_original(*arguments: Any, **named: Any) -> Any:
             return with_real(*arguments, **named)
 
-        return [(target, name, replacement) for target in (owner, *importers)]
+        return [(target, name, call_with_original) for target in (owner, *importers)]
 
-    return lambda function: partial(patches, function)
+    return lambda function: partial(build_patches, function)
 
 
 class Proxy:

@@ -14,10 +14,16 @@ from minikafka.core.log.producer_state import ProducerEntry, ProducerStates
 from minikafka.core.metadata.controller import PRODUCER_ID_BLOCK_COUNT, Controller
 from minikafka.core.records.batch import Batch
 from minikafka.core.replication.leader import PartitionLeader
-from minikafka.selftest.mutations.mutation import Mutation, Patch, restless, returning, wrapping
+from minikafka.selftest.mutations.mutation import (
+    Mutation,
+    Patch,
+    patch_by_wrapping,
+    patch_to_return,
+    restless,
+)
 
 
-@wrapping(PartitionLog, "append_as_follower")
+@patch_by_wrapping(PartitionLog, "append_as_follower")
 def _append_as_follower_that_skips_producer_state_on_followers(
     original: Any, self: Any, batches: Any, leader_high_watermark: int = 0
 ) -> None:
@@ -25,7 +31,7 @@ def _append_as_follower_that_skips_producer_state_on_followers(
         original(self, batches, leader_high_watermark)
 
 
-@wrapping(PartitionLeader, "append")
+@patch_by_wrapping(PartitionLeader, "append")
 def _append_that_updates_producer_state_on_failed_append(
     original: Any, self: Any, batch: Any, acks: int, now_timestamp_ms: int, *origin: Any
 ) -> Any:
@@ -44,10 +50,10 @@ def _bug_that_deduplicates_only_last_batch() -> list[Patch]:
     return [(producer_state, "BATCHES_KEPT", 1)]
 
 
-_accepts_any_sequence = returning(producer_state, "_check_sequence", None)
+_accepts_any_sequence = patch_to_return(producer_state, "_check_sequence", None)
 
 
-@wrapping(producer_state.ProducerStates, "validate")
+@patch_by_wrapping(producer_state.ProducerStates, "validate")
 def _validate_that_accepts_stale_producer_epoch(
     original: Any, self: Any, batch: Any, origin: Any
 ) -> Any:
@@ -58,23 +64,23 @@ def _validate_that_accepts_stale_producer_epoch(
 
 
 def _bug_that_writes_duplicates() -> list[Patch]:
-    return [*returning(ProducerEntry, "duplicate_of", None)(), *_accepts_any_sequence()]
+    return [*patch_to_return(ProducerEntry, "duplicate_of", None)(), *_accepts_any_sequence()]
 
 
 def _bug_that_reuses_producer_ids() -> list[Patch]:
     original = Controller.allocate_producer_ids
     counted: dict[Any, int] = {}
 
-    def allocate_producer_ids(self: Any, command: Any) -> Any:
+    def allocate_ids_from_in_memory_counter(self: Any, command: Any) -> Any:
         decision = original(self, command)
         first = counted.get(self, 0)
         counted[self] = first + PRODUCER_ID_BLOCK_COUNT
         return replace(decision, result=replace(decision.result, first=first))
 
-    return [(Controller, "allocate_producer_ids", allocate_producer_ids)]
+    return [(Controller, "allocate_producer_ids", allocate_ids_from_in_memory_counter)]
 
 
-@wrapping(PartitionLog, "append_as_follower")
+@patch_by_wrapping(PartitionLog, "append_as_follower")
 def _append_as_follower_that_validates_sequences_on_followers(
     original: Any, self: Any, batches: Any, leader_high_watermark: int = 0
 ) -> None:
@@ -155,7 +161,7 @@ PRODUCER_MUTATIONS: dict[str, Mutation] = {
     "producers-outlive-truncation": Mutation(
         "the producer state keeps truncated batches",
         ("P4", "R11", "P5"),
-        returning(ProducerStates, "truncate", None),
+        patch_to_return(ProducerStates, "truncate", None),
         ("isolate", "kill", "pipelined_producer"),
         ancestor="KIP-98",
     ),

@@ -24,9 +24,9 @@ from minikafka.selftest.mutations.mutation import (
     Proxy,
     UnflushedLog,
     hasty,
-    replacing,
-    returning,
-    wrapping,
+    patch_by_replacing,
+    patch_by_wrapping,
+    patch_to_return,
 )
 
 SNAPSHOTS: Mapping[str, ConfigInput] = {
@@ -36,20 +36,20 @@ SNAPSHOTS: Mapping[str, ConfigInput] = {
 """Configs that cause frequent snapshots, and delete the log below them early."""
 
 
-@wrapping(EpochKeeper, "_save")
-def _save_that_votes_without_storing_it(original: Any, self: Any, state: Any) -> None:
+@patch_by_wrapping(EpochKeeper, "_save")
+def _bug_that_does_not_persist_votes(original: Any, self: Any, state: Any) -> None:
     if state.voted_id >= 0 > state.leader_id and state.voted_id != self.node_id:
         self.state = state
     else:
         original(self, state)
 
 
-@replacing(CommitTracker, "high_watermark")
+@patch_by_replacing(CommitTracker, "high_watermark")
 def _high_watermark_that_commits_records_of_older_epochs(self: Any, current: int) -> int:
     return max(current, majority_end_offset(self._durable_end_offsets, self.voters))
 
 
-@wrapping(QuorumMachine, "on_fetch_response")
+@patch_by_wrapping(QuorumMachine, "on_fetch_response")
 def _on_fetch_response_that_fetches_before_flushing(
     original: Any, self: Any, **fields: Any
 ) -> Any:
@@ -57,28 +57,28 @@ def _on_fetch_response_that_fetches_before_flushing(
         return original(self, **fields)
 
 
-@wrapping(QuorumMachine, "_resign")
+@patch_by_wrapping(QuorumMachine, "_resign")
 def _resign_that_ignores_check_quorum_timeout(original: Any, self: Any, now_ms: int) -> None:
     until_ms = self.leadership.check_quorum_deadline_ms()
     if until_ms is None or now_ms < until_ms:
         original(self, now_ms)  # a shutdown or removal, not a quorum timeout
 
 
-@wrapping(machine, "may_grant_vote")
+@patch_by_wrapping(machine, "may_grant_vote")
 def _may_grant_vote_that_grants_pre_vote_despite_live_leader(
     original: Any, request: Any, **known: Any
 ) -> Any:
     return original(request, **{**known, "heard_leader": False})
 
 
-@wrapping(AppliedMetadata, "apply_committed")
+@patch_by_wrapping(AppliedMetadata, "apply_committed")
 def _apply_committed_that_applies_uncommitted_metadata(original: Any, self: Any) -> None:
     committed = Proxy(self._log, high_watermark=self._log.log_end_offset)
     with patch.object(self, "_log", committed):
         original(self)
 
 
-@wrapping(QuorumMachine, "start")
+@patch_by_wrapping(QuorumMachine, "start")
 def _start_that_keeps_leading_after_restart(
     original: Any, self: Any, now_ms: int, now_timestamp_ms: int = -1
 ) -> Any:
@@ -89,22 +89,24 @@ def _start_that_keeps_leading_after_restart(
     return self.take_effects()
 
 
-@replacing(Voter, "is_same")
-def _is_same_that_knows_voters_by_id_only(self: Any, node_id: int, directory_id: Any) -> bool:
+@patch_by_replacing(Voter, "is_same")
+def _bug_that_matches_voters_without_directory_id(
+    self: Any, node_id: int, directory_id: Any
+) -> bool:
     same: bool = self.voter_id == node_id
     return same
 
 
 def _bug_that_truncates_committed_records() -> list[Patch]:
-    def truncation_target(log: Any, epoch: int, end_offset: int) -> int:
+    def truncation_offset_ignoring_watermark(log: Any, epoch: int, end_offset: int) -> int:
         own_epoch, own_end = log.epochs.end_offset_for(epoch, log.log_end_offset)
         target: int = min(own_end, end_offset) if own_epoch == epoch else max(own_end, 0)
         return target
 
     return [
         # Only a voter that has lost its log can lead without all committed records.
-        *_is_same_that_knows_voters_by_id_only(),
-        (log_keeper, "truncation_target", truncation_target),
+        *_bug_that_matches_voters_without_directory_id(),
+        (log_keeper, "truncation_target", truncation_offset_ignoring_watermark),
     ]
 
 
@@ -118,14 +120,14 @@ def _bug_that_changes_voters_too_early() -> list[Patch]:
     ]
 
 
-@wrapping(SnapshotKeeper, "_write")
+@patch_by_wrapping(SnapshotKeeper, "_write")
 def _write_that_overstates_snapshot_offset(
     original: Any, self: Any, image: Any, timestamp_ms: int
 ) -> None:
     original(self, replace(image, offset=image.offset + 1), timestamp_ms)
 
 
-@wrapping(LogKeeper, "clean")
+@patch_by_wrapping(LogKeeper, "clean")
 def _clean_that_deletes_snapshot_at_log_start(
     original: Any, self: Any, max_bytes: int, max_age_ms: int, now_timestamp_ms: int
 ) -> None:
@@ -139,7 +141,7 @@ QUORUM_MUTATIONS: dict[str, Mutation] = {
     "M81": hasty(
         "a node sends its vote before it stores it",
         ("K7", "K1"),
-        _save_that_votes_without_storing_it,
+        _bug_that_does_not_persist_votes,
         ELECTING,
         ancestor="Raft, 5.2",
         tier=1,
@@ -147,7 +149,7 @@ QUORUM_MUTATIONS: dict[str, Mutation] = {
     "M82": hasty(
         "a node votes for a candidate whose log is behind",
         ("K8", "R3"),
-        returning(election, "is_up_to_date", True),
+        patch_to_return(election, "is_up_to_date", True),
         ELECTING,
         ancestor="Raft, 5.4.1",
         tier=1,
@@ -215,7 +217,7 @@ QUORUM_MUTATIONS: dict[str, Mutation] = {
     "M93": hasty(
         "a voter is identified by its id alone, whatever its disk",
         ("K7", "K6", "K1", "R3", "R2"),
-        _is_same_that_knows_voters_by_id_only,
+        _bug_that_matches_voters_without_directory_id,
         ("replaced_disk", "kill", "isolate"),
         ancestor="KIP-853",
     ),

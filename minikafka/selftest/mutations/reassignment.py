@@ -9,10 +9,10 @@ from minikafka.broker.replicas.replica_manager import ReplicaManager
 from minikafka.core.metadata import leadership
 from minikafka.core.metadata.assignments import Assignment
 from minikafka.core.replication.selector import RACK_AWARE
-from minikafka.selftest.mutations.mutation import Mutation, Proxy, wrapping
+from minikafka.selftest.mutations.mutation import Mutation, Proxy, patch_by_wrapping
 
 
-@wrapping(ReplicaManager, "_become_leader")
+@patch_by_wrapping(ReplicaManager, "_become_leader")
 def _become_leader_that_keeps_follower_state(
     original: Any, self: Any, partition: Any, state: Any
 ) -> None:
@@ -24,7 +24,7 @@ def _become_leader_that_keeps_follower_state(
     kept.update(progress)
 
 
-@wrapping(leadership, "maybe_complete_reassignment")
+@patch_by_wrapping(leadership, "maybe_complete_reassignment")
 def _maybe_complete_reassignment_that_completes_reassignment_early(
     original: Any, partition: Any, assignment: Any, isr: Any
 ) -> Any:
@@ -36,7 +36,7 @@ def _maybe_complete_reassignment_that_completes_reassignment_early(
     return original(partition, Assignment(replicas), tuple(staying))
 
 
-@wrapping(replica_manager, "preferred_replica")
+@patch_by_wrapping(replica_manager, "preferred_replica")
 def _preferred_replica_that_prefers_read_replicas_outside_isr(
     original: Any, leader: Any, *arguments: Any
 ) -> Any:

@@ -29,10 +29,10 @@ from minikafka.selftest.mutations.mutation import (
     Patch,
     UnflushedLog,
     hasty,
-    replacing,
+    patch_by_replacing,
+    patch_by_wrapping,
+    patch_to_return,
     restless,
-    returning,
-    wrapping,
 )
 
 
@@ -40,7 +40,9 @@ def _bug_that_keeps_the_partition_epoch() -> list[Patch]:
     original = leadership._partition_change_record
     apply = image_builder._APPLY[PartitionChanged]
 
-    def _changed(topic_id: Any, number: int, old: Any, target: Any, new: Any) -> Any:
+    def build_change_record_with_old_partition_epoch(
+        topic_id: Any, number: int, old: Any, target: Any, new: Any
+    ) -> Any:
         record = original(topic_id, number, old, target, new)
         if record is None or record.leader != old.leader:
             return record
@@ -56,12 +58,12 @@ def _bug_that_keeps_the_partition_epoch() -> list[Patch]:
 
     table = {**image_builder._APPLY, PartitionChanged: apply_without_epoch_check}
     return [
-        (leadership, "_partition_change_record", _changed),
+        (leadership, "_partition_change_record", build_change_record_with_old_partition_epoch),
         (image_builder, "_APPLY", table),
     ]
 
 
-@wrapping(leadership, "_partition_change_record")
+@patch_by_wrapping(leadership, "_partition_change_record")
 def _partition_change_record_that_leads_from_outside_its_isr(
     original: Any, topic_id: Any, number: int, old: Any, target: Any, new: Any
 ) -> Any:
@@ -70,7 +72,7 @@ def _partition_change_record_that_leads_from_outside_its_isr(
     return original(topic_id, number, old, target, new)
 
 
-@wrapping(leadership, "_partition_change_record")
+@patch_by_wrapping(leadership, "_partition_change_record")
 def _partition_change_record_that_adds_isr_member_to_elr(
     original: Any, topic_id: Any, number: int, old: Any, target: Any, new: Any
 ) -> Any:
@@ -79,14 +81,14 @@ def _partition_change_record_that_adds_isr_member_to_elr(
     return original(topic_id, number, old, target, new)
 
 
-@wrapping(leadership, "eligible_leader_replicas")
+@patch_by_wrapping(leadership, "eligible_leader_replicas")
 def _eligible_leader_replicas_that_never_clears_elr(
     original: Any, partition: Any, isr: Any, min_isr: int, unclean_shutdown: Any = ()
 ) -> Any:
     return original(partition, isr, len(isr) + 1, unclean_shutdown)
 
 
-@wrapping(EpochCache, "end_offset_for")
+@patch_by_wrapping(EpochCache, "end_offset_for")
 def _end_offset_for_that_ends_every_epoch_at_the_log_end(
     original: Any, self: Any, epoch: int, log_end_offset: int
 ) -> tuple[int, int]:
@@ -94,12 +96,12 @@ def _end_offset_for_that_ends_every_epoch_at_the_log_end(
     return known, (log_end_offset if known >= 0 else end)
 
 
-@replacing(isr_changes.IsrChanges, "_on_failure")
+@patch_by_replacing(isr_changes.IsrChanges, "_on_failure")
 def _on_failure_that_drops_pending_isr_on_failure(self: Any, change: Any, code: Any) -> None:
     change.leader.pending_isr = None
 
 
-@wrapping(machine, "may_grant_vote")
+@patch_by_wrapping(machine, "may_grant_vote")
 def _may_grant_vote_that_votes_twice(original: Any, request: Any, **known: Any) -> Any:
     return original(request, **{**known, "state": replace(known["state"], voted_id=-1)})
 
@@ -107,33 +109,31 @@ def _may_grant_vote_that_votes_twice(original: Any, request: Any, **known: Any) 
 def _bug_that_counts_observers_toward_majority() -> list[Patch]:
     original = Leadership.record_fetch
 
-    def record_fetch(self: Any, replica: Any, offset: int, *more: Any) -> None:
+    def record_fetch_as_if_from_voter(self: Any, replica: Any, offset: int, *more: Any) -> None:
         original(self, replica, offset, *more)
         self.tracker.record_end_offset(replica[0], offset)
 
-    def high_watermark(self: Any, current: int) -> int:
+    def high_watermark_including_observers(self: Any, current: int) -> int:
         ends = sorted(self._durable_end_offsets.values(), reverse=True)
         needed = majority_count(self.voters)
         end = ends[needed - 1] if len(ends) >= needed else 0
         return max(current, end) if end > self.epoch_start_offset else current
 
     return [
-        (Leadership, "record_fetch", record_fetch),
-        (CommitTracker, "high_watermark", high_watermark),
+        (Leadership, "record_fetch", record_fetch_as_if_from_voter),
+        (CommitTracker, "high_watermark", high_watermark_including_observers),
     ]
 
 
-@wrapping(EpochKeeper, "_save")
-def _save_that_acts_in_an_epoch_without_storing_it(
-    original: Any, self: Any, state: Any
-) -> None:
+@patch_by_wrapping(EpochKeeper, "_save")
+def _bug_that_does_not_persist_quorum_epoch(original: Any, self: Any, state: Any) -> None:
     if state.voted_id < 0:
         self.state = state
     else:
         original(self, state)
 
 
-@wrapping(EpochKeeper, "_on_leader")
+@patch_by_wrapping(EpochKeeper, "_on_leader")
 def _on_leader_that_goes_back_to_an_older_epoch(
     original: Any, self: Any, leader_id: int, epoch: int, now_ms: int
 ) -> None:
@@ -146,7 +146,7 @@ def _on_leader_that_goes_back_to_an_older_epoch(
         original(self, leader_id, epoch, now_ms)
 
 
-@wrapping(QuorumMachine, "on_vote_request")
+@patch_by_wrapping(QuorumMachine, "on_vote_request")
 def _on_vote_request_that_stores_pre_votes(
     original: Any, self: Any, request: Any, now_ms: int
 ) -> Any:
@@ -160,7 +160,7 @@ def _bug_that_counts_unflushed_leader_records() -> list[Patch]:
     append = QuorumMachine._append
     commit = QuorumMachine._commit
 
-    class _Eager(UnflushedLog):
+    class _LogReportedAsFlushed(UnflushedLog):
         """A log that is never flushed, but reports all records as durable."""
 
         @property
@@ -169,11 +169,11 @@ def _bug_that_counts_unflushed_leader_records() -> list[Patch]:
             return int(self.log_end_offset)
 
     def with_unflushed_log(original: Any) -> Any:
-        def wrapper(self: Any, *arguments: Any) -> Any:
-            with patch.object(self, "log", _Eager(self.log)):
+        def call_with_log_reported_as_flushed(self: Any, *arguments: Any) -> Any:
+            with patch.object(self, "log", _LogReportedAsFlushed(self.log)):
                 return original(self, *arguments)
 
-        return wrapper
+        return call_with_log_reported_as_flushed
 
     return [
         (QuorumMachine, "_append", with_unflushed_log(append)),
@@ -181,7 +181,7 @@ def _bug_that_counts_unflushed_leader_records() -> list[Patch]:
     ]
 
 
-@replacing(log_keeper, "truncation_target")
+@patch_by_replacing(log_keeper, "truncation_target")
 def _truncation_target_that_truncates_whole_log_on_divergence(
     log: Any, epoch: int, end_offset: int
 ) -> int:
@@ -222,7 +222,7 @@ RULE_MUTATIONS: dict[str, Mutation] = {
     "epochs-outlive-truncation": restless(
         "the epoch cache keeps the epochs of truncated records",
         ("R15",),
-        returning(EpochCache, "truncate_from_end", None),
+        patch_to_return(EpochCache, "truncate_from_end", None),
         ("flap", "kill"),
         ancestor="KIP-101",
     ),
@@ -260,7 +260,7 @@ RULE_MUTATIONS: dict[str, Mutation] = {
     "epoch-not-stored": hasty(
         "a node acts in an epoch that it has not stored",
         ("K9", "K7"),
-        _save_that_acts_in_an_epoch_without_storing_it,
+        _bug_that_does_not_persist_quorum_epoch,
         ("kill", "isolate"),
         ancestor="KIP-595",
     ),

@@ -67,7 +67,7 @@ class SearchResult:
     before: str = ""
 
     @property
-    def caught(self) -> bool:
+    def is_bug_caught(self) -> bool:
         """True if an expected rule found the bug."""
         return bool(self.rule)
 
@@ -106,7 +106,7 @@ def category_of_rule(rule: str) -> Oracle:
     return "rule" if _RULE.fullmatch(rule) else "history"
 
 
-def score_reports(reports: Iterable[Report], expected: Iterable[str]) -> SearchResult:
+def find_bug_in_reports(reports: Iterable[Report], expected: Iterable[str]) -> SearchResult:
     """Read reports until one violates an expected rule."""
     wanted = tuple(expected)
     count = 0
@@ -133,24 +133,26 @@ def seed_with_earliest_violation(
     return best
 
 
-def score(
+def search_seeds_for_bug(
     mutation_id: str, mutation: Mutation, *, seeds_max: int, jobs: int | None = 1
 ) -> SearchResult:
     """Run seeds from 0 until a rule finds the bug, then search for an earlier violation."""
     options: dict[str, Any] = {"seconds": SECONDS, "mutate": mutation_id}
-    with closing(run_seeds(_trial_job(options), range(seeds_max), jobs=jobs)) as reports:
-        result = score_reports(reports, mutation.caught_by)
+    with closing(run_seeds(_build_trial_job(options), range(seeds_max), jobs=jobs)) as reports:
+        result = find_bug_in_reports(reports, mutation.caught_by)
     first = result.replay
     if first is None or result.oracle == "liveness":
         return result  # every seed detects a liveness bug only when the time limit expires
     options["until_s"] = first.virtual_s
-    with closing(run_seeds(_trial_job(options), range(SOONER_SEEDS), jobs=jobs)) as reports:
+    with closing(
+        run_seeds(_build_trial_job(options), range(SOONER_SEEDS), jobs=jobs)
+    ) as reports:
         return replace(
             result, replay=seed_with_earliest_violation(reports, mutation.caught_by, first)
         )
 
 
-def _trial_job(options: dict[str, Any]) -> Job:
+def _build_trial_job(options: dict[str, Any]) -> Job:
     return Job("minikafka.selftest.trial:run_trial", options, imports=("aiokafka",))
 
 
@@ -178,7 +180,7 @@ def render_scores_document(
 ) -> str:
     """Return the text of docs/maintainers/mutations.md."""
     results = {name: search_results.get(name, SearchResult(0)) for name in sorted(mutations)}
-    caught = {name: result for name, result in results.items() if result.caught}
+    caught = {name: result for name, result in results.items() if result.is_bug_caught}
     seeds = sorted(result.seeds for result in caught.values()) or [0]
     first = [name for name in results if mutations[name].tier == 1]
     first_caught = sum(name in caught for name in first)
@@ -224,15 +226,15 @@ def _render_before_after_table(
     return _PLANTED_FIRST.format(
         total=len(chosen),
         before=sum(result.before != _NOT_FOUND for result in chosen.values()),
-        after=sum(result.caught for result in chosen.values()),
+        after=sum(result.is_bug_caught for result in chosen.values()),
         names=", ".join(f"`{name}`" for name in chosen),
     )
 
 
 def _render_table_row(name: str, mutation: Mutation, result: SearchResult) -> str:
     faults = ", ".join(f"`{kind}`" for kind in mutation.kinds) or "any"
-    rule = f"{result.rule} ({result.oracle})" if result.caught else "–"
-    seeds = str(result.seeds) if result.caught else f"> {result.seeds}"
+    rule = f"{result.rule} ({result.oracle})" if result.is_bug_caught else "–"
+    seeds = str(result.seeds) if result.is_bug_caught else f"> {result.seeds}"
     return (
         f"| `{name}` | {mutation.tier} | {mutation.name} | {mutation.ancestor or '–'} | {faults} "
         f"| {rule} | {seeds} |\n"

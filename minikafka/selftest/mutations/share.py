@@ -19,13 +19,13 @@ from minikafka.core.shares.share_partition import RENEW, SharePartition
 from minikafka.selftest.mutations.mutation import (
     Mutation,
     Patch,
-    returning,
+    patch_by_wrapping,
+    patch_to_return,
     with_groups,
-    wrapping,
 )
 
 
-@wrapping(SharePartitionRunner, "_persist_transition")
+@patch_by_wrapping(SharePartitionRunner, "_persist_transition")
 def _persist_transition_that_answers_before_writing(
     original: Any, self: Any, transition: Any
 ) -> Any:
@@ -35,8 +35,10 @@ def _persist_transition_that_answers_before_writing(
     return answer
 
 
-@wrapping(ShareCoordinator, "write")
-def _write_that_does_not_fence_leaders(original: Any, self: Any, command: Any, now: Any) -> Any:
+@patch_by_wrapping(ShareCoordinator, "write")
+def _bug_that_accepts_state_writes_from_stale_leaders(
+    original: Any, self: Any, command: Any, now: Any
+) -> Any:
     share = self._shares.get(command.key)
     if share is None or command.leader_epoch >= self._leader_epochs[command.key]:
         return original(self, command, now)
@@ -47,26 +49,32 @@ def _write_that_does_not_fence_leaders(original: Any, self: Any, command: Any, n
 def _bug_that_lets_start_offset_regress() -> list[Patch]:
     original = ShareCoordinator.write
 
-    def write(self: Any, command: Any, now: Any) -> Any:
+    def write_state_with_any_start_offset(self: Any, command: Any, now: Any) -> Any:
         decision = original(self, command, now)
         [record] = decision.records
         value = replace(record.value, start_offset=command.start_offset)
         return replace(decision, records=(replace(record, value=value),))
 
     # The start offset moves back only if a former leader retries a write.
-    return [(ShareCoordinator, "write", write), *_bug_that_ignores_in_flight_state_writes()]
+    return [
+        (ShareCoordinator, "write", write_state_with_any_start_offset),
+        *_bug_that_ignores_in_flight_state_writes(),
+    ]
 
 
 def _bug_that_ignores_in_flight_state_writes() -> list[Patch]:
     original = Persister.write
 
-    async def write(self: Any, *arguments: Any) -> None:
+    async def write_state_even_after_losing_leadership(self: Any, *arguments: Any) -> None:
         await original(self, *arguments[:6])
 
-    return [(SharePartitionRunner, "is_writing", False), (Persister, "write", write)]
+    return [
+        (SharePartitionRunner, "is_writing", False),
+        (Persister, "write", write_state_even_after_losing_leadership),
+    ]
 
 
-@wrapping(SharePartition, "__init__")
+@patch_by_wrapping(SharePartition, "__init__")
 def _init_that_resets_delivery_counts_on_load(
     original: Any, self: Any, start_offset: int, batches: Any = (), limits: Any = None
 ) -> None:
@@ -75,12 +83,12 @@ def _init_that_resets_delivery_counts_on_load(
     )
 
 
-@wrapping(SharePartition, "expire")
+@patch_by_wrapping(SharePartition, "expire")
 def _expire_that_expires_locks_early(original: Any, self: Any, now_ms: int) -> Any:
     return original(self, now_ms + 2_000)
 
 
-@wrapping(SharePartition, "_apply_acknowledge_type")
+@patch_by_wrapping(SharePartition, "_apply_acknowledge_type")
 def _apply_acknowledge_type_that_ignores_renewals(
     original: Any, self: Any, in_flight: Any, kind: int, *arguments: Any
 ) -> None:
@@ -88,7 +96,7 @@ def _apply_acknowledge_type_that_ignores_renewals(
         original(self, in_flight, kind, *arguments)
 
 
-@wrapping(SharePartition, "_unlock_records")
+@patch_by_wrapping(SharePartition, "_unlock_records")
 def _unlock_records_that_resets_delivery_count_on_release(
     original: Any, self: Any, in_flight: Any, state: Any
 ) -> None:
@@ -108,7 +116,7 @@ SHARE_MUTATIONS: dict[str, Mutation] = {
     "share-leader-unfenced": _shares(
         "a former leader of a partition can still write share state",
         ("G14",),
-        _write_that_does_not_fence_leaders,
+        _bug_that_accepts_state_writes_from_stale_leaders,
         ("flap", "isolate", "pause"),
     ),
     "share-start-back": _shares(
@@ -126,7 +134,7 @@ SHARE_MUTATIONS: dict[str, Mutation] = {
     "share-lock-kept": _shares(
         "records of a member that ends its session stay locked until the lock times out",
         ("G12",),
-        returning(SharePartitionRegistry, "_release_records", None),
+        patch_to_return(SharePartitionRegistry, "_release_records", None),
     ),
     "share-lock-early": _shares(
         "a lock that times out releases the locks of the next two seconds too",
@@ -153,7 +161,7 @@ SHARE_MUTATIONS: dict[str, Mutation] = {
     "share-lock-for-ever": _shares(
         "acquisition locks never time out",
         ("L10",),
-        returning(SharePartitionRunner, "schedule_lock_expiry", None),
+        patch_to_return(SharePartitionRunner, "schedule_lock_expiry", None),
         ("member_kill",),
     ),
 }

@@ -8,7 +8,7 @@ from minikafka.core.groups.state.streams_group import StreamsGroup
 from minikafka.core.groups.streams import streams_heartbeat, task_reconciliation
 from minikafka.selftest.mutations.consumer_group import schedule_session_timeout_once
 from minikafka.selftest.mutations.group import wait_for_commit_that_answers_before_committing
-from minikafka.selftest.mutations.mutation import Mutation, Patch, returning, with_groups
+from minikafka.selftest.mutations.mutation import Mutation, Patch, patch_to_return, with_groups
 
 
 def _bug_that_never_extends_sessions() -> list[Patch]:
@@ -22,13 +22,13 @@ STREAMS_MUTATIONS: dict[str, Mutation] = {
     "task-revocation-unawaited": _streams(
         "tasks to revoke count as revoked at once",
         ("G5",),
-        returning(task_reconciliation._TaskReconciliationStep, "still_owns", False),
+        patch_to_return(task_reconciliation._TaskReconciliationStep, "still_owns", False),
         ("member_kill", "member_pause"),
     ),
     "streams-stale-epoch-commits": _streams(
         "a member of a streams group can commit in any epoch, and after its removal",
         ("G3",),
-        returning(StreamsGroup, "check_commit", None),
+        patch_to_return(StreamsGroup, "check_commit", None),
         ("member_pause", "member_kill"),
     ),
     "streams-unheard": _streams(

@@ -20,9 +20,9 @@ from minikafka.selftest.mutations.mutation import (
     RESTLESS,
     Mutation,
     Patch,
-    replacing,
+    patch_by_replacing,
+    patch_by_wrapping,
     transactional,
-    wrapping,
 )
 
 
@@ -32,7 +32,7 @@ def bug_that_accepts_late_end_txn() -> list[Patch]:
     return [(ending, "_V2_RETRY", ending._V1)]
 
 
-@replacing(TransactionMetadata, "prepare_fencing_abort")
+@patch_by_replacing(TransactionMetadata, "prepare_fencing_abort")
 def _prepare_fencing_abort_that_times_out_without_fencing(
     self: Any, version: int, timestamp_ms: int
 ) -> Any:
@@ -40,7 +40,7 @@ def _prepare_fencing_abort_that_times_out_without_fencing(
     return self.prepare_commit_or_abort(state, 0, NO_PRODUCER_ID, timestamp_ms)
 
 
-@wrapping(TransactionCoordinator, "end_transaction")
+@patch_by_wrapping(TransactionCoordinator, "end_transaction")
 def _end_transaction_that_sends_markers_before_prepare_commits(
     original: Any, self: Any, command: Any, new_producer_id: Any, now: Any
 ) -> Any:
@@ -50,32 +50,34 @@ def _end_transaction_that_sends_markers_before_prepare_commits(
     return decision
 
 
-@wrapping(TransactionCoordinator, "on_loaded")
+@patch_by_wrapping(TransactionCoordinator, "on_loaded")
 def _on_loaded_that_aborts_prepared_commits_on_load(original: Any, self: Any, now: Any) -> None:
     original(self, now)
     self._owed = {key: replace(owed, committed=False) for key, owed in self._owed.items()}
 
 
-@wrapping(TransactionCoordinator, "on_loaded")
+@patch_by_wrapping(TransactionCoordinator, "on_loaded")
 def _on_loaded_that_drops_pending_markers_on_load(original: Any, self: Any, now: Any) -> None:
     original(self, now)
     self._owed.clear()
 
 
-@wrapping(TransactionCoordinator, "complete")
-def _complete_that_completes_twice(original: Any, self: Any, owed: Any, now: Any) -> Any:
+@patch_by_wrapping(TransactionCoordinator, "complete")
+def _bug_that_completes_transactions_twice(
+    original: Any, self: Any, owed: Any, now: Any
+) -> Any:
     decision = original(self, owed, now)
     return replace(decision, records=(*decision.records, *decision.records))
 
 
-@wrapping(marker_sender, "outcome_of")
+@patch_by_wrapping(marker_sender, "outcome_of")
 def _outcome_of_that_never_retries_failed_markers(original: Any, code: Any) -> Any:
     outcome = original(code)
     return MarkerOutcome.NEEDLESS if outcome is MarkerOutcome.AGAIN else outcome
 
 
-@wrapping(transaction_coordinator, "initialize")
-def _initialize_that_initializes_without_fencing(
+@patch_by_wrapping(transaction_coordinator, "initialize")
+def _bug_that_initializes_producers_without_fencing(
     original: Any, known: Any, command: Any, new_producer_id: Any, **options: Any
 ) -> Any:
     if known is not None and known.state is TransactionState.ONGOING:
@@ -86,7 +88,7 @@ def _initialize_that_initializes_without_fencing(
 def _bug_that_begins_before_markers_are_written() -> list[Patch]:
     original = TransactionCoordinator.add_partitions
 
-    def add_partitions(self: Any, command: Any, now: Any) -> Any:
+    def add_partitions_despite_prepared_transaction(self: Any, command: Any, now: Any) -> Any:
         known = self._known.get(command.transactional_id)
         if known is not None and known.state in PREPARED:
             # Treat the transaction as complete. The log still has its prepared state.
@@ -94,16 +96,16 @@ def _bug_that_begins_before_markers_are_written() -> list[Patch]:
             self._known[command.transactional_id] = known
         return original(self, command, now)
 
-    def check_transition(former: Any, state: Any) -> None:
+    def accept_any_transition(former: Any, state: Any) -> None:
         """Accept any state transition."""
 
     return [
-        (TransactionCoordinator, "add_partitions", add_partitions),
-        (metadata, "check_transition", check_transition),
+        (TransactionCoordinator, "add_partitions", add_partitions_despite_prepared_transaction),
+        (metadata, "check_transition", accept_any_transition),
     ]
 
 
-@wrapping(TransactionCoordinator, "init_producer_id")
+@patch_by_wrapping(TransactionCoordinator, "init_producer_id")
 def _init_producer_id_that_bumps_epoch_before_append(
     original: Any, self: Any, command: Any, new_producer_id: Any, now: Any
 ) -> Any:
@@ -153,7 +155,7 @@ TRANSACTION_MUTATIONS: dict[str, Mutation] = {
     "M62": transactional(
         "a coordinator writes the completion of a transaction twice",
         ("T1",),
-        _complete_that_completes_twice,
+        _bug_that_completes_transactions_twice,
         _DYING,
         ancestor="KAFKA-10080",
     ),
@@ -190,7 +192,7 @@ TRANSACTION_MUTATIONS: dict[str, Mutation] = {
     "transaction-two-owners": transactional(
         "a second producer gets a transactional id while its transaction is ongoing",
         ("T10", "T1", "P7"),
-        _initialize_that_initializes_without_fencing,
+        _bug_that_initializes_producers_without_fencing,
         ("application_kill",),
         ancestor="KIP-98",
     ),

@@ -16,9 +16,9 @@ from minikafka.selftest.mutations.mutation import (
     RESTLESS,
     Mutation,
     Patch,
-    returning,
+    patch_by_wrapping,
+    patch_to_return,
     transactional,
-    wrapping,
 )
 
 
@@ -27,7 +27,7 @@ def _bug_that_reads_open_transactions() -> list[Patch]:
     return [(ReadableLog, "last_stable_offset", stable)]
 
 
-@wrapping(TransactionIndex, "end")
+@patch_by_wrapping(TransactionIndex, "end")
 def _end_that_advances_lso_on_uncommitted_marker(
     original: Any, self: Any, *ended: Any, committed: bool
 ) -> None:
@@ -35,21 +35,21 @@ def _end_that_advances_lso_on_uncommitted_marker(
     self.on_high_watermark(NEVER)
 
 
-@wrapping(PartitionLog, "_open")
+@patch_by_wrapping(PartitionLog, "_open")
 def _open_that_drops_aborted_index_on_restart(original: Any, self: Any) -> None:
     original(self)
     self.producers.transactions.aborted.clear()
     self.producers.transactions._last_offsets.clear()
 
 
-@wrapping(OffsetTable, "replay")
+@patch_by_wrapping(OffsetTable, "replay")
 def _replay_that_shows_offsets_of_open_transactions(
     original: Any, self: Any, record: Any
 ) -> Any:
     return original(self, record.offset if isinstance(record, PendingOffset) else record)
 
 
-@wrapping(committed_offsets, "_check_may_commit")
+@patch_by_wrapping(committed_offsets, "_check_may_commit")
 def _check_may_commit_that_accepts_offsets_of_former_members(
     original: Any, table: Any, command: Any, now: Any
 ) -> None:
@@ -61,7 +61,9 @@ TRANSACTED_MUTATIONS: dict[str, Mutation] = {
     "M56": transactional(
         "a leader appends a batch that arrives after the end of its transaction",
         ("T5", "L6"),
-        returning(produce_transactions, "transaction_to_verify", None, k28_txn_offset_commit),
+        patch_to_return(
+            produce_transactions, "transaction_to_verify", None, k28_txn_offset_commit
+        ),
         ("application_pause", "kill"),
         ancestor="KAFKA-14402, KIP-890",
         tier=1,
@@ -93,7 +95,7 @@ TRANSACTED_MUTATIONS: dict[str, Mutation] = {
     "M67": transactional(
         "a leader appends a marker of a former coordinator",
         ("T8", "T2"),
-        returning(producer_state, "_check_coordinator_epoch", None),
+        patch_to_return(producer_state, "_check_coordinator_epoch", None),
         ("decider_cut",),
         ancestor="KAFKA-9144",
     ),
@@ -108,7 +110,7 @@ TRANSACTED_MUTATIONS: dict[str, Mutation] = {
     "M69": transactional(
         "offsets of transactions apply in the order of their markers",
         ("G4",),
-        returning(PendingOffsets, "supersede", None),
+        patch_to_return(PendingOffsets, "supersede", None),
         ("coordinator_kill", "kill"),
         ancestor="KAFKA-5247, KAFKA-14505",
     ),

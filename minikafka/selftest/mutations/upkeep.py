@@ -18,20 +18,20 @@ from minikafka.core.transactions.metadata import TransactionMetadata, Transactio
 from minikafka.selftest.mutations.mutation import (
     Mutation,
     Patch,
-    replacing,
+    patch_by_replacing,
+    patch_by_wrapping,
     with_groups,
-    wrapping,
 )
 
 
-@replacing(committed_offsets, "_is_offset_expired")
+@patch_by_replacing(committed_offsets, "_is_offset_expired")
 def _is_offset_expired_that_expires_offsets_since_their_commit(
     group: Any, value: Any, timestamp_ms: int, retention_ms: int
 ) -> bool:
     return bool(timestamp_ms - value.commit_timestamp_ms >= retention_ms)
 
 
-@replacing(retention, "_is_segment_expired")
+@patch_by_replacing(retention, "_is_segment_expired")
 def _is_segment_expired_that_measures_age_from_the_first_record(
     segment: Any, config: Any, now_timestamp_ms: int, lead_ms: Any
 ) -> bool:
@@ -41,7 +41,7 @@ def _is_segment_expired_that_measures_age_from_the_first_record(
     return bool(0 <= first_ms < now_timestamp_ms - config.retention_ms)
 
 
-@wrapping(retention, "count_deletable_segments")
+@patch_by_wrapping(retention, "count_deletable_segments")
 def _count_deletable_segments_that_deletes_one_segment_more(
     original: Any, segments: Any, config: Any, high_watermark: int, *more: Any
 ) -> Any:
@@ -52,7 +52,7 @@ def _count_deletable_segments_that_deletes_one_segment_more(
     return count
 
 
-@replacing(ProducerStates, "remove_expired")
+@patch_by_replacing(ProducerStates, "remove_expired")
 def _remove_expired_that_expires_producers_in_transactions(
     self: Any, now_timestamp_ms: int, expiration_ms: int
 ) -> None:
@@ -62,7 +62,7 @@ def _remove_expired_that_expires_producers_in_transactions(
             del self.entries[producer_id]
 
 
-@wrapping(TransactionMetadata, "_transition_to")
+@patch_by_wrapping(TransactionMetadata, "_transition_to")
 def _transition_to_that_never_refreshes_last_update_time(
     original: Any, self: Any, timestamp_ms: int, state: Any, **changes: Any
 ) -> Any:
@@ -71,14 +71,14 @@ def _transition_to_that_never_refreshes_last_update_time(
     return original(self, timestamp_ms, state, **changes)
 
 
-@wrapping(compaction, "compact_batch")
+@patch_by_wrapping(compaction, "compact_batch")
 def _compact_batch_that_drops_tombstones_at_once(
     original: Any, batch: Any, newest: Any, now_timestamp_ms: int, delete_retention_ms: int
 ) -> Any:
     return original(batch, newest, now_timestamp_ms, 0)
 
 
-@wrapping(ShareCoordinator, "_update_or_snapshot_record")
+@patch_by_wrapping(ShareCoordinator, "_update_or_snapshot_record")
 def _update_or_snapshot_record_that_snapshots_only_last_share_update(
     original: Any, self: Any, share: Any, command: Any, now: Any, leader_epoch: int
 ) -> Any:
@@ -92,13 +92,13 @@ def _update_or_snapshot_record_that_snapshots_only_last_share_update(
 def _bug_that_expires_producers_once() -> list[Patch]:
     original = LogCleaner.expire_producers
 
-    def expire_producers(self: Any) -> None:
+    def expire_producers_on_first_call_only(self: Any) -> None:
         if self not in done:
             done.append(self)
             original(self)
 
     done: list[Any] = []
-    return [(LogCleaner, "expire_producers", expire_producers)]
+    return [(LogCleaner, "expire_producers", expire_producers_on_first_call_only)]
 
 
 _upkeep = partial(Mutation, profile="upkeep")

@@ -18,11 +18,17 @@ from minikafka.core.quorum.log_keeper import LogKeeper
 from minikafka.core.quorum.snapshots import SnapshotStore
 from minikafka.core.quorum.voter_changes import check_ready_for_voter_change
 from minikafka.core.quorum.voters import VoterHistory
-from minikafka.selftest.mutations.mutation import Mutation, Patch, hasty, replacing, returning
+from minikafka.selftest.mutations.mutation import (
+    Mutation,
+    Patch,
+    hasty,
+    patch_by_replacing,
+    patch_to_return,
+)
 from minikafka.selftest.mutations.quorum import SNAPSHOTS
 
 
-@replacing(LeaderDuties, "_commit")
+@patch_by_replacing(LeaderDuties, "_commit")
 def _commit_that_keeps_leading_after_removal(self: Any, now_ms: int) -> None:
     tracker = self.leadership.tracker
     tracker.record_end_offset(self.node_id, self.log.durable_end_offset)
@@ -31,13 +37,13 @@ def _commit_that_keeps_leading_after_removal(self: Any, now_ms: int) -> None:
         self._effects.append(HighWatermarkAdvanced(watermark))
 
 
-@replacing(LogKeeper, "_append_as_follower")
+@patch_by_replacing(LogKeeper, "_append_as_follower")
 def _append_as_follower_that_ignores_fetched_voter_records(self: Any, batches: Any) -> None:
     self.log.append_as_follower(batches)
     self.log.flush()
 
 
-@replacing(SnapshotStore, "write")
+@patch_by_replacing(SnapshotStore, "write")
 def _write_that_publishes_unflushed_snapshots(self: Any, snapshot: Any, data: bytes) -> None:
     if snapshot not in self._ids:
         self._storage.append(self._file_name(snapshot), data)
@@ -47,28 +53,28 @@ def _write_that_publishes_unflushed_snapshots(self: Any, snapshot: Any, data: by
 def _bug_that_removes_two_voters_at_once() -> list[Patch]:
     from minikafka.core.quorum.voter_changes import remove_voter as real
 
-    def check_change(
+    def check_only_readiness_for_voter_change(
         history: Any, voters: Any, high_watermark: int, epoch_start_offset: int
     ) -> None:
         check_ready_for_voter_change(history, high_watermark, epoch_start_offset)
 
-    def remove_voter(voters: Any, voter_id: int, directory_id: Any) -> Any:
+    def remove_two_voters(voters: Any, voter_id: int, directory_id: Any) -> Any:
         """Remove a second voter too, because a RemoveRaftVoter request can name only one."""
         left = real(voters, voter_id, directory_id)
         return left.without_voter(left.ids[-1]) if len(left) > 1 else left
 
     return [
-        (duties, "check_change", check_change),
-        (k81_remove_raft_voter, "remove_voter", remove_voter),
+        (duties, "check_change", check_only_readiness_for_voter_change),
+        (k81_remove_raft_voter, "remove_voter", remove_two_voters),
     ]
 
 
 def _bug_that_uses_only_committed_voter_set() -> list[Patch]:
-    def voter_set(self: Any) -> Any:
+    def committed_voter_set(self: Any) -> Any:
         return self.history.voters_before(max(0, self.log.high_watermark))
 
     return [
-        (EpochKeeper, "voter_set", property(voter_set)),
+        (EpochKeeper, "voter_set", property(committed_voter_set)),
         (EpochKeeper, "voters", property(lambda self: self.voter_set.ids)),
         (
             EpochKeeper,
@@ -116,7 +122,7 @@ VOTER_MUTATIONS: dict[str, Mutation] = {
     "voters-outlive-truncation": _changing(
         "voters still count after the truncation of their record",
         ("K17",),
-        returning(VoterHistory, "truncate", None),
+        patch_to_return(VoterHistory, "truncate", None),
         ancestor="KIP-853",
     ),
 }

@@ -114,13 +114,13 @@ class ClientWorkload:
     ) -> None:
         """Start a producer that sends one record every `gap_s` seconds on average."""
         host = self._simulation.host(name)
-        work = self._produce(name, acks, idempotent, gap_s)
+        work = self._run_producer(name, acks, idempotent, gap_s)
         self._producers.append(host.spawn(work, name=name))
 
     def add_consumer(self, name: str) -> None:
         """Start a consumer that has all partitions assigned and reads from their start."""
         self._consumers.append(
-            self._simulation.host(name).spawn(self._consume(name), name=name)
+            self._simulation.host(name).spawn(self._run_consumer(name), name=name)
         )
 
     def add_end_offset_poller(self, name: str) -> None:
@@ -129,22 +129,22 @@ class ClientWorkload:
             self._simulation.host(name).spawn(self._poll_end_offsets(name), name=name)
         )
 
-    def add_rack_reader(self, rack: str) -> None:
+    def add_rack_aware_consumer(self, rack: str) -> None:
         """Start a consumer that fetches from replicas in its rack if possible."""
         work = fetch_from_preferred_replicas(self._simulation, self._partitions, rack)
         name = f"rack-{rack}"
         self._consumers.append(self._simulation.host(name).spawn(work, name=name))
 
-    async def finish(self) -> None:
+    async def wait_for_producers(self) -> None:
         """Wait until every producer has a result for all its records."""
         for producer in self._producers:
             await producer
 
-    async def stop(self) -> None:
+    async def stop_consumers(self) -> None:
         """Stop the consumers."""
         await cancel_and_wait(*self._consumers)
 
-    async def _produce(
+    async def _run_producer(
         self, name: str, acks: int | str, idempotent: bool, gap_s: float
     ) -> None:
         from aiokafka import AIOKafkaProducer
@@ -170,7 +170,9 @@ class ClientWorkload:
             for _ in range(draws.choice((1, 5, 10, 20))):
                 value = f"{name}-{sent}".encode()
                 sent += 1
-                future = await self._send(producer, name, acks, topic_partition, value)
+                future = await self._send_and_record_outcome(
+                    producer, name, acks, topic_partition, value
+                )
                 if future is not None:
                     pending.append(future)
         for future in pending:
@@ -178,7 +180,7 @@ class ClientWorkload:
                 await asyncio.wait([future])  # noqa: TID251 - a single future has a fixed order
         await producer.stop()
 
-    async def _send(
+    async def _send_and_record_outcome(
         self,
         producer: Any,
         name: str,
@@ -192,25 +194,25 @@ class ClientWorkload:
         history = self._history
         simulation = self._simulation
         number = -1 if acks == "all" else int(acks)
-        token = history.invoke_send(name, topic, partition, value, number, _now_ms())
+        token = history.record_send_start(name, topic, partition, value, number, _now_ms())
         try:
             future: asyncio.Future[Any] = await producer.send(topic, value, partition=partition)
         except KafkaError:
-            history.info(token, _now_ms())
+            history.record_unknown_send_outcome(token, _now_ms())
             return None
 
         def on_done(done: asyncio.Future[Any]) -> None:
             simulation.operations += 1
             if done.cancelled() or done.exception() is not None:
-                history.info(token, _now_ms())
+                history.record_unknown_send_outcome(token, _now_ms())
             else:
                 offset = done.result().offset if done.result() is not None else -1
-                history.ok(token, offset if offset >= 0 else None, _now_ms())
+                history.record_send_success(token, offset if offset >= 0 else None, _now_ms())
 
         future.add_done_callback(on_done)
         return future
 
-    async def _consume(self, name: str) -> None:
+    async def _run_consumer(self, name: str) -> None:
         while True:
             consumer = self._create_consumer(
                 name, auto_offset_reset="none", fetch_max_wait_ms=1_000
@@ -329,7 +331,7 @@ def fail_run_on_error(simulation: Simulation, name: str) -> Iterator[None]:
         simulation.loop.fail(ended)
 
 
-async def close_or_restart(
+async def close_client_or_restart_its_process(
     simulation: Simulation, name: str, client: Any, *errors: type[BaseException]
 ) -> None:
     """Close a client. Restart its process if closing times out or fails, also with `errors`."""

@@ -51,7 +51,7 @@ _NAMED = 9
 """The last version of OffsetCommit and OffsetFetch with topic names."""
 
 
-class ConsumerReading:
+class ConsumerFetcher:
     """The positions of one consumer. It fetches from one leader at a time.
 
     Attributes:
@@ -112,12 +112,12 @@ class ConsumerReading:
     # --- records ---------------------------------------------------------------------------
 
     async def fetch(
-        self, reset: Callable[[TopicPartition], None]
+        self, on_offset_reset: Callable[[TopicPartition], None]
     ) -> dict[TopicPartition, list[Record]]:
         """Return records from the next leader in turn. Move the positions only past empty batches.
 
         Args:
-            reset: called with a partition whose position is out of range and is reset.
+            on_offset_reset: called with a partition whose position is out of range and is reset.
 
         Raises:
             ConnectionLost: the leader does not answer.
@@ -135,7 +135,7 @@ class ConsumerReading:
         request = fetch_request(positions, WAIT_MS if len(leaders) > 1 else 2 * WAIT_MS)
         for partition, result in (await self._cluster.fetch(leader, request)).items():
             if result.error_code == ErrorCode.OFFSET_OUT_OF_RANGE:
-                await self._reset_to_earliest(leader, partition, reset)
+                await self._reset_to_earliest(leader, partition, on_offset_reset)
                 continue
             check(result.error_code)
             records[partition], after = read_partition(
@@ -150,14 +150,17 @@ class ConsumerReading:
         return records
 
     async def _reset_to_earliest(
-        self, leader: int, partition: TopicPartition, reset: Callable[[TopicPartition], None]
+        self,
+        leader: int,
+        partition: TopicPartition,
+        on_offset_reset: Callable[[TopicPartition], None],
     ) -> None:
         earliest = await self._cluster.list_offsets(
             partition.topic, leader, [partition.partition], _EARLIEST, 0
         )
         if partition in self._positions:
             self._positions[partition] = earliest[partition.partition]
-            reset(partition)
+            on_offset_reset(partition)
 
 
 class MemberContext(Protocol):
@@ -212,7 +215,7 @@ class GroupClient:
             self._HEARTBEAT,
             self._draws,
             shape=self._heartbeat_fields,
-            on_response=self._on_response,
+            on_response=self._on_heartbeat_response,
             gone=self._reset_membership,
             refused=self._on_heartbeat_error,
         )
@@ -231,7 +234,7 @@ class GroupClient:
         """Return the fields of the next heartbeat: all fields, or only the changed ones."""
         raise NotImplementedError
 
-    def _on_response(self, response: Any) -> None:
+    def _on_heartbeat_response(self, response: Any) -> None:
         self._epoch = response.member_epoch
         if response.assignment is not None:
             self._target = tuple(
@@ -255,7 +258,7 @@ class ConsumerProtocolClient(GroupClient):
 
     def __post_init__(self) -> None:
         super().__post_init__()
-        self._reading = ConsumerReading(self._cluster, self._leaders)
+        self._reading = ConsumerFetcher(self._cluster, self._leaders)
         self._lives = 0
         self._owned: tuple[TopicPartition, ...] = ()
         self._sends_owned = False
@@ -275,7 +278,7 @@ class ConsumerProtocolClient(GroupClient):
             self._views.release_all(self._name)
             await self._cluster.close()
         if not await await_cancelled_heartbeats(heartbeat_task):
-            await self._leave()
+            await self._leave_group()
         await self._link.forget()
 
     async def _prepare_to_join(self) -> None:
@@ -314,7 +317,7 @@ class ConsumerProtocolClient(GroupClient):
         self._views.release_all(self._name)
         self._reading.retain_partitions(())
 
-    async def _leave(self) -> None:
+    async def _leave_group(self) -> None:
         """Leave the group. A static member sends the epoch for a temporary leave."""
         epoch = LEAVE_STATIC_EPOCH if self._plan.static else LEAVE_EPOCH
         shape = {
@@ -336,9 +339,9 @@ class ConsumerProtocolClient(GroupClient):
             try:
                 if not self._leaders.known:
                     await self._leaders.refresh()
-                await self._reconcile()
+                await self._reconcile_assignment()
                 if not self._groups.is_ending and self._draws.random() < _LEAVES:
-                    await self._commit(self._owned)
+                    await self._commit_offsets(self._owned)
                     return
                 await self._poll_once()
             except (ConnectionLost, KafkaError):
@@ -353,7 +356,7 @@ class ConsumerProtocolClient(GroupClient):
             await asyncio.sleep(_IDLE_S)
             return
         missing = self._reading.partitions_without_position(self._owned)
-        if missing and not await self._fetch_offsets(missing):
+        if missing and not await self._fetch_committed_offsets(missing):
             await asyncio.sleep(_IDLE_S)
             return
         for partition, records in (
@@ -363,9 +366,9 @@ class ConsumerProtocolClient(GroupClient):
                 self._groups.record_processed(self._plan.name, partition, records)
                 self._reading.advance_position(partition, records)
         if lives == self._lives and self._reading.has_to_commit:
-            await self._commit(self._owned)
+            await self._commit_offsets(self._owned)
 
-    async def _reconcile(self) -> None:
+    async def _reconcile_assignment(self) -> None:
         """Commit and give up the revoked partitions, then take the newly assigned ones."""
         target = self._target
         lives = self._lives
@@ -375,7 +378,7 @@ class ConsumerProtocolClient(GroupClient):
         if revoked:
             self._reading.pause(revoked)
             for _ in range(_COMMITS):
-                if lives != self._lives or await self._commit(revoked):
+                if lives != self._lives or await self._commit_offsets(revoked):
                     break
                 await asyncio.sleep(_IDLE_S)
             if not self._groups.is_ending and self._draws.random() < _DAWDLES:
@@ -390,7 +393,7 @@ class ConsumerProtocolClient(GroupClient):
         self._sends_owned = True
         self._heartbeats.send_now()
 
-    async def _fetch_offsets(self, partitions: tuple[TopicPartition, ...]) -> bool:
+    async def _fetch_committed_offsets(self, partitions: tuple[TopicPartition, ...]) -> bool:
         """Set the positions to the group's committed offsets.
 
         Return False if the coordinator responds with an error, or the member was fenced
@@ -418,7 +421,7 @@ class ConsumerProtocolClient(GroupClient):
                     self._reading.seek(partition, max(entry.committed_offset, 0))
         return True
 
-    async def _commit(self, partitions: tuple[TopicPartition, ...]) -> bool:
+    async def _commit_offsets(self, partitions: tuple[TopicPartition, ...]) -> bool:
         """Commit the positions. Return False unless the coordinator confirms all of them."""
         positions = self._reading.positions(partitions)
         if not positions:

@@ -22,7 +22,10 @@ from minikafka.core.groups.state.consumer_group import ConsumerState
 from minikafka.core.shares.share_state_records import ShareKey
 from minikafka.selftest.faults.group import MEMBER_HOST
 from minikafka.selftest.profiles import GroupPlan
-from minikafka.selftest.workloads.client_workload import close_or_restart, fail_run_on_error
+from minikafka.selftest.workloads.client_workload import (
+    close_client_or_restart_its_process,
+    fail_run_on_error,
+)
 from minikafka.selftest.workloads.consumer_member import ConsumerProtocolClient, MemberContext
 from minikafka.selftest.workloads.member_views import MemberViews
 from minikafka.selftest.workloads.share_member import ShareGroupClient
@@ -54,7 +57,7 @@ _CLIENTS: Mapping[str, type[ConsumerProtocolClient | ShareGroupClient]] = {
 
 
 @dataclass(eq=False, repr=False)
-class OwnMember:
+class BuiltInClientMember:
     """One member on minikafka's own client. It leaves and joins again during the trial."""
 
     _groups: MemberContext
@@ -75,7 +78,7 @@ class OwnMember:
                 await asyncio.sleep(draws.uniform(0.0, 4.0))
 
 
-def consumer_group_problem(
+def describe_unconverged_consumer_group(
     coordinator: GroupCoordinator, plan: GroupPlan, partitions: Sequence[TopicPartition]
 ) -> str | None:
     """Return why a group of the consumer protocol has not converged (L7), or None."""
@@ -92,7 +95,9 @@ def consumer_group_problem(
     return f"of {len(partitions)} partitions only these are assigned: {sorted(assigned)}"
 
 
-def streams_group_problem(coordinator: GroupCoordinator, plan: GroupPlan) -> str | None:
+def describe_unconverged_streams_group(
+    coordinator: GroupCoordinator, plan: GroupPlan
+) -> str | None:
     """Return why a streams group has not converged (L7), or None."""
     group = coordinator.table.streams.get(plan.name)
     if group is None or group.state_name != "Stable":
@@ -109,7 +114,7 @@ def streams_group_problem(coordinator: GroupCoordinator, plan: GroupPlan) -> str
     return f"of {count} tasks only these are assigned: {sorted(assigned)}"
 
 
-def share_group_problem(
+def describe_unconverged_share_group(
     coordinator: GroupCoordinator,
     plan: GroupPlan,
     model: ClusterModel,
@@ -182,11 +187,13 @@ class GroupWorkload:
                 member = self._create_member(plan, name)
                 self._tasks.append(self._simulation.host(name).start(member.run))
 
-    def _create_member(self, plan: GroupPlan, name: str) -> _Member | OwnMember:
+    def _create_member(
+        self, plan: GroupPlan, name: str
+    ) -> _AiokafkaMember | BuiltInClientMember:
         if plan.protocol == "classic":
-            return _Member(self, plan, name)
+            return _AiokafkaMember(self, plan, name)
         views = self._views.setdefault(plan.name, MemberViews(self._simulation, plan.name))
-        return OwnMember(self, plan, views, name)
+        return BuiltInClientMember(self, plan, views, name)
 
     def stop(self) -> None:
         """Stop every member."""
@@ -292,34 +299,40 @@ class GroupWorkload:
         return None
 
     def _group_convergence_problem(self, plan: GroupPlan) -> str | None:
-        coordinator = self._coordinator(plan.name)
+        coordinator = self._find_coordinator(plan.name)
         if coordinator is None or coordinator.loading:
             return "no coordinator"
-        if self._is_assignment_delayed_by_skew(plan.name):
+        if self._is_assignment_delayed_by_clock_skew(plan.name):
             return None
         if plan.protocol == "consumer":
-            missing = consumer_group_problem(coordinator.coordinator, plan, self._partitions)
+            missing = describe_unconverged_consumer_group(
+                coordinator.coordinator, plan, self._partitions
+            )
             return missing or self._describe_lag(coordinator, plan.name)
         if plan.protocol == "streams":
-            missing = streams_group_problem(coordinator.coordinator, plan)
+            missing = describe_unconverged_streams_group(coordinator.coordinator, plan)
             return missing or self._describe_lag(coordinator, plan.name)
         if plan.protocol == "share":
             model = self._simulation.invariants.model
-            return share_group_problem(coordinator.coordinator, plan, model, self._partitions)
+            return describe_unconverged_share_group(
+                coordinator.coordinator, plan, model, self._partitions
+            )
         group = coordinator.coordinator.group(plan.name)
         if group is None or group.state is not GroupState.STABLE:
             return "unknown" if group is None else group.state.value
         if len(group.members) != plan.members:
             return f"it has the members {list(group.members)}, not {plan.members}"
-        return self._assignment_problem(group) or self._describe_lag(coordinator, plan.name)
+        return self._describe_incomplete_assignment(group) or self._describe_lag(
+            coordinator, plan.name
+        )
 
-    def _is_assignment_delayed_by_skew(self, group_id: str) -> bool:
+    def _is_assignment_delayed_by_clock_skew(self, group_id: str) -> bool:
         """Return True if a group needs an assignment, and its last one is dated after the trial.
 
         A coordinator whose clock was ahead has stored that time. As in Kafka, the assignment
         interval counts from it.
         """
-        coordinator = self._coordinator(group_id)
+        coordinator = self._find_coordinator(group_id)
         if coordinator is None:
             return False
         table = coordinator.coordinator.table
@@ -332,7 +345,7 @@ class GroupWorkload:
             return False
         return group.assigned_at_ms > self._simulation.loop.wall_ns() // 1_000_000 + _DAY_MS
 
-    def _assignment_problem(self, group: ClassicGroup) -> str | None:
+    def _describe_incomplete_assignment(self, group: ClassicGroup) -> str | None:
         owned = [
             partition
             for member in group.members.values()
@@ -356,7 +369,7 @@ class GroupWorkload:
                 return f"{topic_partition} ends at {end}, but the committed offset is {value}"
         return None
 
-    def _coordinator(self, group_id: str) -> GroupCoordinatorRunner | None:
+    def _find_coordinator(self, group_id: str) -> GroupCoordinatorRunner | None:
         model = self._simulation.invariants.model
         if model.image is None or OFFSETS_TOPIC not in model.image.topics:
             return None
@@ -379,7 +392,7 @@ class GroupWorkload:
         image = model.image
         assert image is not None
         for plan in self._plans:
-            if not plan.by_hand or self._is_assignment_delayed_by_skew(plan.name):
+            if not plan.by_hand or self._is_assignment_delayed_by_clock_skew(plan.name):
                 continue
             processed = self.processed[plan.name]
             for topic in self.topics:
@@ -395,7 +408,7 @@ class GroupWorkload:
         return None
 
 
-class _Member:
+class _AiokafkaMember:
     """One aiokafka member, across all restarts of its process."""
 
     def __init__(self, groups: GroupWorkload, plan: GroupPlan, name: str) -> None:
@@ -425,10 +438,10 @@ class _Member:
             except (KafkaError, OSError, KeyError):
                 # aiokafka 0.14 raises KeyError if a request times out on a closed connection.
                 await asyncio.sleep(RETRY_S)
-            await self._leave(consumer)
+            await self._leave_group(consumer)
             await asyncio.sleep(draws.uniform(0.0, 4.0))
 
-    async def _leave(self, consumer: Any) -> None:
+    async def _leave_group(self, consumer: Any) -> None:
         """Close a consumer. Restart the process if closing fails or times out.
 
         aiokafka 0.14 retries its last commit without end if it has lost its coordinator,
@@ -437,7 +450,7 @@ class _Member:
         fetcher or the coordination task. `stop` then leaves the remaining parts of the consumer
         open.
         """
-        await close_or_restart(self._groups.simulation, self._name, consumer)
+        await close_client_or_restart_its_process(self._groups.simulation, self._name, consumer)
 
     def _create_consumer(self, draws: Random) -> Any:
         from aiokafka import AIOKafkaConsumer, ConsumerRebalanceListener
@@ -451,7 +464,7 @@ class _Member:
                 """Do nothing: the member keeps no state for its partitions."""
 
             async def on_partitions_assigned(self, assigned: Any) -> None:
-                generation = consumer._coordinator.generation
+                generation = consumer._find_coordinator.generation
                 groups.record_ownership(plan.name, generation, name, assigned)
 
         consumer = AIOKafkaConsumer(
@@ -486,9 +499,9 @@ class _Member:
                 return
             idle = 0 if batches else idle + 1
             if self._plan.by_hand and (batches or idle % IDLE_POLLS == 0):
-                await self._commit(consumer, batches)
+                await self._commit_offsets(consumer, batches)
 
-    async def _commit(self, consumer: Any, batches: Mapping[Any, list[Any]]) -> None:
+    async def _commit_offsets(self, consumer: Any, batches: Mapping[Any, list[Any]]) -> None:
         """Commit the offsets after these records, or the current positions without records."""
         from aiokafka.errors import CommitFailedError, IllegalStateError
         from aiokafka.structs import OffsetAndMetadata

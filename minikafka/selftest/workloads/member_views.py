@@ -41,12 +41,16 @@ class MemberViews:
 
         A member that was removed while paused may still start to read its old assignment.
         """
-        is_member = self._is_member(host, member_id)
+        is_member = self._is_current_group_member(host, member_id)
         for partition in partitions:
             self.moves += 1
             holders = self._owned.setdefault(partition, {})
             for other, other_id in holders.items():
-                if other != host and is_member and self._is_member(other, other_id):
+                if (
+                    other != host
+                    and is_member
+                    and self._is_current_group_member(other, other_id)
+                ):
                     self._simulation.violated(
                         "G5",
                         (
@@ -66,7 +70,7 @@ class MemberViews:
         """Store that a member has stopped reading all partitions."""
         self.release_partitions(host, tuple(self._owned))
 
-    def _is_member(self, host: str, member_id: str) -> bool:
+    def _is_current_group_member(self, host: str, member_id: str) -> bool:
         """Return True if the member's host is up and the group's committed state lists it."""
         if not self._simulation.host(host).up:
             return False

@@ -83,14 +83,14 @@ class ShareGroupClient(GroupClient):
         finally:
             heartbeat_task.cancel()
         await await_cancelled_heartbeats(heartbeat_task)
-        await self._leave()
+        await self._leave_group()
         await self._cluster.close()
         await self._link.forget()
 
     async def _set_offset_reset_config(self) -> None:
         """Set the group's `share.auto.offset.reset` to `earliest` before any member reads."""
         backoff = Backoff(self._draws)
-        while not self._all_brokers_have_config():
+        while not self._all_brokers_have_offset_reset_config():
             try:
                 await self._leaders.refresh()
                 # Just after all brokers have restarted, the metadata lists no broker.
@@ -115,7 +115,7 @@ class ShareGroupClient(GroupClient):
                 await self._cluster.close()
             await backoff.wait()
 
-    def _all_brokers_have_config(self) -> bool:
+    def _all_brokers_have_offset_reset_config(self) -> bool:
         """Return True if every broker has the group's config. Any may get the first fetch."""
         label = (GROUP_RESOURCE, self._plan.name)
         brokers = self._groups.simulation.invariants.model.brokers.values()
@@ -129,7 +129,7 @@ class ShareGroupClient(GroupClient):
             "subscribed_topic_names": list(self._groups.topics) if sends_all_fields else None,
         }
 
-    async def _leave(self) -> None:
+    async def _leave_group(self) -> None:
         """End the sessions, then the membership."""
         try:
             for session in tuple(self._sessions.values()):
@@ -172,13 +172,13 @@ class ShareGroupClient(GroupClient):
         self._turn += 1
         leader = sorted(wanted)[self._turn % len(wanted)]
         session = self._sessions.setdefault(leader, _Session(leader, ()))
-        acquired = await self._fetch(session, wanted[leader])
+        acquired = await self._acquire_records(session, wanted[leader])
         if acquired:
             await self._process_records(acquired, session)
         if session.pending and self._draws.random() < 0.5:
-            await self._acknowledge(session)
+            await self._send_acknowledgements(session)
 
-    async def _fetch(
+    async def _acquire_records(
         self, session: _Session, partitions: tuple[TopicPartition, ...]
     ) -> list[tuple[TopicPartition, int]]:
         """Send ShareFetch, and return the partition and offset of each acquired record."""
@@ -251,7 +251,7 @@ class ShareGroupClient(GroupClient):
             return _RELEASE
         return _REJECT if drawn < 0.95 else _NOTHING
 
-    async def _acknowledge(self, session: _Session) -> None:
+    async def _send_acknowledgements(self, session: _Session) -> None:
         if session.epoch == INITIAL_EPOCH:
             return
         await self._send_in_session(

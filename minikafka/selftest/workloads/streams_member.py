@@ -160,7 +160,7 @@ class StreamsGroupClient(ConsumerProtocolClient):
             "task_end_offsets": [{**entry, "offset": _STATE_MAX} for entry in task_offsets],
         }
 
-    def _on_response(self, response: Any) -> None:
+    def _on_heartbeat_response(self, response: Any) -> None:
         self._epoch = response.member_epoch
         self._endpoint_epoch = response.endpoint_information_epoch
         if response.active_tasks is not None:
@@ -188,7 +188,7 @@ class StreamsGroupClient(ConsumerProtocolClient):
         self._tasks = TargetTasks()
         self._differs = 0
 
-    async def _leave(self) -> None:
+    async def _leave_group(self) -> None:
         """Leave the group.
 
         Like the Java client, a static member may instead leave temporarily or send nothing.
@@ -232,14 +232,14 @@ class StreamsGroupClient(ConsumerProtocolClient):
 
     # --- tasks -----------------------------------------------------------------------------
 
-    async def _reconcile(self) -> None:
+    async def _reconcile_assignment(self) -> None:
         """Commit and give up the revoked tasks, then take the tasks of the last response."""
         goal = self._goal
         lives = self._lives
         if goal is None or goal == self._tasks:
             return
         self._target = self._source_partitions(goal.active)
-        await super()._reconcile()
+        await super()._reconcile_assignment()
         if lives == self._lives:
             self._tasks = goal
             self._sends_owned = True

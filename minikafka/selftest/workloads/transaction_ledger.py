@@ -51,7 +51,7 @@ class TransactionLedger:
         attempt.sent[value] = partition
         self.attempts[value] = attempt
 
-    def check_read(
+    def record_read_and_find_violation(
         self, partition: TopicPartition, records: Iterable[tuple[Offset, bytes]]
     ) -> str | None:
         """Store records that a read_committed consumer got; return a problem, or None."""
@@ -70,7 +70,7 @@ class TransactionLedger:
                 return Problem(f"{partition}, {offset}: {text}", partition, offset)
         return None
 
-    def check_final_logs(self, logs: Iterable[PartitionLog]) -> str | None:
+    def find_violation_in_final_logs(self, logs: Iterable[PartitionLog]) -> str | None:
         """Check the records committed at the end, in all logs; return a problem, or None."""
         committed: dict[bytes, list[tuple[TopicPartition, Offset]]] = {}
         for log in logs:

@@ -28,8 +28,8 @@ from minikafka.core.wire.shapes import Shape
 from minikafka.selftest.faults.transaction import APPLICATION_HOST
 from minikafka.selftest.profiles import APPLIED, LEDGER, TransactionPlan
 from minikafka.selftest.workloads.client_workload import (
+    close_client_or_restart_its_process,
     close_consumer,
-    close_or_restart,
     fail_run_on_error,
 )
 from minikafka.selftest.workloads.transaction_ledger import (
@@ -125,7 +125,7 @@ class TransactionWorkload:
                 ExactlyOnceProcessor(self, f"{APPLICATION_HOST}a{number}", number)
             )
         host = self.simulation.host("read-committed")
-        self._reader = host.spawn(self._read_committed(), name="read-committed")
+        self._reader = host.spawn(self._run_read_committed_consumer(), name="read-committed")
 
     def _start_application(self, application: _Application) -> None:
         self._hosts.append(application.name)
@@ -176,7 +176,7 @@ class TransactionWorkload:
                 continue  # a marker may be lost, and no coordinator writes it again
             if log.last_stable_offset < log.high_watermark:
                 return f"the last stable offset of {topic_partition} is {log.last_stable_offset}: {scan_transactions(log)}"
-        return None if self.may_have_lost else self._describe_lag()
+        return None if self.may_have_lost_records else self._describe_lag()
 
     def _describe_lag(self) -> str | None:
         if not self.plan.appliers:
@@ -195,7 +195,7 @@ class TransactionWorkload:
     # --- checks ------------------------------------------------------------------------------
 
     @property
-    def may_have_lost(self) -> bool:
+    def may_have_lost_records(self) -> bool:
         """True if a partition that these applications use may have had a permitted loss."""
         used = [
             *(topic_partition.topic for topic_partition in self._inputs),
@@ -210,9 +210,9 @@ class TransactionWorkload:
 
     def find_violation(self) -> tuple[str, str] | None:
         """Return the rule that the transactions violate at the end, with a text, or None."""
-        if self._plan is None or self.may_have_lost:
+        if self._plan is None or self.may_have_lost_records:
             return None
-        text = self.ledger.check_final_logs(self._output_logs())
+        text = self.ledger.find_violation_in_final_logs(self._output_logs())
         if text is not None:
             return "atomicity", text
         applied = self._processed_input_offsets()
@@ -248,7 +248,7 @@ class TransactionWorkload:
 
     # --- the reader --------------------------------------------------------------------------
 
-    async def _read_committed(self) -> None:
+    async def _run_read_committed_consumer(self) -> None:
         """Read committed records until cancelled. Start again at offset 0 after an error."""
         from aiokafka import TopicPartition as ClientPartition
         from aiokafka.errors import KafkaError as ClientError
@@ -281,8 +281,10 @@ class TransactionWorkload:
         for topic_partition, records in batches.items():
             self.simulation.operations += 1
             pairs = [(record.offset, bytes(record.value)) for record in records]
-            wrong = self.ledger.check_read(TopicPartition(*topic_partition), pairs)
-            if wrong is not None and not self.may_have_lost:
+            wrong = self.ledger.record_read_and_find_violation(
+                TopicPartition(*topic_partition), pairs
+            )
+            if wrong is not None and not self.may_have_lost_records:
                 self.simulation.violated("read-committed", wrong)
 
 
@@ -341,7 +343,9 @@ class _Application:
         except (ClientError, OSError, KeyError, AssertionError) as error:
             # aiokafka 0.14 raises AssertionError if a producer is fenced while it sends.
             self._work.simulation.note(f"{self.name} begins anew: {error!r}")
-        await close_or_restart(self._work.simulation, self.name, producer, AssertionError)
+        await close_client_or_restart_its_process(
+            self._work.simulation, self.name, producer, AssertionError
+        )
 
     def _create_producer(self, draws: Random) -> Any:
         from aiokafka import AIOKafkaProducer
@@ -359,11 +363,11 @@ class _Application:
     async def _write_transactions(self, producer: Any, draws: Random) -> None:
         raise NotImplementedError
 
-    def _new_attempt(self) -> Attempt:
+    def _new_transaction_attempt(self) -> Attempt:
         self._count += 1
         return Attempt(f"{self.name}:{self._count}")
 
-    async def _send(self, producer: Any, attempt: Attempt, records: list[Any]) -> None:
+    async def _send_records(self, producer: Any, attempt: Attempt, records: list[Any]) -> None:
         """Send records as (topic, partition, value) and wait for all; raises KafkaError."""
         futures = []
         for topic, index, value in records:
@@ -396,14 +400,14 @@ class Writer(_Application):
             await asyncio.sleep(draws.expovariate(1 / self._work.plan.gap_s))
             if self._work.is_ending:
                 continue
-            attempt = self._new_attempt()
+            attempt = self._new_transaction_attempt()
             await producer.begin_transaction()
             for part in range(draws.choice((1, 1, 2, 3))):
                 records = [
                     (LEDGER, draws.randrange(self._work.plan.partitions), value)
                     for value in _draw_record_values(attempt, part, draws)
                 ]
-                await self._send(producer, attempt, records)
+                await self._send_records(producer, attempt, records)
                 dawdles = draws.random() < _DAWDLES
                 await asyncio.sleep(draws.uniform(2, 9) if dawdles else draws.uniform(0, 0.2))
             await self._end_transaction(producer, attempt, commits=draws.random() >= _ABORTS)
@@ -428,7 +432,9 @@ class ExactlyOnceProcessor(_Application):
                 if batches:
                     await self._process_in_transaction(producer, batches)
         finally:
-            await close_or_restart(self._work.simulation, self.name, consumer, AssertionError)
+            await close_client_or_restart_its_process(
+                self._work.simulation, self.name, consumer, AssertionError
+            )
 
     async def _seek_to_committed(self, consumer: Any, draws: Random) -> None:
         """Seek to the offsets of the last committed transaction.
@@ -453,7 +459,7 @@ class ExactlyOnceProcessor(_Application):
         self, producer: Any, batches: dict[Any, list[Any]]
     ) -> None:
         """Write the results of these records and commit their offsets, in one transaction."""
-        attempt = self._new_attempt()
+        attempt = self._new_transaction_attempt()
         count = self._work.plan.partitions
         await producer.begin_transaction()
         records = [
@@ -465,7 +471,7 @@ class ExactlyOnceProcessor(_Application):
             for topic_partition, read in batches.items()
             for record in read
         ]
-        await self._send(producer, attempt, records)
+        await self._send_records(producer, attempt, records)
         offsets = {
             topic_partition: read[-1].offset + 1 for topic_partition, read in batches.items()
         }
@@ -498,7 +504,7 @@ class RawProtocolWriter(_Application):
 
     async def _write_one_transaction(self, producer: OwnProducer, draws: Random) -> None:
         """Write one transaction; raises KafkaError, ConnectionLost."""
-        attempt = self._new_attempt()
+        attempt = self._new_transaction_attempt()
         for part in range(draws.choice((1, 2, 3))):
             await producer.send(self._build_batch(producer, attempt, part, draws))
             if not part and self._last is not None and draws.random() < _REPEATS:

@@ -84,7 +84,7 @@ class UpkeepWorkload:
         ):
             self._tasks.append(host.spawn(client, name=_HOST))
 
-    async def finish(self) -> None:
+    async def wait_for_clients(self) -> None:
         """Wait until every client has ended."""
         for task in self._tasks:
             await task

@@ -9,7 +9,7 @@ from typing import Any
 
 import pytest
 
-from minikafka.bench.matrix.all_tables import cell_of
+from minikafka.bench.matrix.all_tables import find_cell_by_row_and_column
 from minikafka.bench.matrix.results import results_from_json
 from minikafka.cli import matrix_command
 from minikafka.cli.command_line import run
@@ -22,7 +22,7 @@ def expected_runs(job: Job, numbers: Sequence[int], **_: Any) -> Iterator[Report
     cells = job.options["cells"]
     for number in numbers:
         row, column = cells[number % len(cells)]
-        letters = cell_of((row, column)).required
+        letters = find_cell_by_row_and_column((row, column)).required_outcome_codes
         outcome = {"examples": dict.fromkeys(letters, "order-1"), "counts": {}, "story": []}
         yield Report(number, text=json.dumps(outcome))
 

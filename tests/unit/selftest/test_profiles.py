@@ -8,9 +8,9 @@ from minikafka.core.base.config import BrokerConfig
 from minikafka.selftest.mutations.mutation import Mutation
 from minikafka.selftest.profiles import (
     PROFILES,
+    add_random_consumer_groups,
     draw_fault_kinds,
-    draw_groups,
-    draw_trial_shape,
+    draw_trial_setup,
 )
 from minikafka.sim import chaos
 
@@ -18,7 +18,7 @@ from minikafka.sim import chaos
 def test_randomized_swarm_profile_generates_valid_clusters() -> None:
     sizes = set()
     for seed in range(200):
-        shape = draw_trial_shape(PROFILES["swarm"], Random(seed), None)
+        shape = draw_trial_setup(PROFILES["swarm"], Random(seed), None)
         BrokerConfig.parse(1, dict(shape.config))
         factor = int(shape.config["default.replication.factor"])
         assert 1 <= int(shape.config["min.insync.replicas"]) <= factor <= shape.brokers
@@ -32,7 +32,7 @@ def test_planted_bug_overrides_the_random_config_and_faults() -> None:
         "", (), list, kinds=("kill",), config={"min.insync.replicas": 3}, acks=1
     )
     draws = Random(1)
-    shape = draw_trial_shape(PROFILES["default"], draws, mutation)
+    shape = draw_trial_setup(PROFILES["default"], draws, mutation)
     assert shape.config["min.insync.replicas"] == 3
     assert shape.acks == (1, 1)
     assert draw_fault_kinds(PROFILES["default"], draws, mutation) == (chaos.kill,)
@@ -41,8 +41,8 @@ def test_planted_bug_overrides_the_random_config_and_faults() -> None:
 def test_adding_random_groups_does_not_change_the_cluster_shape() -> None:
     found = []
     for seed in range(100):
-        shape = draw_trial_shape(PROFILES["swarm"], Random(seed), None)
-        drawn = draw_groups(PROFILES["swarm"], seed, None, shape)
+        shape = draw_trial_setup(PROFILES["swarm"], Random(seed), None)
+        drawn = add_random_consumer_groups(PROFILES["swarm"], seed, None, shape)
         assert (drawn.topics, drawn.acks, drawn.brokers) == (
             shape.topics,
             shape.acks,
@@ -56,24 +56,24 @@ def test_adding_random_groups_does_not_change_the_cluster_shape() -> None:
 
 def test_groups_profile_always_has_groups_and_default_profile_has_none() -> None:
     for seed in range(30):
-        shape = draw_trial_shape(PROFILES["default"], Random(seed), None)
-        assert draw_groups(PROFILES["default"], seed, None, shape) is shape
-        assert draw_groups(PROFILES["groups"], seed, None, shape).groups
+        shape = draw_trial_setup(PROFILES["default"], Random(seed), None)
+        assert add_random_consumer_groups(PROFILES["default"], seed, None, shape) is shape
+        assert add_random_consumer_groups(PROFILES["groups"], seed, None, shape).groups
 
 
 def test_run_for_a_planted_bug_has_consumer_groups_only_if_the_bug_needs_them() -> None:
     """This keeps the recorded seeds of other bugs valid."""
-    shape = draw_trial_shape(PROFILES["groups"], Random(1), None)
+    shape = draw_trial_setup(PROFILES["groups"], Random(1), None)
     other, meant = Mutation("", (), list), Mutation("", (), list, groups=True)
-    assert draw_groups(PROFILES["groups"], 1, other, shape).groups == ()
-    assert draw_groups(PROFILES["groups"], 1, meant, shape).groups
+    assert add_random_consumer_groups(PROFILES["groups"], 1, other, shape).groups == ()
+    assert add_random_consumer_groups(PROFILES["groups"], 1, meant, shape).groups
 
 
 def test_only_the_last_generated_consumer_group_gets_a_random_group_protocol() -> None:
     protocols: dict[str, int] = {}
     for seed in range(100):
-        shape = draw_trial_shape(PROFILES["groups"], Random(seed), None)
-        drawn = draw_groups(PROFILES["groups"], seed, None, shape)
+        shape = draw_trial_setup(PROFILES["groups"], Random(seed), None)
+        drawn = add_random_consumer_groups(PROFILES["groups"], seed, None, shape)
         BrokerConfig.parse(1, dict(drawn.config))
         *others, last = drawn.groups
         assert all(plan.protocol == "classic" for plan in others)
@@ -86,11 +86,11 @@ def test_only_the_last_generated_consumer_group_gets_a_random_group_protocol() -
 
 
 def test_planted_bug_selects_the_group_protocol() -> None:
-    shape = draw_trial_shape(PROFILES["groups"], Random(1), None)
+    shape = draw_trial_setup(PROFILES["groups"], Random(1), None)
     for seed in range(20):
         classic = Mutation("", (), list, groups=True)
-        drawn = draw_groups(PROFILES["groups"], seed, classic, shape)
+        drawn = add_random_consumer_groups(PROFILES["groups"], seed, classic, shape)
         assert {plan.protocol for plan in drawn.groups} == {"classic"}
         other = Mutation("", (), list, groups=True, protocol="consumer")
-        drawn = draw_groups(PROFILES["groups"], seed, other, shape)
+        drawn = add_random_consumer_groups(PROFILES["groups"], seed, other, shape)
         assert drawn.groups[-1].protocol == "consumer"

@@ -4,7 +4,7 @@ from pathlib import Path
 
 import pytest
 
-from minikafka.bench.file.sweep import read_sweep
+from minikafka.bench.file.sweep import parse_and_expand_sweep
 
 RATE = "leader.replication.throttled.rate"
 FILE = """
@@ -41,4 +41,4 @@ def test_invalid_config_change_in_an_experiment_is_rejected_with_a_suggested_fix
     lines, message
 ):
     with pytest.raises(ValueError, match=message):
-        read_sweep(FILE + lines.replace("; ", "\n"), Path("a.toml"), {})
+        parse_and_expand_sweep(FILE + lines.replace("; ", "\n"), Path("a.toml"), {})

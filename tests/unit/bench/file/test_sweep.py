@@ -6,7 +6,7 @@ import pytest
 
 from minikafka.bench.experiment import FaultStep
 from minikafka.bench.fault_kinds import FAULT_KINDS
-from minikafka.bench.file.sweep import read_sweep
+from minikafka.bench.file.sweep import parse_and_expand_sweep
 from minikafka.cli.bench_built_in import built_in_experiment_files
 
 pytest.importorskip("aiokafka")
@@ -52,7 +52,7 @@ lost = 0
 
 def rows(text=FILE, changes=None, **options):
     """Return the rows of a text."""
-    return read_sweep(text, Path("a.toml"), changes or {}, **options)
+    return parse_and_expand_sweep(text, Path("a.toml"), changes or {}, **options)
 
 
 def refusal(text=FILE, changes=None, **options):

@@ -4,7 +4,12 @@ from __future__ import annotations
 
 import pytest
 
-from minikafka.bench.matrix.all_tables import TABLES, all_cells, cell_of, select_matrix_cells
+from minikafka.bench.matrix.all_tables import (
+    TABLES,
+    all_cells,
+    find_cell_by_row_and_column,
+    select_matrix_cells,
+)
 from minikafka.bench.matrix.table import LETTERS
 
 
@@ -18,13 +23,13 @@ def test_every_matrix_cell_declares_its_expected_outcomes() -> None:
 
 def test_every_expected_data_loss_in_the_fault_matrix_has_an_explanation() -> None:
     for cell in all_cells():
-        if "L" in cell.expected.upper():
+        if "L" in cell.expected_outcome_codes.upper():
             assert cell.table.reason(cell.row, cell.column.name), cell.key
 
 
 def test_fault_matrix_cell_is_found_by_its_key() -> None:
     for cell in all_cells():
-        assert cell_of(cell.key) is cell
+        assert find_cell_by_row_and_column(cell.key) is cell
 
 
 def test_settings_filter_selects_the_matching_rows() -> None:

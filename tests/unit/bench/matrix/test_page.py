@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from minikafka.bench.matrix.all_tables import all_cells
-from minikafka.bench.matrix.page import render_page, results_grid
+from minikafka.bench.matrix.page import render_page, results_to_header_and_rows
 from minikafka.bench.matrix.results import CellResult, results_from_json, results_to_json
 
 
@@ -11,7 +11,7 @@ def results() -> list[CellResult]:
     """Return a run of each cell, in which exactly the letters appear that must."""
     made = []
     for cell in all_cells():
-        letters = dict.fromkeys(cell.required, 0)
+        letters = dict.fromkeys(cell.required_outcome_codes, 0)
         made.append(CellResult(cell, 1, letters, dict.fromkeys(letters, 1)))
     return made
 
@@ -41,7 +41,7 @@ def test_page_explains_each_fault_and_each_loss() -> None:
 
 def test_text_grid_prints_one_line_per_matrix_row() -> None:
     """Cells that did not run are empty."""
-    columns, rows = results_grid(results()[:2])
+    columns, rows = results_to_header_and_rows(results()[:2])
     assert columns == ["settings", "leader killed", "leader power loss"]
     assert rows == [["acks=0, min.insync.replicas=1", "L₀", "L₀"]]
 

@@ -22,12 +22,12 @@ def result(settings: str, fault: str, runs: Iterable[str]) -> CellResult:
     made = CellResult(select_matrix_cells([settings], [fault])[0])
     for seed, letters in enumerate(runs):
         if letters == "!":
-            made.add(
+            made.add_run(
                 seed, Report(seed, violations=["error"], text="no\nTimeoutError: too late")
             )
         else:
             text = json.dumps({"examples": dict.fromkeys(letters, "order-1")})
-            made.add(seed, Report(seed, text=text))
+            made.add_run(seed, Report(seed, text=text))
     return made
 
 
@@ -43,7 +43,7 @@ def result(settings: str, fault: str, runs: Iterable[str]) -> CellResult:
 def test_missing_or_forbidden_outcomes_and_failed_runs_are_reported(
     settings: str, runs: list[str], problem: str | None
 ) -> None:
-    found = result(settings, "leader-killed", runs).problems()
+    found = result(settings, "leader-killed", runs).describe_unexpected_results()
     assert [text.partition("; leader-killed: ")[2] for text in found] == (
         [] if problem is None else [problem]
     )

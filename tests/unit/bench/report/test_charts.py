@@ -7,8 +7,8 @@ from xml.etree.ElementTree import Element, fromstring
 
 import pytest
 
-from minikafka.bench.report.charts import bar_chart, timeline_chart
-from minikafka.bench.report.page import results_page
+from minikafka.bench.report.charts import render_bar_chart, render_timeline_chart
+from minikafka.bench.report.page import render_results_page
 from minikafka.bench.results import ExperimentRow, FaultSpan, Series
 from tests.support.experiment_results import paused_row, results_of
 
@@ -30,7 +30,9 @@ def per_pixel(ticks: list[Element], coordinate: str = "x") -> float:
 
 def test_timeline_shows_faults_losses_and_the_length_of_each_pause() -> None:
     """The label of a pause, and its width on the time axis, are its length."""
-    chart = fromstring(timeline_chart(results_of(paused_row(2.5, lost=7), paused_row(0.4))))
+    chart = fromstring(
+        render_timeline_chart(results_of(paused_row(2.5, lost=7), paused_row(0.4)))
+    )
     texts = [each.text or "" for each in chart.iter()]
     losses = [text for text in texts if text.endswith(" lost")]
     assert losses == ["7 lost", "From 2.50 s to 3.00 s, 7 lost", "none lost"]
@@ -46,7 +48,9 @@ def test_timeline_shows_faults_losses_and_the_length_of_each_pause() -> None:
 
 def test_charts_share_an_axis_scale_that_ignores_short_bursts() -> None:
     """The curve of each row lies at its rate, and the chart states the height of the burst."""
-    chart = fromstring(timeline_chart(results_of(paused_row(2), paused_row(2, rate=100))))
+    chart = fromstring(
+        render_timeline_chart(results_of(paused_row(2), paused_row(2, rate=100)))
+    )
     panels = of_class(chart, "throughput")
     ticks = [[(e.text, e.attrib) for e in of_class(panel, "tick")] for panel in panels]
     assert ticks[0] == ticks[1]
@@ -61,7 +65,7 @@ def test_charts_share_an_axis_scale_that_ignores_short_bursts() -> None:
 
 def curve(series: Series, panel: str) -> tuple[str, dict[str, int]]:
     """Return the path of a panel of the page, and the height of each number of its axis."""
-    page = results_page(results_of(ExperimentRow(series=series)))
+    page = render_results_page(results_of(ExperimentRow(series=series)))
     (found,) = of_class(fromstring(page[page.index("<svg") : page.index("</svg>") + 6]), panel)
     levels = {e.text or "": round(float(e.attrib["y"]) - 4) for e in of_class(found, "level")}
     return of_class(found, "curve")[-1].attrib["d"], levels
@@ -91,7 +95,7 @@ def test_bar_lengths_match_the_axis_scale() -> None:
         ExperimentRow(figures={"x": "any text"}, recovered_s=value, lost=n)
         for n, value in enumerate((1200, 300.5, None))
     ]
-    chart = fromstring(bar_chart(results_of(*rows), "x", "recovered_s"))
+    chart = fromstring(render_bar_chart(results_of(*rows), "x", "recovered_s"))
     bars = [each for each in chart.iter() if each.get("class") in ("bar", "loss")]
     assert [each.get("class") for each in bars] == ["bar", "loss", "loss"]
     scale = per_pixel(of_class(chart, "tick"))
@@ -105,11 +109,11 @@ def test_markup_in_user_text_is_escaped() -> None:
         rows = paused_row(2, lost=1, text=text), paused_row(1, rate=9, text=text)
         results = results_of(*rows, text=text)
         charts = (
-            timeline_chart(results),
-            bar_chart(results, f"pause (s){text}", "longest_pause_s"),
+            render_timeline_chart(results),
+            render_bar_chart(results, f"pause (s){text}", "longest_pause_s"),
         )
         drawn = [each.tag for chart in charts for each in fromstring(chart.encode()).iter()]
-        return drawn + re.findall(r"<(/?\w+)", results_page(results).encode().decode())
+        return drawn + re.findall(r"<(/?\w+)", render_results_page(results).encode().decode())
 
     assert tags(MARKUP) == tags("plain")
 
@@ -130,5 +134,5 @@ def test_markup_in_user_text_is_escaped() -> None:
 def test_results_without_measurements_are_drawn(rows: list[ExperimentRow]) -> None:
     """Each row has a time axis, whatever it lacks."""
     results = results_of(*rows)
-    assert len(of_class(fromstring(timeline_chart(results)), "pauses")) == len(rows)
-    assert results_page(results).count("<section") == len(rows)
+    assert len(of_class(fromstring(render_timeline_chart(results)), "pauses")) == len(rows)
+    assert render_results_page(results).count("<section") == len(rows)

@@ -99,7 +99,7 @@ def test_latency_is_measured_from_the_scheduled_send_time():
     for number in range(100):
         account.record_acks(0, AckedRun(0, number, 1, number / 100 + 0.001, number))
     account.record_acks(0, AckedRun(0, 100, 200, 3.0, 100))
-    latency = account.latencies[0, "before"].latency()
+    latency = account.latencies[0, "before"].percentiles()
     assert (account.stalls.longest_s, latency.max) == (2.0, 2000)
     assert 490 <= latency.p50 <= 520
 

@@ -9,11 +9,11 @@ from random import Random
 
 import pytest
 
-from minikafka.selftest.histories.anomalies import FOUND_MAX, Rules, find_anomalies
+from minikafka.selftest.histories.anomalies import FOUND_MAX, AllowedAnomalies, find_anomalies
 from minikafka.selftest.histories.history import History, Send
 from tests.support.work import worked
 
-STRICT = Rules()
+STRICT = AllowedAnomalies()
 PARTITIONS = 2
 
 
@@ -48,7 +48,7 @@ class World:
         value = f"{process}-{len(self.history.sends)}".encode()
         told = None if draws.random() < 0.2 else partition
         acks = draws.choice((-1, -1, 1))
-        send = self.history.invoke_send(process, "t", told, value, acks, self.now)
+        send = self.history.record_send_start(process, "t", told, value, acks, self.now)
         offset = None
         if draws.random() < 0.85:
             log = self.logs[partition]
@@ -63,12 +63,12 @@ class World:
             self.draws.randrange(min(9, len(self.pending)))
         )
         if self.draws.random() < 0.1:
-            self.history.info(send, self.now)
+            self.history.record_unknown_send_outcome(send, self.now)
         elif offset is None:
-            self.history.fail(send, self.now)
+            self.history.record_send_failure(send, self.now)
         else:
             said = None if self.draws.random() < 0.1 else offset
-            self.history.ok(send, said, self.now, partition=partition)
+            self.history.record_send_success(send, said, self.now, partition=partition)
 
     def _poll(self, reader: str, partition: int) -> None:
         start = self.read.get((reader, partition), 0)
@@ -105,10 +105,12 @@ def clean(seed: int = 1, steps: int = 400) -> History:
 def test_clean_history_has_no_anomaly(block: int) -> None:
     """A thousand interleavings of failed, unknown and acknowledged sends raise nothing."""
     for seed in range(block * 100, block * 100 + 100):
-        assert find_anomalies(clean(seed, 80), Rules(acks1_loss_allowed=False)) == [], seed
+        assert (
+            find_anomalies(clean(seed, 80), AllowedAnomalies(acks1_loss_allowed=False)) == []
+        ), seed
 
 
-def _names(history: History, rules: Rules = STRICT) -> set[str]:
+def _names(history: History, rules: AllowedAnomalies = STRICT) -> set[str]:
     return {anomaly.name for anomaly in find_anomalies(history, rules)}
 
 
@@ -256,16 +258,16 @@ def test_planted_anomaly_is_found_under_its_name(
 @pytest.mark.parametrize(
     ("plant", "rules"),
     [
-        (_repeat, Rules(duplicates_allowed=True)),
-        (_swap, Rules(reorder_allowed=True)),
-        (_lose, Rules(loss_allowed=True)),
-        (_lose_what_was_read, Rules(loss_allowed=True)),
-        (_skip, Rules(loss_allowed=True)),
-        (_replace, Rules(loss_allowed=True)),
+        (_repeat, AllowedAnomalies(duplicates_allowed=True)),
+        (_swap, AllowedAnomalies(reorder_allowed=True)),
+        (_lose, AllowedAnomalies(loss_allowed=True)),
+        (_lose_what_was_read, AllowedAnomalies(loss_allowed=True)),
+        (_skip, AllowedAnomalies(loss_allowed=True)),
+        (_replace, AllowedAnomalies(loss_allowed=True)),
     ],
 )
 def test_anomaly_allowed_by_the_rules_is_not_reported(
-    plant: Callable[[History], None], rules: Rules
+    plant: Callable[[History], None], rules: AllowedAnomalies
 ) -> None:
     history = clean()
     plant(history)
@@ -282,7 +284,7 @@ def test_idempotent_producers_may_not_duplicate_or_reorder_records(
     """An idempotent producer may repeat a record only if the first copy may be lost."""
     history = clean()
     plant(history)
-    retried = Rules(duplicates_allowed=True, reorder_allowed=True)
+    retried = AllowedAnomalies(duplicates_allowed=True, reorder_allowed=True)
     both = frozenset({"p0", "p1"})
     assert _names(history, replace(retried, idempotent=frozenset({"p2"}))) == set()
     assert _names(history, replace(retried, idempotent=both)) == {name}
@@ -296,11 +298,15 @@ def test_allowing_one_anomaly_leaves_the_other_checks_on(
     history = clean()
     plant(history)
     of_loss = {"lost-write", "poll-skip", "inconsistent-offsets"}
-    assert (name in _names(history, Rules(duplicates_allowed=True))) == (name != "duplicate")
-    assert (name in _names(history, Rules(reorder_allowed=True))) == (
+    assert (name in _names(history, AllowedAnomalies(duplicates_allowed=True))) == (
+        name != "duplicate"
+    )
+    assert (name in _names(history, AllowedAnomalies(reorder_allowed=True))) == (
         name != "nonmonotonic-send"
     )
-    assert (name in _names(history, Rules(loss_allowed=True))) == (name not in of_loss)
+    assert (name in _names(history, AllowedAnomalies(loss_allowed=True))) == (
+        name not in of_loss
+    )
 
 
 def test_lost_acks_1_write_is_reported_unless_the_rules_allow_it() -> None:
@@ -308,7 +314,7 @@ def test_lost_acks_1_write_is_reported_unless_the_rules_allow_it() -> None:
     history = clean()
     _drop(history, _acked(history, acks=1).value)
     assert _names(history) == set()
-    assert _names(history, Rules(acks1_loss_allowed=False)) == {"lost-write"}
+    assert _names(history, AllowedAnomalies(acks1_loss_allowed=False)) == {"lost-write"}
 
 
 def test_partition_without_a_final_read_reports_no_lost_writes() -> None:
@@ -325,7 +331,9 @@ def test_seek_to_an_offset_without_a_record_is_not_reported_as_skipping_records(
 ) -> None:
     history = History()
     for at in (2, 3):
-        history.ok(history.invoke_send("p", "t", 0, b"%d" % at, -1, at), at, at)
+        history.record_send_success(
+            history.record_send_start("p", "t", 0, b"%d" % at, -1, at), at, at
+        )
     history.final["t", 0] = [(2, b"2"), (3, b"3")]
     history.record_seek("c", "t", 0, offset, 5)
     history.record_poll("c", "t", 0, _final(history), 6)
@@ -335,7 +343,9 @@ def test_seek_to_an_offset_without_a_record_is_not_reported_as_skipping_records(
 def test_lost_write_report_shows_the_neighboring_offsets() -> None:
     history = History()
     for at in range(20):
-        history.ok(history.invoke_send("p", "t", 0, b"v%d" % at, -1, at), at, at)
+        history.record_send_success(
+            history.record_send_start("p", "t", 0, b"v%d" % at, -1, at), at, at
+        )
     history.final["t", 0] = [(at, b"v%d" % at) for at in range(20) if at != 9]
     (anomaly,) = find_anomalies(history, STRICT)
     assert anomaly.text == (
@@ -348,7 +358,7 @@ def test_history_checker_rejects_a_value_that_was_sent_twice() -> None:
     """The analysis needs unique values."""
     history = History()
     for _ in range(2):
-        history.invoke_send("p", "t", 0, b"same", -1, 1)
+        history.record_send_start("p", "t", 0, b"same", -1, 1)
     with pytest.raises(ValueError, match="sent twice"):
         find_anomalies(history, STRICT)
 

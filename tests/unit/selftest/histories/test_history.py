@@ -7,13 +7,13 @@ from minikafka.selftest.histories.history import NO_PARTITION, History
 
 def test_send_has_an_unknown_outcome_until_its_result_is_recorded() -> None:
     history = History()
-    first = history.invoke_send("p", "t", 0, b"a", -1, 5)
-    second = history.invoke_send("p", "t", 1, b"b", 1, 6)
-    third = history.invoke_send("p", "t", 1, b"c", 1, 7)
+    first = history.record_send_start("p", "t", 0, b"a", -1, 5)
+    second = history.record_send_start("p", "t", 1, b"b", 1, 6)
+    third = history.record_send_start("p", "t", 1, b"c", 1, 7)
     assert [send.outcome for send in history.sends] == ["open"] * 3
-    history.ok(first, 41, 8)
-    history.fail(second, 9)
-    history.info(third, 10)
+    history.record_send_success(first, 41, 8)
+    history.record_send_failure(second, 9)
+    history.record_unknown_send_outcome(third, 10)
     assert [(s.outcome, s.offset, s.completed_ms) for s in history.sends] == [
         ("ok", 41, 8),
         ("fail", None, 9),
@@ -23,9 +23,9 @@ def test_send_has_an_unknown_outcome_until_its_result_is_recorded() -> None:
 
 def test_send_without_a_partition_gets_it_from_the_acknowledgement() -> None:
     history = History()
-    send = history.invoke_send("p", "t", None, b"a", -1, 5)
+    send = history.record_send_start("p", "t", None, b"a", -1, 5)
     assert send.topic_partition == ("t", NO_PARTITION)
-    history.ok(send, 7, 6, partition=2)
+    history.record_send_success(send, 7, 6, partition=2)
     assert (send.topic_partition, send.offset) == (("t", 2), 7)
 
 

@@ -9,8 +9,8 @@ from minikafka.selftest.mutations.scores import (
     RecordedSeed,
     SearchResult,
     category_of_rule,
+    find_bug_in_reports,
     render_scores_document,
-    score_reports,
     seed_with_earliest_violation,
 )
 from minikafka.sim.runner.job import Report
@@ -41,7 +41,7 @@ def test_violation_is_classified_by_name_as_invariant_liveness_or_client_anomaly
 def test_seed_search_stops_at_the_first_expected_violation() -> None:
     seeds = iter([report(0), report(1, "R1"), report(2, "R13"), report(3, "R13")])
     found = SearchResult(3, "R13", "rule", ("R1",), RecordedSeed(2, "R13", 9.0))
-    assert score_reports(seeds, ("R4", "R13")) == found
+    assert find_bug_in_reports(seeds, ("R4", "R13")) == found
     assert next(seeds).seed == 3
 
 
@@ -60,8 +60,8 @@ def test_seed_with_the_earliest_violation_is_chosen_for_replay() -> None:
 
 
 def test_unsuccessful_search_reports_the_number_of_seeds_tried() -> None:
-    found = score_reports([report(0), report(1)], ("R13",))
-    assert (found.seeds, found.caught) == (2, False)
+    found = find_bug_in_reports([report(0), report(1)], ("R13",))
+    assert (found.seeds, found.is_bug_caught) == (2, False)
 
 
 def test_search_result_round_trips_through_a_dict() -> None:

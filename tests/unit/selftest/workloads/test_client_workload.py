@@ -60,7 +60,7 @@ def test_consumer_with_a_dead_fetcher_is_closed_and_replaced(
         workload = ClientWorkload(simulation, {"t": 1}, History(), simulation.now)
         workload.add_consumer("c0")
         await simulation.sleep(3.5)
-        await workload.stop()
+        await workload.stop_consumers()
 
     monkeypatch.setattr(ClientWorkload, "_create_consumer", consumer)
     result = run(scenario, seed=1, brokers=1, topics={"t": 1}, keep_trace=False)

@@ -67,7 +67,7 @@ def lives(
             made.append(f"process {host.incarnation.number}")
             return Client(work=work, stop=stop)
 
-        monkeypatch.setattr(group_workload._Member, "_create_consumer", client)
+        monkeypatch.setattr(group_workload._AiokafkaMember, "_create_consumer", client)
         groups = GroupWorkload(simulation, {"t": 1}, PLANS, simulation.now)
         groups.start()
         await simulation.sleep(60.0)

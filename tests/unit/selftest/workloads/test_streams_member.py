@@ -71,7 +71,7 @@ def test_streams_thread_rejoins_after_missing_its_task_assignment(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     """The coordinator does not repeat an assignment whose response was lost."""
-    hear, missed = StreamsGroupClient._on_response, []
+    hear, missed = StreamsGroupClient._on_heartbeat_response, []
 
     def hear_late(client: StreamsGroupClient, answer: Any) -> None:
         if answer.active_tasks and not missed:
@@ -80,7 +80,7 @@ def test_streams_thread_rejoins_after_missing_its_task_assignment(
         else:
             hear(client, answer)
 
-    monkeypatch.setattr(StreamsGroupClient, "_on_response", hear_late)
+    monkeypatch.setattr(StreamsGroupClient, "_on_heartbeat_response", hear_late)
 
     async def scenario(simulation: Simulation) -> None:
         await produce(simulation)

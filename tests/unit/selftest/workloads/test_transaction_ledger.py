@@ -66,26 +66,35 @@ def test_ledger_checks_that_transactions_are_atomic_and_match_their_outcome(
         written(place, value, committed=end)
         for place, value, end in zip((PLACE, OTHER), (b"x", b"y"), there, strict=True)
     ]
-    text = ledger(asked=asked, confirmed=confirmed).check_final_logs(logs)
+    text = ledger(asked=asked, confirmed=confirmed).find_violation_in_final_logs(logs)
     assert text is None if wrong is None else text is not None and wrong in text
 
 
 def test_ledger_detects_duplicate_misplaced_and_unknown_values() -> None:
     made = ledger(asked=True)
-    assert made.check_final_logs([written(PLACE, b"x", b"x"), written(OTHER, b"y")]) is not None
-    assert made.check_final_logs([written(PLACE, b"y"), written(OTHER, b"x")]) is not None
-    assert made.check_final_logs([written(PLACE, b"x", b"z"), written(OTHER, b"y")]) is not None
+    assert (
+        made.find_violation_in_final_logs([written(PLACE, b"x", b"x"), written(OTHER, b"y")])
+        is not None
+    )
+    assert (
+        made.find_violation_in_final_logs([written(PLACE, b"y"), written(OTHER, b"x")])
+        is not None
+    )
+    assert (
+        made.find_violation_in_final_logs([written(PLACE, b"x", b"z"), written(OTHER, b"y")])
+        is not None
+    )
 
 
 def test_ledger_detects_reads_of_changed_unknown_or_aborted_records() -> None:
     made = ledger(asked=True)
-    assert made.check_read(PLACE, [(0, b"x")]) is None
-    assert made.check_read(PLACE, [(0, b"x")]) is None
-    assert made.check_read(PLACE, [(0, b"y")]) is not None
-    assert made.check_read(PLACE, [(1, b"z")]) is not None
-    assert ledger(asked=False).check_read(PLACE, [(0, b"x")]) is not None
+    assert made.record_read_and_find_violation(PLACE, [(0, b"x")]) is None
+    assert made.record_read_and_find_violation(PLACE, [(0, b"x")]) is None
+    assert made.record_read_and_find_violation(PLACE, [(0, b"y")]) is not None
+    assert made.record_read_and_find_violation(PLACE, [(1, b"z")]) is not None
+    assert ledger(asked=False).record_read_and_find_violation(PLACE, [(0, b"x")]) is not None
     gone = [written(PLACE, b"x", committed=False), written(OTHER, b"y", committed=False)]
-    text = made.check_final_logs(gone)
+    text = made.find_violation_in_final_logs(gone)
     assert text is not None
     assert "was read" in text
 
