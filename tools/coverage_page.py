@@ -7,7 +7,10 @@ from collections.abc import Collection, Iterable, Mapping
 from typing import Any
 
 from minikafka.core.base.config_brokers import BROKER_KEYS
-from minikafka.core.base.config_unused import unimplemented_feature_of_config, unused_configs
+from minikafka.core.base.config_unused import (
+    configs_without_effect,
+    unimplemented_feature_of_config,
+)
 from minikafka.core.wire.releases import get_release
 
 __all__ = ["coverage_document"]
@@ -194,7 +197,7 @@ def coverage_document(results: Mapping[str, Any]) -> str:
     release = get_release()
     listed = {key for key, _, _ in release.listed}
     missing = sorted(release.in_kafka.keys() - listed)
-    unused = sorted(unused_configs(BROKER_KEYS))
+    unused = sorted(configs_without_effect(BROKER_KEYS))
     by_client: dict[str, list[Mapping[str, str]]] = defaultdict(list)
     for result in results["results"].values():
         if result["outcome"] != "skipped" and _text(result) not in _NOT_ABOUT_CLIENTS:

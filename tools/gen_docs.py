@@ -70,14 +70,14 @@ def client_row(row: ApiKey) -> str:
         (versions(low, high) for key, low, high in get_release().listed if key == row), "–"
     )
     served = versions(row.min, row.max)
-    first = f"| {row:d} | {row.title} | {listed} | {served} | {flexible(row)} "
+    first = f"| {row:d} | {row.pascal_case_name} | {listed} | {served} | {flexible(row)} "
     return f"{first}| {row.note} |\n"
 
 
 def internal_row(row: ApiKey) -> str:
     """Render one API that only brokers use."""
     served = versions(row.min, row.max)
-    first = f"| {row:d} | {row.title} | {served} | {flexible(row)} "
+    first = f"| {row:d} | {row.pascal_case_name} | {served} | {flexible(row)} "
     return f"{first}| {row.note} |\n"
 
 

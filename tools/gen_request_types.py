@@ -31,7 +31,7 @@ _HEADER = """\
 #
 # The types of decoded requests. They do not exist at run time, so import them under TYPE_CHECKING.
 # A field with a comment exists only in those versions, which mypy cannot check: test the version
-# first, or read the field with `shapes.optional`.
+# first, or read the field with `shapes.field_or_default`.
 
 from datetime import timedelta
 from uuid import UUID
@@ -61,7 +61,9 @@ def _render_request(key: ApiKey) -> str:
     """Return a request's class. Its structs are nested classes, because many APIs share names."""
     schemas = {version: request_class(key, version) for version in range(key.min, key.max + 1)}
     # Several fields can have the same struct. If two different ones share a name, mypy fails.
-    request, *structs = dict.fromkeys(_render_classes(key, f"{key.title}Request", schemas))
+    request, *structs = dict.fromkeys(
+        _render_classes(key, f"{key.pascal_case_name}Request", schemas)
+    )
     return request + indent("".join(structs), "    ")
 
 
@@ -91,7 +93,7 @@ def _render_classes(
 def _struct_name(key: ApiKey, schema: EntityClass) -> str:
     """Return Kafka's name of a struct without the name of its request."""
     name: str = schema.__name__
-    return name.removeprefix(key.title).removeprefix("Request")
+    return name.removeprefix(key.pascal_case_name).removeprefix("Request")
 
 
 def _annotation(key: ApiKey, by_version: Mapping[int, SchemaField]) -> str:
@@ -100,7 +102,7 @@ def _annotation(key: ApiKey, by_version: Mapping[int, SchemaField]) -> str:
     (annotation,) = {
         _PYTHON_TYPES[field.kafka_type]
         if field.kafka_type
-        else f"{key.title}Request.{_struct_name(key, field.struct)}"
+        else f"{key.pascal_case_name}Request.{_struct_name(key, field.struct)}"
         for field in by_version.values()
     }
     if any(field.is_array for field in by_version.values()):

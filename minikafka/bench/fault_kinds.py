@@ -10,7 +10,7 @@ from msgspec import defstruct, structs
 
 from minikafka.bench.experiment import ClusterPlan, FaultStep
 from minikafka.cluster.cluster import AsyncCluster
-from minikafka.core.base.config import config_text
+from minikafka.core.base.config import format_config_value
 from minikafka.core.base.words import format_list
 from minikafka.faults import Fault, Reassign, SetLink, cluster_faults
 
@@ -50,7 +50,7 @@ class SetConfig(Fault, frozen=True):
 
     def __str__(self) -> str:
         owner = f"broker {self.broker}" if self.topic is None else f"the topic {self.topic}"
-        values = (f"{name}={config_text(value)}" for name, value in self.config.items())
+        values = (f"{name}={format_config_value(value)}" for name, value in self.config.items())
         return f"{owner} got {format_list(values)}"
 
 

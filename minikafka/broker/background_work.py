@@ -42,19 +42,19 @@ class BackgroundWork:
             try:
                 value = await coroutine
             except asyncio.CancelledError as error:
-                answer.fail(error)
+                answer.set_exception(error)
                 raise
             except Exception as error:  # noqa: BLE001 - the waiting caller gets the error
-                answer.fail(error)
+                answer.set_exception(error)
                 return
-            answer.set(value)
+            answer.set_result(value)
 
         def on_task_done(done: asyncio.Task[None]) -> None:
             self._tasks.pop(done, None)
             if not answer.done:
                 # The task was cancelled before its first step.
                 coroutine.close()
-                answer.fail(asyncio.CancelledError())
+                answer.set_exception(asyncio.CancelledError())
 
         task = self._loop.create_task(run())
         self._tasks[task] = None

@@ -76,7 +76,7 @@ _NEVER_MS = 1 << 63
 
 def incarnation_id(seeds: Seeds) -> uuid.UUID:
     """Return the id of the broker process that has these seeds (KIP-631)."""
-    return random_id(seeds.generator("incarnation"))
+    return random_id(seeds.new_generator("incarnation"))
 
 
 class BrokerObserver(LogObserver, GroupObserver, Protocol):
@@ -292,7 +292,7 @@ class Broker:
         self.fetch_sessions = FetchSessionCache(
             self.config.max_incremental_fetch_session_cache_slots,
             self.replicas,
-            self.services.seeds.generator("fetch-sessions"),
+            self.services.seeds.new_generator("fetch-sessions"),
             self.services.turns.soon,
         )
 
@@ -331,7 +331,7 @@ class Broker:
         """The metrics that clients push (KIP-714)."""
         from minikafka.broker.client_telemetry import ClientTelemetry  # few clusters have them
 
-        chance = self.services.seeds.generator("telemetry")
+        chance = self.services.seeds.new_generator("telemetry")
         return ClientTelemetry(self.node_id, self.config.get_int("telemetry.max.bytes"), chance)
 
     @cached_property
@@ -457,7 +457,7 @@ class Broker:
             self.quotas = QuotaManager(self.config)
             if self.on_quotas is not None:
                 self.on_quotas()
-        self.quotas.apply(image.client_quotas)
+        self.quotas.set_quotas(image.client_quotas)
 
     def _on_registered(self) -> None:
         """Act on metadata if the record of the registration came before its response."""
@@ -503,7 +503,7 @@ class Broker:
         self.work.run_periodically(
             "producer expiry", interval_ms, self.cleaner.expire_producers
         )
-        if config.text("delegation.token.secret.key") is not None:
+        if config.get_text("delegation.token.secret.key") is not None:
             from minikafka.broker.quorum.token_expiry import expire_tokens  # rarely used
 
             expire_tokens(self.quorum, self.services)

@@ -17,10 +17,10 @@ from msgspec.structs import replace
 from minikafka.broker.requests.client_metric import PushedMetrics
 from minikafka.core.base.config_client_metrics import (
     parse_match_patterns,
-    resolve_client_metrics,
+    resolve_client_metrics_config,
 )
 from minikafka.core.base.errors import ErrorCode, KafkaError
-from minikafka.core.base.ids import short_id
+from minikafka.core.base.ids import format_base64_uuid
 from minikafka.core.base.seeds import random_id
 from minikafka.core.records.batch import crc32c
 from minikafka.core.records.compressors import Codec, decompress
@@ -210,7 +210,7 @@ class ClientTelemetry:
         metrics: dict[str, None] = {}
         interval_ms = _INTERVAL_MS
         for overrides in self._configs.values():
-            values = resolve_client_metrics(overrides)
+            values = resolve_client_metrics_config(overrides)
             wanted = values["metrics"]
             pause = values["interval.ms"]
             assert isinstance(wanted, tuple)
@@ -233,7 +233,7 @@ class ClientTelemetry:
 def _matches_client(match: object, instance_id: uuid.UUID, client: ClientIdentity) -> bool:
     patterns = parse_match_patterns(match if isinstance(match, tuple) else ())
     attributes = {
-        "client_instance_id": short_id(instance_id),
+        "client_instance_id": format_base64_uuid(instance_id),
         "client_id": client.client_id,
         "client_software_name": client.software_name,
         "client_software_version": client.software_version,

@@ -34,7 +34,7 @@ class ConnectedClients:
         known = self._fetches.get(connection_id)
         if known is None or len(known[1]) > PARTITIONS_MAX:
             known = self._fetches[connection_id] = client_id or "", {}
-        known[1].update(dict.fromkeys(partitions, self._clock.steady_ms()))
+        known[1].update(dict.fromkeys(partitions, self._clock.unadvanced_monotonic_ms()))
 
     def fetches(self, image: MetadataImage) -> Iterator[tuple[str, TopicPartition, int]]:
         """Yield client id, partition and steady time of each connection's last fetch of it."""

@@ -74,14 +74,14 @@ class RequestContext(Struct):
     def require(self, operation: Operation, resource_type: ResourceType, name: str) -> None:
         """Raise KafkaError, with the code for the resource type, if the user may not do this."""
         if not self.may(operation, resource_type, name):
-            from minikafka.core.security.authorization import not_authorized
+            from minikafka.core.security.authorization import authorization_failed_error
 
-            raise not_authorized(resource_type)
+            raise authorization_failed_error(resource_type)
 
     def may_on_any_resource(self, operation: Operation, resource_type: ResourceType) -> bool:
         """Return True if the user may do this with at least one resource of the type (KIP-679)."""
         authorizer = self.authorizer
-        return authorizer is None or authorizer.allows_any(
+        return authorizer is None or authorizer.allows_any_resource_of_type(
             self.principal, self.client_host, operation, resource_type
         )
 
@@ -90,7 +90,7 @@ class RequestContext(Struct):
         from minikafka.core.security.authorization import (
             ALL_OPERATIONS,
             SUPPORTED_OPERATIONS,
-            operation_bits,
+            operations_to_bit_field,
         )
 
         if self.authorizer is None:
@@ -99,4 +99,4 @@ class RequestContext(Struct):
         allowed = tuple(
             operation for operation in supported if self.may(operation, resource_type, name)
         )
-        return operation_bits(allowed)
+        return operations_to_bit_field(allowed)

@@ -131,12 +131,13 @@ class BrokerLifecycle:
         config = self._services.config
         clock = self._services.clock
         deadline_ms = self._deadline_after(CONTROLLED_SHUTDOWN_MS_MAX)
-        self._last_response_ms = clock.steady_ms()
+        self._last_response_ms = clock.unadvanced_monotonic_ms()
         pause_ms = FIRST_PAUSE_MS
         while self.broker_epoch >= 0 and config.controlled_shutdown_enable:
             granted = await self._request_shutdown()
             silent = (
-                clock.steady_ms() - self._last_response_ms > config.broker_session_timeout_ms
+                clock.unadvanced_monotonic_ms() - self._last_response_ms
+                > config.broker_session_timeout_ms
             )
             if granted or silent or clock.monotonic_ms() >= deadline_ms:
                 return
@@ -152,7 +153,7 @@ class BrokerLifecycle:
         except (ChannelClosed, KafkaError) as error:
             logger.debug("broker %d leaves unheard: %s", self._services.node_id, error)
             return isinstance(error, KafkaError) and error.code in _FATAL_ERRORS
-        self._last_response_ms = self._services.clock.steady_ms()
+        self._last_response_ms = self._services.clock.unadvanced_monotonic_ms()
         return bool(response.should_shut_down)
 
     @property

@@ -11,7 +11,7 @@ import logging
 from collections.abc import Iterable, Mapping
 from types import MappingProxyType
 
-from minikafka.core.base.errors import invalid_config, invalid_request
+from minikafka.core.base.errors import invalid_config_error, invalid_request_error
 from minikafka.core.base.ids import BrokerId
 from minikafka.core.metadata.controller_commands import ConfigOp, OpType
 
@@ -79,24 +79,28 @@ def _check_resource_names_this_node(node_id: BrokerId, name: str) -> None:
     try:
         requested_id = int(name)
     except ValueError:
-        raise invalid_request(f"Node id must be an integer, but it is: {name}") from None
+        raise invalid_request_error(f"Node id must be an integer, but it is: {name}") from None
     if requested_id != node_id:
-        raise invalid_request(
+        raise invalid_request_error(
             f"Unexpected node id. Expected {node_id}, but received {requested_id}"
         )
 
 
 def _check_operation(op: ConfigOp) -> None:
     if op.op in (OpType.APPEND, OpType.SUBTRACT):
-        raise invalid_request(f"{OpType(op.op).name} operation is not allowed for {_KIND}")
+        raise invalid_request_error(
+            f"{OpType(op.op).name} operation is not allowed for {_KIND}"
+        )
     if op.op not in (OpType.SET, OpType.DELETE):
-        raise invalid_request(f"Unknown operation type {op.op} is not allowed for {_KIND}")
+        raise invalid_request_error(
+            f"Unknown operation type {op.op} is not allowed for {_KIND}"
+        )
     if op.name not in levels():
-        raise invalid_config(f"Logger {op.name} does not exist!")
+        raise invalid_config_error(f"Logger {op.name} does not exist!")
     if op.op == OpType.SET and op.value not in _LEVELS:
-        raise invalid_config(
+        raise invalid_config_error(
             f"Cannot set the log level of {op.name} to {op.value} as it is not a supported log "
             f"level. Valid log levels are {', '.join(_LEVELS)}"
         )
     if op.op == OpType.DELETE and op.name == _ROOT:
-        raise invalid_request("Removing the log level of the root logger is not allowed")
+        raise invalid_request_error("Removing the log level of the root logger is not allowed")

@@ -161,7 +161,7 @@ class Purgatory:
         """Return a value that becomes True when `predicate` holds, or False at the deadline."""
         answer: Deferred[bool] = Deferred()
         if predicate():
-            answer.set(True)
+            answer.set_result(True)
         else:
             self.watch(_Predicate(predicate, answer), conditions, deadline_ms)
         return answer
@@ -251,11 +251,11 @@ class _Predicate(Delayed):
     def try_complete(self) -> bool:
         if not self._predicate():
             return False
-        self._answer.set(True)
+        self._answer.set_result(True)
         return True
 
     def expire(self) -> None:
-        self._answer.set(False)
+        self._answer.set_result(False)
 
 
 async def wait_for(deferred: Deferred[T]) -> T:

@@ -14,12 +14,12 @@ from msgspec import Meta, Struct
 
 from minikafka.broker.requests.protocol_names import did_you_mean
 from minikafka.check.check_impossible import CheckImpossible, read_user_file
-from minikafka.core.base.config import config_text
-from minikafka.core.base.config_names import unknown_configs
+from minikafka.core.base.config import format_config_value
+from minikafka.core.base.config_names import unknown_configs_with_suggestions
 from minikafka.core.base.placeholders import (
     PLACEHOLDERS,
-    check_placeholders,
     placeholder_names_in,
+    reject_unknown_placeholders,
 )
 from minikafka.harness.input_sources import TOPIC
 from minikafka.harness.passwords import make_value_masker, password_mask
@@ -408,7 +408,7 @@ def _normalize_option_value(option: str, value: Any, where: str) -> Any:
             raise CheckImpossible(f"program of {where} is no command line: {error}") from error
     if isinstance(value, Mapping) and option in (*PAIR_OPTIONS, "topic"):
         separator = ":" if option == "topic" else "="
-        return [f"{name}{separator}{config_text(item)}" for name, item in value.items()]
+        return [f"{name}{separator}{format_config_value(item)}" for name, item in value.items()]
     if getattr(CheckOptions(), option) != ():
         return value.strip().lower() if option in _LOWER and isinstance(value, str) else value
     values = value if isinstance(value, list | tuple) else [value]
@@ -442,7 +442,9 @@ def _check_application(options: CheckOptions) -> None:
     if not os.path.isdir(options.folder):
         raise CheckImpossible(f"the folder {options.folder} does not exist")
     configs = {name: value for name, value in options.configs.items() if name != RELEASE}
-    if unknown := unknown_configs(configs if options.program else options.configs):
+    if unknown := unknown_configs_with_suggestions(
+        configs if options.program else options.configs
+    ):
         raise CheckImpossible(f"--config: Kafka has no {', '.join(unknown)}")
     for name in filter(None, (options.junit, options.report)):
         if not options.path(name).parent.is_dir() or options.path(name).is_dir():
@@ -492,8 +494,8 @@ def _check_placeholders(text: str, where: str, *, foreign: bool = False) -> None
         name for name in placeholder_names_in([text]) if ":" in name
     ]  # see `proxied_servers`
     try:
-        check_placeholders(
-            text, where, foreign=foreign, known=(*PLACEHOLDERS, "instance", *relays)
+        reject_unknown_placeholders(
+            text, where, has_own_braces=foreign, known=(*PLACEHOLDERS, "instance", *relays)
         )
     except ValueError as error:
         raise CheckImpossible(str(error)) from None

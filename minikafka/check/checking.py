@@ -13,7 +13,7 @@ from minikafka.check.check_impossible import CheckImpossible
 from minikafka.check.check_options import CheckOptions, read_options
 from minikafka.check.verdict import ApplicationFailed, Drive, Progress, Verdict
 from minikafka.check.verdict_files import write_files
-from minikafka.core.base.arguments import checks_arguments
+from minikafka.core.base.arguments import with_argument_type_checks
 from minikafka.core.base.config_keys import ConfigInput
 from minikafka.core.base.placeholders import placeholder_warnings
 
@@ -58,7 +58,7 @@ def run_check(name: str | None = None, **options: Any) -> Verdict:
     return verdict
 
 
-@checks_arguments
+@with_argument_type_checks
 def check_application(
     application: str | Callable[[str], Coroutine[Any, Any, Any]],
     *,

@@ -22,8 +22,8 @@ from minikafka.harness.registry_client import (
 from minikafka.harness.schema_files import SchemaFiles
 from minikafka.schema_registry.record_encoding import (
     Encoder,
-    Misfit,
     NoJson,
+    SchemaMismatch,
     add_schema_id,
 )
 
@@ -80,7 +80,7 @@ def _encode_record(
             f"--schema needs JSON as --input, and {shown} is no JSON ({error}); "
             'write for example --input \'{"id": "{id}", "cents": {n}}\''
         ) from error
-    except Misfit as error:
+    except SchemaMismatch as error:
         raise CheckImpossible(
             f"the input {shown} does not fit the schema of {record.topic} ({error}): "
             "give --input a template with the fields of the schema"

@@ -15,7 +15,7 @@ from minikafka.check.application_run import KafkaUsage, Position, RunStep, StepK
 from minikafka.check.observed_run import ObservedRun
 from minikafka.check.results import AppResult, ResultDecoder
 from minikafka.core.base.errors import ErrorCode
-from minikafka.core.wire.shapes import optional
+from minikafka.core.wire.shapes import field_or_default
 from minikafka.core.wire.versions import ApiKey
 
 OFFSET_APIS = (
@@ -97,7 +97,7 @@ class StepRecorder:
 
     def topic_of(self, part: Any) -> str:
         """Return the name of a topic in a message. Newer versions have only its id."""
-        name: str | None = optional(part, "name", None)
+        name: str | None = field_or_default(part, "name", None)
         return name or self._topic_name(part.topic_id) or str(part.topic_id)
 
     def add(

@@ -31,7 +31,7 @@ from minikafka.cli.failures import UsageFailed, translate_errors
 from minikafka.cli.output import on_terminal, progress_bar, show_lines, show_note, show_table
 from minikafka.cli.parsing import check_output_path
 from minikafka.cli.running import interrupt_on_signals
-from minikafka.core.base.words import printable
+from minikafka.core.base.words import escape_control_characters
 from minikafka.harness.passwords import mask_passwords_in_json, password_mask
 from minikafka.harness.user_files import read_text
 from minikafka.system import discard_buffered_stdout, is_closed_pipe
@@ -216,7 +216,7 @@ def _show_progress(total: int) -> Iterator[Callable[[int, str], None]]:
     with progress_bar() as progress:
         task = progress.add_task("starting", total=total)
         yield lambda done, text: progress.update(
-            task, completed=done, description=escape(printable(text))
+            task, completed=done, description=escape(escape_control_characters(text))
         )
 
 
@@ -316,7 +316,7 @@ def _print_results(results: ExperimentResults) -> None:
     else:
         lines = [[*first.setting, *first.figures]]
         lines += [[*row.setting.values(), *row.figures.values()] for row in rows]
-        show_lines("\t".join(map(printable, line)) for line in lines)
+        show_lines("\t".join(map(escape_control_characters, line)) for line in lines)
     common = [text for text in first.conditions if all(text in row.conditions for row in rows)]
     for row in rows:
         label = _format_row_prefix({name: row.setting[name] for name in varying})

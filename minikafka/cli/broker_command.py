@@ -38,7 +38,7 @@ from minikafka.cluster.standalone import (
     StandaloneOptions,
     StandaloneSecurity,
 )
-from minikafka.core.base.addresses import ClientListener, address_text, check_host
+from minikafka.core.base.addresses import ClientListener, check_host, format_host_port
 from minikafka.core.base.config import NEWEST_RELEASE, BrokerConfig, ConfigError
 from minikafka.core.base.config_listeners import (
     client_listeners,
@@ -48,7 +48,7 @@ from minikafka.core.base.config_listeners import (
 from minikafka.core.base.config_own import REGISTERS
 from minikafka.core.base.errors import QuorumDataLost
 from minikafka.core.log.fail_stop import is_storage_error
-from minikafka.core.wire.releases import release_name
+from minikafka.core.wire.releases import normalize_kafka_version
 from minikafka.system import expand_home
 
 COMMAND = "minikafka broker"
@@ -123,7 +123,7 @@ def _resolve_options(arguments: BrokerArguments) -> StandaloneOptions:
         listeners=_resolve_listeners(arguments, config),
         release=NEWEST_RELEASE
         if arguments.version is None
-        else release_name(arguments.version),
+        else normalize_kafka_version(arguments.version),
         import_from=tuple(Path(expand_home(path)) for path in arguments.import_from),
         users=users or (image.users if image else None) or None,
     )
@@ -318,7 +318,7 @@ def _describe_listen_error(error: OSError) -> str:
     address = re.search(r"\('([^']+)', (\d+)", reason)
     if error.errno != errno.EADDRINUSE or address is None:
         return f"cannot listen: {reason}"
-    host_and_port = address_text(address[1], int(address[2]))
+    host_and_port = format_host_port(address[1], int(address[2]))
     return f"cannot listen: {host_and_port} is in use; stop the process that uses it, or choose another port"
 
 

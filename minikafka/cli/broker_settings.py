@@ -15,10 +15,10 @@ from typing import TYPE_CHECKING
 from minikafka.cluster.cluster_config import resolve_config_providers
 from minikafka.core.base.addresses import LISTENER_CONFIGS
 from minikafka.core.base.config_listeners import has_secured_listener
-from minikafka.core.base.config_names import unknown_configs
-from minikafka.core.base.config_unused import unused_configs
+from minikafka.core.base.config_names import unknown_configs_with_suggestions
+from minikafka.core.base.config_unused import configs_without_effect
 from minikafka.core.base.properties import parse_properties
-from minikafka.core.base.words import printable
+from minikafka.core.base.words import escape_control_characters
 from minikafka.system import expand_home
 
 if TYPE_CHECKING:
@@ -115,7 +115,7 @@ def read_container_settings(command: str) -> ImageSettings:
 def show_warnings(command: str, lines: Iterable[str]) -> None:
     """Write each warning as one line."""
     for line in lines:
-        sys.stderr.write(f"{command}: {printable(line)}\n")
+        sys.stderr.write(f"{command}: {escape_control_characters(line)}\n")
 
 
 def format_client_access(command: str, access: ClientAccess) -> str:
@@ -155,8 +155,12 @@ def warn_about_unused_settings(
     Args:
         extra_unused_names: settings that have no effect for this command.
     """
-    names = [*extra_unused_names, *unused_configs(config)]
-    names += [text for text in unknown_configs(config) if text.partition(" ")[0] not in names]
+    names = [*extra_unused_names, *configs_without_effect(config)]
+    names += [
+        text
+        for text in unknown_configs_with_suggestions(config)
+        if text.partition(" ")[0] not in names
+    ]
     if names:
         listed = ", ".join(dict.fromkeys(names))
         show_warnings(command, [f"these settings have no effect: {listed}"])

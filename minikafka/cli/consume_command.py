@@ -19,7 +19,7 @@ from minikafka.cli.target import ClusterClients, ConnectionOptions
 from minikafka.cluster.client.consumer import RemoteConsumer
 from minikafka.cluster.views.fetched_records import ISOLATION_LEVELS, Isolation
 from minikafka.cluster.views.partition_state import Record
-from minikafka.core.base.words import printable
+from minikafka.core.base.words import escape_control_characters
 from minikafka.http.media import encode_bytes_for_json
 
 if TYPE_CHECKING:
@@ -131,7 +131,10 @@ def _format_decoded_record(
 def print_lines(lines: Iterable[bytes]) -> None:
     """Print records. Those of others must not control a terminal, so escape their characters."""
     if on_terminal():
-        lines = (printable(line.decode("utf-8", "backslashreplace")).encode() for line in lines)
+        lines = (
+            escape_control_characters(line.decode("utf-8", "backslashreplace")).encode()
+            for line in lines
+        )
     sys.stdout.buffer.writelines(line + b"\n" for line in lines)
     sys.stdout.buffer.flush()
 

@@ -14,7 +14,7 @@ from minikafka.cli.image_variables import ImageSettings, image_settings
 from minikafka.cli.parsing import parse_address
 from minikafka.cli.up_options import BrokerArguments, UpOptions
 from minikafka.cluster.nodes.file_hosting import CLUSTER_FILE
-from minikafka.core.base.addresses import address_text, reachable_host
+from minikafka.core.base.addresses import format_host_port, host_for_clients
 from minikafka.core.base.config_listeners import client_listeners, controller_listener
 
 COMMAND = "minikafka up"
@@ -148,10 +148,10 @@ def check_health(address: str) -> int:
             host, port = (
                 addresses[0] if addresses else controller_listener(config) or (host, port)
             )
-    host = reachable_host(host)
+    host = host_for_clients(host)
     try:
         socket.create_connection((host, port), _HEALTH_S).close()
     except OSError as error:
-        message = f"cannot connect to {address_text(host, port)}: {error.strerror or error}"
+        message = f"cannot connect to {format_host_port(host, port)}: {error.strerror or error}"
         raise CommandFailed(command, message) from error
     return 0

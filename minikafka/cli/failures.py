@@ -61,9 +61,9 @@ def report_failures(command: Callable[[], int]) -> int:
         sys.stdout.flush()
         return code
     except CommandFailed as error:
-        from minikafka.core.base.words import printable
+        from minikafka.core.base.words import escape_control_characters
 
-        message = printable(" ".join(str(error).split()))
+        message = escape_control_characters(" ".join(str(error).split()))
         sys.stderr.write(f"{error.command}: {message}\n")
         return 2 if isinstance(error, UsageFailed) else 1
     except MemoryError:

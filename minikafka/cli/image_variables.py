@@ -14,7 +14,7 @@ from msgspec import Struct
 
 from minikafka.core.base.config_listeners import listener_protocols
 from minikafka.core.base.config_own import JAAS_FILE, LIKE_ZOOKEEPER
-from minikafka.core.base.properties import decoded_text, parse_properties
+from minikafka.core.base.properties import decode_text_file, parse_properties
 from minikafka.core.security.sasl.login_modules import (
     PLAIN_MODULE,
     SCRAM_MODULE,
@@ -191,7 +191,7 @@ def _config_name(variable: str) -> str:
 def _read_text_file(path: Path, source: str) -> str:
     """Return the text of a file without the line ends at its end, as a shell reads it."""
     try:
-        return decoded_text(path.read_bytes()).rstrip("\r\n")
+        return decode_text_file(path.read_bytes()).rstrip("\r\n")
     except (OSError, ValueError) as error:
         reason = error.strerror if isinstance(error, OSError) else error
         raise ValueError(f"cannot read {path} for {source}: {reason}") from error
@@ -365,7 +365,7 @@ def _build_jaas_config(
     """Return the JAAS config of a listener at which brokers log in with `login`."""
     options = {} if login is None else {"username": login[0], "password": login[1]}
     if mechanism != "PLAIN":
-        return LoginModule(SCRAM_MODULE, options).text
+        return LoginModule(SCRAM_MODULE, options).jaas_config
     everyone = [*users.items(), *([login] if login else [])]
     options |= {f"user_{name}": password for name, password in everyone}
-    return LoginModule(PLAIN_MODULE, options).text
+    return LoginModule(PLAIN_MODULE, options).jaas_config

@@ -11,7 +11,7 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import contextmanager
 from typing import TYPE_CHECKING, TypeVar
 
-from minikafka.core.base.words import printable
+from minikafka.core.base.words import escape_control_characters
 
 if TYPE_CHECKING:
     from rich.progress import Progress
@@ -30,7 +30,7 @@ def printable_lines(text: str) -> str:
     >>> printable_lines("a\r\nb\n")
     'a\\r\nb\n'
     """
-    return "\n".join(map(printable, text.split("\n")))
+    return "\n".join(map(escape_control_characters, text.split("\n")))
 
 
 def join_numbers(numbers: Sequence[int]) -> str:
@@ -40,7 +40,7 @@ def join_numbers(numbers: Sequence[int]) -> str:
 
 def show_lines(lines: Iterable[str]) -> None:
     """Write lines to stdout."""
-    sys.stdout.writelines(f"{printable(line)}\n" for line in lines)
+    sys.stdout.writelines(f"{escape_control_characters(line)}\n" for line in lines)
 
 
 def show_text(text: str) -> None:
@@ -56,7 +56,7 @@ def show_note(text: str) -> None:
 
 def show_columns(columns: Sequence[str], rows: Iterable[Sequence[str]]) -> None:
     """Write aligned columns, as Kafka's tools do. Unlike a table, they never shorten a name."""
-    lines = [[printable(cell) for cell in row] for row in (columns, *rows)]
+    lines = [[escape_control_characters(cell) for cell in row] for row in (columns, *rows)]
     widths = [max(map(len, column)) for column in zip(*lines, strict=True)]
     show_lines("  ".join(map(str.ljust, line, widths)).rstrip() for line in lines)
 
@@ -72,14 +72,14 @@ def show_table(
 
     # Text keeps rich from reading square brackets in names as markup.
     table = Table(
-        title=None if title is None else Text(printable(title)),
+        title=None if title is None else Text(escape_control_characters(title)),
         box=box.SIMPLE,
         title_justify="left",
     )
     for column in columns:
-        table.add_column(Text(printable(column)))
+        table.add_column(Text(escape_control_characters(column)))
     for row in rows:
-        table.add_row(*(Text(printable(cell)) for cell in row))
+        table.add_row(*(Text(escape_control_characters(cell)) for cell in row))
     Console().print(table)
 
 

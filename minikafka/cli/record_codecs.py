@@ -15,7 +15,12 @@ from minikafka.harness.registry_client import RegistryClient
 from minikafka.harness.schema_files import SchemaFiles
 from minikafka.harness.user_files import InvalidInput
 from minikafka.schema_registry.record_decoding import split_schema_id
-from minikafka.schema_registry.record_encoding import Encoder, Misfit, NoJson, encoder_of
+from minikafka.schema_registry.record_encoding import (
+    Encoder,
+    NoJson,
+    SchemaMismatch,
+    build_payload_encoder,
+)
 
 _MESSAGE = re.compile(r"([^:].*):([A-Za-z_][\w.]*)")
 _SUFFIXES = (".avsc", ".proto", ".json")
@@ -68,7 +73,7 @@ class LineEncoder:
             return self._encoders[part](text)
         except NoJson as error:
             raise ValueError(f"the {part} is no JSON ({error}); a schema needs JSON") from None
-        except Misfit as error:
+        except SchemaMismatch as error:
             raise ValueError(f"the {part} does not fit its schema: {error}") from None
 
 
@@ -91,7 +96,7 @@ async def _load_encoder(
         raise ValueError(
             f"the registry has no subject or id {name!r}; name one that it has, or a schema file"
         )
-    return encoder_of(schema, message)
+    return build_payload_encoder(schema, message)
 
 
 def _is_file(name: str) -> bool:

@@ -12,7 +12,7 @@ from minikafka.cli.failures import translate_errors
 from minikafka.cluster.importing.segment_files import file_content
 from minikafka.cluster.views.fetched_records import consumer_records
 from minikafka.core.base.ids import TopicPartition
-from minikafka.core.base.words import format_count, printable
+from minikafka.core.base.words import escape_control_characters, format_count
 from minikafka.core.log.damage.damage_scan import valid_batches
 from minikafka.core.log.damage.own_files import is_partition_log_file
 from minikafka.core.log.set_aside import parse_set_aside_timestamp_ms
@@ -46,13 +46,13 @@ def recover(directory: Path, topic: str | None, *, only_list: bool) -> int:
                 time = f"{datetime.fromtimestamp(at_ms / 1000, UTC):%Y-%m-%d %H:%M:%S} UTC"
                 what = f"{format_count(count, 'record')} at the offsets {first} to {last}"
                 line = f"{partition}: {what}, set aside at {time} in {path}"
-                print(printable(line), file=listing)
+                print(escape_control_characters(line), file=listing)
             if unread:
                 line = f"{partition}: skipped {format_count(unread, 'damaged byte')} in {path}"
-                print(printable(line), file=listing)
+                print(escape_control_characters(line), file=listing)
             total += count + unread
     if not total:
-        of_topic = "" if topic is None else f" of {printable(topic)}"
+        of_topic = "" if topic is None else f" of {escape_control_characters(topic)}"
         sys.stderr.write(f"No records{of_topic} are set aside.\n")
     return 0
 

@@ -31,11 +31,11 @@ from minikafka.cluster.cluster import AsyncCluster
 from minikafka.cluster.internals import security_of
 from minikafka.core.base.placeholders import (
     address_placeholder_values,
-    check_placeholders,
-    expand,
-    is_used,
+    expand_placeholders,
+    is_placeholder_used,
+    reject_unknown_placeholders,
 )
-from minikafka.core.base.words import printable
+from minikafka.core.base.words import escape_control_characters
 from minikafka.system import ProcessFamily, forward_signals
 
 COMMAND = "minikafka run"
@@ -64,9 +64,9 @@ def run_with_cluster(
     try:
         environment = parse_pairs("--env", variables, "NAME=VALUE")
         for text in environment.values():
-            check_placeholders(text, "--env", foreign=True)
+            reject_unknown_placeholders(text, "--env", has_own_braces=True)
         for text in command:
-            check_placeholders(text, "the command", foreign=True)
+            reject_unknown_placeholders(text, "the command", has_own_braces=True)
     except ValueError as error:
         raise UsageFailed(COMMAND, str(error)) from error
     texts = [*command, *environment.values()]
@@ -75,9 +75,9 @@ def run_with_cluster(
         command=COMMAND,
         # The tests of a web application may need port 8080 themselves.
         http_port=options.http_port or "0",
-        schema_registry=options.schema_registry or is_used("registry", texts),
+        schema_registry=options.schema_registry or is_placeholder_used("registry", texts),
     )
-    if is_used("http", texts) and str(options.http_port).strip().lower() == "off":
+    if is_placeholder_used("http", texts) and str(options.http_port).strip().lower() == "off":
         raise UsageFailed(COMMAND, "{http} needs the HTTP API: leave out --http-port off")
     codes: list[int] = []
 
@@ -89,9 +89,10 @@ def run_with_cluster(
             values = _placeholder_values(started, listener, Path(path))
             added = _cluster_environment(started, listener, values["address"], Path(path))
             added |= {
-                name: expand(text, values, foreign=True) for name, text in environment.items()
+                name: expand_placeholders(text, values, has_own_braces=True)
+                for name, text in environment.items()
             }
-            words = [expand(word, values, foreign=True) for word in command]
+            words = [expand_placeholders(word, values, has_own_braces=True) for word in command]
             # Inherited addresses are those of another cluster.
             inherited = {
                 name: text for name, text in os.environ.items() if name not in CLUSTER_VARIABLES
@@ -162,7 +163,9 @@ async def _run_subprocess(command: Sequence[str], environment: Mapping[str, str]
     try:
         process = family.start(command, environment, close_fds=False)
     except OSError as error:
-        show_note(printable(f"{COMMAND}: cannot start {command[0]}: {error.strerror}"))
+        show_note(
+            escape_control_characters(f"{COMMAND}: cannot start {command[0]}: {error.strerror}")
+        )
         return NOT_FOUND if isinstance(error, FileNotFoundError) else NOT_EXECUTABLE
     # The command decides what a signal does, and the cluster runs until the command has ended.
     forward_signals(asyncio.get_running_loop(), process)

@@ -22,7 +22,7 @@ from minikafka.broker.net.descriptors import report_lack_of_descriptors
 
 # Imported now, because the first message may report that no more files can be opened.
 from minikafka.cli.output import printable_lines
-from minikafka.core.base.words import printable
+from minikafka.core.base.words import escape_control_characters
 from minikafka.faults import Fault, Restart
 from minikafka.system import (
     discard_buffered_stdout,
@@ -166,7 +166,7 @@ async def _run_with_signal_handlers(
 class _PrintableFormatter(logging.Formatter):
     def formatMessage(self, record: logging.LogRecord) -> str:  # noqa: N802 - overrides
         # A name with a line break must not look like a second message.
-        return printable(super().formatMessage(record))
+        return escape_control_characters(super().formatMessage(record))
 
     def format(self, record: logging.LogRecord) -> str:
         return printable_lines(super().format(record))

@@ -23,7 +23,7 @@ from minikafka.cli.cluster_lookup import find_api
 from minikafka.cli.output import on_terminal
 from minikafka.cli.running import run_until_signal
 from minikafka.cli.running_cluster import Snapshot, high_watermark, take_snapshot, total_lag
-from minikafka.core.base.words import printable
+from minikafka.core.base.words import escape_control_characters
 
 GROUPS_MAX = 8
 PIPE_WIDTH = 160
@@ -96,7 +96,7 @@ def _render_header(now: Snapshot) -> Text:
     for name, style in (("under_replicated", "yellow"), ("leaderless", "bold red")):
         count = cluster[f"{name}_partitions"]
         line.append(f"  {count} {name.replace('_', '-')}", style=style if count else "")
-    line.append(f"\n{printable(cluster['bootstrap_servers'])}", style="dim")
+    line.append(f"\n{escape_control_characters(cluster['bootstrap_servers'])}", style="dim")
     line.no_wrap = True
     line.overflow = "ellipsis"
     return line
@@ -115,7 +115,7 @@ def _render_brokers(now: Snapshot) -> Table:
             state += ", controller"
         address = "" if broker["host"] is None else f"{broker['host']}:{broker['port']}"
         cells = (str(broker["id"]), state, str(broker["leads"]), address)
-        table.add_row(*(Text(printable(cell)) for cell in cells), style=style)
+        table.add_row(*(Text(escape_control_characters(cell)) for cell in cells), style=style)
     return table
 
 
@@ -153,7 +153,7 @@ def _render_partitions(lines: Sequence[_Line]) -> Table:
     for line in lines:
         leader = line.state["leader"]
         table.add_row(
-            Text(printable(f"{line.partition[0]}-{line.partition[1]}")),
+            Text(escape_control_characters(f"{line.partition[0]}-{line.partition[1]}")),
             Text("none", style="bold red") if leader is None else Text(str(leader)),
             str(line.state["leader_epoch"]),
             _render_replicas(line.state),
@@ -192,7 +192,7 @@ def _render_groups(groups: Sequence[Mapping[str, Any]]) -> Table:
             str(len(group["members"])),
             "-" if lag is None else f"{lag:,}",
         )
-        table.add_row(*(Text(printable(cell)) for cell in cells))
+        table.add_row(*(Text(escape_control_characters(cell)) for cell in cells))
     return table
 
 

@@ -12,7 +12,7 @@ from minikafka.cli.engines import run_seeds_on_engine
 from minikafka.cli.failures import CommandFailed, UsageFailed, translate_errors
 from minikafka.cli.output import show_note, show_text, suppress_interrupt, with_progress
 from minikafka.cli.parsing import check_output_path
-from minikafka.core.base.extras import install_advice
+from minikafka.core.base.extras import install_instruction
 from minikafka.sim.runner.job import Job, JobRefused, Report
 from minikafka.sim.runner.replay import Replay, hash_seed_warning, replay, run_in_process
 from minikafka.sim.runner.seed_runner import WorkerFailed, run_seeds
@@ -174,7 +174,7 @@ def _write_timeline_page(job: Job, seed: int, file: str) -> None:
 def translate_simulation_errors(command: str) -> Iterator[None]:
     """Require the client of simulations, and turn errors of workers into those of a command."""
     if find_spec(CLIENTS) is None:
-        message = f"{CLIENTS} is not installed; {install_advice('sim')}"
+        message = f"{CLIENTS} is not installed; {install_instruction('sim')}"
         raise CommandFailed(command, message)
     try:
         yield

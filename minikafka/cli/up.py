@@ -35,9 +35,9 @@ from minikafka.cluster.polling import cancel_and_wait
 from minikafka.core.base.addresses import LISTENER_CONFIGS, check_host
 from minikafka.core.base.config import BROKER_KEYS, ConfigError
 from minikafka.core.base.config_keys import ConfigWarning
-from minikafka.core.base.config_unused import unused_configs
-from minikafka.core.base.words import printable
-from minikafka.core.wire.codec import preload
+from minikafka.core.base.config_unused import configs_without_effect
+from minikafka.core.base.words import escape_control_characters
+from minikafka.core.wire.codec import preload_message_schemas
 from minikafka.core.wire.versions import ApiKey
 from minikafka.http.server import HttpServer
 from minikafka.system import is_alive
@@ -233,7 +233,7 @@ def _build_cluster(
     registry_of(cluster).token = os.environ.get(TOKEN_VARIABLE) or None
     registry_of(cluster).listen = partial(_listen_with_port_fallback, options)
     for warning in caught:
-        show_note(f"{options.command}: {printable(str(warning.message))}")
+        show_note(f"{options.command}: {escape_control_characters(str(warning.message))}")
     if image and image.cluster_id:
         brokers_of(cluster).cluster_id = image.cluster_id
     return cluster
@@ -267,7 +267,7 @@ def _load_settings(
     typed = parse_pairs("--config", options.config)
     plain = all(name in BROKER_KEYS and name not in LISTENER_CONFIGS for name in typed)
     is_given = options.properties or options.from_env or "KAFKA_OPTS" in os.environ
-    if plain and not is_given and not unused_configs(typed):
+    if plain and not is_given and not configs_without_effect(typed):
         return None, typed
     from minikafka.cli.broker_settings import (
         broker_properties,
@@ -423,7 +423,7 @@ async def _preload_request_handlers(server: HttpServer | None) -> None:
             await asyncio.sleep(0)
         for key, versions in _PRELOADED_VERSIONS.items():
             for version in versions:
-                preload([(key, version)])
+                preload_message_schemas([(key, version)])
                 await asyncio.sleep(0)
         if server is not None:
             await server.preload()

@@ -12,7 +12,7 @@ from minikafka.cli.parsing import TopicSpec
 from minikafka.cluster.cluster import AsyncCluster
 from minikafka.cluster.internals import brokers_of, image_of
 from minikafka.core.base.errors import KafkaError
-from minikafka.core.base.words import printable
+from minikafka.core.base.words import escape_control_characters
 
 if TYPE_CHECKING:
     from minikafka.cli.up_input import StartInput
@@ -47,7 +47,7 @@ async def create_topics(
                 if spec in specs and (differs := _describe_topic_differences(cluster, spec)):
                     note = f"--topic does not change the stored topic {name!r}, which has {differs}"
                     note += "; delete the topic to create it again"
-                    show_note(printable(f"{command}: {note}"))
+                    show_note(escape_control_characters(f"{command}: {note}"))
                 if sources and (
                     has := _describe_preexisting_records(cluster, name, begun is not None)
                 ):

@@ -17,7 +17,7 @@ from minikafka.cli.failures import CommandFailed
 from minikafka.cli.up_options import UpOptions
 from minikafka.cluster.cluster import AsyncCluster
 from minikafka.cluster.internals import brokers_of
-from minikafka.core.base.addresses import EVERY_INTERFACE, LISTENER_CONFIGS, address_text
+from minikafka.core.base.addresses import EVERY_INTERFACE, LISTENER_CONFIGS, format_host_port
 from minikafka.core.base.config import ConfigError
 from minikafka.core.base.config_listeners import client_listeners
 
@@ -78,7 +78,9 @@ def rewrite_listeners_for_localhost(
 
 
 def _replace_host(config: dict[str, str], name: str, host: str) -> None:
-    config[name] = config[name].replace(f"//{address_text(host, 0)[:-1]}", f"//{_LOOPBACK}:")
+    config[name] = config[name].replace(
+        f"//{format_host_port(host, 0)[:-1]}", f"//{_LOOPBACK}:"
+    )
 
 
 def min_brokers_for_replication(config: Mapping[str, str]) -> int:
@@ -107,8 +109,8 @@ async def forward_advertised_ports(cluster: AsyncCluster, command: str) -> Async
     async with AsyncExitStack() as stack:
         for broker, own in sorted(listeners.items()):
             for index, listener in enumerate(own):
-                host = listener.advertised.host
-                port = listener.advertised.port
+                host = listener.advertised_listener.host
+                port = listener.advertised_listener.port
                 if (
                     not listener.is_advertised
                     or port == listener.port

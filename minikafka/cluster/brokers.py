@@ -19,11 +19,11 @@ from minikafka.cluster.polling import Changes
 from minikafka.cluster.runtime.seed_and_clock import thread_time_s, wall_ms
 from minikafka.cluster.timing.loop_watch import LoopWatch
 from minikafka.cluster.views.observe import ClusterView
-from minikafka.core.base.addresses import ClientListener, address_text
+from minikafka.core.base.addresses import ClientListener, format_host_port
 from minikafka.core.base.clock import LoopClock
 from minikafka.core.base.config import BrokerConfig
 from minikafka.core.base.config_keys import ConfigInput
-from minikafka.core.base.ids import short_id
+from minikafka.core.base.ids import format_base64_uuid
 from minikafka.core.base.seeds import Seeds, random_id
 from minikafka.core.quorum.voters import Voter, VoterSet
 from minikafka.faults import Fault
@@ -77,7 +77,7 @@ class Brokers:
         self.is_simulated = hosting is not None
         self.is_started = self.is_closed = False
         self.configs = {broker: self.config_of(broker, rack) for broker, rack in racks.items()}
-        self.cluster_id = short_id(random_id(seeds.generator("cluster_id")))
+        self.cluster_id = format_base64_uuid(random_id(seeds.new_generator("cluster_id")))
         self.nodes: dict[int, Node] = {}
         self.new_node: Callable[..., Node] = Node
         self.before_clients: Callable[[], Awaitable[None]] | None = None
@@ -140,7 +140,7 @@ class Brokers:
             self.cluster_id = stored.cluster_id
             disks = stored.first_voters
             # With the same seed, ids of topics and processes must not repeat an earlier run's.
-            self.seeds = self.seeds.child(f"run-{stored.runs}")
+            self.seeds = self.seeds.for_component(f"run-{stored.runs}")
         # DIVERGENCE(quorum-voters): Kafka's nodes read them from the snapshot of a formatted disk.
         self.first_voters = VoterSet(Voter(*voter) for voter in disks.items())
 
@@ -229,9 +229,9 @@ class Brokers:
         for broker in self.first_ids:
             for listener in self.bound_listeners[broker]:
                 if listener.is_advertised:
-                    advertised = listener.advertised
+                    advertised = listener.advertised_listener
                     by_listener.setdefault(listener.name, []).append(
-                        address_text(advertised.host, advertised.port)
+                        format_host_port(advertised.host, advertised.port)
                     )
         self.addresses = {name: ",".join(texts) for name, texts in by_listener.items()}
 
@@ -258,6 +258,6 @@ class Brokers:
     def seeds_for_next_start(self, broker: int) -> Seeds:
         """Return the seeds of the broker's next process, which has an incarnation id of its own."""
         start = self.starts.get(broker, 0) + 1
-        return self.seeds.child(
+        return self.seeds.for_component(
             f"broker-{broker}" if start == 1 else f"broker-{broker}:{start}"
         )

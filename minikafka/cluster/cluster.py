@@ -47,12 +47,12 @@ from minikafka.cluster.timing.cluster_clock import ClusterClock
 from minikafka.cluster.timing.fast_defaults import fast_defaults
 from minikafka.cluster.views.observe import ClusterView
 from minikafka.cluster.waits.waits import Waits
-from minikafka.core.base.arguments import checks_arguments, one_of
+from minikafka.core.base.arguments import require_one_of, with_argument_type_checks
 from minikafka.core.base.config import NEWEST_RELEASE
 from minikafka.core.base.config_keys import ConfigInput
 from minikafka.core.base.seeds import Seeds
 from minikafka.core.quorum.voters import VoterSet
-from minikafka.core.wire.releases import get_release, release_name
+from minikafka.core.wire.releases import get_release, normalize_kafka_version
 from minikafka.core.wire.versions import ApiKey
 from minikafka.faults import Fault
 
@@ -69,7 +69,7 @@ START_TIMEOUT_S = 30.0
 _TRANSPORTS: tuple[Transport, ...] = ("memory", "tcp")
 
 
-@checks_arguments
+@with_argument_type_checks
 class AsyncCluster:
     """A Kafka cluster in the running event loop, for `asyncio` code.
 
@@ -144,10 +144,10 @@ class AsyncCluster:
         _check_broker_counts(brokers, racks, voters)
         self._registry = EmbeddedRegistry(schema_registry, host, hosts)
         self._voter_count = voters
-        self._transport = one_of("transport", transport, _TRANSPORTS)
+        self._transport = require_one_of("transport", transport, _TRANSPORTS)
         folder = data_folder(data, is_simulated=hosting is not None)
         self._importer = None if import_from is None else _create_importer(import_from, folder)
-        release = NEWEST_RELEASE if version is None else release_name(version)
+        release = NEWEST_RELEASE if version is None else normalize_kafka_version(version)
         first = first_broker_id(config)
         config = shared_config(config or {})
         self._config_names = tuple(config)
@@ -567,12 +567,12 @@ class AsyncCluster:
     coordinator = forward_to_part(LeaderAdmin.coordinator)
     move_coordinator = forward_to_part(LeaderAdmin.move_coordinator)
     compact = forward_to_part(TopicAdmin.compact)
-    leader = forward_to_part(checks_arguments(ClusterView.leader))
+    leader = forward_to_part(with_argument_type_checks(ClusterView.leader))
     controller = forward_to_part(ClusterView.controller)
-    isr = forward_to_part(checks_arguments(ClusterView.isr))
-    describe = forward_to_part(checks_arguments(ClusterView.describe))
-    records = forward_to_part(checks_arguments(ClusterView.records))
-    log_bytes = forward_to_part(checks_arguments(ClusterView.log_bytes))
+    isr = forward_to_part(with_argument_type_checks(ClusterView.isr))
+    describe = forward_to_part(with_argument_type_checks(ClusterView.describe))
+    records = forward_to_part(with_argument_type_checks(ClusterView.records))
+    log_bytes = forward_to_part(with_argument_type_checks(ClusterView.log_bytes))
     status = forward_to_part(ClusterView.status)
     group = forward_to_part(Waits.group)
     groups = forward_to_part(Waits.groups)

@@ -11,7 +11,7 @@ import sys
 import warnings
 from collections.abc import Iterable, Mapping
 
-from minikafka.core.base.config import BROKER_KEYS, ConfigError, config_text
+from minikafka.core.base.config import BROKER_KEYS, ConfigError, format_config_value
 from minikafka.core.base.config_keys import ConfigInput, ConfigWarning
 from minikafka.system import expand_home
 
@@ -30,7 +30,7 @@ def first_broker_id(user_config: Mapping[str, ConfigInput] | None) -> int:
     if not user_config or not any(name in user_config for name in _OF_ONE_BROKER):
         return 1
     texts = resolve_config_providers(
-        {name: config_text(value) for name, value in user_config.items()}
+        {name: format_config_value(value) for name, value in user_config.items()}
     )
     ids = [BROKER_KEYS[name].parse(texts.get(name)) for name in _OF_ONE_BROKER]
     given_ids = [
@@ -65,12 +65,12 @@ def shared_config(user_config: Mapping[str, ConfigInput]) -> dict[str, ConfigInp
     }
     if any("${" in value for value in user_config.values() if isinstance(value, str)):
         user_config = resolve_config_providers(
-            {name: config_text(value) for name, value in user_config.items()}
+            {name: format_config_value(value) for name, value in user_config.items()}
         )
     if any(name not in BROKER_KEYS for name in user_config):
-        from minikafka.core.base.config_names import unknown_configs
+        from minikafka.core.base.config_names import unknown_configs_with_suggestions
 
-        unknown = unknown_configs(user_config)
+        unknown = unknown_configs_with_suggestions(user_config)
         if unknown:
             message = f"Kafka does not know these configs, so they have no effect: {', '.join(unknown)}"
             warn_about([message])

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING
 
 from minikafka import faults
 from minikafka.core.base.addresses import check_host
-from minikafka.core.base.arguments import checks_arguments
+from minikafka.core.base.arguments import with_argument_type_checks
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable, Mapping, Sequence
@@ -18,7 +18,7 @@ if TYPE_CHECKING:
     from minikafka.schema_registry.schema_topic import SchemaCluster
 
 
-@checks_arguments
+@with_argument_type_checks
 class EmbeddedRegistry:
     """The part of `AsyncCluster` that runs its schema registry.
 
@@ -105,7 +105,7 @@ class EmbeddedRegistry:
             RuntimeError: the cluster has no registry, or is not started.
             ValueError: there is neither a status nor a delay, or a number is out of range.
         """
-        self.server.faults.fail(status, delay=delay, times=times)
+        self.server.faults.fail_or_delay_requests(status, delay=delay, times=times)
         self._publish(faults.FailSchemaRegistry(status, delay, times))
 
     async def heal_schema_registry(self) -> None:
@@ -114,7 +114,7 @@ class EmbeddedRegistry:
         Raises:
             RuntimeError: the cluster has no registry, or is not started.
         """
-        self.server.faults.heal()
+        self.server.faults.clear_fault()
         self._publish(faults.HealSchemaRegistry())
 
     @property

@@ -15,7 +15,7 @@ from minikafka.cluster.brokers import Brokers
 from minikafka.cluster.views.observe import ClusterView
 from minikafka.cluster.views.partition_state import PartitionState
 from minikafka.cluster.views.replica_reading import partition_state
-from minikafka.core.base.steps import Steps, run_all_steps
+from minikafka.core.base.steps import Steps, run_to_completion
 from minikafka.core.metadata.image import MetadataImage
 from minikafka.core.metadata.names import is_internal_topic
 
@@ -85,7 +85,7 @@ class Overview:
 
 def overview(brokers: Brokers, *, with_topics: bool = True) -> Overview:
     """Return the current state of the cluster."""
-    return run_all_steps(overview_steps(brokers, with_topics=with_topics))
+    return run_to_completion(overview_steps(brokers, with_topics=with_topics))
 
 
 def overview_steps(brokers: Brokers, *, with_topics: bool = True) -> Steps[Overview]:

@@ -15,7 +15,7 @@ from typing import Any, TypeAlias
 from minikafka.cluster.client.errors import ConnectionLost
 from minikafka.core.base.clock import TimeSource
 from minikafka.core.base.errors import ErrorCode, KafkaError
-from minikafka.core.base.words import printable
+from minikafka.core.base.words import escape_control_characters
 
 # A predicate may depend on something that no broker reports, such as a client's state. It is
 # therefore called this often at least.
@@ -200,7 +200,7 @@ class Attempts:
         if self.left_s <= (-_UNFINISHED_S if self.is_unfinished else 0):
             # Without the last error as context: the message names it.
             raise TimeoutError(
-                f"timed out after {self._timeout_s:g} s: {printable(missing)}\n{self._status()}"
+                f"timed out after {self._timeout_s:g} s: {escape_control_characters(missing)}\n{self._status()}"
             ) from None
         return False
 

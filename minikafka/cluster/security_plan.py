@@ -13,8 +13,8 @@ from minikafka.broker.net.network import Transport
 from minikafka.cluster.brokers import NOT_STARTED, Brokers
 from minikafka.cluster.listeners.cluster_listeners import ClusterListeners
 from minikafka.core.base.addresses import ClientListener
-from minikafka.core.base.arguments import checks_arguments
-from minikafka.core.base.config import ConfigError, config_text
+from minikafka.core.base.arguments import with_argument_type_checks
+from minikafka.core.base.config import ConfigError, format_config_value
 from minikafka.core.base.config_keys import ConfigInput
 from minikafka.core.base.config_unused import has_security_config
 
@@ -41,7 +41,7 @@ def _is_remote_key_set(name: str, text: str) -> bool:
     return name.endswith(".jwks.endpoint.url") and text.strip().lower().startswith("http")
 
 
-@checks_arguments
+@with_argument_type_checks
 class SecurityPlan:
     """The part of `AsyncCluster` with its certificates, users and client settings.
 
@@ -80,7 +80,7 @@ class SecurityPlan:
         # Imported here because most clusters are plaintext.
         from minikafka.cluster.security.cluster_security import ClusterSecurity
 
-        texts = {name: config_text(value) for name, value in user_config.items()}
+        texts = {name: format_config_value(value) for name, value in user_config.items()}
         security = ClusterSecurity(
             listeners.first,
             texts,
@@ -146,7 +146,7 @@ class SecurityPlan:
         if self._security is not None and self._security.scram_users:
             from minikafka.cluster.security.scram_users import create_scram_users
 
-            chance = self._brokers.seeds.generator("scram-salt")
+            chance = self._brokers.seeds.new_generator("scram-salt")
             await create_scram_users(self._brokers.view, self._security.scram_users, chance)
 
     @property

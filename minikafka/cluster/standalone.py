@@ -27,14 +27,14 @@ from minikafka.cluster.nodes.node import Node
 from minikafka.cluster.runtime.seed_and_clock import fresh_seed, wall_ms
 from minikafka.cluster.stored_notes import describe_overridden_configs
 from minikafka.cluster.views.observe import ClusterView
-from minikafka.core.base.addresses import EVERY_INTERFACE, ClientListener, address_text
+from minikafka.core.base.addresses import EVERY_INTERFACE, ClientListener, format_host_port
 from minikafka.core.base.clock import LoopClock
 from minikafka.core.base.config import NEWEST_RELEASE, BrokerConfig, ConfigError
 from minikafka.core.base.config_authorizer import authorizer_config
 from minikafka.core.base.config_listeners import secured_controller_listener
 from minikafka.core.base.config_unused import has_security_config
 from minikafka.core.base.errors import KafkaError
-from minikafka.core.base.ids import ZERO_ID, short_id
+from minikafka.core.base.ids import ZERO_ID, format_base64_uuid
 from minikafka.core.base.seeds import Seeds, random_id
 from minikafka.core.log.checkpoint import DamagedFile
 from minikafka.core.log.storage import MemoryStorage, Storage
@@ -88,7 +88,7 @@ def cluster_id_of(voters: Mapping[int, Address]) -> str:
     """Derive a cluster id from the voters: it is the same in each of their processes."""
     text = ",".join(f"{voter}@{host}:{port}" for voter, (host, port) in sorted(voters.items()))
     digest = hashlib.blake2b(text.encode(), digest_size=_ID_BYTES).digest()
-    return short_id(UUID(bytes=digest))
+    return format_base64_uuid(UUID(bytes=digest))
 
 
 def _broker_address(options: StandaloneOptions) -> tuple[Address, Address]:
@@ -144,7 +144,7 @@ class StandaloneSecurity:
             _refuse_anonymous_brokers(options.config)
         if link is None and (not any(is_open) or options.config.get("authorizer.class.name")):
             self.warnings.append(
-                f"the controller listener {address_text(*bound)} has no TLS and SASL, and a client "
+                f"the controller listener {format_host_port(*bound)} has no TLS and SASL, and a client "
                 "there can read and change everything; give it SASL_SSL with "
                 "controller.listener.names and listener.security.protocol.map"
             )
@@ -232,7 +232,7 @@ class StandaloneBroker:
                 options.data,
                 options.node_id,
                 options.cluster_id,
-                new_id=lambda: random_id(seeds.generator("directory")),
+                new_id=lambda: random_id(seeds.new_generator("directory")),
                 default_cluster_id=cluster_id,
             )
             cluster_id = self._directory.cluster_id
@@ -384,7 +384,9 @@ class StandaloneBroker:
             from minikafka.cluster.security.scram_users import create_scram_users
 
             view = ClusterView({self.options.node_id: self._node})
-            await create_scram_users(view, missing, Seeds(fresh_seed()).generator("scram-salt"))
+            await create_scram_users(
+                view, missing, Seeds(fresh_seed()).new_generator("scram-salt")
+            )
 
     @property
     def registration_problem(self) -> str:

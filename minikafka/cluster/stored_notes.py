@@ -6,7 +6,7 @@ from collections.abc import Collection, Iterator, Mapping
 from typing import TYPE_CHECKING
 
 from minikafka.broker.broker import Broker
-from minikafka.core.base.config import BROKER_KEYS, config_text
+from minikafka.core.base.config import BROKER_KEYS, format_config_value
 from minikafka.core.base.config_keys import ConfigInput
 from minikafka.core.log.partition_log import PartitionLog
 from minikafka.core.metadata.image_parts import BROKER_RESOURCE
@@ -34,7 +34,7 @@ def describe_overridden_configs(broker: Broker, config_names: Collection[str]) -
             if (
                 key is not None
                 and name in config_names
-                and key.parse(stored) != config.value(name)
+                and key.parse(stored) != config.get_parsed(name)
             ):
                 # The values are left out, because some are passwords.
                 yield (
@@ -87,7 +87,7 @@ def describe_expired_data(brokers: Collection[Broker]) -> Iterator[str]:
 
 def _has_expired(log: PartitionLog, now_ms: int) -> bool:
     """Return True if the next check of retention leaves no record."""
-    if not log.size_bytes or not log.config.deleted:
+    if not log.size_bytes or not log.config.has_delete_policy:
         return False
     age_ms = now_ms - max(segment.latest_ms for segment in log.segments if segment.size)
     return 0 <= log.config.retention_ms < age_ms
@@ -116,6 +116,6 @@ def topic_differences(
     if replication_factor not in (None, factor):
         differences.append(f"the replication factor {factor}")
     for key, value in (config or {}).items():
-        if topic.config.get(key) != config_text(value):
+        if topic.config.get(key) != format_config_value(value):
             differences.append(f"another {key}")
     return ", ".join(differences)

@@ -23,7 +23,7 @@ from minikafka.cluster.polling import Attempts, add_blocked_loop_hint
 from minikafka.cluster.runtime.loop_thread import LoopThread
 from minikafka.cluster.timing.cluster_clock import ClusterClock
 from minikafka.cluster.waits.conditions import predicate_condition
-from minikafka.core.base.arguments import checks_arguments
+from minikafka.core.base.arguments import with_argument_type_checks
 from minikafka.core.base.config_keys import ConfigInput
 from minikafka.faults import Fault
 
@@ -57,7 +57,7 @@ class SyncClock:
     advance = blocking(ClusterClock.advance)
 
 
-@checks_arguments
+@with_argument_type_checks
 class Cluster(Blocking):
     """A Kafka cluster in a thread of its own, for synchronous code.
 

@@ -10,9 +10,13 @@ from urllib.parse import quote
 from msgspec import Struct
 
 from minikafka.harness.user_files import InvalidInput
-from minikafka.schema_registry.record_decoding import Decoder, PayloadWithSchemaId, decoder_of
-from minikafka.schema_registry.schema_limits import enforce_step_limit
-from minikafka.schema_registry.whole_schema import WholeSchema
+from minikafka.schema_registry.record_decoding import (
+    Decoder,
+    PayloadWithSchemaId,
+    build_payload_decoder,
+)
+from minikafka.schema_registry.schema_limits import enforce_work_limit
+from minikafka.schema_registry.whole_schema import SchemaWithReferences
 
 HEADER_BYTES = 5
 _REFERENCES_MAX = 1_000
@@ -70,13 +74,13 @@ class RegistryClient:
             self._decoders[name] = f"the registry has no schema {name}"
             try:
                 if schema is not None:
-                    self._decoders[name] = decoder_of(schema)
+                    self._decoders[name] = build_payload_decoder(schema)
             except ValueError as error:
                 self._decoders[name] = str(error)
         decoder = self._decoders[name]
         if isinstance(decoder, str):
             raise ValueError(decoder)
-        with enforce_step_limit():
+        with enforce_work_limit():
             return decoder(data.data)
 
     async def register(
@@ -102,7 +106,9 @@ class RegistryClient:
         )
         return int(answer["version"])
 
-    async def fetch_schema_with_references(self, name: int | str) -> WholeSchema | None:
+    async def fetch_schema_with_references(
+        self, name: int | str
+    ) -> SchemaWithReferences | None:
         """Return the schema with an id or a GUID, and all that it refers to; or None."""
         if isinstance(name, int):
             schema = await self._get_or_none(f"/schemas/ids/{name}")
@@ -114,12 +120,12 @@ class RegistryClient:
         schema = await self._get_or_none(f"/schemas/guids/{name}")
         return None if schema is None else await self._resolve_references(schema)
 
-    async def latest_schema(self, subject: str) -> WholeSchema | None:
+    async def latest_schema(self, subject: str) -> SchemaWithReferences | None:
         """Return the latest schema of a subject, and all that it refers to; or None."""
         schema = await self._get_or_none(f"/subjects/{quote(subject, safe='')}/versions/latest")
         return None if schema is None else await self._resolve_references(schema)
 
-    async def _resolve_references(self, schema: Mapping[str, Any]) -> WholeSchema:
+    async def _resolve_references(self, schema: Mapping[str, Any]) -> SchemaWithReferences:
         texts: dict[str, str] = {}
         seen: set[str] = set()
 
@@ -135,7 +141,9 @@ class RegistryClient:
 
         await fetch_references(schema.get("references"))
         kind = schema.get("schemaType", "AVRO")
-        return WholeSchema(schema.get("id", 0), kind, schema["schema"], tuple(texts.items()))
+        return SchemaWithReferences(
+            schema.get("id", 0), kind, schema["schema"], tuple(texts.items())
+        )
 
     async def _get_or_none(self, path: str) -> dict[str, Any] | None:
         status, answer = await self._verify_cluster_and_request(path)

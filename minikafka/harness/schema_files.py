@@ -9,7 +9,7 @@ from typing import Any
 
 from minikafka.harness.registry_client import InputSchema, RegistryClient
 from minikafka.harness.user_files import InvalidInput, read_text
-from minikafka.schema_registry.record_encoding import Encoder, encoder_of
+from minikafka.schema_registry.record_encoding import Encoder, build_payload_encoder
 from minikafka.schema_registry.whole_schema import WELL_KNOWN
 
 _IMPORT = re.compile(r'^\s*import\s+(?:public\s+)?"([^"]+)"', re.MULTILINE)
@@ -32,7 +32,7 @@ class SchemaFiles:
         schema = await self._registry.fetch_schema_with_references(number)
         assert schema is not None, "it is registered"
         try:
-            return number, encoder_of(schema, message)
+            return number, build_payload_encoder(schema, message)
         except ValueError as error:
             raise InvalidInput(f"{self._option}: {path}: {error}") from error
 

@@ -10,7 +10,7 @@ from minikafka.core.metadata.image import MetadataImage
 from minikafka.http.actions import translate_cluster_errors
 from minikafka.http.routes import ApiRequest
 from minikafka.http.structs import OffsetResetBody
-from minikafka.http.views import partitions_of
+from minikafka.http.views import partition_indexes_of
 
 _RETRY_S = 10.0
 """Long enough for a failover, and below the time limit of a handler."""
@@ -20,7 +20,7 @@ async def reset_offsets(call: ApiRequest) -> dict[str, Any]:
     """Commit new offsets for a group without members; return them with the previous ones."""
     body: OffsetResetBody = call.body
     admin = admin_of(call.cluster, _RETRY_S)
-    numbers = partitions_of(call.cluster, body.topic, body.partition)
+    numbers = partition_indexes_of(call.cluster, body.topic, body.partition)
     group = call.cluster.group(body.group)
     previous = group.committed
     target = ResetTarget(body.to, body.value or 0)
@@ -45,7 +45,7 @@ async def delete_group(call: ApiRequest) -> dict[str, Any]:
     return {}
 
 
-async def empty_topic(call: ApiRequest) -> dict[str, Any]:
+async def delete_all_records(call: ApiRequest) -> dict[str, Any]:
     """Delete all records of a topic."""
     await admin_of(call.cluster, _RETRY_S).empty_topic(call.given["topic"])
     return {}

@@ -35,7 +35,7 @@ from minikafka.broker.net.http.errors import (
 from minikafka.broker.net.http.guard import Admission, Limits
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.http.changes import Event
-from minikafka.http.feed import Listener
+from minikafka.http.feed import EventListener
 from minikafka.http.fields import validate_value
 from minikafka.http.media import (
     CONTENT_TYPES,
@@ -83,7 +83,7 @@ _DEFAULT_MEDIA: Media = "json"
 
 
 @dataclass(frozen=True)
-class Page:
+class ConsoleFile:
     """One file of the console."""
 
     content_type: str
@@ -91,7 +91,7 @@ class Page:
 
 
 @cache
-def console_files() -> Mapping[str, Page]:
+def web_console_files_by_path() -> Mapping[str, ConsoleFile]:
     """Return the files by request path; `/` is the page itself."""
     by_path = {}
     own = files("minikafka.http").joinpath("console").iterdir()
@@ -102,7 +102,7 @@ def console_files() -> Mapping[str, Page]:
             path = "/" if entry.name == INDEX else f"/console/{entry.name}"
             # No file has text in which indentation matters. Line numbers stay the same.
             lines = entry.read_bytes().split(b"\n")
-            by_path[path] = Page(content_type, b"\n".join(map(bytes.lstrip, lines)))
+            by_path[path] = ConsoleFile(content_type, b"\n".join(map(bytes.lstrip, lines)))
     return by_path
 
 
@@ -118,7 +118,7 @@ class App:
         """Return the response to a request; never raises for a request that fails."""
         name = _NO_ROUTE
         media = _DEFAULT_MEDIA
-        page = console_files().get(request.rel_url.raw_path)
+        page = web_console_files_by_path().get(request.rel_url.raw_path)
         try:
             is_page = page is not None
             self._admission.check(request.method, request.headers, open_to_all=is_page)
@@ -133,7 +133,7 @@ class App:
             given = read_parameters(route, texts, list(request.rel_url.query.items()))
             body = await self._read_validated_body(request, route)
             value = await _run_handler(route, ApiRequest(self._server, given, body))
-            if isinstance(value, Listener):
+            if isinstance(value, EventListener):
                 self._count_response(name, route.status)
                 return await self._stream_events(request, value)
             if route.kind == "text":
@@ -149,7 +149,7 @@ class App:
         self._count_response(name, response.status)
         return response
 
-    def _serve_console_file(self, method: str, page: Page) -> web.Response:
+    def _serve_console_file(self, method: str, page: ConsoleFile) -> web.Response:
         if method != "GET":
             message = f"this path supports GET, not {method!a}"
             raise HttpError(405, ErrorCode.INVALID_REQUEST, message, {"Allow": "GET"})
@@ -157,8 +157,8 @@ class App:
         headers = {**PAGE_HEADERS, "Content-Type": page.content_type}
         return web.Response(headers=headers, body=page.body)
 
-    def _count_response(self, name: str, status: int) -> None:
-        key = (name, status)
+    def _count_response(self, route_name: str, status: int) -> None:
+        key = (route_name, status)
         self._server.answered[key] = self._server.answered.get(key, 0) + 1
 
     async def _read_validated_body(self, request: web.BaseRequest, route: Route) -> Any:
@@ -169,7 +169,7 @@ class App:
         return validate_value(decode(data, media), route.body, "the body")
 
     async def _stream_events(
-        self, request: web.BaseRequest, listener: Listener
+        self, request: web.BaseRequest, listener: EventListener
     ) -> web.StreamResponse:
         """Send events until the client disconnects or the server closes the feed."""
         response = web.StreamResponse(headers=_HEADERS)
@@ -183,18 +183,18 @@ class App:
             self._server.feed.remove_listener(listener)
         return response
 
-    async def _send_events(self, response: web.StreamResponse, listener: Listener) -> None:
+    async def _send_events(self, response: web.StreamResponse, listener: EventListener) -> None:
         number = 1
         while True:
             try:
-                events = await listener.take(PING_SECONDS)
+                events = await listener.wait_for_events(PING_SECONDS)
             except TimeoutError:
-                await self._send(response, b": ping\n\n")
+                await self._write_with_timeout(response, b": ping\n\n")
                 continue
             if not events:
                 break
             lines = [_encode_event(number + n, event) for n, event in enumerate(events)]
-            await self._send(response, b"".join(lines))
+            await self._write_with_timeout(response, b"".join(lines))
             number += len(events)
 
     async def _stream_text(
@@ -206,11 +206,11 @@ class App:
         with _abort_on_send_failure(request, response):
             await response.prepare(request)
             for part in parts:
-                await self._send(response, part)
+                await self._write_with_timeout(response, part)
                 await asyncio.sleep(0)
         return response
 
-    async def _send(self, response: web.StreamResponse, data: bytes) -> None:
+    async def _write_with_timeout(self, response: web.StreamResponse, data: bytes) -> None:
         async with asyncio.timeout(self._limits.send_seconds):
             await response.write(data)
 

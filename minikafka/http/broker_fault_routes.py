@@ -49,7 +49,14 @@ from minikafka.faults import (
 )
 from minikafka.http.actions import translate_cluster_errors
 from minikafka.http.routes import ApiRequest, Route
-from minikafka.http.structs import BROKERS_MAX, BrokerBody, DoneBody, Fields, Id, about
+from minikafka.http.structs import (
+    BROKERS_MAX,
+    BrokerBody,
+    DoneBody,
+    Fields,
+    Id,
+    openapi_description,
+)
 from minikafka.http.views import get_broker
 
 _STATES: Mapping[type[Fault], tuple[str, ...]] = {
@@ -82,7 +89,7 @@ _BOUNDED: Mapping[Any, Any] = {
 """The types of fields in a request, which have limits, by their types in a fault."""
 
 
-async def get_broker_actions(call: ApiRequest) -> dict[str, Any]:
+async def list_injectable_broker_faults(call: ApiRequest) -> dict[str, Any]:
     """Return each fault that every broker can have, and each of its modes."""
     # Most clusters have no TLS, and a new certificate without options breaks nothing.
     kinds = (
@@ -154,7 +161,9 @@ def _build_request_struct(fault_class: type[Fault]) -> Any:
             field.name,
             Annotated[
                 _BOUNDED.get(field.type, field.type),
-                about(f"{text} A JSON object." if field.type == _CONFIGS else text),
+                openapi_description(
+                    f"{text} A JSON object." if field.type == _CONFIGS else text
+                ),
             ],
             field.default,
         )
@@ -215,7 +224,7 @@ def _parse_configs(text: str) -> dict[str, Any]:
 class LoadBalancerBody(Fields):
     """An address that leads to any running broker."""
 
-    bootstrap_servers: Annotated[str, about("Address for Kafka clients.")]
+    bootstrap_servers: Annotated[str, openapi_description("Address for Kafka clients.")]
 
 
 async def _open_load_balancer(call: ApiRequest) -> dict[str, Any]:
@@ -225,9 +234,11 @@ async def _open_load_balancer(call: ApiRequest) -> dict[str, Any]:
 class ConnectionsQuery(Fields):
     """Selects connections."""
 
-    client_id: Annotated[_Name | None, about("The client's client.id.")] = None
-    broker: Annotated[Id | None, about("Id of the broker.")] = None
-    limit: Annotated[int, Meta(ge=1, le=10_000), about("Return only the newest ones.")] = 100
+    client_id: Annotated[_Name | None, openapi_description("The client's client.id.")] = None
+    broker: Annotated[Id | None, openapi_description("Id of the broker.")] = None
+    limit: Annotated[
+        int, Meta(ge=1, le=10_000), openapi_description("Return only the newest ones.")
+    ] = 100
 
 
 class ConnectionsBody(Fields):

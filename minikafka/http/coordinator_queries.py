@@ -16,7 +16,7 @@ from minikafka.cluster.client.errors import check
 from minikafka.cluster.cluster import AsyncCluster
 from minikafka.cluster.waits.group_view import Group, GroupMember
 from minikafka.core.base.errors import ErrorCode, KafkaError
-from minikafka.core.wire.shapes import Shape, build_request, by_topic, to_ms
+from minikafka.core.wire.shapes import Shape, build_request, group_entries_by_topic, to_ms
 from minikafka.core.wire.versions import ApiKey
 
 BROKER_SECONDS = 2.0
@@ -27,12 +27,12 @@ _DESCRIBE_TRANSACTIONS_VERSION = 0
 _EPOCH = datetime(1970, 1, 1, tzinfo=UTC)
 
 
-async def ask_broker(
-    cluster: AsyncCluster, broker: int, key: ApiKey, version: int, shape: Shape
+async def send_broker_request(
+    cluster: AsyncCluster, broker: int, key: ApiKey, version: int, request_fields: Shape
 ) -> Any:
     """Return a broker's response; raises `KafkaError` if its top level has an error code."""
     answer = await cluster.client(client_id=MANAGEMENT_CLIENT).call(
-        broker, key, version, build_request(key, version, shape)
+        broker, key, version, build_request(key, version, request_fields)
     )
     check(getattr(answer, "error_code", ErrorCode.NONE))
     return answer
@@ -70,10 +70,10 @@ async def fetch_all_groups(
         members: include the groups' members.
     """
 
-    async def query(broker: int) -> list[dict[str, Any]]:
+    async def describe_groups_on_broker(broker: int) -> list[dict[str, Any]]:
         return [_describe_group(group) for group in cluster.groups(broker, members=members)]
 
-    return await _query_all_brokers(cluster, query, "group_id")
+    return await _query_all_brokers(cluster, describe_groups_on_broker, "group_id")
 
 
 def _describe_group(group: Group) -> dict[str, Any]:
@@ -105,7 +105,7 @@ def _describe_member(member: GroupMember) -> dict[str, Any]:
         "instance_id": member.instance_id,
         "client_id": member.client_id,
         "client_host": member.client_host,
-        "assignment": by_topic(member.partitions, "topic"),
+        "assignment": group_entries_by_topic(member.partitions, "topic"),
     }
 
 
@@ -129,14 +129,14 @@ async def _query_transactions(cluster: AsyncCluster, broker: int) -> list[dict[s
     }
     key = ApiKey.LIST_TRANSACTIONS
     version = _LIST_TRANSACTIONS_VERSION
-    listed = await ask_broker(cluster, broker, key, version, everything)
+    listed = await send_broker_request(cluster, broker, key, version, everything)
     names = [state.transactional_id for state in listed.transaction_states]
     if not names:
         return []
     wanted: Shape = {"transactional_ids": names}
     key = ApiKey.DESCRIBE_TRANSACTIONS
     version = _DESCRIBE_TRANSACTIONS_VERSION
-    answer = await ask_broker(cluster, broker, key, version, wanted)
+    answer = await send_broker_request(cluster, broker, key, version, wanted)
     return [
         _describe_transaction(state, broker)
         for state in answer.transaction_states

@@ -81,7 +81,7 @@ def _describe_fault(fault: ActiveFault) -> dict[str, Any]:
     return {
         "id": fault.number,
         "fired": fault.fired,
-        "api": None if rule.key is None else rule.key.title,
+        "api": None if rule.key is None else rule.key.pascal_case_name,
         "error": None if rule.code is None else rule.code.name,
         "drop": rule.drop,
         "delay_ms": None if rule.delay is None else round(rule.delay * 1000),

@@ -44,7 +44,7 @@ QUEUE_EVENTS_MAX = 20_000
 """The creation of a topic with 1,000 partitions gives 5,000 events at once."""
 
 
-class Listener:
+class EventListener:
     """The queue of one receiver of events.
 
     Args:
@@ -59,7 +59,7 @@ class Listener:
         self.gone = False
         self.offsets = offsets
 
-    def put(self, event: Event | None) -> None:
+    def enqueue_event(self, event: Event | None) -> None:
         """Add an event; None ends the queue."""
         unwanted = "watermark" if self.offsets else "offsets"
         if self.gone or (event is not None and event.kind == unwanted):
@@ -69,7 +69,7 @@ class Listener:
         self.gone = event is None
         self._queue.put_nowait(event)
 
-    async def take(self, timeout: float) -> list[Event]:
+    async def wait_for_events(self, timeout: float) -> list[Event]:
         """Wait for events and return all that are queued; an empty list means the end.
 
         Cancellation loses no event.
@@ -89,7 +89,7 @@ class Listener:
         return events
 
 
-class Feed:
+class EventFeed:
     """Sends the changes of a cluster to all listeners.
 
     Args:
@@ -98,7 +98,7 @@ class Feed:
 
     def __init__(self, cluster: AsyncCluster, listeners_max: int) -> None:
         self._cluster = cluster
-        self._listeners: list[Listener] = []
+        self._listeners: list[EventListener] = []
         self._listeners_max = listeners_max
         self._task: asyncio.Task[None] | None = None
         self._latest = cluster.overview(with_topics=False)
@@ -109,23 +109,25 @@ class Feed:
         self._watching: asyncio.Task[None] | None = None
 
     @property
-    def full(self) -> bool:
+    def has_max_listeners(self) -> bool:
         """True if the feed accepts no more listeners."""
         return len(self._listeners) >= self._listeners_max
 
-    def start_recording(self) -> None:
+    def start_recording_events(self) -> None:
         """Begin to record changes for later listeners, starting with the present topics."""
         if self._watching is None:
             self._watching = asyncio.get_running_loop().create_task(
                 self._poll_while_no_listeners()
             )
 
-    async def refresh(self) -> None:
+    async def refresh_state_unless_polling(self) -> None:
         """Read the state of the cluster, unless the polling task is running."""
         if not self._is_polling:
-            await self._refresh()
+            await self._publish_cluster_changes()
 
-    def listen(self, *, offsets: bool = False, replay_past_events: bool = False) -> Listener:
+    def add_listener(
+        self, *, offsets: bool = False, replay_past_events: bool = False
+    ) -> EventListener:
         """Return a new listener; its first event is `hello`, with the state of the last poll.
 
         Args:
@@ -135,18 +137,20 @@ class Feed:
         hello = _with_timestamp(
             state, _build_initial_state_event(state, brokers_of(self._cluster).hosting.cuts())
         )
-        listener = Listener(offsets=offsets)
+        listener = EventListener(offsets=offsets)
         for event in [*self._past, hello] if replay_past_events else [hello]:
-            listener.put(event)
+            listener.enqueue_event(event)
         offset_changes = build_changed_offsets_event(None, state)
         if offset_changes is not None:
-            listener.put(_with_timestamp(state, offset_changes))
+            listener.enqueue_event(_with_timestamp(state, offset_changes))
         self._listeners.append(listener)
         if not self._is_polling:
-            self._task = asyncio.get_running_loop().create_task(self._poll())
+            self._task = asyncio.get_running_loop().create_task(
+                self._poll_while_listeners_exist()
+            )
         return listener
 
-    def remove_listener(self, listener: Listener) -> None:
+    def remove_listener(self, listener: EventListener) -> None:
         """Remove a listener, if it is still there."""
         if listener in self._listeners:
             self._listeners.remove(listener)
@@ -165,7 +169,7 @@ class Feed:
         if self._publish_link_fault in self._cluster.on_fault:
             self._cluster.on_fault.remove(self._publish_link_fault)
         for listener in self._listeners:
-            listener.put(None)
+            listener.enqueue_event(None)
         self._listeners.clear()
         await cancel_and_wait(self._task, self._watching)
 
@@ -173,19 +177,19 @@ class Feed:
         if event.kind not in ("watermark", "offsets"):
             self._past.append(event)
         for listener in self._listeners:
-            listener.put(event)
+            listener.enqueue_event(event)
 
     @property
     def _is_polling(self) -> bool:
         return self._task is not None and not self._task.done()
 
-    async def _refresh(self) -> Overview:
+    async def _publish_cluster_changes(self) -> Overview:
         """Send the changes since the last poll; return the previous state."""
         async with self._refreshing:
             steps = overview_steps(brokers_of(self._cluster))
             before = self._latest
-            now = await _run_cooperatively(steps)
-            for event in await _run_cooperatively(diff_overviews(before, now)):
+            now = await _run_yielding_to_event_loop(steps)
+            for event in await _run_yielding_to_event_loop(diff_overviews(before, now)):
                 if event.kind == "topic_created" and not self._has_polled:
                     event.data["existed"] = True  # the time of its creation is unknown
                 self._publish(_with_timestamp(now, event))
@@ -200,11 +204,11 @@ class Feed:
         while True:
             if not self._is_polling:
                 began = loop.time()
-                await self._refresh()
+                await self._publish_cluster_changes()
                 took = loop.time() - began
             await asyncio.sleep(max(IDLE_SECONDS, IDLE_RATIO * took))
 
-    async def _poll(self) -> None:
+    async def _poll_while_listeners_exist(self) -> None:
         """Poll while there are listeners; if polling fails, disconnect them all."""
         try:
             loop = asyncio.get_running_loop()
@@ -212,7 +216,7 @@ class Feed:
             while self._listeners:
                 await asyncio.sleep(max(POLL_SECONDS, PAUSE_RATIO * took))
                 began = loop.time()
-                before = await self._refresh()
+                before = await self._publish_cluster_changes()
                 if any(listener.offsets for listener in self._listeners):
                     offset_changes = build_changed_offsets_event(before, self._latest)
                     if offset_changes is not None:
@@ -223,11 +227,11 @@ class Feed:
                 took = loop.time() - began
         finally:
             for listener in self._listeners:
-                listener.put(None)
+                listener.enqueue_event(None)
             self._listeners.clear()
 
 
-async def _run_cooperatively(steps: Steps[T]) -> T:
+async def _run_yielding_to_event_loop(steps: Steps[T]) -> T:
     """Do each step in a turn of the event loop of its own, and return the result."""
     while True:
         try:

@@ -36,7 +36,7 @@ class LagHistory:
         """Take no more samples; may be called again."""
         await cancel_and_wait(self._task)
 
-    def add(self, time_ms: int, groups: Iterable[Mapping[str, Any]]) -> None:
+    def add_samples(self, time_ms: int, groups: Iterable[Mapping[str, Any]]) -> None:
         """Add a sample for each group whose lag is known in all partitions."""
         for name, samples in list(self._samples.items()):
             while samples and not time_ms - KEPT_MS <= samples[0][0] <= time_ms:
@@ -51,7 +51,7 @@ class LagHistory:
                 samples = self._samples.setdefault(name, deque(maxlen=SAMPLES_MAX))
                 samples.append((time_ms, sum(lags)))
 
-    def groups(self) -> list[dict[str, Any]]:
+    def samples_by_group(self) -> list[dict[str, Any]]:
         """Return the samples of each group."""
         return [
             {"group_id": name, "samples": list(samples)}
@@ -63,6 +63,6 @@ class LagHistory:
         while True:
             began = loop.time()
             groups, _ = await fetch_all_groups(cluster, members=False)
-            self.add(cluster.overview(with_topics=False).timestamp_ms, groups)
+            self.add_samples(cluster.overview(with_topics=False).timestamp_ms, groups)
             pause = max(SAMPLE_SECONDS, PAUSE_RATIO * (loop.time() - began))
             await asyncio.sleep(min(pause, PAUSE_SECONDS_MAX))

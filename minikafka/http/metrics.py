@@ -60,22 +60,24 @@ class Metrics:
         response_counts: Mapping[tuple[str, int], int],
     ) -> None:
         self._lines: dict[str, list[str]] = {name: [] for name in METRICS}
-        self._add("controller", {}, _broker_id_or_minus_one(state.controller))
-        self._add("metadata_offset", {}, state.metadata_offset)
+        self._add_labeled_sample("controller", {}, _broker_id_or_minus_one(state.controller))
+        self._add_labeled_sample("metadata_offset", {}, state.metadata_offset)
         for broker in state.brokers:
             label = {"broker": broker.id}
-            self._add("broker_up", label, int(broker.condition != "down"))
-            self._add("broker_paused", label, int(broker.condition == "paused"))
+            self._add_labeled_sample("broker_up", label, int(broker.condition != "down"))
+            self._add_labeled_sample("broker_paused", label, int(broker.condition == "paused"))
             if broker.fenced is not None:
-                self._add("broker_fenced", label, int(broker.fenced))
+                self._add_labeled_sample("broker_fenced", label, int(broker.fenced))
         for group in groups:
             self._add_group(group)
         for (route, status), count in sorted(response_counts.items()):
-            self._add("http_requests_total", {"route": route, "status": status}, count)
+            self._add_labeled_sample(
+                "http_requests_total", {"route": route, "status": status}, count
+            )
 
     def add_partition(self, partition: PartitionState, log_bytes: Mapping[int, int]) -> None:
         """Add a partition and its replicas, with the size of each replica's log."""
-        add = self._add_sample
+        add = self._append_sample_line
         partition_labels = _format_labels(
             {"topic": partition.topic, "partition": partition.partition}
         )
@@ -91,10 +93,10 @@ class Metrics:
             add("last_stable_offset", labels, replica.last_stable_offset)
             add("log_size_bytes", labels, log_bytes.get(broker, 0))
 
-    def add_rate(self, broker: int, rate: ClientRate) -> None:
+    def add_client_quota_rate(self, broker: int, rate: ClientRate) -> None:
         """Add what the clients of a quota use on one broker."""
         labels = {"broker": broker, "user": rate.user, "client": rate.client_id}
-        self._add(rate.metric, labels, round(rate.rate))
+        self._add_labeled_sample(rate.metric, labels, round(rate.rate))
 
     def render_chunks(self) -> Iterator[bytes]:
         """Yield the text of all metrics in parts, once, so that the cluster can run in between.
@@ -117,14 +119,16 @@ class Metrics:
                 "topic": offset["topic"],
                 "partition": offset["partition"],
             }
-            self._add("group_committed_offset", labels, offset["committed_offset"])
+            self._add_labeled_sample(
+                "group_committed_offset", labels, offset["committed_offset"]
+            )
             if offset["lag"] is not None:
-                self._add("group_lag", labels, offset["lag"])
+                self._add_labeled_sample("group_lag", labels, offset["lag"])
 
-    def _add(self, name: str, labels: Mapping[str, object], value: int) -> None:
-        self._add_sample(name, _format_labels(labels), value)
+    def _add_labeled_sample(self, name: str, labels: Mapping[str, object], value: int) -> None:
+        self._append_sample_line(name, _format_labels(labels), value)
 
-    def _add_sample(self, name: str, labels: str, value: int) -> None:
+    def _append_sample_line(self, name: str, labels: str, value: int) -> None:
         name = f"minikafka_{name}"
         shown = f"{{{labels}}}" if labels else ""
         self._lines[name].append(f"{name}{shown} {value}\n")

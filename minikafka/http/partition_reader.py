@@ -19,7 +19,7 @@ from minikafka.cluster.views.fetched_records import (
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.records.batch import Batch
-from minikafka.core.records.record_parser import DecodedRecord, record_slices
+from minikafka.core.records.record_parser import DecodedRecord, decode_records_in_chunks
 from minikafka.core.wire.fetch import FetchResponse
 from minikafka.core.wire.versions import ApiKey
 
@@ -63,12 +63,12 @@ class PartitionReader:
         """Return the first offset of the partition, and the offset after its last record."""
         return await self._list_offset(_EARLIEST), await self._list_offset(_LATEST)
 
-    async def offset_at(self, timestamp_ms: int) -> int | None:
+    async def offset_for_timestamp(self, timestamp_ms: int) -> int | None:
         """Return the offset of the first record that is not older; None if there is none."""
         offset = await self._list_offset(timestamp_ms)
         return None if offset < 0 else offset
 
-    def set_range(self, start: int, end: int) -> None:
+    def set_offset_range(self, start: int, end: int) -> None:
         """Set the offsets to read."""
         self.start = start
         self.end = end
@@ -78,7 +78,7 @@ class PartitionReader:
         """Get more `records` if there are none; return False at the end of the offsets."""
         while not self.records:
             if self._batches:
-                await self._parse_batch(self._batches.popleft(), backward=backward)
+                await self._decode_batch_into_buffer(self._batches.popleft(), backward=backward)
             elif self.start >= self.end:
                 return False
             elif backward:
@@ -88,9 +88,9 @@ class PartitionReader:
                 self._batches += batches
         return True
 
-    async def _parse_batch(self, batch: Batch, *, backward: bool) -> None:
+    async def _decode_batch_into_buffer(self, batch: Batch, *, backward: bool) -> None:
         add = self.records.extendleft if backward else self.records.extend
-        for records in record_slices(batch, _RECORDS_AT_ONCE):
+        for records in decode_records_in_chunks(batch, _RECORDS_AT_ONCE):
             add(record for record in records if record.offset in self._wanted)
             if batch.record_count > _RECORDS_AT_ONCE or batch.size > _FETCH_BYTES:
                 await asyncio.sleep(0)

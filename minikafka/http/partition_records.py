@@ -14,7 +14,7 @@ from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.records.record_parser import DecodedRecord
 from minikafka.http.routes import ApiRequest
 from minikafka.http.structs import NewRecordBody
-from minikafka.http.views import partitions_of
+from minikafka.http.views import partition_indexes_of
 
 T = TypeVar("T")
 
@@ -49,7 +49,7 @@ async def append_record(call: ApiRequest) -> dict[str, Any]:
     """Append one record, encoded with its schemas, to the partition of its key or a given one."""
     body = call.body
     topic = call.given["topic"]
-    numbers = partitions_of(call.cluster, topic, body.partition)
+    numbers = partition_indexes_of(call.cluster, topic, body.partition)
     for part, choice in (("key", body.key_schema), ("value", body.value_schema)):
         if choice is not None:
             if (text := getattr(body, part)) is None:

@@ -20,18 +20,22 @@ from minikafka.schema_registry.errors import RegistryError
 from minikafka.schema_registry.record_decoding import (
     Decoder,
     PayloadWithSchemaId,
-    decoder_of,
+    build_payload_decoder,
     split_schema_id,
 )
-from minikafka.schema_registry.record_encoding import Misfit, NoJson, encoder_of
+from minikafka.schema_registry.record_encoding import (
+    NoJson,
+    SchemaMismatch,
+    build_payload_encoder,
+)
 from minikafka.schema_registry.records import StoredSchema
 from minikafka.schema_registry.registry_server import PausingThread
-from minikafka.schema_registry.schema_limits import enforce_step_limit
+from minikafka.schema_registry.schema_limits import enforce_work_limit
 from minikafka.schema_registry.schema_reading import SchemaReader
 from minikafka.schema_registry.schema_topic import SCHEMAS_TOPIC, SchemaTopic
 from minikafka.schema_registry.state import RegistryState
 from minikafka.schema_registry.subject_names import DEFAULT_CONTEXT
-from minikafka.schema_registry.whole_schema import WholeSchema
+from minikafka.schema_registry.whole_schema import SchemaWithReferences
 
 T = TypeVar("T")
 
@@ -48,9 +52,11 @@ class _ManagementCluster:
         self.listeners: Collection[str] = cluster.listeners
 
     def addresses(self, listener: str, /) -> str:
+        """Return the bootstrap servers of a listener, comma separated."""
         return self._cluster.addresses(listener)
 
     def client(self) -> Any:
+        """Return a `Client` whose requests bypass faults and the request log."""
         return self._cluster.client(client_id=MANAGEMENT_CLIENT)
 
     async def create_topic(self, name: str, /, *, config: Mapping[str, str]) -> object:
@@ -64,7 +70,7 @@ class RecordSchemas:
     def __init__(self, cluster: AsyncCluster) -> None:
         self._cluster = cluster
         self._topic = SchemaTopic(_ManagementCluster(cluster))
-        self._decoder_of = lru_cache(_DECODERS_MAX)(decoder_of)
+        self._decoder_of = lru_cache(_DECODERS_MAX)(build_payload_decoder)
 
     async def decode_records(self, records: Sequence[Any]) -> list[dict[str, Any]]:
         """Return `decoded_key` and `decoded_value` for records with `key`, `value`, `headers`."""
@@ -95,12 +101,14 @@ class RecordSchemas:
         def encode(state: RegistryState) -> bytes:
             stored = _require_version(state, choice.subject, choice.version)
             try:
-                return encoder_of(
-                    _schema_with_references(state, stored), choice.message, is_bounded=True
+                return build_payload_encoder(
+                    _schema_with_references(state, stored),
+                    choice.message,
+                    refuse_unbounded_patterns=True,
                 )(text)
             except NoJson as error:
                 raise bad_request(f"with a schema, the {part} must be JSON: {error}") from None
-            except Misfit as error:
+            except SchemaMismatch as error:
                 raise bad_request(
                     f"the {part} does not fit {stored.subject}: {error}"
                 ) from None
@@ -109,11 +117,11 @@ class RecordSchemas:
 
         return await self._run_on_registry_state(encode)
 
-    async def subjects(self) -> list[dict[str, Any]]:
+    async def describe_subjects(self) -> list[dict[str, Any]]:
         """Return the subjects of all contexts, sorted."""
 
         def describe_subject(state: RegistryState, subject: str) -> dict[str, Any]:
-            versions = state.versions(subject)
+            versions = state.list_versions(subject)
             config = state.effective_setting("CONFIG", subject) or {}
             return {
                 "subject": subject,
@@ -124,11 +132,11 @@ class RecordSchemas:
 
         return await self._run_on_registry_state(
             lambda state: [
-                describe_subject(state, subject) for subject in state.subjects(":*:")
+                describe_subject(state, subject) for subject in state.list_subjects(":*:")
             ]
         )
 
-    async def version(self, subject: str, version: int | None) -> StoredSchema:
+    async def get_schema_version(self, subject: str, version: int | None) -> StoredSchema:
         """Return a version of a subject; None is the latest. Raise a 404 if there is none."""
         return await self._run_on_registry_state(
             lambda state: _require_version(state, subject, version)
@@ -142,9 +150,9 @@ class RecordSchemas:
                 raise
             return work(RegistryState())
         try:
-            async with self._topic.newest_state() as state:
+            async with self._topic.lock_latest_state() as state:
                 with closing(PausingThread()) as thread:
-                    return await thread.run(lambda: work(state))
+                    return await thread.run_yielding_to_event_loop(lambda: work(state))
         except RegistryError as error:
             message = f"{error.message}; retry later, or use no schemas"
             raise HttpError(UNAVAILABLE, ErrorCode.LEADER_NOT_AVAILABLE, message) from error
@@ -174,17 +182,19 @@ class RecordSchemas:
             except (ValueError, RegistryError) as error:
                 return {**about, "error": f"cannot decode the data: {error!s:.300}"}
 
-        with enforce_step_limit():
+        with enforce_work_limit():
             return [None if part is None else decode_part(*part) for part in parts]
 
 
-def _schema_with_references(state: RegistryState, schema: StoredSchema) -> WholeSchema:
+def _schema_with_references(state: RegistryState, schema: StoredSchema) -> SchemaWithReferences:
     references = SchemaReader(state).referenced_texts(schema)
-    return WholeSchema(schema.id, schema.schema_type, schema.schema, tuple(references.items()))
+    return SchemaWithReferences(
+        schema.id, schema.schema_type, schema.schema, tuple(references.items())
+    )
 
 
 def _require_version(state: RegistryState, subject: str, version: int | None) -> StoredSchema:
-    schema = state.version(state.resolve_alias(subject), version or -1)
+    schema = state.find_version(state.resolve_alias(subject), version or -1)
     if schema is None:
         what = "no subject" if version is None else f"no version {version} of"
         message = f"there is {what} {subject!a}; GET /v1/subjects lists the subjects"

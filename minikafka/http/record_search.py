@@ -21,7 +21,7 @@ from minikafka.http.partition_reader import PartitionReader
 from minikafka.http.partition_records import describe_record
 from minikafka.http.routes import ApiRequest
 from minikafka.http.structs import OffsetRangeBody, SearchBody
-from minikafka.http.views import partitions_of
+from minikafka.http.views import partition_indexes_of
 
 # A request returns soon after it reaches one of these three limits.
 SLICE_RECORDS = 20_000
@@ -39,8 +39,8 @@ _STEP_RECORDS = 100
 async def search_records(call: ApiRequest) -> dict[str, Any]:
     """Return the next records that contain a text, and the offsets left to search."""
     search = _Search(call)
-    await search.open_partitions()
-    await search.run()
+    await search.open_partition_readers()
+    await search.collect_matching_records()
     if search.unavailable and not search.spans:
         raise HttpError(
             UNAVAILABLE, ErrorCode.LEADER_NOT_AVAILABLE, next(iter(search.unavailable.values()))
@@ -118,7 +118,7 @@ class _Search:
         self.results: list[dict[str, Any]] = []
         self.searched = 0
 
-    async def open_partitions(self) -> None:
+    async def open_partition_readers(self) -> None:
         """Find the offsets to search in each partition, and read its first records."""
         body = self._body
         cluster = self._call.cluster
@@ -127,7 +127,7 @@ class _Search:
         if ranges is None:
             ranges = [
                 OffsetRangeBody(number, 0)
-                for number in partitions_of(cluster, topic, body.partition)
+                for number in partition_indexes_of(cluster, topic, body.partition)
             ]
         brokers = cluster.overview(with_topics=False).brokers
         stopped = {
@@ -142,7 +142,7 @@ class _Search:
             self._readers[number] = reader
             with self._skip_partition_on_error(number):
                 self.remaining[number] = await self._offsets_to_search(reader, offset_range)
-                reader.set_range(*self.remaining[number])
+                reader.set_offset_range(*self.remaining[number])
             if number in self.remaining and not await self._queue_next_record(number):
                 self.remaining.pop(number, None)
             await asyncio.sleep(0)
@@ -156,7 +156,7 @@ class _Search:
         shift = 1 if self._backward else 0
         edge = None if body.offset is None else body.offset + shift
         if body.timestamp_ms is not None:
-            edge = await reader.offset_at(body.timestamp_ms + shift)
+            edge = await reader.offset_for_timestamp(body.timestamp_ms + shift)
             edge = end if edge is None else edge
         if edge is not None:
             return (start, min(end, edge)) if self._backward else (max(start, edge), end)
@@ -199,7 +199,7 @@ class _Search:
                 await asyncio.sleep(0)
         return taken
 
-    async def run(self) -> None:
+    async def collect_matching_records(self) -> None:
         """Search until the response is full, or the slice or the offsets end."""
         body = self._body
         matches = build_text_matcher(self._body.text)

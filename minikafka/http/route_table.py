@@ -15,8 +15,8 @@ from minikafka.http import (
     structs,
     views,
 )
-from minikafka.http.broker_fault_routes import FAULT_ROUTES, get_broker_actions
-from minikafka.http.feed import Listener
+from minikafka.http.broker_fault_routes import FAULT_ROUTES, list_injectable_broker_faults
+from minikafka.http.feed import EventListener
 from minikafka.http.openapi import describe_api
 from minikafka.http.record_search import search_records
 from minikafka.http.routes import ApiRequest, Route
@@ -29,13 +29,13 @@ async def get_openapi(call: ApiRequest) -> dict[str, Any]:
     return describe_api(call.server.routes)
 
 
-async def get_events(call: ApiRequest) -> Listener:
+async def get_events(call: ApiRequest) -> EventListener:
     """Return a listener; the server sends its events as they arrive."""
-    await call.server.feed.refresh()
-    if call.server.feed.full:
+    await call.server.feed.refresh_state_unless_polling()
+    if call.server.feed.has_max_listeners:
         message = "too many clients receive events; close some, or retry later"
         raise HttpError(UNAVAILABLE, ErrorCode.THROTTLING_QUOTA_EXCEEDED, message)
-    return call.server.feed.listen(
+    return call.server.feed.add_listener(
         offsets=call.given["offsets"], replay_past_events=call.given["past"]
     )
 
@@ -120,13 +120,13 @@ _DATA = (
           "Delete a group without members, and its offsets.", admin_routes.delete_group,
           structs.DoneBody, body=structs.GroupNameBody, errors=(404, 409)),
     Route("DELETE", "/v1/topics/{topic}/records", "empty_topic",
-          "Delete all records of a topic, and keep the topic.", admin_routes.empty_topic,
+          "Delete all records of a topic, and keep the topic.", admin_routes.delete_all_records,
           structs.DoneBody, errors=(404, 504)),
     Route("POST", "/v1/topics/{topic}/partitions", "add_partitions",
           "Add partitions to a topic.", admin_routes.add_partitions, structs.DoneBody,
           body=structs.PartitionCountBody, errors=(404, 504)),
     Route("GET", "/v1/groups/lag", "lag", "Show the lag of each group in the last ten minutes.",
-          views.get_lag, structs.LagBody),
+          views.get_lag_history, structs.LagBody),
     *(
         route
         for kind in ("topic", "broker")
@@ -146,7 +146,7 @@ _DATA = (
     Route("GET", "/v1/schema", "schema", "Show a version of a subject.", settings_routes.get_schema,
           structs.SchemaBody, query=structs.SchemaQuery, errors=(404,)),
     Route("GET", "/v1/broker-faults", "broker_faults", "List the faults that a broker can have.",
-          get_broker_actions, structs.BrokerActionsBody),
+          list_injectable_broker_faults, structs.BrokerActionsBody),
 )  # fmt: skip
 
 ROUTES = (*_READING, *_CHANGING, *_RECORDS, *_DATA)

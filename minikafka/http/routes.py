@@ -20,10 +20,10 @@ from minikafka.cluster.cluster import AsyncCluster
 from minikafka.cluster.exposed_methods import command_name
 from minikafka.cluster.snapshots.saved_cluster import ClusterSnapshot
 from minikafka.core.base.errors import ErrorCode
-from minikafka.http.feed import Feed
+from minikafka.http.feed import EventFeed
 from minikafka.http.fields import parse_url_parameter
 from minikafka.http.lag_history import LagHistory
-from minikafka.http.structs import Fields, Id, Positive, about
+from minikafka.http.structs import Fields, Id, Positive, openapi_description
 
 if TYPE_CHECKING:
     from minikafka.http.record_schemas import RecordSchemas
@@ -35,11 +35,13 @@ READ_SECONDS = 30.0
 
 PATH_PARAMETERS: Mapping[str, Any] = {
     # 600 characters fit into a request line even if all are percent-encoded.
-    "topic": Annotated[str, Meta(min_length=1, max_length=600), about("Name of the topic.")],
-    "partition": Annotated[Id, about("Number of the partition.")],
-    "broker": Annotated[Id, about("Id of the broker.")],
-    "id": Annotated[Positive, about("Id of the snapshot.")],
-    "fault": Annotated[Positive, about("Id of the fault.")],
+    "topic": Annotated[
+        str, Meta(min_length=1, max_length=600), openapi_description("Name of the topic.")
+    ],
+    "partition": Annotated[Id, openapi_description("Number of the partition.")],
+    "broker": Annotated[Id, openapi_description("Id of the broker.")],
+    "id": Annotated[Positive, openapi_description("Id of the snapshot.")],
+    "fault": Annotated[Positive, openapi_description("Id of the fault.")],
 }
 
 
@@ -175,7 +177,7 @@ class ServerState:
     """
 
     cluster: AsyncCluster
-    feed: Feed
+    feed: EventFeed
     routes: Sequence[Route] = ()
     broker_lock: asyncio.Lock = field(default_factory=asyncio.Lock)
     answered: dict[tuple[str, int], int] = field(default_factory=dict)

@@ -16,7 +16,7 @@ from minikafka.broker.net.listening import listen
 from minikafka.broker.net.socket_server import stop_accepting
 from minikafka.cluster.cluster import AsyncCluster
 from minikafka.cluster.runtime.loop_thread import LoopThread
-from minikafka.core.base.addresses import address_text, reachable_host
+from minikafka.core.base.addresses import format_host_port, host_for_clients
 
 if TYPE_CHECKING:
     from minikafka.broker.net.http.connections import ConnectionFactory
@@ -93,7 +93,7 @@ class HttpServer:
     @property
     def url(self) -> str:
         """The address of the API: `http://host:port`."""
-        return f"http://{address_text(reachable_host(self._host), self._port)}"
+        return f"http://{format_host_port(host_for_clients(self._host), self._port)}"
 
     async def start(self, port: int | None = None) -> None:
         """Start listening.
@@ -115,9 +115,9 @@ class HttpServer:
 
     async def preload(self) -> None:
         """Import aiohttp now, so that the first request does not wait for it."""
-        await self._run_in_cluster_loop(self._preload())
+        await self._run_in_cluster_loop(self._import_aiohttp_and_build_app())
 
-    async def _preload(self) -> None:
+    async def _import_aiohttp_and_build_app(self) -> None:
         for name in _IMPORTED:
             import_module(name)
             await asyncio.sleep(0)
@@ -168,14 +168,14 @@ class HttpServer:
         if self._server is None:
             from minikafka.broker.net.http.connections import ConnectionFactory
             from minikafka.http.app import App, error_response
-            from minikafka.http.feed import Feed
+            from minikafka.http.feed import EventFeed
             from minikafka.http.route_table import ROUTES
             from minikafka.http.routes import ServerState
 
             self._state = ServerState(
-                self._cluster, Feed(self._cluster, self._limits.listeners), ROUTES
+                self._cluster, EventFeed(self._cluster, self._limits.listeners), ROUTES
             )
-            self._state.feed.start_recording()
+            self._state.feed.start_recording_events()
             self._state.lag.start_recording(self._cluster)
             app = App(self._state, Admission(self._token, self._hosts), self._limits)
             self._server = ConnectionFactory(

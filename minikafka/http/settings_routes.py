@@ -9,13 +9,13 @@ from msgspec import to_builtins
 
 from minikafka.broker.net.http.errors import UNAVAILABLE, HttpError, unknown_broker
 from minikafka.cluster.client.admin_client import AdminClient
-from minikafka.core.base.config import config_text
+from minikafka.core.base.config import format_config_value
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.security.acl import PatternType, Permission
 from minikafka.core.security.authorization import Operation, ResourceType
 from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
-from minikafka.http.coordinator_queries import ask_broker
+from minikafka.http.coordinator_queries import send_broker_request
 from minikafka.http.routes import ApiRequest
 
 _APPLY_POLLS_MAX = 100
@@ -51,7 +51,7 @@ async def change_configs(call: ApiRequest) -> dict[str, Any]:
     admin, resource = _admin_and_config_resource(call)
     before = await get_configs(call)
     changes = {
-        name: None if value is None else config_text(value)
+        name: None if value is None else format_config_value(value)
         for name, value in call.body.config.items()
     }
     await admin.alter_configs(resource, changes)
@@ -75,7 +75,7 @@ async def get_acls(call: ApiRequest) -> dict[str, Any]:
         "permission_type": Permission.ANY,
     }
     try:
-        answer = await ask_broker(
+        answer = await send_broker_request(
             call.cluster, _pick_running_broker(call), ApiKey.DESCRIBE_ACLS, 3, everything
         )
     except KafkaError as error:
@@ -100,12 +100,14 @@ async def get_acls(call: ApiRequest) -> dict[str, Any]:
 
 async def get_subjects(call: ApiRequest) -> dict[str, Any]:
     """Return the subjects of the registry."""
-    return {"subjects": await call.server.schemas.subjects()}
+    return {"subjects": await call.server.schemas.describe_subjects()}
 
 
 async def get_schema(call: ApiRequest) -> dict[str, Any]:
     """Return a version of a subject."""
-    schema = await call.server.schemas.version(call.given["subject"], call.given["version"])
+    schema = await call.server.schemas.get_schema_version(
+        call.given["subject"], call.given["version"]
+    )
     return {
         "subject": schema.subject,
         "version": schema.version,
@@ -119,18 +121,20 @@ async def get_schema(call: ApiRequest) -> dict[str, Any]:
 def _admin_and_config_resource(call: ApiRequest) -> tuple[AdminClient, str | int]:
     """Return a client that asks only brokers that are up, and the topic or broker in the path."""
 
-    async def send(broker: int | None, key: ApiKey, shape: Shape, _: int | None) -> Any:
-        return await ask_broker(
-            call.cluster, _pick_running_broker(call, broker), key, key.max, shape
+    async def send_admin_request(
+        broker: int | None, key: ApiKey, request_fields: Shape, _: int | None
+    ) -> Any:
+        return await send_broker_request(
+            call.cluster, _pick_running_broker(call, broker), key, key.max, request_fields
         )
 
     if "topic" in call.given:
         call.cluster.leader(call.given["topic"], 0)  # raises the error for an unknown topic
-        return AdminClient(send), call.given["topic"]
+        return AdminClient(send_admin_request), call.given["topic"]
     broker = call.given["broker"]
     if broker not in call.cluster.brokers:
         raise unknown_broker(broker, call.cluster.brokers)
-    return AdminClient(send), broker
+    return AdminClient(send_admin_request), broker
 
 
 def _pick_running_broker(call: ApiRequest, required_broker: int | None = None) -> int:

@@ -32,7 +32,7 @@ Name: TypeAlias = Annotated[str, Meta(max_length=1_000)]
 Text: TypeAlias = Annotated[str, Meta(max_length=100_000)]
 
 
-def about(text: str) -> Meta:
+def openapi_description(text: str) -> Meta:
     """Return the description of a field in the OpenAPI document."""
     return Meta(description=text)
 
@@ -44,9 +44,9 @@ class Fields(Struct, forbid_unknown_fields=True):
 class ErrorDetail(Fields):
     """An error."""
 
-    name: Annotated[str, about("Kafka's name for the error.")]
-    code: Annotated[int, about("Kafka's code for the error.")]
-    message: Annotated[str, about("The problem, and how to fix it.")]
+    name: Annotated[str, openapi_description("Kafka's name for the error.")]
+    code: Annotated[int, openapi_description("Kafka's code for the error.")]
+    message: Annotated[str, openapi_description("The problem, and how to fix it.")]
 
 
 class ErrorBody(Fields):
@@ -62,16 +62,24 @@ class ClusterBody(Fields):
     """The controller, the brokers and counts."""
 
     cluster_id: str
-    bootstrap_servers: Annotated[str, about("Addresses for Kafka clients.")]
-    schema_registry_url: Annotated[str | None, about("Null if the cluster has no registry.")]
-    controller: Annotated[Id | None, about("Id of the controller; null if there is none.")]
-    metadata_offset: Annotated[Int64, about("Of the newest applied metadata record, or -1.")]
-    brokers: Annotated[list[Id], about("Ids of all brokers.")]
-    brokers_up: Annotated[list[Id], about("Ids of the brokers that are up.")]
+    bootstrap_servers: Annotated[str, openapi_description("Addresses for Kafka clients.")]
+    schema_registry_url: Annotated[
+        str | None, openapi_description("Null if the cluster has no registry.")
+    ]
+    controller: Annotated[
+        Id | None, openapi_description("Id of the controller; null if there is none.")
+    ]
+    metadata_offset: Annotated[
+        Int64, openapi_description("Of the newest applied metadata record, or -1.")
+    ]
+    brokers: Annotated[list[Id], openapi_description("Ids of all brokers.")]
+    brokers_up: Annotated[list[Id], openapi_description("Ids of the brokers that are up.")]
     topics: Count
     partitions: Count
     leaderless_partitions: Count
-    under_replicated_partitions: Annotated[Count, about("With a replica that is not in sync.")]
+    under_replicated_partitions: Annotated[
+        Count, openapi_description("With a replica that is not in sync.")
+    ]
 
 
 class BrokerBody(Fields):
@@ -79,12 +87,14 @@ class BrokerBody(Fields):
 
     id: Id
     state: Literal["up", "paused", "down"]
-    fenced: Annotated[bool | None, about("By the controller; null before it registers.")]
+    fenced: Annotated[
+        bool | None, openapi_description("By the controller; null before it registers.")
+    ]
     controller: bool
     host: str | None
     port: Annotated[int, Meta(ge=0, le=65_535)] | None
     rack: str | None
-    leads: Annotated[Count, about("Number of partitions that it leads.")]
+    leads: Annotated[Count, openapi_description("Number of partitions that it leads.")]
 
 
 class BrokersBody(Fields):
@@ -98,7 +108,9 @@ class TopicLineBody(Fields):
 
     name: str
     topic_id: str
-    internal: Annotated[bool, about("Whether it is one of Kafka's internal topics.")]
+    internal: Annotated[
+        bool, openapi_description("Whether it is one of Kafka's internal topics.")
+    ]
     partitions: Count
     replication_factor: Count
 
@@ -112,7 +124,7 @@ class TopicsBody(Fields):
 class TopicsQuery(Fields):
     """Selects topics."""
 
-    internal: Annotated[bool, about("Include Kafka's internal topics.")] = False
+    internal: Annotated[bool, openapi_description("Include Kafka's internal topics.")] = False
 
 
 class ReplicaBody(Fields):
@@ -120,8 +132,8 @@ class ReplicaBody(Fields):
 
     broker: Id
     log_start_offset: Count
-    log_end_offset: Annotated[Count, about("Offset after the last record.")]
-    high_watermark: Annotated[Count, about("As this replica knows it.")]
+    log_end_offset: Annotated[Count, openapi_description("Offset after the last record.")]
+    high_watermark: Annotated[Count, openapi_description("As this replica knows it.")]
     last_stable_offset: Count
     log_bytes: Count
 
@@ -130,13 +142,15 @@ class PartitionBody(Fields):
     """A partition."""
 
     partition: Id
-    leader: Annotated[Id | None, about("Null if there is none.")]
+    leader: Annotated[Id | None, openapi_description("Null if there is none.")]
     leader_epoch: Int32
-    partition_epoch: Annotated[Int32, about("Number of changes of leader and ISR.")]
-    replicas: Annotated[list[Id], about("The first is the preferred leader.")]
-    isr: Annotated[list[Id], about("The in-sync replicas.")]
-    elr: Annotated[list[Id], about("The eligible leader replicas (KIP-966).")]
-    logs: Annotated[list[ReplicaBody], about("Logs of the replicas that are up.")]
+    partition_epoch: Annotated[
+        Int32, openapi_description("Number of changes of leader and ISR.")
+    ]
+    replicas: Annotated[list[Id], openapi_description("The first is the preferred leader.")]
+    isr: Annotated[list[Id], openapi_description("The in-sync replicas.")]
+    elr: Annotated[list[Id], openapi_description("The eligible leader replicas (KIP-966).")]
+    logs: Annotated[list[ReplicaBody], openapi_description("Logs of the replicas that are up.")]
 
 
 class TopicBody(Fields):
@@ -145,7 +159,9 @@ class TopicBody(Fields):
     name: str
     topic_id: str
     internal: bool
-    config: Annotated[dict[str, str], about("Configs that were set for this topic.")]
+    config: Annotated[
+        dict[str, str], openapi_description("Configs that were set for this topic.")
+    ]
     partitions: list[PartitionBody]
 
 
@@ -160,10 +176,14 @@ class GroupMemberBody(Fields):
     """A member of a group."""
 
     member_id: str
-    instance_id: Annotated[str | None, about("group.instance.id of a static member, or null.")]
+    instance_id: Annotated[
+        str | None, openapi_description("group.instance.id of a static member, or null.")
+    ]
     client_id: str
     client_host: str
-    assignment: Annotated[list[AssignedBody], about("Partitions that the member reads.")]
+    assignment: Annotated[
+        list[AssignedBody], openapi_description("Partitions that the member reads.")
+    ]
 
 
 class GroupOffsetBody(Fields):
@@ -173,15 +193,17 @@ class GroupOffsetBody(Fields):
     partition: Id
     committed_offset: Count
     metadata: str | None
-    high_watermark: Annotated[Count | None, about("Null if the partition has no leader.")]
-    lag: Annotated[Count | None, about("High watermark minus committed offset.")]
+    high_watermark: Annotated[
+        Count | None, openapi_description("Null if the partition has no leader.")
+    ]
+    lag: Annotated[Count | None, openapi_description("High watermark minus committed offset.")]
 
 
 class GroupBody(Fields):
     """A group."""
 
     group_id: str
-    type: Annotated[str, about("classic, consumer, share or streams.")]
+    type: Annotated[str, openapi_description("classic, consumer, share or streams.")]
     protocol_type: str
     state: str
     coordinator: Id
@@ -190,7 +212,8 @@ class GroupBody(Fields):
 
 
 _Unanswered: TypeAlias = Annotated[
-    list[Id], about("Running brokers that did not answer; their entries are missing.")
+    list[Id],
+    openapi_description("Running brokers that did not answer; their entries are missing."),
 ]
 
 
@@ -205,13 +228,19 @@ class TransactionBody(Fields):
     """A transactional id at its coordinator."""
 
     transactional_id: str
-    state: Annotated[str, about("For example Ongoing, PrepareCommit or CompleteAbort.")]
+    state: Annotated[
+        str, openapi_description("For example Ongoing, PrepareCommit or CompleteAbort.")
+    ]
     coordinator: Id
     producer_id: Count
     producer_epoch: Int16
     timeout_ms: Int32
-    start_time_ms: Annotated[Int64 | None, about("Null if no transaction has started.")]
-    partitions: Annotated[list[AssignedBody], about("Partitions in the transaction.")]
+    start_time_ms: Annotated[
+        Int64 | None, openapi_description("Null if no transaction has started.")
+    ]
+    partitions: Annotated[
+        list[AssignedBody], openapi_description("Partitions in the transaction.")
+    ]
 
 
 class TransactionsBody(Fields):
@@ -225,9 +254,14 @@ class EventsQuery(Fields):
     """Selects events."""
 
     offsets: Annotated[
-        bool, about("One offsets event for all replicas that changed, not watermark events.")
+        bool,
+        openapi_description(
+            "One offsets event for all replicas that changed, not watermark events."
+        ),
     ] = False
-    past: Annotated[bool, about("At most 5,000 earlier events come before hello.")] = False
+    past: Annotated[
+        bool, openapi_description("At most 5,000 earlier events come before hello.")
+    ] = False
 
 
 # --- changes -----------------------------------------------------------------------------
@@ -240,7 +274,7 @@ class NewTopicBody(Fields):
     partitions: Annotated[int, Meta(ge=1, le=PARTITIONS_MAX)] = 1
     replication_factor: Annotated[
         Annotated[int, Meta(ge=1, le=BROKERS_MAX)] | None,
-        about("Null means 3, or the number of brokers if that is lower."),
+        openapi_description("Null means 3, or the number of brokers if that is lower."),
     ] = None
     config: Annotated[
         dict[Name, Name | bool | Int64],
@@ -267,13 +301,13 @@ class AdvanceBody(Fields):
 class RestoreQuery(Fields):
     """Options of a restore."""
 
-    keep_clients: Annotated[bool, about("Let running clients continue.")] = False
+    keep_clients: Annotated[bool, openapi_description("Let running clients continue.")] = False
 
 
 class SnapshotBody(Fields):
     """A saved state."""
 
-    id: Annotated[Positive, about("Restores the state later.")]
+    id: Annotated[Positive, openapi_description("Restores the state later.")]
 
 
 # --- faults and requests -------------------------------------------------------------------
@@ -285,31 +319,49 @@ _Percent: TypeAlias = Annotated[int, Meta(ge=1, le=100)]
 class NewFaultBody(Fields):
     """A rule for requests of clients."""
 
-    api: Annotated[Text | None, about("For example Produce. Null matches every API.")] = None
-    error: Annotated[Text | None, about("Name or number of the error in the response.")] = None
-    drop: Annotated[bool, about("Close the connection instead of responding.")] = False
-    delay_ms: Annotated[_DelayMs | None, about("Wait.")] = None
-    hold: Annotated[bool, about("Wait until the fault is removed.")] = False
-    throttle_ms: Annotated[_DelayMs | None, about("Throttle the client for this time.")] = None
-    after: Annotated[bool, about("Let the request take effect first.")] = False
+    api: Annotated[
+        Text | None, openapi_description("For example Produce. Null matches every API.")
+    ] = None
+    error: Annotated[
+        Text | None, openapi_description("Name or number of the error in the response.")
+    ] = None
+    drop: Annotated[
+        bool, openapi_description("Close the connection instead of responding.")
+    ] = False
+    delay_ms: Annotated[_DelayMs | None, openapi_description("Wait.")] = None
+    hold: Annotated[bool, openapi_description("Wait until the fault is removed.")] = False
+    throttle_ms: Annotated[
+        _DelayMs | None, openapi_description("Throttle the client for this time.")
+    ] = None
+    after: Annotated[bool, openapi_description("Let the request take effect first.")] = False
     topic: Text | None = None
     partition: Id | None = None
-    broker: Annotated[Id | None, about("Id of the broker that gets the request.")] = None
+    broker: Annotated[
+        Id | None, openapi_description("Id of the broker that gets the request.")
+    ] = None
     group: Text | None = None
     client_id: Text | None = None
     transactional_id: Text | None = None
     times: Annotated[
-        Positive | None, about("Number of requests that fail; null is no limit, or 1 with nth.")
+        Positive | None,
+        openapi_description("Number of requests that fail; null is no limit, or 1 with nth."),
     ] = None
-    nth: Annotated[Positive | None, about("The first matching request that fails.")] = None
-    chance_percent: Annotated[_Percent | None, about("For each matching request.")] = None
+    nth: Annotated[
+        Positive | None, openapi_description("The first matching request that fails.")
+    ] = None
+    chance_percent: Annotated[
+        _Percent | None, openapi_description("For each matching request.")
+    ] = None
 
 
 FaultBody = defstruct(
     "FaultBody",
     [
         ("id", Count),
-        ("fired", Annotated[Count, about("Number of requests that it has changed.")]),
+        (
+            "fired",
+            Annotated[Count, openapi_description("Number of requests that it has changed.")],
+        ),
         *((rule_field.name, rule_field.type) for rule_field in fields(NewFaultBody)),
     ],
     bases=(Fields,),
@@ -330,10 +382,12 @@ class RecordedRequestBody(Fields):
     client_id: str
     broker: Id
     topics: list[str]
-    answered: Annotated[bool, about("False if the client got no response.")]
-    closed: Annotated[str | None, about("Why the broker closed the connection instead.")]
-    errors: Annotated[list[str], about("Names of the errors in the response.")]
-    faults: Annotated[list[str], about("The faults that changed the request.")]
+    answered: Annotated[bool, openapi_description("False if the client got no response.")]
+    closed: Annotated[
+        str | None, openapi_description("Why the broker closed the connection instead.")
+    ]
+    errors: Annotated[list[str], openapi_description("Names of the errors in the response.")]
+    faults: Annotated[list[str], openapi_description("The faults that changed the request.")]
 
 
 class RequestsBody(Fields):
@@ -345,11 +399,17 @@ class RequestsBody(Fields):
 class RequestsQuery(Fields):
     """Selects requests."""
 
-    api: Annotated[Name | None, about("Name of the API, for example Produce.")] = None
-    client_id: Annotated[Name | None, about("The client's client.id.")] = None
-    topic: Annotated[Name | None, about("Name of a topic in the request.")] = None
-    broker: Annotated[Id | None, about("Id of the broker that got the request.")] = None
-    limit: Annotated[int, Meta(ge=1, le=1_000), about("Return only the newest ones.")] = 100
+    api: Annotated[
+        Name | None, openapi_description("Name of the API, for example Produce.")
+    ] = None
+    client_id: Annotated[Name | None, openapi_description("The client's client.id.")] = None
+    topic: Annotated[Name | None, openapi_description("Name of a topic in the request.")] = None
+    broker: Annotated[
+        Id | None, openapi_description("Id of the broker that got the request.")
+    ] = None
+    limit: Annotated[
+        int, Meta(ge=1, le=1_000), openapi_description("Return only the newest ones.")
+    ] = 100
 
 
 # --- records -----------------------------------------------------------------------------
@@ -366,11 +426,13 @@ class NewRecordBody(Fields):
     """A record to append."""
 
     key: Blob | None = None
-    value: Annotated[Blob | None, about("Null makes a tombstone.")] = None
+    value: Annotated[Blob | None, openapi_description("Null makes a tombstone.")] = None
     headers: Annotated[list[HeaderBody], Meta(max_length=HEADERS_MAX)] = field(
         default_factory=list
     )
-    timestamp_ms: Annotated[Int64, about("Milliseconds since 1970; -1 means now.")] = -1
+    timestamp_ms: Annotated[
+        Int64, openapi_description("Milliseconds since 1970; -1 means now.")
+    ] = -1
 
 
 _ACKS = {"-1": -1, "0": 0, "1": 1, "all": -1}
@@ -383,14 +445,18 @@ class NewRecordsBody(Fields):
     acks: Annotated[
         int | str,
         Meta(extra_json_schema={"enum": [-1, 0, 1, "all"]}),
-        about(
+        openapi_description(
             "Wait for all in-sync replicas (all or -1), for the leader (1), or for none (0)."
         ),
     ] = -1
     timeout_ms: WaitMs = 30_000
-    producer_id: Annotated[Int64, about("From POST /v1/producers; -1: not idempotent.")] = -1
+    producer_id: Annotated[
+        Int64, openapi_description("From POST /v1/producers; -1: not idempotent.")
+    ] = -1
     producer_epoch: Int16 = -1
-    base_sequence: Annotated[Int32, about("Sequence number of the first record.")] = -1
+    base_sequence: Annotated[
+        Int32, openapi_description("Sequence number of the first record.")
+    ] = -1
 
     def __post_init__(self) -> None:
         # Kafka's clients have this setting as a text, in any letter case.
@@ -403,8 +469,12 @@ class NewRecordsBody(Fields):
 class AppendedBody(Fields):
     """The response of the leader."""
 
-    base_offset: Annotated[Int64, about("Offset of the first record; -1 with acks 0.")]
-    log_append_time_ms: Annotated[Int64, about("-1 unless the topic has LogAppendTime.")]
+    base_offset: Annotated[
+        Int64, openapi_description("Offset of the first record; -1 with acks 0.")
+    ]
+    log_append_time_ms: Annotated[
+        Int64, openapi_description("-1 unless the topic has LogAppendTime.")
+    ]
     log_start_offset: Int64
 
 
@@ -412,10 +482,10 @@ class DecodedBody(Fields):
     """A key or a value that names a registered schema."""
 
     schema_id: Id
-    type: Annotated[str, about("AVRO, PROTOBUF or JSON.")]
-    json: Annotated[str | None, about("The data as a JSON text, unless it has an error.")] = (
-        None
-    )
+    type: Annotated[str, openapi_description("AVRO, PROTOBUF or JSON.")]
+    json: Annotated[
+        str | None, openapi_description("The data as a JSON text, unless it has an error.")
+    ] = None
     error: str | None = None
 
 
@@ -427,16 +497,22 @@ class RecordBody(Fields):
     key: Blob | None
     value: Blob | None
     headers: list[HeaderBody]
-    decoded_key: Annotated[DecodedBody | None, about("Only with decode=true.")] = None
-    decoded_value: Annotated[DecodedBody | None, about("Only with decode=true.")] = None
+    decoded_key: Annotated[
+        DecodedBody | None, openapi_description("Only with decode=true.")
+    ] = None
+    decoded_value: Annotated[
+        DecodedBody | None, openapi_description("Only with decode=true.")
+    ] = None
 
 
 class FetchedBody(Fields):
     """Records, and the offsets of their partition."""
 
     records: list[RecordBody]
-    next_offset: Annotated[Count, about("Offset for the next fetch.")]
-    high_watermark: Annotated[Int64, about("Offset after the last committed record.")]
+    next_offset: Annotated[Count, openapi_description("Offset for the next fetch.")]
+    high_watermark: Annotated[
+        Int64, openapi_description("Offset after the last committed record.")
+    ]
     last_stable_offset: Int64
     log_start_offset: Int64
 
@@ -444,16 +520,20 @@ class FetchedBody(Fields):
 class FetchQuery(Fields):
     """Selects records."""
 
-    offset: Annotated[Count, about("Offset of the first record to return.")]
-    max_wait_ms: Annotated[WaitMs, about("Time to wait for records.")] = 500
-    min_bytes: Annotated[int, Meta(ge=0, le=FETCH_BYTES_MAX), about("Bytes to wait for.")] = 1
+    offset: Annotated[Count, openapi_description("Offset of the first record to return.")]
+    max_wait_ms: Annotated[WaitMs, openapi_description("Time to wait for records.")] = 500
+    min_bytes: Annotated[
+        int, Meta(ge=0, le=FETCH_BYTES_MAX), openapi_description("Bytes to wait for.")
+    ] = 1
     max_bytes: Annotated[
         int,
         Meta(ge=1, le=FETCH_BYTES_MAX),
-        about("Limit for the response; the first batch may be larger."),
+        openapi_description("Limit for the response; the first batch may be larger."),
     ] = 1 << 20
     isolation: Literal["read_uncommitted", "read_committed"] = "read_uncommitted"
-    decode: Annotated[bool, about("Decode keys and values with their schemas.")] = False
+    decode: Annotated[
+        bool, openapi_description("Decode keys and values with their schemas.")
+    ] = False
 
 
 class ProducerBody(Fields):
@@ -467,7 +547,7 @@ class ProducerBody(Fields):
 
 _Given: TypeAlias = Annotated[str, Meta(min_length=1, max_length=1_000)]
 _TimestampMs: TypeAlias = Annotated[int, Meta(ge=0, le=2**62)]
-_Partition: TypeAlias = Annotated[Id | None, about("Null means all partitions.")]
+_Partition: TypeAlias = Annotated[Id | None, openapi_description("Null means all partitions.")]
 
 
 class OffsetRangeBody(Fields):
@@ -476,27 +556,40 @@ class OffsetRangeBody(Fields):
     partition: Id
     start_offset: Count
     end_offset: Annotated[
-        Count | None, about("Offset after the last record; null is the end of the partition.")
+        Count | None,
+        openapi_description("Offset after the last record; null is the end of the partition."),
     ] = None
 
 
 class SearchBody(Fields):
     """Selects records of a topic."""
 
-    text: Annotated[Name, about("Part of a key, value or header, in any letter case.")] = ""
-    order: Annotated[Literal["newest", "oldest"], about("The records that come first.")] = (
-        "newest"
-    )
+    text: Annotated[
+        Name, openapi_description("Part of a key, value or header, in any letter case.")
+    ] = ""
+    order: Annotated[
+        Literal["newest", "oldest"], openapi_description("The records that come first.")
+    ] = "newest"
     partition: _Partition = None
-    offset: Annotated[Count | None, about("Begin at this offset of each partition.")] = None
-    timestamp_ms: Annotated[_TimestampMs | None, about("Begin at this time.")] = None
+    offset: Annotated[
+        Count | None, openapi_description("Begin at this offset of each partition.")
+    ] = None
+    timestamp_ms: Annotated[_TimestampMs | None, openapi_description("Begin at this time.")] = (
+        None
+    )
     ranges: Annotated[
         Annotated[list[OffsetRangeBody], Meta(max_length=RANGES_MAX)] | None,
-        about("The `remaining` of the last response, in place of partition, offset and time."),
+        openapi_description(
+            "The `remaining` of the last response, in place of partition, offset and time."
+        ),
     ] = None
-    limit: Annotated[int, Meta(ge=1, le=1_000), about("Most records in the response.")] = 50
+    limit: Annotated[
+        int, Meta(ge=1, le=1_000), openapi_description("Most records in the response.")
+    ] = 50
     isolation: Literal["read_uncommitted", "read_committed"] = "read_uncommitted"
-    decode: Annotated[bool, about("Decode keys and values with their schemas.")] = True
+    decode: Annotated[
+        bool, openapi_description("Decode keys and values with their schemas.")
+    ] = True
 
     def __post_init__(self) -> None:
         if self.offset is not None and self.timestamp_ms is not None:
@@ -525,24 +618,36 @@ class FoundBody(Fields):
     """The result of one slice of a search."""
 
     records: list[FoundRecordBody]
-    searched: Annotated[Count, about("Number of records that this request has looked at.")]
-    remaining: Annotated[list[OffsetRangeBody], about("Not searched yet; empty at the end.")]
-    partitions: Annotated[list[OffsetRangeBody], about("All offsets of the partitions.")]
-    unavailable: Annotated[list[UnavailableBody], about("The search has left these out.")]
+    searched: Annotated[
+        Count, openapi_description("Number of records that this request has looked at.")
+    ]
+    remaining: Annotated[
+        list[OffsetRangeBody], openapi_description("Not searched yet; empty at the end.")
+    ]
+    partitions: Annotated[
+        list[OffsetRangeBody], openapi_description("All offsets of the partitions.")
+    ]
+    unavailable: Annotated[
+        list[UnavailableBody], openapi_description("The search has left these out.")
+    ]
 
 
 class SchemaChoiceBody(Fields):
     """A registered schema."""
 
     subject: _Given
-    version: Annotated[Positive | None, about("Null means the latest.")] = None
-    message: Annotated[_Given | None, about("Of Protobuf; null means the first.")] = None
+    version: Annotated[Positive | None, openapi_description("Null means the latest.")] = None
+    message: Annotated[
+        _Given | None, openapi_description("Of Protobuf; null means the first.")
+    ] = None
 
 
 class SingleRecordBody(NewRecordBody):
     """A record to append. A key or value with a schema is a JSON text."""
 
-    partition: Annotated[Id | None, about("Null: chosen by the key; 0 without a key.")] = None
+    partition: Annotated[
+        Id | None, openapi_description("Null: chosen by the key; 0 without a key.")
+    ] = None
     acks: Literal[-1, 0, 1] = -1
     key_schema: SchemaChoiceBody | None = None
     value_schema: SchemaChoiceBody | None = None
@@ -552,7 +657,7 @@ class PlacedBody(Fields):
     """The place of a new record."""
 
     partition: Id
-    offset: Annotated[Int64, about("-1 with acks 0.")]
+    offset: Annotated[Int64, openapi_description("-1 with acks 0.")]
 
 
 # --- schemas -----------------------------------------------------------------------------
@@ -562,7 +667,7 @@ class SubjectBody(Fields):
     """A subject of the registry."""
 
     subject: str
-    type: Annotated[str, about("AVRO, PROTOBUF or JSON.")]
+    type: Annotated[str, openapi_description("AVRO, PROTOBUF or JSON.")]
     versions: list[int]
     compatibility: str
 
@@ -576,8 +681,10 @@ class SubjectsBody(Fields):
 class SchemaQuery(Fields):
     """Selects a schema."""
 
-    subject: Annotated[_Given, about("Name of the subject.")]
-    version: Annotated[Positive | None, about("The default is the latest.")] = None
+    subject: Annotated[_Given, openapi_description("Name of the subject.")]
+    version: Annotated[Positive | None, openapi_description("The default is the latest.")] = (
+        None
+    )
 
 
 class SchemaReferenceBody(Fields):
@@ -622,10 +729,14 @@ class OffsetResetBody(Fields):
     to: Literal["earliest", "latest", "offset", "timestamp", "shift"]
     value: Annotated[
         Annotated[int, Meta(ge=-(2**62), le=2**62)] | None,
-        about("The offset, the milliseconds since 1970, or the number of offsets to add."),
+        openapi_description(
+            "The offset, the milliseconds since 1970, or the number of offsets to add."
+        ),
     ] = None
     partition: _Partition = None
-    dry_run: Annotated[bool, about("Return the new offsets, and change nothing.")] = False
+    dry_run: Annotated[
+        bool, openapi_description("Return the new offsets, and change nothing.")
+    ] = False
 
     def __post_init__(self) -> None:
         if (self.value is None) != (self.to in ("earliest", "latest")):
@@ -653,7 +764,9 @@ class GroupLagBody(Fields):
     """The lag of a group over time."""
 
     group_id: str
-    samples: Annotated[list[tuple[Count, Count]], about("Time in ms and lag, oldest first.")]
+    samples: Annotated[
+        list[tuple[Count, Count]], openapi_description("Time in ms and lag, oldest first.")
+    ]
 
 
 class LagBody(Fields):
@@ -669,8 +782,8 @@ class ConfigBody(Fields):
     """A config with its effective value."""
 
     name: str
-    value: Annotated[str | None, about("Null if it has none, or is sensitive.")]
-    source: Annotated[str, about("Kafka's name, for example DEFAULT_CONFIG.")]
+    value: Annotated[str | None, openapi_description("Null if it has none, or is sensitive.")]
+    source: Annotated[str, openapi_description("Kafka's name, for example DEFAULT_CONFIG.")]
     read_only: bool
     sensitive: bool
 
@@ -705,7 +818,7 @@ class AclBody(Fields):
 class AclsBody(Fields):
     """All ACLs."""
 
-    authorizer: Annotated[bool, about("False if the brokers allow everything.")]
+    authorizer: Annotated[bool, openapi_description("False if the brokers allow everything.")]
     acls: list[AclBody]
 
 
@@ -713,10 +826,12 @@ class BrokerActionBody(Fields):
     """A fault of a broker."""
 
     label: str
-    route: Annotated[str, about("Follows /v1/brokers/{broker}/.")]
+    route: Annotated[str, openapi_description("Follows /v1/brokers/{broker}/.")]
     summary: str
-    states: Annotated[list[str], about("The states of a broker in which it has an effect.")]
-    erases: Annotated[bool, about("It deletes all data of the broker.")]
+    states: Annotated[
+        list[str], openapi_description("The states of a broker in which it has an effect.")
+    ]
+    erases: Annotated[bool, openapi_description("It deletes all data of the broker.")]
 
 
 class BrokerActionsBody(Fields):

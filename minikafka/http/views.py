@@ -94,9 +94,9 @@ async def get_groups(call: ApiRequest) -> dict[str, Any]:
     return {"groups": groups, "unanswered": unanswered}
 
 
-async def get_lag(call: ApiRequest) -> dict[str, Any]:
+async def get_lag_history(call: ApiRequest) -> dict[str, Any]:
     """Return the lag of each group over time."""
-    return {"groups": call.server.lag.groups()}
+    return {"groups": call.server.lag.samples_by_group()}
 
 
 async def get_transactions(call: ApiRequest) -> dict[str, Any]:
@@ -113,8 +113,10 @@ async def get_metrics(call: ApiRequest) -> tuple[str, list[bytes]]:
     brokers = brokers_of(cluster)
     for broker, node in sorted(brokers.nodes.items()):
         quotas = node.broker.quotas
-        for rate in () if quotas is None else quotas.rates(node.broker.clock.monotonic_ms()):
-            metrics.add_rate(broker, rate)
+        for rate in (
+            () if quotas is None else quotas.client_rates(node.broker.clock.monotonic_ms())
+        ):
+            metrics.add_client_quota_rate(broker, rate)
     for done, (partition, log_bytes) in enumerate(partition_states(brokers.view), 1):
         metrics.add_partition(partition, log_bytes)
         if done % _PARTITIONS_AT_ONCE == 0:
@@ -126,7 +128,9 @@ async def get_metrics(call: ApiRequest) -> tuple[str, list[bytes]]:
     return "text/plain; version=0.0.4; charset=utf-8", parts
 
 
-def partitions_of(cluster: AsyncCluster, topic: str, only_partition: int | None) -> list[int]:
+def partition_indexes_of(
+    cluster: AsyncCluster, topic: str, only_partition: int | None
+) -> list[int]:
     """Return the numbers of a topic's partitions, or `only_partition`.
 
     Raises:

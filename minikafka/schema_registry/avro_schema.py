@@ -31,7 +31,7 @@ from minikafka.schema_registry.schema_limits import (
     TypePair,
     check_depth,
     collect_nested_incompatibilities,
-    count_steps,
+    count_toward_work_limit,
     parse_json,
 )
 
@@ -49,18 +49,18 @@ _PROMOTED: Mapping[str, tuple[str, ...]] = {
 }
 
 
-def avro_text(
-    avro_type: AvroType, defined_names: Iterable[str] = (), *, in_order: bool = False
+def format_avro_schema(
+    avro_type: AvroType, defined_names: Iterable[str] = (), *, sort_attributes: bool = False
 ) -> str:
     """Return the canonical text of a type.
 
     Args:
         avro_type: the type.
         defined_names: full names that are defined elsewhere.
-        in_order: sort aliases and properties, so that their order does not matter.
+        sort_attributes: sort aliases and properties, so that their order does not matter.
     """
     return msgspec.json.encode(
-        _AvroJsonWriter(set(defined_names), in_order).type_node(avro_type, "", 0)
+        _AvroJsonWriter(set(defined_names), sort_attributes).type_to_json(avro_type, "", 0)
     ).decode()
 
 
@@ -69,12 +69,12 @@ class _AvroJsonWriter:
         self._defined = defined
         self._in_order = in_order
 
-    def type_node(self, avro_type: AvroType, namespace: str, depth: int) -> Any:
+    def type_to_json(self, avro_type: AvroType, namespace: str, depth: int) -> Any:
         """Return the JSON node of a type inside a namespace."""
         check_depth(depth)
-        count_steps(4 + len(avro_type.name) // 20)
+        count_toward_work_limit(4 + len(avro_type.name) // 20)
         if not avro_type.name:
-            return self._unnamed_type_node(avro_type, namespace, depth + 1)
+            return self._unnamed_type_to_json(avro_type, namespace, depth + 1)
         if avro_type.name in self._defined:
             is_unambiguous = (
                 avro_type.namespace == namespace and avro_type.short_name not in PRIMITIVES
@@ -92,7 +92,7 @@ class _AvroJsonWriter:
             node["size"] = avro_type.size
         else:
             node["fields"] = [
-                self._field_node(field, avro_type.namespace, depth + 1)
+                self._field_to_json(field, avro_type.namespace, depth + 1)
                 for field in avro_type.fields
             ]
         if avro_type.default is not None:
@@ -105,23 +105,23 @@ class _AvroJsonWriter:
             ]
         return node
 
-    def _unnamed_type_node(self, avro_type: AvroType, namespace: str, depth: int) -> Any:
+    def _unnamed_type_to_json(self, avro_type: AvroType, namespace: str, depth: int) -> Any:
         if avro_type.kind == "union":
-            return [self.type_node(part, namespace, depth) for part in avro_type.parts]
+            return [self.type_to_json(part, namespace, depth) for part in avro_type.parts]
         properties = self._normalize_properties(avro_type.properties)
         if avro_type.parts:
             part = "items" if avro_type.kind == "array" else "values"
             return {
                 "type": avro_type.kind,
-                part: self.type_node(avro_type.parts[0], namespace, depth),
+                part: self.type_to_json(avro_type.parts[0], namespace, depth),
                 **properties,
             }
         return {"type": avro_type.kind, **properties} if properties else avro_type.kind
 
-    def _field_node(self, field: AvroField, namespace: str, depth: int) -> dict[str, Any]:
+    def _field_to_json(self, field: AvroField, namespace: str, depth: int) -> dict[str, Any]:
         node: dict[str, Any] = {
             "name": field.name,
-            "type": self.type_node(field.type, namespace, depth),
+            "type": self.type_to_json(field.type, namespace, depth),
         }
         if field.doc is not None:
             node["doc"] = field.doc
@@ -186,17 +186,17 @@ class AvroSchema:
     @cached_property
     def text(self) -> str:
         """The canonical text."""
-        return avro_text(self.root, self._defined)
+        return format_avro_schema(self.root, self._defined)
 
     @cached_property
     def normalized_text(self) -> str:
         """The text with sorted aliases and properties."""
-        return avro_text(self.root, self._defined, in_order=True)
+        return format_avro_schema(self.root, self._defined, sort_attributes=True)
 
     @cached_property
     def text_with_references_inlined(self) -> str:
         """The text with all definitions."""
-        return avro_text(self.root)
+        return format_avro_schema(self.root)
 
     @property
     def comparable_text(self) -> str:
@@ -208,7 +208,7 @@ class AvroSchema:
         return self.text_with_references_inlined if notation == "resolved" else self.text
 
     def find_read_incompatibilities(
-        self, writer_schema: ParsedSchema, names: tuple[str, str]
+        self, writer_schema: ParsedSchema, reader_and_writer_labels: tuple[str, str]
     ) -> list[str]:
         """Return why this schema cannot read all data of another one; see `ParsedSchema`."""
         assert isinstance(writer_schema, AvroSchema)
@@ -216,7 +216,8 @@ class AvroSchema:
             f"{{errorType:'{problem.kind}', description:'{problem.sentence}', "
             f"additionalInfo:'{problem.detail}'}}"
             for problem in collect_nested_incompatibilities(
-                _CompatibilityCheck(*names).compare, TypePair(self.root, writer_schema.root, "")
+                _CompatibilityCheck(*reader_and_writer_labels).find_incompatibilities,
+                TypePair(self.root, writer_schema.root, ""),
             )
         ]
 
@@ -235,7 +236,7 @@ class _CompatibilityCheck:
         self._writer = writer_name
         self._branches: dict[int, dict[str, list[AvroType]]] = {}
 
-    def compare(self, pair: TypePair) -> IncompatibilitySearch:
+    def find_incompatibilities(self, pair: TypePair) -> IncompatibilitySearch:
         """Yield why the first type cannot read all data of the other one."""
         reader = pair.one
         writer = pair.other
@@ -272,7 +273,7 @@ class _CompatibilityCheck:
         if by_name is None:
             by_name = self._branches[id(union)] = {}
             for branch in union.parts:
-                count_steps(2 + len(branch.aliases))
+                count_toward_work_limit(2 + len(branch.aliases))
                 for name in (f".{branch.name}", branch.short_name, *branch.aliases):
                     by_name.setdefault(name, []).append(branch)
         # The same full name comes first: types of many namespaces can have one short name.
@@ -302,7 +303,7 @@ class _CompatibilityCheck:
     def _compare_named_types(
         self, reader: AvroType, writer: AvroType, path: str
     ) -> Iterator[_Problem]:
-        count_steps(
+        count_toward_work_limit(
             len(reader.symbols) + len(writer.symbols) + len(writer.fields) + len(reader.aliases)
         )
         if reader.short_name != writer.short_name and writer.name not in reader.aliases:
@@ -332,7 +333,7 @@ class _CompatibilityCheck:
         self, field: AvroField, written: Mapping[str, AvroField], path: str
     ) -> IncompatibilitySearch:
         names = (field.name, *field.aliases)
-        count_steps(1 + len(names))
+        count_toward_work_limit(1 + len(names))
         other = next((written[name] for name in names if name in written), None)
         if other is not None:
             yield from _compare_inner_types(field.type, other.type, f"{path}/type")

@@ -13,7 +13,11 @@ from typing import Any, TypeAlias
 import msgspec
 
 from minikafka.schema_registry.parsed_schema import InvalidSchema
-from minikafka.schema_registry.schema_limits import check_depth, count_steps, parse_json
+from minikafka.schema_registry.schema_limits import (
+    check_depth,
+    count_toward_work_limit,
+    parse_json,
+)
 
 PRIMITIVES = frozenset(("null", "boolean", "int", "long", "float", "double", "bytes", "string"))
 _NAMED = frozenset(("record", "error", "enum", "fixed"))
@@ -105,7 +109,7 @@ class AvroType(msgspec.Struct, eq=False):
         return self.name.rpartition(".")[2]
 
     @property
-    def label(self) -> str:
+    def name_or_kind(self) -> str:
         """The name or the kind, which distinguishes the branches of a union."""
         return self.name or self.kind
 
@@ -122,7 +126,7 @@ def parse_avro(text: str, known_types: AvroTypes, *, is_new: bool) -> AvroType:
 
 
 def _strip_comment(match: re.Match[str]) -> str:
-    count_steps()
+    count_toward_work_limit()
     if match[2] is not None:
         raise InvalidSchema("this is not JSON: a comment has no end")
     return match[1] or " "
@@ -140,13 +144,13 @@ class _Parser:
 
     def parse_root(self, node: Any) -> AvroType:
         """Return the type of the text's JSON value."""
-        root = self._resolve_name(self._parse_type(node, "", 0))
+        root = self._resolve_forward_reference(self._parse_type(node, "", 0))
         for kind in self._parsed_types:
-            kind.parts = tuple(map(self._resolve_name, kind.parts))
+            kind.parts = tuple(map(self._resolve_forward_reference, kind.parts))
             for field in kind.fields:
-                field.type = self._resolve_name(field.type)
+                field.type = self._resolve_forward_reference(field.type)
             if (
-                repeated := _first_duplicate(branch.label for branch in kind.parts)
+                repeated := _first_duplicate(branch.name_or_kind for branch in kind.parts)
             ) is not None:
                 raise InvalidSchema(f"Duplicate in union: {repeated}")
         for kind in self._redefinitions:
@@ -157,8 +161,8 @@ class _Parser:
                 _check_defaults(kind)
         return root
 
-    def _resolve_name(self, avro_type: AvroType) -> AvroType:
-        count_steps()
+    def _resolve_forward_reference(self, avro_type: AvroType) -> AvroType:
+        count_toward_work_limit()
         if avro_type.kind != _UNRESOLVED:
             return self._known.get(avro_type.name, avro_type)
         for name in avro_type.aliases:
@@ -168,14 +172,14 @@ class _Parser:
 
     def _parse_type(self, node: Any, namespace: str, depth: int) -> AvroType:
         check_depth(depth)
-        count_steps(5 + len(namespace) // 20)
+        count_toward_work_limit(5 + len(namespace) // 20)
         if isinstance(node, str):
             return self._look_up_name(node, namespace)
         if isinstance(node, list):
             if any(isinstance(branch, list) for branch in node):
                 raise InvalidSchema(f"Nested union: {_json_excerpt(node)}")
             parts = [self._parse_type(branch, namespace, depth + 1) for branch in node]
-            return self._remember_type(AvroType("union", parts=tuple(parts)))
+            return self._add_to_parsed_types(AvroType("union", parts=tuple(parts)))
         if not isinstance(node, dict):
             raise InvalidSchema(f"Schema not yet supported: {_json_excerpt(node)}")
         kind = _required_attribute(node, "type", str, "No type")
@@ -191,13 +195,13 @@ class _Parser:
                 f"{kind.capitalize()} has no {part} type: {_json_excerpt(node)}"
             )
         inner = self._parse_type(node[part], namespace, depth + 1)
-        return self._remember_type(
+        return self._add_to_parsed_types(
             AvroType(
                 kind, parts=(inner,), properties=_custom_properties(node, _TYPE_ATTRIBUTES)
             )
         )
 
-    def _remember_type(self, avro_type: AvroType) -> AvroType:
+    def _add_to_parsed_types(self, avro_type: AvroType) -> AvroType:
         self._parsed_types.append(avro_type)
         return avro_type
 
@@ -246,7 +250,7 @@ class _Parser:
                 repeated := _first_duplicate(field.name for field in named_type.fields)
             ) is not None:
                 raise InvalidSchema(f"Duplicate field {repeated} in record {named_type.name}")
-        return self._remember_type(named_type)
+        return self._add_to_parsed_types(named_type)
 
     def _fill_enum(self, enum: AvroType, node: dict[str, Any]) -> None:
         enum.symbols = tuple(_required_attribute(node, "symbols", list, "Enum has no symbols"))
@@ -262,7 +266,7 @@ class _Parser:
             )
 
     def _parse_field(self, node: Any, record: AvroType, depth: int) -> AvroField:
-        count_steps(5)
+        count_toward_work_limit(5)
         name = _required_attribute(node, "name", str, "No field name")
         self._check_name(name)
         if "type" not in node:
@@ -287,11 +291,11 @@ class _Parser:
         names = [alias for alias in stated if isinstance(alias, str)]
         if self._is_new and len(names) < len(stated):
             raise InvalidSchema(f"alias not a string: {_json_excerpt(stated)}")
-        count_steps(len(names))
+        count_toward_work_limit(len(names))
         return tuple(dict.fromkeys(names))
 
     def _check_name(self, name: object) -> None:
-        count_steps()
+        count_toward_work_limit()
         if not isinstance(name, str) or (self._is_new and not _NAME.match(name)):
             raise InvalidSchema(
                 f"Illegal name {_json_excerpt(name)}: a name has letters, digits and underscores, and "
@@ -317,13 +321,13 @@ def _check_defaults(record: AvroType) -> None:
         if value is not msgspec.UNSET and not _is_valid_default(value, field.type, 0):
             raise InvalidSchema(
                 f"Invalid default for field {field.name}: {_json_excerpt(value)} not a "
-                f"{field.type.label} ({record.name})"
+                f"{field.type.name_or_kind} ({record.name})"
             )
 
 
 def _is_equal(one: AvroType, other: AvroType) -> bool:
     """Return whether two definitions are equal for Avro, which ignores `doc` and aliases."""
-    count_steps(3 + len(one.symbols))
+    count_toward_work_limit(3 + len(one.symbols))
     if one is other:
         return True
     facts = [
@@ -367,7 +371,7 @@ def _first_duplicate(names: Iterable[str]) -> str | None:
 
 def _full_name(name: str, namespace: str) -> str:
     """Return the full name. A name with a dot has its own namespace, which can be empty."""
-    count_steps(len(namespace) // 20)
+    count_toward_work_limit(len(namespace) // 20)
     if "." in name or not namespace:
         return name[1:] if name.rfind(".") == 0 else name
     return f"{namespace}.{name}"
@@ -398,7 +402,7 @@ def _json_excerpt(node: object) -> str:
 def _is_valid_default(value: Any, avro_type: AvroType, depth: int) -> bool:
     """Return whether a default value in JSON has the type."""
     check_depth(depth)  # the defaults of fields can lead to each other
-    count_steps(2)
+    count_toward_work_limit(2)
     match avro_type.kind:
         case "int" | "long":
             limit = 2**31 if avro_type.kind == "int" else 2**63

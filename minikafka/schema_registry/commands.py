@@ -16,10 +16,10 @@ from msgspec.structs import replace
 from minikafka.core.base.decisions import Decision
 from minikafka.schema_registry.errors import (
     RegistryError,
-    incompatible,
+    incompatible_schema_error,
     invalid_schema,
-    not_permitted,
-    not_supported,
+    not_permitted_error,
+    not_supported_error,
     subject_not_found,
     version_not_found,
 )
@@ -32,9 +32,9 @@ from minikafka.schema_registry.records import (
     StoredSchema,
     SubjectKey,
     validate_metadata,
-    validate_rules,
+    validate_rule_set,
 )
-from minikafka.schema_registry.schema_reading import SchemaReader, incompatibilities
+from minikafka.schema_registry.schema_reading import SchemaReader, find_compatibility_violations
 from minikafka.schema_registry.state import RegistryState
 from minikafka.schema_registry.subject_names import DEFAULT_CONTEXT, SubjectName
 
@@ -66,9 +66,9 @@ class SchemaRequest(Struct, rename="camel"):
 
     def __post_init__(self) -> None:
         if self.schema_tags_to_add or self.schema_tags_to_remove or self.propagate_schema_tags:
-            raise not_supported("changes of tags in a schema")
+            raise not_supported_error("changes of tags in a schema")
         self.metadata = None if self.metadata is None else validate_metadata(self.metadata)
-        self.rule_set = None if self.rule_set is None else validate_rules(self.rule_set)
+        self.rule_set = None if self.rule_set is None else validate_rule_set(self.rule_set)
 
 
 class RegistryCommands:
@@ -80,7 +80,7 @@ class RegistryCommands:
 
     # --- register --------------------------------------------------------------------------
 
-    def register(
+    def register_schema(
         self,
         subject: str,
         request: SchemaRequest,
@@ -94,7 +94,7 @@ class RegistryCommands:
             RegistryError: the schema is invalid or incompatible, or the mode forbids it.
         """
         try:
-            return self._register(subject, request, normalize=normalize, force=force)
+            return self._register_schema(subject, request, normalize=normalize, force=force)
         except RegistryError as error:
             # A serializer registers its schema at each start. That changes nothing, so it also
             # works in read-only mode, and for a version that is not valid as a new one.
@@ -104,16 +104,16 @@ class RegistryCommands:
                 and request.id in (None, -1)
             ):
                 with suppress(RegistryError):
-                    if same := self.look_up(subject, request, normalize=normalize):
+                    if same := self.look_up_schema(subject, request, normalize=normalize):
                         return Decision((), same)
             raise
 
-    def _register(
+    def _register_schema(
         self, subject: str, request: SchemaRequest, *, normalize: bool, force: bool
     ) -> Decision[StoredSchema]:
         imports = self._check_mode_and_detect_import(subject, request)
         state = self._state
-        live_versions = state.versions(subject)
+        live_versions = state.list_versions(subject)
         config = self.effective_config(subject)
         schema, parsed = self._prepare_schema(
             subject, request, is_new=not imports, normalize=normalize
@@ -124,10 +124,12 @@ class RegistryCommands:
             if same is not None and request.id in (None, -1, same.id):
                 return Decision((), same)
         if not imports and not force:
-            problems = incompatibilities(self.reader, config, parsed, schema, live_versions)
+            problems = find_compatibility_violations(
+                self.reader, config, parsed, schema, live_versions
+            )
             if problems:
-                raise incompatible(subject, problems)
-        used = state.versions(subject, include_deleted=True)
+                raise incompatible_schema_error(subject, problems)
+        used = state.list_versions(subject, include_deleted=True)
         version = used[-1].version + 1 if used else 1
         if wanted > 0 and wanted != version and not imports:
             raise invalid_schema("Version is not one more than previous version")
@@ -135,8 +137,8 @@ class RegistryCommands:
         new_id = self._choose_schema_id(context, schema, request)
         schema = replace(schema, version=wanted if wanted > 0 else version, id=new_id)
         _check_id_and_version_range(schema)
-        replaced = state.version(subject, schema.version, include_deleted=True)
-        if replaced is not None and replaced.content != schema.content:
+        replaced = state.find_version(subject, schema.version, include_deleted=True)
+        if replaced is not None and replaced.equality_key != schema.equality_key:
             self._check_unreferenced(
                 SchemaKey(subject, schema.version), (), include_deleted=True
             )
@@ -169,11 +171,11 @@ class RegistryCommands:
         schema, parsed = self._prepare_schema(
             subject, request, is_new=True, normalize=normalize
         )
-        return incompatibilities(
+        return find_compatibility_violations(
             self.reader, self.effective_config(subject), parsed, schema, earlier_versions
         )
 
-    def look_up(
+    def look_up_schema(
         self,
         subject: str,
         request: SchemaRequest,
@@ -199,7 +201,7 @@ class RegistryCommands:
         """Return the schema that a request would store, and the parsed schema."""
         config = self.effective_config(subject)
         candidate = self._schema_from_request(
-            subject, request, self._state.versions(subject), config
+            subject, request, self._state.list_versions(subject), config
         )
         is_lenient = (
             candidate.schema_type == "AVRO" and config.get("validateNewSchemas") is False
@@ -213,14 +215,16 @@ class RegistryCommands:
     def _check_mode_and_detect_import(self, subject: str, request: SchemaRequest) -> bool:
         """Raise an error if the mode forbids the request. Return True in import mode."""
         mode = self.effective_mode(subject)
-        description = f"Subject {subject} in context {SubjectName.parse(subject).prefix}"
+        description = (
+            f"Subject {subject} in context {SubjectName.parse(subject).context_prefix}"
+        )
         if mode.startswith("READONLY"):
-            raise not_permitted(f"{description} is in read-only mode")
+            raise not_permitted_error(f"{description} is in read-only mode")
         if request.id is not None and request.id >= 0:
             if mode not in _IMPORTING:
-                raise not_permitted(f"{description} is not in import mode")
+                raise not_permitted_error(f"{description} is not in import mode")
         elif mode != "READWRITE":
-            raise not_permitted(f"{description} is not in read-write mode")
+            raise not_permitted_error(f"{description} is not in read-write mode")
         return mode in _IMPORTING
 
     def _schema_from_request(
@@ -256,10 +260,10 @@ class RegistryCommands:
 
         A schema without references is also equal to one that refers to the same definitions.
         """
-        versions = self._state.versions(subject, include_deleted=include_deleted)
-        content = schema.content
+        versions = self._state.list_versions(subject, include_deleted=include_deleted)
+        content = schema.equality_key
         for old in reversed(versions):
-            if old.content == content:
+            if old.equality_key == content:
                 return old
         for old in reversed(versions):
             if self.reader.is_equivalent(schema, old):
@@ -270,10 +274,12 @@ class RegistryCommands:
         self, context: str, schema: StoredSchema, request: SchemaRequest
     ) -> int:
         if request.id is None or request.id < 0:
-            return self._state.id_of(context, schema.content) or self._state.next_id(context)
+            return self._state.find_id_by_content(
+                context, schema.equality_key
+            ) or self._state.next_id(context)
         for other in self._state.find_by_id(context, request.id):
-            if other.content != schema.content:
-                raise not_permitted(
+            if other.equality_key != schema.equality_key:
+                raise not_permitted_error(
                     f"Overwrite new schema with id {request.id} in context {context} is not "
                     "permitted."
                 )
@@ -284,8 +290,8 @@ class RegistryCommands:
     def delete_subject(self, subject: str, *, permanent: bool) -> Decision[list[int]]:
         """Soft-delete or permanently delete a subject, and return its version numbers."""
         state = self._state
-        known = state.versions(subject, include_deleted=True)
-        live_versions = state.versions(subject)
+        known = state.list_versions(subject, include_deleted=True)
+        live_versions = state.list_versions(subject)
         if not known:
             raise subject_not_found(subject)
         if not live_versions and not permanent:
@@ -313,14 +319,14 @@ class RegistryCommands:
         records = [
             RegistryRecord(SchemaKey(subject, number), None) for number in reversed(numbers)
         ]
-        return Decision((*records, *self._settings_tombstones(subject)), numbers)
+        return Decision((*records, *self._mode_and_config_tombstones(subject)), numbers)
 
     def delete_version(self, subject: str, version: int, *, permanent: bool) -> Decision[int]:
         """Soft-delete or permanently delete a version, and return its number."""
         state = self._state
-        schema = state.version(subject, version, include_deleted=True)
+        schema = state.find_version(subject, version, include_deleted=True)
         if schema is None:
-            known = state.versions(subject, include_deleted=True)
+            known = state.list_versions(subject, include_deleted=True)
             raise version_not_found(version) if known else subject_not_found(subject)
         name = f"Subject '{subject}' Version {schema.version}"
         if schema.deleted and not permanent:
@@ -338,14 +344,16 @@ class RegistryCommands:
                 40407, f"{name} was not deleted first before being permanently deleted"
             )
         records: tuple[RegistryRecord, ...] = (RegistryRecord(key, None),)
-        if len(state.versions(subject, include_deleted=True)) == 1:
-            records += self._settings_tombstones(subject)
+        if len(state.list_versions(subject, include_deleted=True)) == 1:
+            records += self._mode_and_config_tombstones(subject)
         return Decision(records, schema.version)
 
     def _check_writable(self, subject: str) -> None:
         if self.effective_mode(subject).startswith("READONLY"):
-            context = SubjectName.parse(subject).prefix
-            raise not_permitted(f"Subject {subject} in context {context} is in read-only mode")
+            context = SubjectName.parse(subject).context_prefix
+            raise not_permitted_error(
+                f"Subject {subject} in context {context} is in read-only mode"
+            )
 
     def _check_unreferenced(
         self, key: SchemaKey, removed: Collection[str], *, include_deleted: bool
@@ -359,19 +367,21 @@ class RegistryCommands:
                 f"subject={key.subject},version={key.version}}}.",
             )
 
-    def _settings_tombstones(self, subject: str) -> tuple[RegistryRecord, ...]:
+    def _mode_and_config_tombstones(self, subject: str) -> tuple[RegistryRecord, ...]:
         keys = (SubjectKey("MODE", subject), SubjectKey("CONFIG", subject))
-        return tuple(RegistryRecord(key, None) for key in keys if self._state.setting(*key))
+        return tuple(
+            RegistryRecord(key, None) for key in keys if self._state.explicit_setting(*key)
+        )
 
     # --- settings --------------------------------------------------------------------------
 
     def effective_config(self, subject: str | None) -> Mapping[str, Any]:
         """Return the settings that apply to a subject."""
-        own = self._state.setting("CONFIG", subject)
+        own = self._state.explicit_setting("CONFIG", subject)
         settings = (
             own if own is not None else self._state.effective_setting("CONFIG", subject) or {}
         )
-        shared = self._state.setting("CONFIG", None) or {}
+        shared = self._state.explicit_setting("CONFIG", None) or {}
         inherited = {
             name: shared[name]
             for name in (
@@ -384,9 +394,9 @@ class RegistryCommands:
         }
         return {"compatibilityLevel": _DEFAULT_LEVEL, **inherited, **_without_subject(settings)}
 
-    def config(self, subject: str | None) -> Mapping[str, Any] | None:
+    def explicit_config(self, subject: str | None) -> Mapping[str, Any] | None:
         """Return a subject's own settings or None; for no subject, the default settings."""
-        settings = self._state.setting("CONFIG", subject)
+        settings = self._state.explicit_setting("CONFIG", subject)
         if settings is None and subject is not None:
             return None
         return {"compatibilityLevel": _DEFAULT_LEVEL, **_without_subject(settings or {})}
@@ -397,7 +407,7 @@ class RegistryCommands:
         """Change some settings; None removes one."""
         if subject is not None:
             self._check_writable(subject)
-        old = self._state.setting("CONFIG", subject) or {}
+        old = self._state.explicit_setting("CONFIG", subject) or {}
         merged = {**old, **changes}
         kept = {name: value for name, value in merged.items() if value is not None}
         value = kept if subject is None else {"subject": subject, **kept}
@@ -409,9 +419,9 @@ class RegistryCommands:
         setting = self._state.effective_setting("MODE", subject)
         return "READWRITE" if setting is None else str(setting["mode"])
 
-    def mode(self, subject: str | None) -> str | None:
+    def explicit_mode(self, subject: str | None) -> str | None:
         """Return a subject's own mode or None; for no subject, the default mode."""
-        setting = self._state.setting("MODE", subject)
+        setting = self._state.explicit_setting("MODE", subject)
         if setting is None:
             return None if subject is not None else "READWRITE"
         return str(setting["mode"])
@@ -422,10 +432,10 @@ class RegistryCommands:
         records: list[RegistryRecord] = []
         if importing:
             if self._state.subjects_in(subject):
-                raise not_permitted("Cannot import since found existing subjects")
+                raise not_permitted_error("Cannot import since found existing subjects")
             names = self._state.subjects_in(subject, include_deleted=True)
             for name in names:
-                for schema in self._state.versions(name, include_deleted=True):
+                for schema in self._state.list_versions(name, include_deleted=True):
                     self._check_unreferenced(
                         SchemaKey(name, schema.version), names, include_deleted=True
                     )
@@ -461,15 +471,15 @@ class RegistryCommands:
 
     def delete_context(self, context: str) -> Decision[None]:
         """Remove a context that has no subjects."""
-        prefix = SubjectName(context, "").prefix
-        if self._state.subjects(prefix, include_deleted=True):
+        prefix = SubjectName(context, "").context_prefix
+        if self._state.list_subjects(prefix, include_deleted=True):
             raise RegistryError(42211, f"The specified context '{context}' is not empty.")
         return Decision((RegistryRecord(ContextKey(context), None),), None)
 
 
 def _check_id_and_version_range(schema: StoredSchema) -> None:
     if max(schema.version, schema.id) >= 2**31:
-        raise not_permitted(
+        raise not_permitted_error(
             f"An import has used the highest id or version for subject {schema.subject}: use "
             "another context"
         )

@@ -39,7 +39,7 @@ def schema_not_found(name: object = None) -> RegistryError:
     )
 
 
-def incompatible(subject: str, problems: list[str]) -> RegistryError:
+def incompatible_schema_error(subject: str, problems: list[str]) -> RegistryError:
     """Return the error for a schema that the compatibility level of its subject forbids."""
     return RegistryError(
         40901,
@@ -58,11 +58,11 @@ def invalid_subject(subject: str) -> RegistryError:
     return RegistryError(42208, f"The specified subject '{subject}' is not a valid.")
 
 
-def not_supported(feature: str) -> RegistryError:
+def not_supported_error(feature: str) -> RegistryError:
     """Return the error for a feature of Confluent Schema Registry that this registry lacks."""
     return RegistryError(422, f"this registry does not support {feature}: leave it out")
 
 
-def not_permitted(message: str) -> RegistryError:
+def not_permitted_error(message: str) -> RegistryError:
     """Return the error for an operation that the mode of the subject forbids."""
     return RegistryError(42205, message)

@@ -21,7 +21,7 @@ from minikafka.core.groups.re2 import (
     RegexFragment,
 )
 from minikafka.schema_registry.parsed_schema import InvalidSchema
-from minikafka.schema_registry.schema_limits import count_steps
+from minikafka.schema_registry.schema_limits import count_toward_work_limit
 
 _CharacterClass: TypeAlias = Callable[[str], bool]
 
@@ -74,13 +74,13 @@ class JavaPattern:
         """
         if self._program is None:
             self._program = self._parser.compile(self._part)
-        return _search(self._program, text, 0, anywhere=True)
+        return _program_matches(self._program, text, 0, anywhere=True)
 
 
-def _search(program: Program, text: str, begin: int, *, anywhere: bool) -> bool:
+def _program_matches(program: Program, text: str, begin: int, *, anywhere: bool) -> bool:
     threads = program.first_threads
     for position in range(begin, len(text) + 1):
-        count_steps(3 + len(program) // 4)
+        count_toward_work_limit(3 + len(program) // 4)
         threads, ends = program.advance(threads, text, position)
         threads += program.first_threads if anywhere else ()
         if ends or not threads:
@@ -110,7 +110,7 @@ _CLASSES: dict[str, _CharacterClass] = {
 
 
 def _expand_quoted_literal(match: re.Match[str]) -> str:
-    count_steps()
+    count_toward_work_limit()
     return match[0] if match[1] is None else "".join(f"\\x{{{ord(c):x}}}" for c in match[1])
 
 
@@ -128,7 +128,7 @@ class _Parser:
         """Read the whole pattern."""
         part = self._parse_alternatives(0)
         if self._peek():
-            self._fail("unmatched closing parenthesis")
+            self._raise_syntax_error("unmatched closing parenthesis")
         return part
 
     def compile(self, part: RegexFragment) -> Program:
@@ -141,10 +141,10 @@ class _Parser:
             raise UnsupportedPattern(
                 f"the pattern {self._shown!r} cannot be compared with a text: {error}"
             ) from None
-        count_steps(len(program))
+        count_toward_work_limit(len(program))
         return program
 
-    def _fail(self, problem: str) -> NoReturn:
+    def _raise_syntax_error(self, problem: str) -> NoReturn:
         raise InvalidSchema(
             f"the pattern {self._shown!r} is not a regular expression of Java: {problem}"
         )
@@ -164,10 +164,10 @@ class _Parser:
 
     def _parse_alternatives(self, depth: int) -> RegexFragment:
         if depth > _NEST_MAX:
-            self._fail(f"groups are nested more than {_NEST_MAX} levels deep")
+            self._raise_syntax_error(f"groups are nested more than {_NEST_MAX} levels deep")
         sequences: list[list[RegexFragment]] = [[]]
         while self._peek() not in ("", ")"):
-            count_steps(15)
+            count_toward_work_limit(15)
             if self._skip_if_next("|"):
                 sequences.append([])
             elif "x" in self._flags and self._peek() in "# \t\r\n":
@@ -181,7 +181,7 @@ class _Parser:
         counts = self._consume_match(_COUNTS)
         if counts is None:
             if self._peek() == "{":
-                self._fail("illegal repetition; write \\{ for a brace")
+                self._raise_syntax_error("illegal repetition; write \\{ for a brace")
             return part
         if self._skip_if_next("+"):
             self._unsupported = "possessive repetitions"
@@ -192,7 +192,7 @@ class _Parser:
         low = int(counts[1])
         high = low if counts[2] is None else int(counts[3]) if counts[3] else None
         if not low <= (low if high is None else high) < 2**31:
-            self._fail("illegal repetition range")
+            self._raise_syntax_error("illegal repetition range")
         return self._build.repeat(part, low, high)
 
     def _parse_atom(self, depth: int) -> RegexFragment | None:
@@ -201,7 +201,7 @@ class _Parser:
         if char == "{":
             return self._build.sequence([])  # Java repeats an empty text
         if char in "*+?":
-            self._fail(f"dangling meta character {char}")
+            self._raise_syntax_error(f"dangling meta character {char}")
         if self._skip_if_next("("):
             return self._parse_group(depth)
         for mark in (char, self._text[self._at : self._at + 2]):
@@ -222,7 +222,7 @@ class _Parser:
         if self._skip_if_next("\\k<"):
             end = self._text.find(">", self._at)
             if end < 0 or self._text[self._at : end] not in self._names:
-                self._fail("a named group does not exist")
+                self._raise_syntax_error("a named group does not exist")
             self._at = end + 1
             return True
         return self._peek() == "\\" and any(
@@ -239,10 +239,12 @@ class _Parser:
         outer = self._flags
         kind = None
         if self._peek() == "?":
-            match = self._consume_match(_GROUP) or self._fail("unknown kind of group")
+            match = self._consume_match(_GROUP) or self._raise_syntax_error(
+                "unknown kind of group"
+            )
             kind, name, added, removed, end = match.groups()
             if name in self._names:
-                self._fail(f"the group {name} is defined twice")
+                self._raise_syntax_error(f"the group {name} is defined twice")
             self._names.update([name] if name else ())
             self._flags = "".join(sorted({*outer, *(added or "")} - {*(removed or "")}))
             if self._flags.strip("is"):
@@ -252,7 +254,7 @@ class _Parser:
         part = self._parse_alternatives(depth + 1)
         self._flags = outer
         if not self._skip_if_next(")"):
-            self._fail("unclosed group")
+            self._raise_syntax_error("unclosed group")
         if kind in ("=", "!"):
             return self._build_lookahead(part, is_positive=kind == "=")
         if kind is not None:
@@ -265,7 +267,7 @@ class _Parser:
         def lookahead_matches(text: str, position: int) -> bool:
             if not programs:
                 programs.append(self.compile(part))
-            return _search(programs[0], text, position, anywhere=False) == is_positive
+            return _program_matches(programs[0], text, position, anywhere=False) == is_positive
 
         return self._build.assertion(lookahead_matches)
 
@@ -281,20 +283,24 @@ class _Parser:
         if is_escaped and (match := self._consume_match(_PROPERTY)):
             members = self._class_from_property(match[2] or match[3])
             return members if match[1] == "p" else _negate_class(members)
-        char = self._peek() or self._fail("the pattern ends inside an escape or a class")
+        char = self._peek() or self._raise_syntax_error(
+            "the pattern ends inside an escape or a class"
+        )
         self._at += 1
         if not is_escaped or not (char.isascii() and char.isalnum()):
             return char
         if char.lower() in _CLASSES:
             return _CLASSES[char] if char.islower() else _negate_class(_CLASSES[char.lower()])
-        return _CONTROLS.get(char) or self._fail(f"illegal escape sequence \\{char}")
+        return _CONTROLS.get(char) or self._raise_syntax_error(
+            f"illegal escape sequence \\{char}"
+        )
 
     def _decode_character_escape(self, match: re.Match[str]) -> str:
         if match[5] is not None:
             return chr(ord(match[5]) ^ 64)
         code = int(match[4], 8) if match[4] else int(match[1] or match[2] or match[3], 16)
         if code > 0x10FFFF:
-            self._fail("the code of a character is too large")
+            self._raise_syntax_error("the code of a character is too large")
         low = _CODE.match(self._text, self._at + 1) if self._peek() == "\\" else None
         if 0xD800 <= code < 0xDC00 and low and low[3] and 0xDC00 <= int(low[3], 16) < 0xE000:
             self._at = low.end()
@@ -308,7 +314,7 @@ class _Parser:
         if name in _ASCII_NAMES.split():
             return _class_from_mask(POSIX[name.lower()])
         if not (name.startswith(("Is", "In", "java")) or "=" in name or name in ("LC", "LD")):
-            self._fail(f"unknown character property {name}")
+            self._raise_syntax_error(f"unknown character property {name}")
         self._unsupported = f"the character property {name}"
         return lambda _: False
 
@@ -322,12 +328,12 @@ class _Parser:
     def _parse_class(self, depth: int) -> _CharacterClass:
         """Read a class after its opening bracket."""
         if depth > _NEST_MAX:
-            self._fail(f"classes are nested more than {_NEST_MAX} levels deep")
+            self._raise_syntax_error(f"classes are nested more than {_NEST_MAX} levels deep")
         negated = self._skip_if_next("^")
         begin = self._at
         unions: list[list[_CharacterClass]] = [[]]  # `&&` intersects them
         while self._at == begin or not self._skip_if_next("]"):
-            count_steps(5)
+            count_toward_work_limit(5)
             if self._skip_if_next("&&"):
                 unions.append([])
             else:
@@ -335,7 +341,7 @@ class _Parser:
         size = sum(map(len, unions))
 
         def is_member(char: str) -> bool:
-            count_steps(size // 4)
+            count_toward_work_limit(size // 4)
             return negated != all(
                 any(member(char) for member in union) for union in unions if union
             )
@@ -350,5 +356,5 @@ class _Parser:
             return self._class_from_range(low, low)
         high = self._parse_character_or_class(depth)
         if not isinstance(high, str) or high < low:
-            self._fail("illegal character range")
+            self._raise_syntax_error("illegal character range")
         return self._class_from_range(low, high)

@@ -11,7 +11,7 @@ from typing import Any, NamedTuple
 
 from minikafka.schema_registry.java_regex import JavaPattern
 from minikafka.schema_registry.parsed_schema import InvalidSchema
-from minikafka.schema_registry.schema_limits import count_steps
+from minikafka.schema_registry.schema_limits import count_toward_work_limit
 
 MODERN = 2019
 """The drafts 2019-09 and 2020-12, which the registry reads in the same way."""
@@ -30,7 +30,7 @@ _DRAFTS_BY_URL = {
 _TYPES = ("string", "number", "integer", "boolean", "null", "object", "array")
 
 
-class _Shape(NamedTuple):
+class _KeywordRule(NamedTuple):
     name: str
     fits: Callable[[Any], bool]
 
@@ -51,49 +51,57 @@ def _object_validator(is_valid_item: Callable[[Any], bool]) -> Callable[[Any], b
     return lambda value: isinstance(value, dict) and all(map(is_valid_item, value.values()))
 
 
-_TEXT = _Shape("a text", lambda value: isinstance(value, str))
-_BOOLEAN = _Shape("a boolean", lambda value: isinstance(value, bool))
-_NUMBER = _Shape("a number", _is_number)
-_INTEGER = _Shape("an integer of 32 bits", lambda v: type(v) is int and -(2**31) <= v < 2**31)
-_NAMES = _Shape("a list of texts", _list_validator(_TEXT.fits))
-_SCHEMA = _Shape("a schema: an object or a boolean", _is_schema)
-_SCHEMAS = _Shape("a list of schemas", _list_validator(_is_schema))
-_NAMED_SCHEMAS = _Shape("an object with schemas", _object_validator(_is_schema))
-_ITEMS = _Shape("a schema or a list of schemas", lambda v: _is_schema(v) or _SCHEMAS.fits(v))
-_DEPENDENCIES = _Shape(
+_TEXT = _KeywordRule("a text", lambda value: isinstance(value, str))
+_BOOLEAN = _KeywordRule("a boolean", lambda value: isinstance(value, bool))
+_NUMBER = _KeywordRule("a number", _is_number)
+_INTEGER = _KeywordRule(
+    "an integer of 32 bits", lambda v: type(v) is int and -(2**31) <= v < 2**31
+)
+_NAMES = _KeywordRule("a list of texts", _list_validator(_TEXT.fits))
+_SCHEMA = _KeywordRule("a schema: an object or a boolean", _is_schema)
+_SCHEMAS = _KeywordRule("a list of schemas", _list_validator(_is_schema))
+_NAMED_SCHEMAS = _KeywordRule("an object with schemas", _object_validator(_is_schema))
+_ITEMS = _KeywordRule(
+    "a schema or a list of schemas", lambda v: _is_schema(v) or _SCHEMAS.fits(v)
+)
+_DEPENDENCIES = _KeywordRule(
     "an object with schemas or lists of texts",
     _object_validator(lambda value: _is_schema(value) or _NAMES.fits(value)),
 )
 _COUNTS = ("maxLength", "minLength", "maxItems", "minItems", "maxProperties", "minProperties")
 
-_COMMON: Mapping[str, _Shape] = {
+_COMMON: Mapping[str, _KeywordRule] = {
     **dict.fromkeys(("$ref", "title", "description", "pattern", "format"), _TEXT),
     **dict.fromkeys(("maximum", "minimum"), _NUMBER),
     **dict.fromkeys(("allOf", "anyOf", "oneOf"), _SCHEMAS),
     **dict.fromkeys(("properties", "patternProperties"), _NAMED_SCHEMAS),
     **dict.fromkeys(("additionalProperties", "not"), _SCHEMA),
-    "multipleOf": _Shape("a number other than 0", lambda value: _is_number(value) and value),
-    "type": _Shape("a text or a list of texts", lambda v: _TEXT.fits(v) or _NAMES.fits(v)),
-    "enum": _Shape("a list", lambda value: isinstance(value, list)),
-    "const": _Shape("any value", lambda _: True),
+    "multipleOf": _KeywordRule(
+        "a number other than 0", lambda value: _is_number(value) and value
+    ),
+    "type": _KeywordRule(
+        "a text or a list of texts", lambda v: _TEXT.fits(v) or _NAMES.fits(v)
+    ),
+    "enum": _KeywordRule("a list", lambda value: isinstance(value, list)),
+    "const": _KeywordRule("any value", lambda _: True),
     "required": _NAMES,
     "uniqueItems": _BOOLEAN,
 }
-_UNTIL_7: Mapping[str, _Shape] = {
+_UNTIL_7: Mapping[str, _KeywordRule] = {
     **dict.fromkeys(_COUNTS, _INTEGER),
     "items": _ITEMS,
     "additionalItems": _SCHEMA,
     "dependencies": _DEPENDENCIES,
 }
-_FROM_6: Mapping[str, _Shape] = {
+_FROM_6: Mapping[str, _KeywordRule] = {
     **dict.fromkeys(("exclusiveMaximum", "exclusiveMinimum"), _NUMBER),
     **dict.fromkeys(("propertyNames", "contains"), _SCHEMA),
 }
-_FROM_7: Mapping[str, _Shape] = {
+_FROM_7: Mapping[str, _KeywordRule] = {
     **dict.fromkeys(("if", "then", "else"), _SCHEMA),
     **dict.fromkeys(("readOnly", "writeOnly"), _BOOLEAN),
 }
-_KEYWORDS: Mapping[int, Mapping[str, _Shape]] = {
+_KEYWORDS: Mapping[int, Mapping[str, _KeywordRule]] = {
     4: {
         **_COMMON,
         **_UNTIL_7,
@@ -110,7 +118,7 @@ _KEYWORDS: Mapping[int, Mapping[str, _Shape]] = {
         **dict.fromkeys(("items", "unevaluatedItems", "unevaluatedProperties"), _SCHEMA),
         **dict.fromkeys(("$defs", "dependentSchemas"), _NAMED_SCHEMAS),
         "prefixItems": _SCHEMAS,
-        "dependentRequired": _Shape(
+        "dependentRequired": _KeywordRule(
             "an object with lists of texts", _object_validator(_NAMES.fits)
         ),
         "deprecated": _BOOLEAN,
@@ -127,7 +135,9 @@ def detect_draft_version(root: Any) -> int:
     return _DRAFTS_BY_URL.get(url.removesuffix("#"), 7) if isinstance(url, str) else 7
 
 
-def valid_keywords(node: Mapping[str, Any], draft: int, *, strict: bool) -> Mapping[str, Any]:
+def effective_keywords(
+    node: Mapping[str, Any], draft: int, *, strict: bool
+) -> Mapping[str, Any]:
     """Return the keywords of a schema that have an effect in its draft.
 
     Args:
@@ -140,7 +150,7 @@ def valid_keywords(node: Mapping[str, Any], draft: int, *, strict: bool) -> Mapp
     shapes = _KEYWORDS[draft]
     valid = {}
     for keyword, value in node.items():
-        count_steps(2)
+        count_toward_work_limit(2)
         if keyword in shapes and (draft != MODERN or _NEEDS.get(keyword, keyword) in node):
             try:
                 _check_keyword_value(keyword, value, shapes[keyword])
@@ -163,9 +173,9 @@ def _check_items_and_patterns(keywords: Mapping[str, Any], draft: int) -> None:
             JavaPattern(pattern)
 
 
-def _check_keyword_value(keyword: str, value: Any, shape: _Shape) -> None:
-    if not shape.fits(value):
-        raise InvalidSchema(f"{keyword} must be {shape.name}, not {value!r:.200}")
+def _check_keyword_value(keyword: str, value: Any, rule: _KeywordRule) -> None:
+    if not rule.fits(value):
+        raise InvalidSchema(f"{keyword} must be {rule.name}, not {value!r:.200}")
     if keyword == "type":
         for name in [value] if isinstance(value, str) else value:
             if name not in _TYPES:
@@ -174,7 +184,7 @@ def _check_keyword_value(keyword: str, value: Any, shape: _Shape) -> None:
                 )
 
 
-def inner_schemas(keywords: Mapping[str, Any], draft: int) -> Iterator[Any]:
+def iter_subschemas(keywords: Mapping[str, Any], draft: int) -> Iterator[Any]:
     """Yield the schemas in the values of valid keywords."""
     for keyword, value in keywords.items():
         shape = _KEYWORDS[draft][keyword]

@@ -25,7 +25,7 @@ from minikafka.schema_registry.schema_limits import (
     SchemaChange,
     TypePair,
     collect_nested_incompatibilities,
-    count_steps,
+    count_toward_work_limit,
 )
 
 if TYPE_CHECKING:
@@ -63,31 +63,35 @@ class JsonSchema:
         return self.text
 
     def find_read_incompatibilities(
-        self, writer_schema: ParsedSchema, names: tuple[str, str]
+        self, writer_schema: ParsedSchema, reader_and_writer_labels: tuple[str, str]
     ) -> list[str]:
         """Return why this schema cannot read all data of another one; see `ParsedSchema`."""
         assert isinstance(writer_schema, JsonSchema)
-        reader, writer = names
+        reader, writer = reader_and_writer_labels
         return [
             f'{{errorType:"{kind}", description:"the {reader} schema forbids values of the '
             f"{writer} one at path '{path}'\"}}"
-            for kind, path in forbidden_changes(writer_schema._documents, self._documents)
+            for kind, path in find_incompatible_changes(
+                writer_schema._documents, self._documents
+            )
         ]
 
 
 _sorted_json = msgspec.json.Encoder(order="sorted").encode
 
 
-def forbidden_changes(old: JsonDocuments, new: JsonDocuments) -> list[SchemaChange]:
+def find_incompatible_changes(old: JsonDocuments, new: JsonDocuments) -> list[SchemaChange]:
     """Return why `new` cannot read all data of `old`."""
     forward = _CompatibilityCheck(old, new)
-    changes = collect_nested_incompatibilities(_compare, forward.type_pair(old.root, new.root))
+    changes = collect_nested_incompatibilities(
+        _find_incompatibilities_of_pair, forward.resolve_type_pair(old.root, new.root)
+    )
     return [SchemaChange(kind, f"#{path or '/'}") for kind, path in changes]
 
 
-def _compare(pair: TypePair) -> IncompatibilitySearch:
+def _find_incompatibilities_of_pair(pair: TypePair) -> IncompatibilitySearch:
     comparison: _CompatibilityCheck = pair.context
-    return comparison.compare(pair.one, pair.other)
+    return comparison.find_incompatibilities(pair.one, pair.other)
 
 
 class _CompatibilityCheck:
@@ -99,23 +103,23 @@ class _CompatibilityCheck:
         self._patterns: dict[str, JavaPattern] = {}
         self._digests: dict[int, bytes] = {}
 
-    def type_pair(self, old: Any, new: Any) -> TypePair:
+    def resolve_type_pair(self, old: Any, new: Any) -> TypePair:
         """Return the request to compare two schemas."""
         return TypePair(self._old.type_of(old), self._new.type_of(new), self)
 
     def _compare_subschemas(self, path: str, old: Any, new: Any) -> Generator[Any, Any, bool]:
         """Yield the changes between two inner schemas, and return True if there are some."""
-        changes = yield self.type_pair(old, new)
+        changes = yield self.resolve_type_pair(old, new)
         for kind, inner in changes:
             yield SchemaChange(kind, f"/{path}{inner}"[:PATH_LENGTH_MAX])
         return bool(changes)
 
-    def compare(self, old: JsonType, new: JsonType) -> IncompatibilitySearch:
+    def find_incompatibilities(self, old: JsonType, new: JsonType) -> IncompatibilitySearch:
         """Yield the forbidden changes between two types."""
         if old.kind == "never" or new.kind == "any":
             return
         for one, other in _alternative_subschema_pairs(old, new):
-            if not (yield self.type_pair(one, other)):
+            if not (yield self.resolve_type_pair(one, other)):
                 return
         yield from self._compare_schema_types(old, new)
 
@@ -137,7 +141,7 @@ class _CompatibilityCheck:
     def _compare_not_schemas(self, old: JsonType, new: JsonType) -> IncompatibilitySearch:
         """Compare the schemas of two `not` keywords, in the opposite direction."""
         if (
-            yield _CompatibilityCheck(self._new, self._old).type_pair(
+            yield _CompatibilityCheck(self._new, self._old).resolve_type_pair(
                 new.parts[0], old.parts[0]
             )
         ):
@@ -163,12 +167,12 @@ class _CompatibilityCheck:
         if len(before) > len(after) and old.kind != "allOf":
             yield SchemaChange("SUM_TYPE_NARROWED", "")
         if len(before) <= len(after):
-            matching = _BipartiteMatching(before, after, self.type_pair)
+            matching = _BipartiteMatching(before, after, self.resolve_type_pair)
         else:
             matching = _BipartiteMatching(
-                after, before, lambda one, other: self.type_pair(other, one)
+                after, before, lambda one, other: self.resolve_type_pair(other, one)
             )
-        if not (yield from matching.match_all_parts()):
+        if not (yield from matching.match_all_subschemas()):
             yield SchemaChange("COMBINED_TYPE_SUBSCHEMAS_CHANGED", "")
 
     def _distinct_subschemas(
@@ -177,13 +181,13 @@ class _CompatibilityCheck:
         """Return the parts without repetitions, by their content."""
         kept: dict[object, Any] = {}
         for part in combined.parts:
-            count_steps(3)
+            count_toward_work_limit(3)
             if isinstance(part, JsonType):  # it shares its object with the other parts
                 kept[part.kind, part.integer, (part.kind, False, False) in kept] = part
                 continue
             if id(part) not in self._digests:
                 content = _sorted_json(part)
-                count_steps(len(content) // 100)
+                count_toward_work_limit(len(content) // 100)
                 self._digests[id(part)] = sha256(content).digest()
             kept.setdefault(self._digests[id(part)], documents.type_of(part))
         return kept
@@ -193,13 +197,15 @@ class _CompatibilityCheck:
     def _compare_objects(self, old: JsonType, new: JsonType) -> IncompatibilitySearch:
         before, after = (side.keywords.get("properties", {}) for side in (old, new))
         formerly, required = (set(side.keywords.get("required", ())) for side in (old, new))
-        count_steps(10 + (len(before) + len(after) + len(formerly) + len(required)) // 4)
+        count_toward_work_limit(
+            10 + (len(before) + len(after) + len(formerly) + len(required)) // 4
+        )
         for name, schema in after.items():
             is_new = name in before and name in required and name not in formerly
             if is_new and not _has_default(schema):
                 yield SchemaChange("REQUIRED_ATTRIBUTE_ADDED", f"/required/{name}")
         for name in {**before, **after}:
-            count_steps()
+            count_toward_work_limit()
             if name in before and name in after:
                 yield from self._compare_subschemas(
                     f"properties/{name}", before[name], after[name]
@@ -280,7 +286,7 @@ class _CompatibilityCheck:
     def _compare_dependencies(self, old: JsonType, new: JsonType) -> IncompatibilitySearch:
         for keyword in ("dependencies", "dependentRequired", "dependentSchemas"):
             for name, needs in new.keywords.get(keyword, {}).items():
-                count_steps(3)
+                count_toward_work_limit(3)
                 path = f"dependencies/{name}"
                 former = _find_property_dependency(old, name, needs)
                 if not isinstance(needs, list):
@@ -318,7 +324,7 @@ class _CompatibilityCheck:
         elif new_items is not None:
             yield from self._compare_subschemas("items", old_items, new_items)
         for number in range(max(len(before), len(after))):
-            count_steps()
+            count_toward_work_limit()
             path = f"items/{number}"
             if number < len(before) and number < len(after):
                 yield from self._compare_subschemas(path, before[number], after[number])
@@ -335,8 +341,8 @@ class _CompatibilityCheck:
         )
         yield from _find_tightened_limits(old.keywords, new.keywords, "maxItems", "minItems")
         yield from _find_tightened_limits(
-            _keywords_with_min_contains(old),
-            _keywords_with_min_contains(new),
+            _keywords_with_default_min_contains(old),
+            _keywords_with_default_min_contains(new),
             "maxContains",
             "minContains",
         )
@@ -383,7 +389,7 @@ class _BipartiteMatching:
         self._partners: dict[object, object] = {}
         self._free: deque[object] = deque()
 
-    def match_all_parts(self) -> Generator[Any, Any, bool]:
+    def match_all_subschemas(self) -> Generator[Any, Any, bool]:
         """Return True if each part gets a partner."""
         for key, part in self._fewer.items():
             if key in self._more and not (yield self._pair(part, self._more[key])):
@@ -400,7 +406,7 @@ class _BipartiteMatching:
         waiting = [first]
         for key in waiting:
             for partner in chain(self._free, self._owners):
-                count_steps()
+                count_toward_work_limit()
                 if partner in wanted_by:
                     continue
                 if (yield self._pair(self._fewer[key], self._more[partner])):
@@ -466,7 +472,7 @@ def _item_schemas(schema: JsonType) -> tuple[Any, Sequence[Any]]:
     return None if schema.is_modern and isinstance(items, bool) else items, ()
 
 
-def _keywords_with_min_contains(schema: JsonType) -> Mapping[str, Any]:
+def _keywords_with_default_min_contains(schema: JsonType) -> Mapping[str, Any]:
     """Return the keywords with the default of `minContains`."""
     counts = schema.is_modern and "contains" in schema.keywords
     return {"minContains": 1, **schema.keywords} if counts else {}
@@ -479,7 +485,7 @@ def _find_property_dependency(schema: JsonType, name: str, same_form_as: Any) ->
         if dependency is not None and isinstance(dependency, list) == isinstance(
             same_form_as, list
         ):
-            count_steps(
+            count_toward_work_limit(
                 len(dependency) + len(same_form_as) if isinstance(dependency, list) else 0
             )
             return dependency
@@ -494,25 +500,27 @@ def _is_kafka_connect_bytes_type(schema: JsonType) -> bool:
 
 
 def _compare_constants(old: JsonType, new: JsonType) -> Iterator[SchemaChange]:
-    if _encode_values([old.keywords["const"]]) != _encode_values([new.keywords["const"]]):
+    if _to_canonical_json_set([old.keywords["const"]]) != _to_canonical_json_set(
+        [new.keywords["const"]]
+    ):
         yield SchemaChange("ENUM_ARRAY_CHANGED", "/const")
 
 
 def _compare_enums(old: JsonType, new: JsonType) -> Iterator[SchemaChange]:
-    before = _encode_values(old.keywords["enum"])
-    after = _encode_values(new.keywords["enum"])
+    before = _to_canonical_json_set(old.keywords["enum"])
+    after = _to_canonical_json_set(new.keywords["enum"])
     if not before <= after:
         yield SchemaChange(
             f"ENUM_ARRAY_{'NARROWED' if after <= before else 'CHANGED'}", "/enum"
         )
 
 
-def _encode_values(values: list[Any]) -> set[bytes]:
+def _to_canonical_json_set(values: list[Any]) -> set[bytes]:
     """Return JSON values in a form in which true is not 1."""
     encoded = set()
     for value in values:
         encoded.add(text := _sorted_json(value))
-        count_steps(1 + len(text) // 100)
+        count_toward_work_limit(1 + len(text) // 100)
     return encoded
 
 

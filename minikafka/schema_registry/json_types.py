@@ -15,11 +15,11 @@ import msgspec
 from minikafka.schema_registry.json_keywords import (
     MODERN,
     detect_draft_version,
-    inner_schemas,
-    valid_keywords,
+    effective_keywords,
+    iter_subschemas,
 )
 from minikafka.schema_registry.parsed_schema import InvalidSchema
-from minikafka.schema_registry.schema_limits import count_steps, parse_json
+from minikafka.schema_registry.schema_limits import count_toward_work_limit, parse_json
 
 COMBINATIONS = ("allOf", "anyOf", "oneOf")
 
@@ -126,7 +126,7 @@ class JsonDocuments:
             return schema
         passed: dict[int, None] = {}
         while (json_type := self._types.get(id(schema))) is None and id(schema) not in passed:
-            count_steps()
+            count_toward_work_limit()
             passed[id(schema)] = None
             schema = self._targets[id(schema)]
         # References that only lead to each other restrict nothing.
@@ -138,7 +138,7 @@ class JsonDocuments:
         self._by_uri.setdefault(reference_base.base, root)
         waiting = [(root, reference_base, False)]
         while waiting:
-            count_steps(3)
+            count_toward_work_limit(3)
             node, reference_base, has_names = waiting.pop()
             if isinstance(node, list):
                 waiting += [
@@ -179,16 +179,18 @@ class JsonDocuments:
         """Read each schema that the root leads to, so that an invalid one is reported now."""
         waiting = [self.root]
         while waiting:
-            count_steps(8)
+            count_toward_work_limit(8)
             node = waiting.pop()
             if id(node) in self._types or id(node) in self._targets:
                 continue
             if id(node) not in self._scopes:  # a reference into an example or a default
                 self._index_document(node, self._scopes[id(self.root)])
             reference_base = self._scopes[id(node)]
-            keywords = valid_keywords(node, reference_base.draft, strict=self._strict)
-            waiting += inner_schemas(keywords, reference_base.draft)
-            parts: list[Any] = list(_split_into_types(node, keywords, reference_base.draft))
+            keywords = effective_keywords(node, reference_base.draft, strict=self._strict)
+            waiting += iter_subschemas(keywords, reference_base.draft)
+            parts: list[Any] = list(
+                _types_required_by_schema(node, keywords, reference_base.draft)
+            )
             if "$ref" in keywords:
                 target = self._resolve_reference(keywords["$ref"], reference_base)
                 waiting.append(target)
@@ -224,7 +226,7 @@ def _join_uri(base: str, name: str) -> str:
     """Return the URI that a name without a fragment means."""
     if not name:
         return base
-    count_steps(20 + (len(base) + len(name)) // 10)
+    count_toward_work_limit(20 + (len(base) + len(name)) // 10)
     try:
         return urljoin(base, name).removesuffix("#")
     except ValueError as error:
@@ -234,7 +236,7 @@ def _join_uri(base: str, name: str) -> str:
 def _resolve_json_pointer(node: Any, pointer: str) -> Any:
     """Return the value at a JSON pointer, or None."""
     for part in pointer.split("/")[1:]:
-        count_steps()
+        count_toward_work_limit()
         step = unquote(part).replace("~1", "/").replace("~0", "~")
         try:
             node = node[int(step)] if isinstance(node, list) else node[step]
@@ -243,7 +245,9 @@ def _resolve_json_pointer(node: Any, pointer: str) -> Any:
     return node
 
 
-def _split_into_types(node: Any, keywords: Mapping[str, Any], draft: int) -> Iterator[JsonType]:
+def _types_required_by_schema(
+    node: Any, keywords: Mapping[str, Any], draft: int
+) -> Iterator[JsonType]:
     """Yield the types that a value of a schema must all have."""
     for kind in ("enum", "const"):
         if kind in keywords:

@@ -16,18 +16,20 @@ from typing import Any
 
 from minikafka.schema_registry.java_regex import JavaPattern, UnsupportedPattern
 from minikafka.schema_registry.json_keywords import MODERN, detect_draft_version
-from minikafka.schema_registry.schema_limits import count_steps
-from minikafka.schema_registry.whole_schema import WholeSchema, import_optional
+from minikafka.schema_registry.schema_limits import count_toward_work_limit
+from minikafka.schema_registry.whole_schema import SchemaWithReferences, import_optional
 
 _Keyword = Callable[[Any, Any, Any, Any], Iterable[Any] | None]
 """Gets the validator, the keyword's value, the instance and the schema; returns the errors."""
 
 
-def json_validator(schema: WholeSchema, *, is_bounded: bool) -> Any:
+def build_json_validator(
+    schema: SchemaWithReferences, *, refuse_unbounded_patterns: bool
+) -> Any:
     """Return a validator of the library.
 
     Args:
-        is_bounded: refuse the rare schemas for which only Python's patterns can validate a value.
+        refuse_unbounded_patterns: refuse the rare schemas for which only Python's patterns can validate a value.
 
     Raises:
         ValueError: the schema is refused, or the library is missing.
@@ -52,7 +54,7 @@ def json_validator(schema: WholeSchema, *, is_bounded: bool) -> Any:
         for uri, text in schema.references
     ]
     root = json.loads(schema.text, object_hook=strip_schema_keyword)
-    if is_bounded and (
+    if refuse_unbounded_patterns and (
         "$schema" in seen or {"patternProperties", "unevaluatedProperties"} <= seen
     ):
         raise ValueError(
@@ -68,9 +70,11 @@ def json_validator(schema: WholeSchema, *, is_bounded: bool) -> Any:
     base = getattr(validators, f"Draft{name}Validator")
     keywords = {
         **base.VALIDATORS,
-        **_KeywordValidators(base.VALIDATORS, is_bounded=is_bounded).by_name,
+        **_KeywordValidators(base.VALIDATORS, is_bounded=refuse_unbounded_patterns).by_name,
     }
-    counted = {keyword: _with_step_counting(validate) for keyword, validate in keywords.items()}
+    counted = {
+        keyword: _with_work_step_counting(validate) for keyword, validate in keywords.items()
+    }
     return validators.extend(base, counted)(root, registry=registry)
 
 
@@ -96,11 +100,11 @@ def _implies_modern_draft(text: str) -> bool:
     )
 
 
-def _with_step_counting(keyword: _Keyword) -> _Keyword:
+def _with_work_step_counting(keyword: _Keyword) -> _Keyword:
     def count_and_validate(
         validator: Any, keyword_value: Any, value: Any, schema: Any
     ) -> Iterable[Any] | None:
-        count_steps(10)
+        count_toward_work_limit(10)
         return keyword(validator, keyword_value, value, schema)
 
     return count_and_validate
@@ -170,5 +174,5 @@ class _KeywordValidators:
             and isinstance(value, list)
             and {*map(type, value)} not in ({str}, {int})
         ):
-            count_steps(len(value) ** 2 // 2)
+            count_toward_work_limit(len(value) ** 2 // 2)
         return self._usual["uniqueItems"](validator, keyword_value, value, schema)

@@ -38,13 +38,13 @@ class ParsedSchema(Protocol):
         ...
 
     def find_read_incompatibilities(
-        self, writer_schema: ParsedSchema, names: tuple[str, str]
+        self, writer_schema: ParsedSchema, reader_and_writer_labels: tuple[str, str]
     ) -> list[str]:
         """Return why this schema cannot read all data of another one; empty if it can.
 
         Args:
             writer_schema: a schema of the same type.
-            names: how messages call the two schemas: first this one, then the other one.
+            reader_and_writer_labels: how messages call the two schemas: first this one, then the other one.
         """
         ...
 

@@ -24,7 +24,7 @@ from minikafka.schema_registry.protobuf_parser import (
 )
 from minikafka.schema_registry.protobuf_text import option_value_text
 from minikafka.schema_registry.protobuf_types import ProtobufTypes, is_built_in_file
-from minikafka.schema_registry.schema_limits import count_steps
+from minikafka.schema_registry.schema_limits import count_toward_work_limit
 
 _Field = pb.FieldDescriptorProto
 _SCALARS = {
@@ -76,7 +76,7 @@ def parse_serialized_descriptor(text: str) -> ast.File | None:
     The names in the file are not checked.
     """
     try:
-        return _convert_file(
+        return _file_descriptor_to_ast(
             _file_descriptor_class().FromString(b64decode(text, validate=True))
         )
     except InvalidSchema:
@@ -87,11 +87,11 @@ def parse_serialized_descriptor(text: str) -> ast.File | None:
 
 def _decode_string(value: str | bytes) -> str:
     """Return a string of a descriptor; the library returns bytes if it is not UTF-8."""
-    count_steps(2)
+    count_toward_work_limit(2)
     return value if isinstance(value, str) else value.decode()
 
 
-def _convert_file(descriptor: Any) -> ast.File:
+def _file_descriptor_to_ast(descriptor: Any) -> ast.File:
     if descriptor.syntax == "editions":
         raise InvalidSchema("editions are not supported: use proto2 or proto3")
     elements: list[Any] = (
@@ -103,27 +103,29 @@ def _convert_file(descriptor: Any) -> ast.File:
         elements.append(
             ast.Import(_decode_string(name), weak=number in weak, public=number in public)
         )
-    elements += _convert_options(descriptor)
+    elements += _options_to_ast(descriptor)
     is_proto3 = descriptor.syntax == "proto3"
-    elements += [_convert_message(message, is_proto3) for message in descriptor.message_type]
     elements += [
-        *map(_convert_enum, descriptor.enum_type),
-        *map(_convert_service, descriptor.service),
+        _message_descriptor_to_ast(message, is_proto3) for message in descriptor.message_type
     ]
-    elements += _convert_extensions(descriptor.extension, is_proto3)
+    elements += [
+        *map(_enum_descriptor_to_ast, descriptor.enum_type),
+        *map(_service_descriptor_to_ast, descriptor.service),
+    ]
+    elements += _extensions_to_ast(descriptor.extension, is_proto3)
     return ast.File(syntax=_decode_string(descriptor.syntax) or None, file_elements=elements)
 
 
-def _convert_message(descriptor: Any, is_proto3: bool) -> ast.Message:
-    count_steps(15)
-    elements: list[Any] = _convert_options(descriptor)
+def _message_descriptor_to_ast(descriptor: Any, is_proto3: bool) -> ast.Message:
+    count_toward_work_limit(15)
+    elements: list[Any] = _options_to_ast(descriptor)
     groups = [
-        ast.OneOf(_decode_string(oneof.name), [*_convert_options(oneof)])
+        ast.OneOf(_decode_string(oneof.name), [*_options_to_ast(oneof)])
         for oneof in descriptor.oneof_decl
     ]
     used: dict[int, None] = {}
     for field in descriptor.field:
-        declaration = _convert_field(field, is_proto3)
+        declaration = _field_descriptor_to_ast(field, is_proto3)
         if not field.HasField("oneof_index") or field.proto3_optional:
             elements.append(declaration)
         elif 0 <= field.oneof_index < len(groups):
@@ -134,16 +136,18 @@ def _convert_message(descriptor: Any, is_proto3: bool) -> ast.Message:
                 f"the field {declaration.name} belongs to a oneof that does not exist"
             )
     elements += [groups[number] for number in sorted(used)]
-    elements += [_convert_message(nested, is_proto3) for nested in descriptor.nested_type]
     elements += [
-        *map(_convert_enum, descriptor.enum_type),
-        *_convert_extensions(descriptor.extension, is_proto3),
+        _message_descriptor_to_ast(nested, is_proto3) for nested in descriptor.nested_type
     ]
-    elements += _convert_reserved(descriptor, ast.Reserved, 1)
+    elements += [
+        *map(_enum_descriptor_to_ast, descriptor.enum_type),
+        *_extensions_to_ast(descriptor.extension, is_proto3),
+    ]
+    elements += _reserved_to_ast(descriptor, ast.Reserved, 1)
     for extension_range in descriptor.extension_range:
         elements.append(
             ast.ExtensionRange(
-                [_range_text(extension_range, 1)], _convert_options(extension_range)
+                [_range_text(extension_range, 1)], _options_to_ast(extension_range)
             )
         )
     # A record names its message by position, and the entry of a `map<K, V>` has the last one.
@@ -153,7 +157,7 @@ def _convert_message(descriptor: Any, is_proto3: bool) -> ast.Message:
     return ast.Message(_decode_string(descriptor.name), elements)
 
 
-def _convert_reserved(descriptor: Any, reserved_class: Any, end_adjustment: int) -> list[Any]:
+def _reserved_to_ast(descriptor: Any, reserved_class: Any, end_adjustment: int) -> list[Any]:
     ranges = [
         _range_text(number_range, end_adjustment) for number_range in descriptor.reserved_range
     ]
@@ -165,17 +169,17 @@ def _convert_reserved(descriptor: Any, reserved_class: Any, end_adjustment: int)
 
 
 def _range_text(number_range: Any, end_adjustment: int) -> str:
-    count_steps(5)
+    count_toward_work_limit(5)
     last = number_range.end - end_adjustment
     if last == number_range.start:
         return str(last)
     return f"{number_range.start} to {'max' if last >= _FIELD_NUMBER_MAX else last}"
 
 
-def _convert_field(descriptor: Any, is_proto3: bool) -> ast.Field:
-    count_steps(5)
+def _field_descriptor_to_ast(descriptor: Any, is_proto3: bool) -> ast.Field:
+    count_toward_work_limit(5)
     kind = _decode_string(descriptor.type_name) or _NAMES.get(descriptor.type, "")
-    options = _convert_options(descriptor)
+    options = _options_to_ast(descriptor)
     if descriptor.HasField("default_value"):
         text = _decode_string(descriptor.default_value)
         value = text if kind == "string" else unescape(text) if kind == "bytes" else None
@@ -189,59 +193,59 @@ def _convert_field(descriptor: Any, is_proto3: bool) -> ast.Field:
     return ast.Field(_decode_string(descriptor.name), descriptor.number, kind, label, options)
 
 
-def _convert_extensions(fields: Iterable[Any], is_proto3: bool) -> list[ast.Extension]:
+def _extensions_to_ast(fields: Iterable[Any], is_proto3: bool) -> list[ast.Extension]:
     by_type: dict[str, list[Any]] = {}
     for field in fields:
         by_type.setdefault(_decode_string(field.extendee), []).append(
-            _convert_field(field, is_proto3)
+            _field_descriptor_to_ast(field, is_proto3)
         )
     return [ast.Extension(name, members) for name, members in by_type.items()]
 
 
-def _convert_enum(descriptor: Any) -> ast.Enum:
-    elements: list[Any] = _convert_options(descriptor)
+def _enum_descriptor_to_ast(descriptor: Any) -> ast.Enum:
+    elements: list[Any] = _options_to_ast(descriptor)
     elements += [
-        ast.EnumValue(_decode_string(value.name), value.number, _convert_options(value))
+        ast.EnumValue(_decode_string(value.name), value.number, _options_to_ast(value))
         for value in descriptor.value
     ]
-    elements += _convert_reserved(descriptor, ast.EnumReserved, 0)
+    elements += _reserved_to_ast(descriptor, ast.EnumReserved, 0)
     return ast.Enum(_decode_string(descriptor.name), elements)
 
 
-def _convert_service(descriptor: Any) -> ast.Service:
+def _service_descriptor_to_ast(descriptor: Any) -> ast.Service:
     methods = [
         ast.Method(
             _decode_string(method.name),
             ast.MessageType(_decode_string(method.input_type), method.client_streaming),
             ast.MessageType(_decode_string(method.output_type), method.server_streaming),
-            [*_convert_options(method)],
+            [*_options_to_ast(method)],
         )
         for method in descriptor.method
     ]
     return ast.Service(
-        _decode_string(descriptor.name), [*_convert_options(descriptor), *methods]
+        _decode_string(descriptor.name), [*_options_to_ast(descriptor), *methods]
     )
 
 
-def _convert_options(descriptor: Any) -> list[ast.Option]:
+def _options_to_ast(descriptor: Any) -> list[ast.Option]:
     if not descriptor.HasField("options"):
         return []
     return [
         ast.Option(f"({field.full_name})" if field.is_extension else field.name, item)
         for field, value in descriptor.options.ListFields()
         if field.name != "uninterpreted_option"
-        for converted in [_convert_option_value(field, value)]
+        for converted in [_option_value_to_ast(field, value)]
         for item in (converted if isinstance(converted, list) else [converted])
     ]
 
 
-def _convert_option_value(field: Any, value: Any) -> Any:
-    count_steps(5)
+def _option_value_to_ast(field: Any, value: Any) -> Any:
+    count_toward_work_limit(5)
     if hasattr(value, "ListFields"):
         fields = value.ListFields()
         return build_message_literal(
             [
-                (subfield.name, _convert_option_value(subfield, inner))
+                (subfield.name, _option_value_to_ast(subfield, inner))
                 for subfield, inner in fields
             ]
         )
@@ -253,7 +257,7 @@ def _convert_option_value(field: Any, value: Any) -> Any:
             for key in sorted(value)
         ]
     if not isinstance(value, int | float):
-        return [_convert_option_value(field, item) for item in value]
+        return [_option_value_to_ast(field, item) for item in value]
     symbol = field.enum_type.values_by_number.get(value) if field.enum_type else None
     return ast.Identifier(symbol.name if symbol else str(value).lower())
 
@@ -261,7 +265,9 @@ def _convert_option_value(field: Any, value: Any) -> Any:
 # --- to a descriptor -------------------------------------------------------------------------
 
 
-def serialize_file(file: ast.File, types: ProtobufTypes, imported: Collection[str]) -> str:
+def encode_base64_descriptor(
+    file: ast.File, types: ProtobufTypes, imported: Collection[str]
+) -> str:
     """Return the descriptor of a file in Base64.
 
     Args:
@@ -302,7 +308,7 @@ class _DescriptorWriter:
                 self._add_definition(descriptor, descriptor.message_type, element, namespace)
 
     def _add_import(self, descriptor: Any, declaration: ast.Import) -> None:
-        count_steps(10)
+        count_toward_work_limit(10)
         if declaration.name in self._imported or is_built_in_file(declaration.name):
             if declaration.public or declaration.weak:
                 numbers = (
@@ -317,7 +323,7 @@ class _DescriptorWriter:
         self, descriptor: Any, messages: Any, declaration: Any, namespace: str
     ) -> None:
         """Add a message, an enum, extensions or an option to a file or to a message."""
-        count_steps(5)
+        count_toward_work_limit(5)
         if isinstance(declaration, ast.Message):
             self._fill_message(
                 messages.add(name=declaration.name), declaration.elements, namespace
@@ -357,7 +363,7 @@ class _DescriptorWriter:
                 self._add_definition(descriptor, descriptor.nested_type, element, namespace)
         entries = {nested.name for nested in descriptor.nested_type if nested.options.map_entry}
         for field in descriptor.field:
-            count_steps()
+            count_toward_work_limit()
             if not field.HasField("type") and field.type_name.rpartition(".")[2] in entries:
                 field.type = _Field.TYPE_MESSAGE  # `ProtobufTypes` has maps, not their entries
             if field.proto3_optional:  # its oneof comes after all others
@@ -365,7 +371,7 @@ class _DescriptorWriter:
                 descriptor.oneof_decl.add(name=f"_{field.name}")
 
     def _fill_field(self, descriptor: Any, field: Any, messages: Any, namespace: str) -> None:
-        count_steps(5)
+        count_toward_work_limit(5)
         descriptor.name = field.name
         descriptor.number = field.number
         if isinstance(field, ast.MapField):
@@ -403,7 +409,7 @@ class _DescriptorWriter:
             descriptor.type = _SCALARS[name]
             return
         descriptor.type_name = name
-        if (named_type := self._types.find(name, namespace)) is not None:
+        if (named_type := self._types.find_type(name, namespace)) is not None:
             descriptor.type = _Field.TYPE_ENUM if named_type.is_enum else _Field.TYPE_MESSAGE
 
 
@@ -429,7 +435,7 @@ def _add_ranges(
 ) -> None:
     is_reserved = not isinstance(declaration, ast.ExtensionRange)
     for text in declaration.ranges:
-        count_steps(5)
+        count_toward_work_limit(5)
         first, _, last = text.partition(" to ")
         end = max_number if last == "max" else min(max_number, int(last or first))
         ranges = descriptor.reserved_range if is_reserved else descriptor.extension_range
@@ -442,7 +448,7 @@ def _add_ranges(
 def _fill_enum(descriptor: Any, enum: ast.Enum) -> None:
     _set_options(descriptor, enum.elements)
     for element in enum.elements:
-        count_steps(3)
+        count_toward_work_limit(3)
         if isinstance(element, ast.EnumValue):
             _set_options(
                 descriptor.value.add(name=element.name, number=element.number), element.options
@@ -454,7 +460,7 @@ def _fill_enum(descriptor: Any, enum: ast.Enum) -> None:
 def _fill_service(descriptor: Any, service: ast.Service) -> None:
     _set_options(descriptor, service.elements)
     for element in service.elements:
-        count_steps(5)
+        count_toward_work_limit(5)
         if isinstance(element, ast.Method):
             method = descriptor.method.add(
                 name=element.name,
@@ -479,7 +485,7 @@ def _set_options(descriptor: Any, elements: Iterable[Any]) -> None:
         elif first not in descriptor.options.DESCRIPTOR.fields_by_name or "(" in option.name:
             continue
         text = " { ".join((first, *inner)) + f": {option_value_text(option.value)}"
-        count_steps(20 + len(text) // 2)
+        count_toward_work_limit(20 + len(text) // 2)
         text_format.Merge(
             text + " }" * len(inner), descriptor.options, allow_unknown_extension=True
         )

@@ -16,7 +16,7 @@ from proto_schema_parser import ast
 from minikafka.schema_registry.parsed_schema import InvalidSchema
 from minikafka.schema_registry.protobuf_parser import BLOCK_LEVELS_MAX, build_message_literal
 from minikafka.schema_registry.protobuf_types import SCALARS, ProtobufTypes
-from minikafka.schema_registry.schema_limits import count_steps
+from minikafka.schema_registry.schema_limits import count_toward_work_limit
 
 _TRUE = ast.Identifier("true")
 _CUSTOM = re.compile(r"\(([\w.]+)\)((?:\.\w+){0,%d})" % (BLOCK_LEVELS_MAX // 4))  # noqa: UP031
@@ -33,14 +33,14 @@ def canonicalize_maps_and_reserved(file: ast.File) -> ast.File:
 
 
 def _canonicalize_declaration(declaration: Any) -> Any:
-    count_steps()
+    count_toward_work_limit()
     if not isinstance(declaration, ast.Message | ast.Enum):
         return declaration
     elements: list[Any] = []
     reserved: list[Any] = []
     for element in collapse_map_entries(declaration.elements):
         if isinstance(element, ast.Reserved | ast.EnumReserved):
-            count_steps(3 * len(element.ranges + element.names))
+            count_toward_work_limit(3 * len(element.ranges + element.names))
             elements += [type(element)([text], []) for text in element.ranges]
             reserved += [type(element)([], [name]) for name in element.names]
         else:
@@ -56,7 +56,7 @@ def collapse_map_entries(elements: list[Any]) -> list[Any]:
     rewritten: list[Any] = []
     used = set()
     for element in elements:
-        count_steps()
+        count_toward_work_limit()
         if (
             isinstance(element, ast.Field)
             and (name := element.type.rpartition(".")[2]) in entries
@@ -96,7 +96,7 @@ def normalize_file(file: ast.File, types: ProtobufTypes) -> ast.File:
     return ast.File(file.syntax, file.edition, elements)
 
 
-def check_types(file: ast.File, types: ProtobufTypes) -> None:
+def check_types_are_defined(file: ast.File, types: ProtobufTypes) -> None:
     """Raise InvalidSchema if a file from `canonicalize_maps_and_reserved` uses a type that no file defines."""
     for element in file.file_elements:
         _Normalizer(types, strict=True).normalize_elements([element], types.package)
@@ -113,7 +113,7 @@ class _Normalizer:
         imports: dict[str, ast.Import] = {}
         extended: dict[str, list[Any]] = {}
         for element in elements:
-            count_steps(3)
+            count_toward_work_limit(3)
             if isinstance(element, ast.Import):
                 imports.setdefault(element.name, element)
             elif isinstance(element, ast.Extension):
@@ -172,9 +172,9 @@ class _Normalizer:
         )
 
     def _qualify_type_name(self, name: str, namespace: str) -> str:
-        named_type = self._types.find(name, namespace)
+        named_type = self._types.find_type(name, namespace)
         if named_type is not None:
-            count_steps(len(named_type.full_name) // 10)
+            count_toward_work_limit(len(named_type.full_name) // 10)
             return f".{named_type.full_name}"
         if self._strict and name not in SCALARS:
             raise InvalidSchema(f"Could not resolve type: {name}")
@@ -183,7 +183,7 @@ class _Normalizer:
     def _normalize_ranges(self, declaration: Any, namespace: str) -> list[Any]:
         ranges = []
         for text in declaration.ranges:
-            count_steps(5)
+            count_toward_work_limit(5)
             first, _, last = text.partition(" to ")
             ranges.append(first if first == last else text)
         if not isinstance(declaration, ast.ExtensionRange):
@@ -200,7 +200,7 @@ class _Normalizer:
         by_name: dict[str, list[Any]] = {}
         merged: set[str] = set()
         for option in options:
-            count_steps(5)
+            count_toward_work_limit(5)
             name = option.name
             value = option.value
             custom = _CUSTOM.fullmatch(name)
@@ -221,7 +221,7 @@ class _Normalizer:
         ]
 
     def _normalize_value(self, value: Any, namespace: str) -> Any:
-        count_steps(2)
+        count_toward_work_limit(2)
         if isinstance(value, ast.Identifier):
             return ast.Identifier(_normalize_number(value.name))
         if isinstance(value, list):
@@ -230,7 +230,7 @@ class _Normalizer:
         if not isinstance(value, ast.MessageLiteral):
             return value
         entries = []
-        for name, inner in _literal_entries(value):
+        for name, inner in _message_literal_entries(value):
             known = (
                 self._types.find_extension(name[1:-1], namespace) if name[0] == "[" else None
             )
@@ -241,7 +241,7 @@ class _Normalizer:
 
 def _sort_key(declaration: Any) -> tuple[int, str] | None:
     """Return the position of a declaration among those of its kind; None for an empty `oneof`."""
-    count_steps()
+    count_toward_work_limit()
     if isinstance(declaration, ast.OneOf):
         return next(
             (
@@ -262,7 +262,7 @@ def _sort_key(declaration: Any) -> tuple[int, str] | None:
     return 0, ""
 
 
-def _literal_entries(value: Any) -> list[tuple[str, Any]]:
+def _message_literal_entries(value: Any) -> list[tuple[str, Any]]:
     return [(field.name, field.value) for field in value.elements]
 
 
@@ -270,7 +270,9 @@ def _merge_option_values(values: list[Any]) -> list[Any]:
     if not all(isinstance(value, ast.MessageLiteral) for value in values):
         return values[-1:]
     return [
-        build_message_literal([entry for value in values for entry in _literal_entries(value)])
+        build_message_literal(
+            [entry for value in values for entry in _message_literal_entries(value)]
+        )
     ]
 
 

@@ -14,7 +14,7 @@ from typing import Any, NoReturn
 from proto_schema_parser import ast
 
 from minikafka.schema_registry.parsed_schema import InvalidSchema
-from minikafka.schema_registry.schema_limits import check_depth, count_steps
+from minikafka.schema_registry.schema_limits import check_depth, count_toward_work_limit
 
 BLOCK_LEVELS_MAX = 64
 """The limit of nested braces. protoc has a limit of 32 nested messages."""
@@ -54,7 +54,7 @@ def unescape(text: str) -> str:
 
 
 def _decode_escape(match: re.Match[bytes]) -> bytes:
-    count_steps(2)
+    count_toward_work_limit(2)
     octal, hexadecimal, short, long, other = match.groups()
     if other is not None:
         return bytes([_CONTROLS.get(other[0], other[0])])
@@ -67,7 +67,7 @@ def build_message_literal(entries: list[tuple[str, Any]]) -> ast.MessageLiteral:
     """Return the value of a message. The values of a repeated name become one list."""
     by_name: dict[str, list[Any]] = {}
     for name, value in entries:
-        count_steps()
+        count_toward_work_limit()
         by_name.setdefault(name, []).append(value)
     fields: list[Any] = []
     for name, values in by_name.items():
@@ -93,7 +93,7 @@ class _Parser:
         """Return the current token, and read the next one; "" is the end."""
         taken = self._token
         while True:
-            count_steps()
+            count_toward_work_limit()
             match = _TOKEN.match(self._text, self._end)
             assert match is not None
             self._token = match[0]
@@ -106,9 +106,9 @@ class _Parser:
 
     def _expect(self, token: str) -> None:
         if not self._skip_if_next(token):
-            self._fail(repr(token))
+            self._raise_syntax_error(repr(token))
 
-    def _fail(self, expected: str) -> NoReturn:
+    def _raise_syntax_error(self, expected: str) -> NoReturn:
         line = self._text.count("\n", 0, self._begin) + 1
         column = self._begin - self._text.rfind("\n", 0, self._begin)
         actual = f"{self._token!r:.100}" if self._token else "the end"
@@ -116,17 +116,17 @@ class _Parser:
 
     def _parse_name(self, pattern: re.Pattern[str] = _NAME) -> str:
         if not pattern.fullmatch(self._token):
-            self._fail("a name")
+            self._raise_syntax_error("a name")
         return self._take_token()
 
     def _parse_integer(self) -> int:
-        match = _INTEGER.fullmatch(self._token) or self._fail("an integer")
+        match = _INTEGER.fullmatch(self._token) or self._raise_syntax_error("an integer")
         value = (
             int(match[2], 16) if match[2] else int(match[3], 8) if match[3] else int(match[4])
         )
         value = -value if match[1] else value
         if not -(2**31) <= value < 2**31:
-            self._fail("an integer of 32 bits")
+            self._raise_syntax_error("an integer of 32 bits")
         self._take_token()
         return value
 
@@ -136,7 +136,7 @@ class _Parser:
     def _parse_string(self) -> str:
         """Read a string; adjacent strings are one."""
         if not self._is_at_string():
-            self._fail("a string")
+            self._raise_syntax_error("a string")
         parts = []
         while self._is_at_string():
             parts.append(unescape(self._take_token()[1:-1]).encode(errors="surrogateescape"))
@@ -200,7 +200,7 @@ class _Parser:
             return self._parse_option_line()
         if self._skip_if_next("service"):
             return ast.Service(self._parse_name(), self._parse_block(self._parse_method))
-        return self._parse_definition() or self._fail(
+        return self._parse_definition() or self._raise_syntax_error(
             "a message, an enum or another declaration"
         )
 
@@ -239,7 +239,7 @@ class _Parser:
         )
 
     def _parse_unlabeled_field(self, label: ast.FieldCardinality | None) -> Any:
-        count_steps(3)
+        count_toward_work_limit(3)
         kind = self._parse_name(_FULL_NAME)
         if kind == "map" and label is None and self._skip_if_next("<"):
             key = self._parse_name(_FULL_NAME)
@@ -293,7 +293,7 @@ class _Parser:
         self._expect("returns")
         method = ast.Method(name, input_type, self._parse_message_type())
         if not self._skip_if_next(";"):
-            method.elements = self._parse_block(lambda: self._fail("an option"))
+            method.elements = self._parse_block(lambda: self._raise_syntax_error("an option"))
         return method
 
     def _parse_message_type(self) -> ast.MessageType:
@@ -324,14 +324,14 @@ class _Parser:
             elif self._token.startswith("."):
                 parts.append(self._parse_option_name_part())
             else:
-                self._fail("'='")
+                self._raise_syntax_error("'='")
         return ast.Option("".join(parts).replace("..", "."), self._parse_value())
 
     def _parse_option_name_part(self) -> str:
         """Read names with dots, or one name in parentheses."""
         if not self._skip_if_next("("):
             if not _FULL_NAME.fullmatch(self._token.removesuffix(".")):
-                self._fail("the name of an option")
+                self._raise_syntax_error("the name of an option")
             return self._take_token()
         name = self._parse_name(_FULL_NAME)
         self._expect(")")
@@ -353,7 +353,7 @@ class _Parser:
                 ]
             )
         if not _SCALAR.fullmatch(self._token):
-            self._fail("a value")
+            self._raise_syntax_error("a value")
         return ast.Identifier(self._take_token())
 
     def _parse_literal_entry(self) -> tuple[str, Any]:

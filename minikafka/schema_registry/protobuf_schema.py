@@ -16,16 +16,16 @@ from proto_schema_parser import ast
 
 from minikafka.schema_registry.parsed_schema import InvalidSchema
 from minikafka.schema_registry.protobuf_descriptors import (
+    encode_base64_descriptor,
     parse_serialized_descriptor,
-    serialize_file,
 )
 from minikafka.schema_registry.protobuf_normal import (
     canonicalize_maps_and_reserved,
-    check_types,
+    check_types_are_defined,
     normalize_file,
 )
 from minikafka.schema_registry.protobuf_parser import parse_proto
-from minikafka.schema_registry.protobuf_text import protobuf_text
+from minikafka.schema_registry.protobuf_text import format_proto_file
 from minikafka.schema_registry.protobuf_types import (
     SCALARS,
     NamedType,
@@ -38,7 +38,7 @@ from minikafka.schema_registry.schema_limits import (
     SchemaChange,
     TypePair,
     collect_nested_incompatibilities,
-    count_steps,
+    count_toward_work_limit,
 )
 
 if TYPE_CHECKING:
@@ -61,8 +61,8 @@ def parse_protobuf_schema(
     types = ProtobufTypes(plain, imported)
     if is_new:
         _check_file(file)
-        check_types(plain, types)
-    return ProtobufSchema(protobuf_text(file), types, tuple(imported))
+        check_types_are_defined(plain, types)
+    return ProtobufSchema(format_proto_file(file), types, tuple(imported))
 
 
 def _parse_text_or_descriptor(text: str) -> ast.File:
@@ -70,7 +70,7 @@ def _parse_text_or_descriptor(text: str) -> ast.File:
     described = None if text.startswith("//") else parse_serialized_descriptor(text)
     # A descriptor can have any names, so its text has to pass the parser.
     if described is not None:
-        text = protobuf_text(described)
+        text = format_proto_file(described)
     return parse_proto(text)
 
 
@@ -92,30 +92,30 @@ class ProtobufSchema:
     def normalized_text(self) -> str:
         """The text with full names, and with sorted imports, options and fields."""
         file = canonicalize_maps_and_reserved(parse_proto(self.text))
-        return protobuf_text(normalize_file(file, self._types))
+        return format_proto_file(normalize_file(file, self._types))
 
     @cached_property
     def comparable_text(self) -> str:
         """The text without the differences that a conversion to a descriptor causes."""
-        return protobuf_text(canonicalize_maps_and_reserved(parse_proto(self.text)))
+        return format_proto_file(canonicalize_maps_and_reserved(parse_proto(self.text)))
 
     def text_in_format(self, notation: str) -> str:
         """Return the text in the notation "serialized" or "ignore_extensions", or unchanged."""
         if notation == "serialized":
-            return serialize_file(parse_proto(self.text), self._types, self._imported)
+            return encode_base64_descriptor(parse_proto(self.text), self._types, self._imported)
         if notation == "ignore_extensions":
             file = parse_proto(self.text)
-            return protobuf_text(
+            return format_proto_file(
                 replace(file, file_elements=_strip_extensions(file.file_elements))
             )
         return self.text
 
     def find_read_incompatibilities(
-        self, writer_schema: ParsedSchema, names: tuple[str, str]
+        self, writer_schema: ParsedSchema, reader_and_writer_labels: tuple[str, str]
     ) -> list[str]:
         """Return why this schema cannot read all data of another one; see `ParsedSchema`."""
         assert isinstance(writer_schema, ProtobufSchema)
-        reader, writer = names
+        reader, writer = reader_and_writer_labels
         return [
             f'{{errorType:"{kind}", description:"the {reader} schema reads data of the {writer} '
             f"one wrongly at path '{path}'\"}}"
@@ -127,7 +127,7 @@ def _strip_extensions(elements: list[Any]) -> list[Any]:
     """Return declarations without extensions, and without custom options but Confluent's."""
     kept = []
     for element in elements:
-        count_steps(3)
+        count_toward_work_limit(3)
         is_custom = isinstance(element, ast.Option) and element.name.startswith("(")
         if is_custom and not element.name.startswith("(confluent."):
             continue
@@ -158,7 +158,7 @@ def _check_file(file: ast.File) -> None:
 def _check_block(elements: list[Any], block_name: str, *, is_proto3: bool) -> None:
     members = list(elements)
     for element in elements:
-        count_steps(2)
+        count_toward_work_limit(2)
         if isinstance(element, ast.OneOf):
             members += element.elements
         elif isinstance(element, ast.Field | ast.Group):
@@ -185,7 +185,7 @@ def _check_block(elements: list[Any], block_name: str, *, is_proto3: bool) -> No
             f"the field numbers of {block_name} must be 1 to {_FIELD_NUMBER_MAX}"
         )
     for element in members:
-        count_steps()
+        count_toward_work_limit()
         if isinstance(element, ast.Extension):
             _check_block(element.elements, f"extend {element.typeName}", is_proto3=is_proto3)
         elif isinstance(element, ast.Message | ast.Group | ast.Enum | ast.Service):
@@ -205,7 +205,7 @@ def _check_label(field: ast.Field | ast.Group, *, is_proto3: bool) -> None:
 def _check_unique(values: Iterable[Hashable], value_label: str, block_name: str) -> None:
     seen: set[Hashable] = set()
     for value in values:
-        count_steps()
+        count_toward_work_limit()
         if value in seen:
             raise InvalidSchema(f"{block_name} has the {value_label} {value} twice")
         seen.add(value)
@@ -218,7 +218,7 @@ _TEXT = SCALARS["string"]
 def find_incompatible_changes(old: ProtobufTypes, new: ProtobufTypes) -> list[SchemaChange]:
     """Return why `new` cannot read all data of `old`."""
     return collect_nested_incompatibilities(
-        _CompatibilityCheck(old, new).compare, TypePair(old, new)
+        _CompatibilityCheck(old, new).find_incompatibilities, TypePair(old, new)
     )
 
 
@@ -227,7 +227,7 @@ class _CompatibilityCheck:
         self._old = old
         self._new = new
 
-    def compare(self, pair: TypePair) -> IncompatibilitySearch:
+    def find_incompatibilities(self, pair: TypePair) -> IncompatibilitySearch:
         """Yield the changes of two files, or of two messages with their path as the context."""
         if pair.context is None:
             return self._compare_files()
@@ -237,7 +237,7 @@ class _CompatibilityCheck:
         if self._old.package != self._new.package:
             yield SchemaChange("PACKAGE_CHANGED", "#/")
         for name, before in self._old.own.items():
-            count_steps(10)
+            count_toward_work_limit(10)
             after = self._new.own.get(name)
             path = f"#/{name.replace('.', '/')}"
             if before.is_enum:
@@ -256,7 +256,7 @@ class _CompatibilityCheck:
             before.fields[number] for number in after.fields if number in before.fields
         )
         for number in sorted({**before.fields, **after.fields}):
-            count_steps(4)
+            count_toward_work_limit(4)
             old_field = before.fields.get(number)
             field = after.fields.get(number)
             parent_path = (
@@ -289,8 +289,8 @@ class _CompatibilityCheck:
             yield SchemaChange("FIELD_KIND_CHANGED", path)
             return
         for old_name, new_name in pairs:
-            old_type = self._old.find(old_name, before.full_name)
-            new_type = self._new.find(new_name, after.full_name)
+            old_type = self._old.find_type(old_name, before.full_name)
+            new_type = self._new.find_type(new_name, after.full_name)
             old_code = _wire_encoding(old_name, old_type)
             new_code = _wire_encoding(new_name, new_type)
             if (old_code is None) != (new_code is None):

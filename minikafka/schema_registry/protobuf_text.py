@@ -12,7 +12,7 @@ from typing import Any, TypeVar
 
 from proto_schema_parser import ast
 
-from minikafka.schema_registry.schema_limits import count_steps
+from minikafka.schema_registry.schema_limits import count_toward_work_limit
 
 T = TypeVar("T")
 _ESCAPES = dict(zip("\a\b\f\n\r\t\v\\'\"", "abfnrtv\\'\"", strict=True))
@@ -20,7 +20,7 @@ _ESCAPES = dict(zip("\a\b\f\n\r\t\v\\'\"", "abfnrtv\\'\"", strict=True))
 _SPECIAL = re.compile("[\x00-\x1f\\\\'\"\udc80-\udcff]")
 
 
-def protobuf_text(file: ast.File) -> str:
+def format_proto_file(file: ast.File) -> str:
     """Return the canonical text of a file."""
     elements = file.file_elements
     head = [f"syntax = {_quote(file.syntax)};"] if file.syntax else []
@@ -80,7 +80,7 @@ def _format_block(head: str, *sections: Sequence[str]) -> list[str]:
 
 
 def _indent(lines: Sequence[str]) -> list[str]:
-    count_steps(2 + len(lines) // 8)
+    count_toward_work_limit(2 + len(lines) // 8)
     return [f"  {line}" for line in lines]
 
 
@@ -197,7 +197,7 @@ def _format_option(option: ast.Option) -> list[str]:
 
 def _format_statement(head: str, options: Sequence[ast.Option]) -> list[str]:
     """Return the lines of a field, an enum value or a range, with its options in brackets."""
-    count_steps(2)
+    count_toward_work_limit(2)
     listed = [_format_option(option) for option in options]
     if len(listed) < 2:
         return _add_prefix_and_suffix(f"{head} [", listed[0], "];") if listed else [f"{head};"]
@@ -205,7 +205,7 @@ def _format_statement(head: str, options: Sequence[ast.Option]) -> list[str]:
 
 
 def _add_prefix_and_suffix(before: str, lines: list[str], after: str) -> list[str]:
-    count_steps()
+    count_toward_work_limit()
     lines[0] = before + lines[0]
     lines[-1] += after
     return lines
@@ -224,7 +224,7 @@ def option_value_text(value: Any) -> str:
 
 
 def _format_value(value: Any) -> list[str]:
-    count_steps(2)
+    count_toward_work_limit(2)
     if isinstance(value, ast.Identifier):
         return [value.name]
     if isinstance(value, ast.MessageLiteral):
@@ -244,5 +244,5 @@ def _quote(text: str) -> str:
 
 
 def _escape(match: re.Match[str]) -> str:
-    count_steps()
+    count_toward_work_limit()
     return "\\" + (_ESCAPES.get(match[0]) or f"{ord(match[0]) & 0xFF:03o}")

@@ -10,7 +10,7 @@ from typing import Any
 from msgspec import Struct
 from proto_schema_parser import ast
 
-from minikafka.schema_registry.schema_limits import count_steps
+from minikafka.schema_registry.schema_limits import count_toward_work_limit
 
 SCALARS: Mapping[str, int] = {
     **dict.fromkeys(("int32", "int64", "uint32", "uint64", "bool"), 0),
@@ -105,7 +105,7 @@ class ProtobufTypes:
             self._extensions.update(_extension_fields(source.file_elements, package_of(source)))
         self.own = {named_type.local_name: named_type for named_type in types}
 
-    def find(self, name: str, namespace: str) -> NamedType | None:
+    def find_type(self, name: str, namespace: str) -> NamedType | None:
         """Return the type that a name means inside a message; None for a scalar or unknown type."""
         if name in SCALARS:
             return None
@@ -124,7 +124,7 @@ def _resolve_name(name: str, namespace: str, known_names: Mapping[str, object]) 
         namespace = ""
     while True:
         full_name = f"{namespace}.{name}" if namespace else name
-        count_steps(1 + len(full_name) // 100)
+        count_toward_work_limit(1 + len(full_name) // 100)
         if full_name in known_names or not namespace:
             return full_name if full_name in known_names else ""
         namespace = namespace.rpartition(".")[0]
@@ -169,12 +169,12 @@ def _extension_fields(elements: list[Any], namespace: str) -> Iterator[tuple[str
     """Yield the full name of each field in an `extend`, and whether it is repeated."""
     prefix = f"{namespace}." if namespace else ""
     for element in elements:
-        count_steps()
+        count_toward_work_limit()
         if isinstance(element, ast.Message):
             yield from _extension_fields(element.elements, prefix + element.name)
         elif isinstance(element, ast.Extension):
             for field in _declared_fields(element.elements, ""):
-                count_steps(len(prefix) // 10)
+                count_toward_work_limit(len(prefix) // 10)
                 yield prefix + field.name, field.label == "repeated"
 
 
@@ -193,7 +193,7 @@ def _walk_types(element: Any, package: str, outer: str, file: str) -> Iterator[N
         return
     name = f"{outer}.{element.name}" if outer else element.name
     full_name = f"{package}.{name}" if package else name
-    count_steps(3 + len(full_name) // 10)
+    count_toward_work_limit(3 + len(full_name) // 10)
     if isinstance(element, ast.Enum):
         yield NamedType(full_name, name, file, is_enum=True)
         return
@@ -205,7 +205,7 @@ def _walk_types(element: Any, package: str, outer: str, file: str) -> Iterator[N
 
 def _declared_fields(elements: list[Any], one_of: str) -> Iterator[ProtobufField]:
     for element in elements:
-        count_steps(2)
+        count_toward_work_limit(2)
         if isinstance(element, ast.OneOf):
             yield from _declared_fields(element.elements, element.name)
         elif isinstance(element, ast.MapField):

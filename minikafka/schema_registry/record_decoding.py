@@ -18,8 +18,12 @@ from uuid import UUID
 import msgspec
 
 from minikafka.schema_registry.parsed_schema import InvalidSchema
-from minikafka.schema_registry.schema_limits import count_steps
-from minikafka.schema_registry.whole_schema import WholeSchema, decimal_scale, import_optional
+from minikafka.schema_registry.schema_limits import count_toward_work_limit
+from minikafka.schema_registry.whole_schema import (
+    SchemaWithReferences,
+    decimal_scale,
+    import_optional,
+)
 
 if TYPE_CHECKING:
     from minikafka.schema_registry.avro_types import AvroType
@@ -27,7 +31,7 @@ if TYPE_CHECKING:
 Decoder: TypeAlias = Callable[[bytes], str]
 """Returns the JSON text for the data of a `PayloadWithSchemaId`, or raises ValueError.
 
-Call it inside of `enforce_step_limit`, because a few bytes can stand for billions of nulls.
+Call it inside of `enforce_work_limit`, because a few bytes can stand for billions of nulls.
 """
 
 _JSON = msgspec.json.Encoder(decimal_format="number")
@@ -57,7 +61,7 @@ def split_schema_id(
     return None
 
 
-def decoder_of(schema: WholeSchema) -> Decoder:
+def build_payload_decoder(schema: SchemaWithReferences) -> Decoder:
     """Return the decoder of a schema.
 
     Raises:
@@ -71,7 +75,7 @@ def decoder_of(schema: WholeSchema) -> Decoder:
     def decode(raw: bytes) -> str:
         data = _ByteReader(raw)
         try:
-            count_steps(5 + len(raw) // 100)
+            count_toward_work_limit(5 + len(raw) // 100)
             value = read(data)
             if data.read(1):
                 raise ValueError("it has bytes after its end")
@@ -83,7 +87,7 @@ def decoder_of(schema: WholeSchema) -> Decoder:
     return decode
 
 
-def _build_value_reader(schema: WholeSchema) -> Callable[[_ByteReader], Any]:
+def _build_value_reader(schema: SchemaWithReferences) -> Callable[[_ByteReader], Any]:
     if schema.schema_type == "JSON":
         return lambda data: json.loads(data.read(), parse_float=_number_as_raw_json)
     if schema.schema_type == "PROTOBUF":
@@ -117,7 +121,7 @@ class _ByteReader(BytesIO):
                 return (value >> 1) ^ -(value & 1)
         raise ValueError("it has a number of more than 64 bits")
 
-    def read_indexed_choice(self, choices: Sequence[Any]) -> Any:
+    def read_index_and_select(self, choices: Sequence[Any]) -> Any:
         """Read an index, and return its choice."""
         if not 0 <= (index := self.read_varint()) < len(choices):
             raise ValueError(
@@ -128,11 +132,11 @@ class _ByteReader(BytesIO):
 
 def _read_avro_value(avro_type: AvroType, data: _ByteReader) -> Any:
     """Read a value. fastavro could neither count its work nor limit its recursion."""
-    count_steps(2)
+    count_toward_work_limit(2)
     if avro_type.kind in ("record", "error"):
         return {field.name: _read_avro_value(field.type, data) for field in avro_type.fields}
     if avro_type.kind == "union":
-        return _read_avro_value(data.read_indexed_choice(avro_type.parts), data)
+        return _read_avro_value(data.read_index_and_select(avro_type.parts), data)
     if avro_type.kind not in ("array", "map"):
         return _AVRO_SCALARS[avro_type.kind](avro_type, data)
     entries = []
@@ -181,28 +185,28 @@ _AVRO_SCALARS: dict[str, Callable[[AvroType, _ByteReader], Any]] = {
     "fixed": lambda avro_type, data: _decode_bytes_or_decimal(
         avro_type, data.read_exactly(avro_type.size)
     ),
-    "enum": lambda avro_type, data: data.read_indexed_choice(avro_type.symbols),
+    "enum": lambda avro_type, data: data.read_index_and_select(avro_type.symbols),
 }
 
 
-def _protobuf_reader(schema: WholeSchema) -> Callable[[_ByteReader], Any]:
+def _protobuf_reader(schema: SchemaWithReferences) -> Callable[[_ByteReader], Any]:
     root, pool = schema.protobuf_file()
     class_of = import_optional("google.protobuf.message_factory").GetMessageClass
     json_format = import_optional("google.protobuf.json_format")
     errors = (import_optional("google.protobuf.message").Error, json_format.Error, TypeError)
 
     def decode(data: _ByteReader) -> Any:
-        count_steps(30)
+        count_toward_work_limit(30)
         # The data begins with the path of its message in the file; 0 is the first message.
         length = data.read_varint()
         descriptor = (
-            data.read_indexed_choice(root.message_type)
+            data.read_index_and_select(root.message_type)
             if length
-            else _ByteReader(b"\0").read_indexed_choice(root.message_type)
+            else _ByteReader(b"\0").read_index_and_select(root.message_type)
         )
         name = f"{root.package}.{descriptor.name}".lstrip(".")
         for _ in range(length - 1):
-            descriptor = data.read_indexed_choice(descriptor.nested_type)
+            descriptor = data.read_index_and_select(descriptor.nested_type)
             name += f".{descriptor.name}"
         try:
             value = class_of(pool.FindMessageTypeByName(name)).FromString(data.read())

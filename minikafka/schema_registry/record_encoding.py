@@ -20,13 +20,17 @@ from typing import Any, TypeAlias
 import msgspec
 
 from minikafka.schema_registry.avro_types import AvroType
-from minikafka.schema_registry.json_validation import json_validator
+from minikafka.schema_registry.json_validation import build_json_validator
 from minikafka.schema_registry.parsed_schema import InvalidSchema
-from minikafka.schema_registry.schema_limits import count_steps, enforce_step_limit
-from minikafka.schema_registry.whole_schema import WholeSchema, decimal_scale, import_optional
+from minikafka.schema_registry.schema_limits import count_toward_work_limit, enforce_work_limit
+from minikafka.schema_registry.whole_schema import (
+    SchemaWithReferences,
+    decimal_scale,
+    import_optional,
+)
 
 Encoder: TypeAlias = Callable[[str | bytes], bytes]
-"""Returns the id of the schema and the data for a JSON text; raises `NoJson` or `Misfit`."""
+"""Returns the id of the schema and the data for a JSON text; raises `NoJson` or `SchemaMismatch`."""
 
 _BITS = {"int": 32, "long": 64}
 _NOT_FINITE = ("NaN", "Infinity", "-Infinity")
@@ -37,7 +41,7 @@ class NoJson(ValueError):
     """A text is not JSON."""
 
 
-class Misfit(ValueError):
+class SchemaMismatch(ValueError):
     """A value does not fit its schema."""
 
 
@@ -46,25 +50,33 @@ def add_schema_id(schema_id: int, data: bytes) -> bytes:
     return b"\0" + schema_id.to_bytes(4, "big") + data
 
 
-def encoder_of(
-    schema: WholeSchema, message: str | None = None, *, is_bounded: bool = False
+def build_payload_encoder(
+    schema: SchemaWithReferences,
+    protobuf_message: str | None = None,
+    *,
+    refuse_unbounded_patterns: bool = False,
 ) -> Encoder:
     """Return the encoder of a schema.
 
     Args:
-        message: the name of a Protobuf message; the default is the first one of the file.
-        is_bounded: brokers run in this process; see `json_validator`.
+        protobuf_message: the name of a Protobuf message; the default is the first one of the file.
+        refuse_unbounded_patterns: brokers run in this process; see `build_json_validator`.
 
     Raises:
         ValueError: the schema is invalid or has no such message, or a package is missing.
     """
-    if message is not None and schema.schema_type != "PROTOBUF":
-        raise ValueError(f"only Protobuf has messages: leave out {message}")
+    if protobuf_message is not None and schema.schema_type != "PROTOBUF":
+        raise ValueError(f"only Protobuf has messages: leave out {protobuf_message}")
     try:
         if schema.schema_type == "PROTOBUF":
-            write = _protobuf_writer(schema, message)
+            write = _protobuf_writer(schema, protobuf_message)
         elif schema.schema_type == "JSON":
-            write = partial(_encode_json, json_validator(schema, is_bounded=is_bounded))
+            write = partial(
+                _encode_json,
+                build_json_validator(
+                    schema, refuse_unbounded_patterns=refuse_unbounded_patterns
+                ),
+            )
         else:
             write = _avro_writer(schema)
     except InvalidSchema as error:
@@ -77,15 +89,15 @@ def encoder_of(
         except (ValueError, ArithmeticError, RecursionError) as error:
             raise NoJson(str(error)) from None
         try:
-            with enforce_step_limit():  # nested unions have exponentially many choices
+            with enforce_work_limit():  # nested unions have exponentially many choices
                 return add_schema_id(
                     schema.id, write(text if schema.schema_type == "JSON" else value)
                 )
         except InvalidSchema:
-            raise Misfit("it is nested too deeply, or has too many values") from None
+            raise SchemaMismatch("it is nested too deeply, or has too many values") from None
         except Exception as error:  # each library has errors of its own
             why = str(getattr(error, "message", error)).strip().partition("\n")[0]
-            raise Misfit(f"{why:.300}") from error
+            raise SchemaMismatch(f"{why:.300}") from error
 
     return encode
 
@@ -107,7 +119,7 @@ def _prefix_with_length(data: bytes) -> bytes:
 # --- Avro --------------------------------------------------------------------------------------
 
 
-def _avro_writer(schema: WholeSchema) -> Callable[[Any], bytes]:
+def _avro_writer(schema: SchemaWithReferences) -> Callable[[Any], bytes]:
     root = schema.avro_type()
     if root.kind == "bytes":  # Confluent's serializers write such a value without its length
         return lambda value: _encode_avro_bytes(root, value, "$")
@@ -116,15 +128,15 @@ def _avro_writer(schema: WholeSchema) -> Callable[[Any], bytes]:
 
 def _type_mismatch_error(
     avro_type: AvroType, value: Any, path: str, expected_type: str = ""
-) -> Misfit:
+) -> SchemaMismatch:
     shown = json.dumps(value, ensure_ascii=False, default=float)
-    return Misfit(
+    return SchemaMismatch(
         f"{path} must be {expected_type or f'of type {avro_type.kind}'}, not {shown:.60}"
     )
 
 
 def _encode_avro(avro_type: AvroType, value: Any, path: str) -> bytes:
-    count_steps(3)
+    count_toward_work_limit(3)
     match avro_type.kind, value:
         case "union", _:
             return _encode_avro_union(avro_type, value, path)
@@ -153,11 +165,13 @@ def _encode_avro_record(avro_type: AvroType, value: dict[str, Any], path: str) -
     names = dict.fromkeys(field.name for field in avro_type.fields)
     for name in value:
         if name not in names:
-            raise Misfit(f"{path} has no field {name}; its fields are: {', '.join(names)}")
+            raise SchemaMismatch(
+                f"{path} has no field {name}; its fields are: {', '.join(names)}"
+            )
     parts = []
     for field in avro_type.fields:
         if (given := value.get(field.name, field.default)) is msgspec.UNSET:
-            raise Misfit(f"{path}.{field.name} is missing, and has no default")
+            raise SchemaMismatch(f"{path}.{field.name} is missing, and has no default")
         parts.append(_encode_avro(field.type, given, f"{path}.{field.name}"))
     return b"".join(parts)
 
@@ -179,7 +193,7 @@ def _encode_avro_union(avro_type: AvroType, value: Any, path: str) -> bytes:
     for index, branch, given in tries:
         try:
             return _encode_varint(index) + _encode_avro(branch, given, path)
-        except Misfit as error:
+        except SchemaMismatch as error:
             errors += [] if branch.kind == "null" else [error]
     if len(errors) == 1 or len(tries) > len(branches) > 1:
         raise errors[-1]
@@ -250,9 +264,11 @@ def _encode_avro_bytes(avro_type: AvroType, value: Any, path: str) -> bytes:
 # --- Protobuf and JSON Schema ------------------------------------------------------------------
 
 
-def _protobuf_writer(schema: WholeSchema, message: str | None) -> Callable[[Any], bytes]:
+def _protobuf_writer(
+    schema: SchemaWithReferences, message: str | None
+) -> Callable[[Any], bytes]:
     file, pool = schema.protobuf_file()
-    paths = dict(_message_paths(file.message_type, "", ()))
+    paths = dict(_message_names_and_index_paths(file.message_type, "", ()))
     name = (message or next(iter(paths), "")).removeprefix(f"{file.package}.")
     if name not in paths:
         known = ", ".join(paths) or "none"
@@ -268,7 +284,7 @@ def _protobuf_writer(schema: WholeSchema, message: str | None) -> Callable[[Any]
 
     def write(value: Any) -> bytes:
         if not isinstance(value, dict) and file.package != "google.protobuf":
-            raise Misfit(f"the message {name} must be a JSON object")
+            raise SchemaMismatch(f"the message {name} must be a JSON object")
         return prefix + bytes(
             parse(value, message_class(), descriptor_pool=pool).SerializeToString()
         )
@@ -276,14 +292,14 @@ def _protobuf_writer(schema: WholeSchema, message: str | None) -> Callable[[Any]
     return write
 
 
-def _message_paths(
+def _message_names_and_index_paths(
     messages: Any, outer: str, path: tuple[int, ...]
 ) -> Iterator[tuple[str, tuple[int, ...]]]:
     """Yield the name and the path of each message, nested ones too."""
     for index, message in enumerate(messages):
         if not message.options.map_entry:
             yield outer + message.name, (*path, index)
-            yield from _message_paths(
+            yield from _message_names_and_index_paths(
                 message.nested_type, f"{outer}{message.name}.", (*path, index)
             )
 
@@ -291,6 +307,6 @@ def _message_paths(
 def _encode_json(validator: Any, text: str | bytes) -> bytes:
     """Return a valid text on one line. Its numbers keep their digits."""
     for error in validator.iter_errors(json.loads(text)):
-        raise Misfit(f"{error.json_path}: {error.message}")
+        raise SchemaMismatch(f"{error.json_path}: {error.message}")
     text = text if isinstance(text, str) else text.decode(json.detect_encoding(text))
     return msgspec.json.format(text, indent=0).encode()

@@ -88,7 +88,7 @@ class StoredSchema(Struct, frozen=True, rename="camel"):
     ts: int | None = None
 
     @property
-    def content(self) -> tuple[object, ...]:
+    def equality_key(self) -> tuple[object, ...]:
         """The fields that decide whether two schemas are equal, in any subject."""
         metadata, rules = (
             None if part is None else msgspec.json.encode(part, order="sorted")
@@ -97,7 +97,7 @@ class StoredSchema(Struct, frozen=True, rename="camel"):
         return self.schema_type, self.schema, self.references, metadata, rules
 
     @property
-    def digest(self) -> bytes:
+    def md5_digest(self) -> bytes:
         """The MD5 hash of the content, which is the same in every registry."""
         hashed = hashlib.md5(self.schema.encode(), usedforsecurity=False)
         for reference in self.references:
@@ -114,7 +114,7 @@ class StoredSchema(Struct, frozen=True, rename="camel"):
     @property
     def guid(self) -> str:
         """The hash as a UUID."""
-        return str(UUID(bytes=self.digest))
+        return str(UUID(bytes=self.md5_digest))
 
 
 RegistryKey: TypeAlias = SchemaKey | SubjectKey | ContextKey
@@ -174,7 +174,7 @@ def decode_record(
 
 def _decode_stored_schema(fields: dict[str, Any]) -> StoredSchema:
     """Return a stored version, without metadata or rules that no client could read."""
-    for name, validate in (("metadata", validate_metadata), ("ruleSet", validate_rules)):
+    for name, validate in (("metadata", validate_metadata), ("ruleSet", validate_rule_set)):
         stated = fields.pop(name, None)
         with suppress(msgspec.ValidationError):
             fields[name] = None if stated is None else validate(stated)
@@ -240,7 +240,7 @@ def validate_metadata(value: object) -> dict[str, Any]:
     return {name: part for name, part in msgspec.to_builtins(metadata).items() if part}
 
 
-def validate_rules(value: object) -> dict[str, Any]:
+def validate_rule_set(value: object) -> dict[str, Any]:
     """Return a rule set without empty values. Raises ValidationError if it is invalid."""
     rule_set = _without_none(msgspec.to_builtins(msgspec.convert(value, _RuleSet)))
     return {
@@ -260,7 +260,7 @@ def validate_config_value(name: str, value: Any) -> Any:
     if name.endswith("Metadata"):
         return validate_metadata(value)
     if name.endswith("RuleSet"):
-        return validate_rules(value)
+        return validate_rule_set(value)
     if name == "compatibilityLevel":
         return msgspec.convert(msgspec.convert(value, str).upper(), Literal[LEVELS])
     is_flag = name == "normalize" or name.startswith("validate")

@@ -28,11 +28,11 @@ from minikafka.broker.net.http.errors import REQUEST_TIMEOUT, TOO_LARGE, HttpErr
 from minikafka.broker.net.http.guard import Admission, Limits, negotiate_type
 from minikafka.broker.net.listening import listen
 from minikafka.broker.net.socket_server import stop_accepting
-from minikafka.core.base.addresses import address_text, reachable_host
+from minikafka.core.base.addresses import format_host_port, host_for_clients
 from minikafka.schema_registry.commands import RegistryCommands
 from minikafka.schema_registry.errors import RegistryError
 from minikafka.schema_registry.routes import RegistryCall, route_request
-from minikafka.schema_registry.schema_limits import pause_between_steps
+from minikafka.schema_registry.schema_limits import pause_periodically_during_work
 from minikafka.schema_registry.schema_topic import SchemaCluster, SchemaTopic
 
 _PHRASES = {status.value: status.phrase for status in HTTPStatus if status >= 400}
@@ -70,7 +70,7 @@ class RegistryFaults:
         self._failure: _Failure | None = None
         self._healed = asyncio.Event()
 
-    def fail(
+    def fail_or_delay_requests(
         self, status: int | None = None, *, delay: float | None = None, times: int | None = None
     ) -> None:
         """Answer the next requests after `delay` seconds, and with `status` if it is given.
@@ -88,13 +88,13 @@ class RegistryFaults:
             raise ValueError(f"times must be at least 1, not {times}")
         self._failure = _Failure(status, delay, math.inf if times is None else times)
 
-    def heal(self) -> None:
+    def clear_fault(self) -> None:
         """End the fault. Requests that wait continue without an error."""
         self._failure = None
         self._healed.set()
         self._healed = asyncio.Event()
 
-    async def apply_to_request(self) -> None:
+    async def delay_or_fail_current_request(self) -> None:
         """Apply the fault to one request.
 
         Raises:
@@ -160,7 +160,7 @@ class SchemaRegistryServer:
     @property
     def url(self) -> str:
         """The address for the clients' setting `schema.registry.url`."""
-        return f"http://{address_text(reachable_host(self._host), self._port)}"
+        return f"http://{format_host_port(host_for_clients(self._host), self._port)}"
 
     @property
     def is_running(self) -> bool:
@@ -272,7 +272,7 @@ class _Api:
                 raise RegistryError(406, f"HTTP 406 Not Acceptable: accept {CONTENT_TYPE}")
             if request.method in ("POST", "PUT"):
                 call = call._replace(body=await _read_json_body(request))
-            await self._faults.apply_to_request()
+            await self._faults.delay_or_fail_current_request()
             body = await self._execute_call(call)
         except RegistryError as error:
             return _error_response(error, content_type)
@@ -318,11 +318,13 @@ class _Api:
         """Run the handler on the newest state and write its records, one change at a time."""
         cluster_id = await self._topic.cluster_id() if call.needs_cluster_id else ""
         async with self._writing if call.changes else nullcontext():
-            async with self._topic.newest_state() as state:
+            async with self._topic.lock_latest_state() as state:
                 if self._commands.reader.state is not state:
                     self._commands = RegistryCommands(state)
                 commands = self._commands
-                decision = await self._worker.run(lambda: call.decide(commands, cluster_id))
+                decision = await self._worker.run_yielding_to_event_loop(
+                    lambda: call.plan_records_and_response(commands, cluster_id)
+                )
             if decision.records:
                 await self._topic.append(decision.records)
             return decision.result
@@ -334,7 +336,7 @@ class PausingThread:
     def __init__(self) -> None:
         self._executor = ThreadPoolExecutor(1, "minikafka-registry")
 
-    async def run(self, function: Callable[[], T]) -> T:
+    async def run_yielding_to_event_loop(self, function: Callable[[], T]) -> T:
         """Return the result of a function. A cancellation ends the function at its next pause."""
         loop = asyncio.get_running_loop()
         loop_thread = threading.get_ident()
@@ -342,7 +344,7 @@ class PausingThread:
         pauses = count()
         at_end = ExitStack()
 
-        def pause() -> None:
+        def yield_to_event_loop() -> None:
             if not is_wanted:
                 raise asyncio.CancelledError
             if threading.get_ident() != loop_thread:
@@ -355,7 +357,7 @@ class PausingThread:
                 turn.wait(_TURN_WAIT_S)
 
         def run_with_pauses() -> T:
-            with at_end, pause_between_steps(pause):
+            with at_end, pause_periodically_during_work(yield_to_event_loop):
                 return function()
 
         try:

@@ -19,7 +19,7 @@ from minikafka.schema_registry.commands import RegistryCommands, SchemaRequest
 from minikafka.schema_registry.errors import (
     RegistryError,
     invalid_subject,
-    not_supported,
+    not_supported_error,
     schema_not_found,
     subject_not_found,
     version_not_found,
@@ -91,7 +91,9 @@ class RegistryCall(NamedTuple):
         """Whether the response has the id of the Kafka cluster."""
         return self.handler is _Handlers.get_cluster_ids
 
-    def decide(self, commands: RegistryCommands, cluster_id: str = "") -> Decision[bytes]:
+    def plan_records_and_response(
+        self, commands: RegistryCommands, cluster_id: str = ""
+    ) -> Decision[bytes]:
         """Return the records to write, and the body of the response; it is empty for status 204.
 
         Raises:
@@ -117,7 +119,7 @@ def route_request(method: str, path: str, query: str) -> RegistryCall:
     parts = [unquote(segment) for segment in path.split("/") if segment]
     context = None
     if len(parts) > 2 and parts[0] == "contexts":
-        context = _context_of(parts[1]).prefix
+        context = _parse_context_name(parts[1]).context_prefix
         parts = parts[2:]
     parameters = parse_qs(query, keep_blank_values=True)
     for pattern, handlers in _ROUTES.items():
@@ -129,9 +131,9 @@ def route_request(method: str, path: str, query: str) -> RegistryCall:
                 raise RegistryError(405, "HTTP 405 Method Not Allowed")
             for name in _UNSUPPORTED_PARAMETERS:
                 if any(parameters.get(name, ())):
-                    raise not_supported(f"the parameter {name}")
+                    raise not_supported_error(f"the parameter {name}")
             names = {step[1:-1]: part for step, part in pairs if step.startswith("{")}
-            changes = method in ("PUT", "DELETE") or handler is _Handlers.register
+            changes = method in ("PUT", "DELETE") or handler is _Handlers.register_schema
             return RegistryCall(handler, changes, names, context, parameters)
     raise _not_found()
 
@@ -140,7 +142,7 @@ def _not_found() -> RegistryError:
     return RegistryError(404, "HTTP 404 Not Found")
 
 
-def _context_of(text: str) -> SubjectName:
+def _parse_context_name(text: str) -> SubjectName:
     """Return the context of `shop`, `.shop` or `:.shop:`."""
     name = text.removeprefix(":").removesuffix(":")
     if ":" in name:
@@ -179,24 +181,26 @@ class _Handlers:
             self._call.body.removeprefix(b"\xef\xbb\xbf"), type=body_type
         )
 
-    def _qualify_name(self, name: str) -> str:
+    def _qualify_with_context(self, name: str) -> str:
         """Return a name in the context of the path, unless the name has a context."""
         if not name.startswith((":.", EVERY_CONTEXT)):
             name = (self._call.context or "") + name
         return str(SubjectName.parse(name))
 
     def _requested_subject(self) -> str:
-        return self._state.resolve_alias(self._qualify_name(self._call.names["subject"]))
+        return self._state.resolve_alias(
+            self._qualify_with_context(self._call.names["subject"])
+        )
 
     def _subjects_to_search(self, subject: str) -> list[str]:
         """Return the subjects to search: a name without a context can be in any of them."""
-        if SubjectName.parse(subject).prefix:
+        if SubjectName.parse(subject).context_prefix:
             return [subject]
         return [subject, *(f":{context}:{subject}" for context in sorted(self._state.contexts))]
 
-    def _settings_subject(self) -> str | None:
+    def _config_or_mode_subject(self) -> str | None:
         """Return the subject or the context of a setting; None for the default context."""
-        return self._qualify_name(self._call.names.get("subject", "")) or None
+        return self._qualify_with_context(self._call.names.get("subject", "")) or None
 
     def _requested_version(self) -> int:
         """Return the version in the path; -1 for the latest."""
@@ -216,7 +220,7 @@ class _Handlers:
     def _schema_text(self, schema: StoredSchema) -> str:
         notation = self._query_parameter("format").strip().lower()
         if notation == "logical":
-            raise not_supported("format=logical")
+            raise not_supported_error("format=logical")
         return self._commands.reader.text_in_format(schema, notation)
 
     def _schema_response(self, schema: StoredSchema, *left_out: str) -> dict[str, Any]:
@@ -225,7 +229,7 @@ class _Handlers:
         if self._query_parameter("referenceFormat") == "qualified":
             owner = SubjectName.parse(schema.subject)
             references = tuple(
-                replace(reference, subject=owner.qualify(reference.subject))
+                replace(reference, subject=owner.qualify_referenced_subject(reference.subject))
                 for reference in references
             )
         fields = {
@@ -247,11 +251,11 @@ class _Handlers:
             if value not in (None, ()) and name not in left_out
         }
 
-    def _subject_not_found_or(
+    def _subject_not_found_or_fallback(
         self, subject: str, fallback_error: RegistryError
     ) -> RegistryError:
         """Return the error for a missing part of a subject, which can be missing itself."""
-        known = self._state.versions(subject, include_deleted=self._query_flag("deleted"))
+        known = self._state.list_versions(subject, include_deleted=self._query_flag("deleted"))
         return fallback_error if known else subject_not_found(subject)
 
     # --- subjects --------------------------------------------------------------------------
@@ -260,15 +264,15 @@ class _Handlers:
         """List subjects; without a prefix or a context, those of all contexts."""
         is_limited = self._call.context is not None or "subjectPrefix" in self._call.query
         prefix = (
-            self._qualify_name(self._query_parameter("subjectPrefix"))
+            self._qualify_with_context(self._query_parameter("subjectPrefix"))
             if is_limited
             else EVERY_CONTEXT
         )
         only = self._query_flag("deletedOnly")
-        names = self._state.subjects(
+        names = self._state.list_subjects(
             prefix, include_deleted=only or self._query_flag("deleted")
         )
-        kept = set(self._state.subjects(prefix) if only else ())
+        kept = set(self._state.list_subjects(prefix) if only else ())
         return self._paginate([subject for subject in names if subject not in kept])
 
     def look_up_schema(self) -> object:
@@ -279,7 +283,7 @@ class _Handlers:
         deleted = self._query_flag("deleted")
         for candidate in self._subjects_to_search(subject):
             try:
-                schema = self._commands.look_up(
+                schema = self._commands.look_up_schema(
                     candidate, request, normalize=normalize, include_deleted=deleted
                 )
             except RegistryError:
@@ -288,20 +292,20 @@ class _Handlers:
             else:
                 if schema is not None:
                     return self._schema_response(schema, "ts", "deleted")
-        raise self._subject_not_found_or(subject, schema_not_found())
+        raise self._subject_not_found_or_fallback(subject, schema_not_found())
 
-    def latest_with_metadata(self) -> object:
+    def get_latest_version_with_metadata(self) -> object:
         """Find the latest version that has some properties."""
         subject = self._requested_subject()
         query = self._call.query
         wanted = dict(zip(query.get("key", ()), query.get("value", ()), strict=False))
         for schema in reversed(
-            self._state.versions(subject, include_deleted=self._query_flag("deleted"))
+            self._state.list_versions(subject, include_deleted=self._query_flag("deleted"))
         ):
             properties = (schema.metadata or {}).get("properties")
             if properties and wanted.items() <= properties.items():
                 return self._schema_response(schema)
-        raise self._subject_not_found_or(subject, schema_not_found())
+        raise self._subject_not_found_or_fallback(subject, schema_not_found())
 
     def delete_subject(self) -> object:
         """Soft-delete or permanently delete a subject."""
@@ -314,7 +318,7 @@ class _Handlers:
         subject = self._requested_subject()
         only = self._query_flag("deletedOnly")
         negative = self._query_flag("deletedAsNegative")
-        schemas = self._state.versions(
+        schemas = self._state.list_versions(
             subject, include_deleted=only or negative or self._query_flag("deleted")
         )
         if not schemas:
@@ -326,13 +330,13 @@ class _Handlers:
         ]
         return self._paginate(numbers)
 
-    def register(self) -> object:
+    def register_schema(self) -> object:
         """Add a version."""
         subject = self._requested_subject()
         request = self._decode_body(SchemaRequest)
         if not is_valid_subject(subject):
             raise invalid_subject(subject)
-        decision = self._commands.register(
+        decision = self._commands.register_schema(
             subject,
             request,
             normalize=self._query_flag("normalize"),
@@ -345,7 +349,7 @@ class _Handlers:
         """Return a version."""
         return self._schema_response(self._find_requested_version())
 
-    def version_text(self) -> object:
+    def get_schema_text_by_version(self) -> object:
         """Return the text of a version."""
         return self._schema_text(self._find_requested_version()).encode()
 
@@ -353,14 +357,14 @@ class _Handlers:
         subject = self._requested_subject()
         version = self._requested_version()
         for candidate in self._subjects_to_search(subject):
-            schema = self._state.version(
+            schema = self._state.find_version(
                 candidate,
                 version,
                 include_deleted=include_deleted or self._query_flag("deleted"),
             )
             if schema is not None:
                 return schema
-        raise self._subject_not_found_or(subject, version_not_found(version))
+        raise self._subject_not_found_or_fallback(subject, version_not_found(version))
 
     def delete_version(self) -> object:
         """Soft-delete or permanently delete a version."""
@@ -383,7 +387,7 @@ class _Handlers:
 
     def list_schemas(self) -> object:
         """List the versions of the subjects with a prefix."""
-        prefix = self._qualify_name(self._query_parameter("subjectPrefix"))
+        prefix = self._qualify_with_context(self._query_parameter("subjectPrefix"))
         deleted = self._query_flag("deleted")
         aliases: dict[str, list[str]] = {}
         for name in (
@@ -393,9 +397,9 @@ class _Handlers:
                 aliases.setdefault(target, []).append(name)
         schemas: list[StoredSchema] = []
         for subject in sorted(
-            {*self._state.subjects(prefix, include_deleted=deleted), *aliases}
+            {*self._state.list_subjects(prefix, include_deleted=deleted), *aliases}
         ):
-            versions = self._state.versions(subject, include_deleted=deleted)
+            versions = self._state.list_versions(subject, include_deleted=deleted)
             schemas += versions[-1:] if self._query_flag("latestOnly") else versions
         if rule_type := self._query_parameter("ruleType"):
             schemas = [schema for schema in schemas if rule_type in _rule_types(schema)]
@@ -407,41 +411,45 @@ class _Handlers:
 
     def get_schema_by_id(self) -> object:
         """Return the schema with an id."""
-        schema = self._versions_with_id()[0]
+        schema = self._versions_with_requested_id()[0]
         fields = self._schema_response(schema, "id")
         if self._query_flag("fetchMaxId"):
             fields["maxId"] = self._state.last_id(SubjectName.parse(schema.subject).context)
         return fields
 
-    def schema_text(self) -> object:
+    def get_schema_text_by_id(self) -> object:
         """Return the text of the schema with an id."""
-        return self._schema_text(self._versions_with_id()[0]).encode()
+        return self._schema_text(self._versions_with_requested_id()[0]).encode()
 
-    def schema_subjects(self) -> object:
+    def list_subjects_by_schema_id(self) -> object:
         """List the subjects that have an id."""
         return self._paginate(
-            list(dict.fromkeys(schema.subject for schema in self._visible_versions_with_id()))
+            list(
+                dict.fromkeys(
+                    schema.subject for schema in self._visible_versions_with_requested_id()
+                )
+            )
         )
 
-    def schema_versions(self) -> object:
+    def list_versions_by_schema_id(self) -> object:
         """List the versions that have an id."""
-        schemas = self._visible_versions_with_id()
+        schemas = self._visible_versions_with_requested_id()
         return self._paginate(
             [{"subject": schema.subject, "version": schema.version} for schema in schemas]
         )
 
-    def _visible_versions_with_id(self) -> list[StoredSchema]:
+    def _visible_versions_with_requested_id(self) -> list[StoredSchema]:
         return [
             schema
-            for schema in self._versions_with_id()
+            for schema in self._versions_with_requested_id()
             if self._query_flag("deleted") or not schema.deleted
         ]
 
-    def _versions_with_id(self) -> list[StoredSchema]:
+    def _versions_with_requested_id(self) -> list[StoredSchema]:
         """Return the versions with the id in the path; those of `subject` first."""
         number = _parse_integer(self._call.names["id"])
         subject = self._state.resolve_alias(
-            self._qualify_name(self._query_parameter("subject"))
+            self._qualify_with_context(self._query_parameter("subject"))
         )
         schemas = self._state.find_by_id(SubjectName.parse(subject).context, number)
         for name in self._subjects_to_search(subject):
@@ -457,7 +465,7 @@ class _Handlers:
             key=lambda schema: (schema.subject != subject, schema.subject, schema.version),
         )
 
-    def schema_with_guid(self) -> object:
+    def get_schema_by_guid(self) -> object:
         """Return the schema with a hash."""
         guid = self._call.names["guid"]
         schemas = self._state.find_by_guid(guid)
@@ -465,7 +473,7 @@ class _Handlers:
             raise schema_not_found(guid)
         return self._schema_response(schemas[0], "id", "subject", "version")
 
-    def ids_of_guid(self) -> object:
+    def list_schema_ids_by_guid(self) -> object:
         """List the ids of the schema with a hash."""
         schemas = self._state.find_by_guid(self._call.names["guid"])
         ids = sorted(
@@ -479,7 +487,7 @@ class _Handlers:
         """Compare a schema with one version, or with the versions that a registration would."""
         subject = self._requested_subject()
         request = self._decode_body(SchemaRequest)
-        earlier = self._state.versions(subject)
+        earlier = self._state.list_versions(subject)
         if "version" in self._call.names:
             version = self._requested_version()
             earlier = (
@@ -502,8 +510,8 @@ class _Handlers:
 
     # --- settings --------------------------------------------------------------------------
 
-    def _validated_settings_subject(self) -> str | None:
-        scope = self._settings_subject()
+    def _validated_config_or_mode_subject(self) -> str | None:
+        scope = self._config_or_mode_subject()
         if scope is not None and not is_valid_subject(scope, for_settings=True):
             raise invalid_subject(scope)
         return scope
@@ -511,17 +519,17 @@ class _Handlers:
     def _defaults_to_global(self) -> bool:
         return (
             self._query_flag("defaultToGlobal")
-            or self._settings_subject() == f":{GLOBAL_CONTEXT}:"
+            or self._config_or_mode_subject() == f":{GLOBAL_CONTEXT}:"
         )
 
     def get_config(self) -> object:
         """Return the config of a subject or a context."""
-        scope = self._settings_subject()
+        scope = self._config_or_mode_subject()
         commands = self._commands
         config = (
             commands.effective_config(scope)
             if self._defaults_to_global()
-            else commands.config(scope)
+            else commands.explicit_config(scope)
         )
         if config is None:
             raise RegistryError(
@@ -544,8 +552,10 @@ class _Handlers:
         changes = {name: validate_config_value(name, value) for name, value in given.items()}
         for name, value in changes.items():
             if name not in _CONFIGS and value not in (None, _FIXED_CONFIGS.get(name)):
-                raise not_supported(f"the config {name:.100}={value!s:.100}")
-        decision = self._commands.update_config(self._validated_settings_subject(), changes)
+                raise not_supported_error(f"the config {name:.100}={value!s:.100}")
+        decision = self._commands.update_config(
+            self._validated_config_or_mode_subject(), changes
+        )
         config = decision.result
         renamed = {
             name.replace("compatibilityLevel", "compatibility"): config[name] for name in config
@@ -554,20 +564,20 @@ class _Handlers:
 
     def delete_config(self) -> object:
         """Remove a config."""
-        scope = self._settings_subject()
-        old = self._commands.config(scope)
+        scope = self._config_or_mode_subject()
+        old = self._commands.explicit_config(scope)
         if old is None:
             raise subject_not_found(str(scope))
         return Decision(self._commands.remove_setting("CONFIG", scope).records, old)
 
     def get_mode(self) -> object:
         """Return the mode of a subject or a context."""
-        scope = self._settings_subject()
+        scope = self._config_or_mode_subject()
         commands = self._commands
         mode = (
             commands.effective_mode(scope)
             if self._defaults_to_global()
-            else commands.mode(scope)
+            else commands.explicit_mode(scope)
         )
         if mode is None:
             raise RegistryError(
@@ -583,14 +593,14 @@ class _Handlers:
                 42204, "Invalid mode. Valid values are READWRITE, READONLY, IMPORT and FORWARD."
             )
         decision = self._commands.set_mode(
-            self._validated_settings_subject(), mode, force=self._query_flag("force")
+            self._validated_config_or_mode_subject(), mode, force=self._query_flag("force")
         )
         return Decision(decision.records, {"mode": mode})
 
     def delete_mode(self) -> object:
         """Remove a mode."""
-        scope = self._settings_subject()
-        old = self._commands.mode(scope)
+        scope = self._config_or_mode_subject()
+        old = self._commands.explicit_mode(scope)
         if old is None:
             raise subject_not_found(str(scope))
         decision = self._commands.remove_setting(
@@ -608,7 +618,9 @@ class _Handlers:
 
     def delete_context(self) -> object:
         """Remove an empty context."""
-        return self._commands.delete_context(_context_of(self._call.names["context"]).context)
+        return self._commands.delete_context(
+            _parse_context_name(self._call.names["context"]).context
+        )
 
     def get_cluster_ids(self) -> object:
         """Return the ids of the clusters."""
@@ -641,22 +653,22 @@ _ROUTES: Mapping[str, Mapping[str, Callable[[_Handlers], Any]]] = {
         "POST": _Handlers.look_up_schema,
         "DELETE": _Handlers.delete_subject,
     },
-    "/subjects/{subject}/metadata": {"GET": _Handlers.latest_with_metadata},
+    "/subjects/{subject}/metadata": {"GET": _Handlers.get_latest_version_with_metadata},
     "/subjects/{subject}/versions": {
         "GET": _Handlers.list_versions,
-        "POST": _Handlers.register,
+        "POST": _Handlers.register_schema,
     },
     _VERSION: {"GET": _Handlers.get_version, "DELETE": _Handlers.delete_version},
-    f"{_VERSION}/schema": {"GET": _Handlers.version_text},
+    f"{_VERSION}/schema": {"GET": _Handlers.get_schema_text_by_version},
     f"{_VERSION}/referencedby": {"GET": _Handlers.list_referencing_ids},
     "/schemas": {"GET": _Handlers.list_schemas},
     "/schemas/types": {"GET": lambda _: SCHEMA_TYPES},
     "/schemas/ids/{id}": {"GET": _Handlers.get_schema_by_id},
-    "/schemas/ids/{id}/schema": {"GET": _Handlers.schema_text},
-    "/schemas/ids/{id}/subjects": {"GET": _Handlers.schema_subjects},
-    "/schemas/ids/{id}/versions": {"GET": _Handlers.schema_versions},
-    "/schemas/guids/{guid}": {"GET": _Handlers.schema_with_guid},
-    "/schemas/guids/{guid}/ids": {"GET": _Handlers.ids_of_guid},
+    "/schemas/ids/{id}/schema": {"GET": _Handlers.get_schema_text_by_id},
+    "/schemas/ids/{id}/subjects": {"GET": _Handlers.list_subjects_by_schema_id},
+    "/schemas/ids/{id}/versions": {"GET": _Handlers.list_versions_by_schema_id},
+    "/schemas/guids/{guid}": {"GET": _Handlers.get_schema_by_guid},
+    "/schemas/guids/{guid}/ids": {"GET": _Handlers.list_schema_ids_by_guid},
     "/compatibility/subjects/{subject}/versions": {"POST": _Handlers.check_compatibility},
     f"/compatibility{_VERSION}": {"POST": _Handlers.check_compatibility},
     "/config": _CONFIG,

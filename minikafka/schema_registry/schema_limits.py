@@ -1,6 +1,6 @@
 """The limits of size, nesting and work that keep the time for any schema bounded.
 
-Parsers and comparisons count their steps with `count_steps`. The count does not depend on the speed of
+Parsers and comparisons count their steps with `count_toward_work_limit`. The count does not depend on the speed of
 the machine, so a schema gets the same verdict everywhere.
 
 Types refer to each other by name, so a small schema can have cycles, long chains, and exponentially
@@ -41,7 +41,7 @@ _PAUSE: ContextVar[Callable[[], None] | None] = ContextVar("pause", default=None
 
 
 @contextmanager
-def enforce_step_limit() -> Iterator[None]:
+def enforce_work_limit() -> Iterator[None]:
     """Allow `STEPS_MAX` steps in the block. Steps outside of such a block are not counted."""
     token = _COUNT.set(_Count())
     try:
@@ -53,7 +53,7 @@ def enforce_step_limit() -> Iterator[None]:
 
 
 @contextmanager
-def pause_between_steps(pause: Callable[[], None]) -> Iterator[None]:
+def pause_periodically_during_work(pause: Callable[[], None]) -> Iterator[None]:
     """Call `pause` between the counted steps of the block, about twice in a millisecond."""
     token = _PAUSE.set(pause)
     try:
@@ -62,7 +62,7 @@ def pause_between_steps(pause: Callable[[], None]) -> Iterator[None]:
         _PAUSE.reset(token)
 
 
-def count_steps(steps: int = 1) -> None:
+def count_toward_work_limit(steps: int = 1) -> None:
     """Count steps of work.
 
     Raises:
@@ -110,7 +110,7 @@ def parse_json(text: str) -> Any:
         check_depth(depth, _JSON_LEVELS_MAX)
         inner: list[Any] = []
         for node in level:
-            count_steps()
+            count_toward_work_limit()
             if isinstance(node, dict | list):
                 inner += node.values() if isinstance(node, dict) else node
         level = inner
@@ -158,31 +158,31 @@ def collect_nested_incompatibilities(
 ) -> list[Any]:
     """Return the problems of a pair. A cycle back to a pair adds no problem."""
     no_problems: list[Any] = []
-    problems_by_pair = {_pair_id(root_pair): no_problems}
+    problems_by_pair = {_pair_identity_key(root_pair): no_problems}
     stack: list[tuple[TypePair, IncompatibilitySearch, list[Any]]] = [
         (root_pair, compare(root_pair), [])
     ]
     answer: list[Any] | None = None
     while stack:
-        count_steps(2)
+        count_toward_work_limit(2)
         pair, steps, problems = stack[-1]
         try:
             step = steps.send(answer) if len(problems) < PROBLEMS_MAX else None
         except StopIteration:
             step = None
         if step is None:
-            answer = problems_by_pair[_pair_id(pair)] = problems or no_problems
+            answer = problems_by_pair[_pair_identity_key(pair)] = problems or no_problems
             stack.pop()
         elif not isinstance(step, TypePair):
             problems.append(step)
             answer = None
-        elif (answer := problems_by_pair.get(key := _pair_id(step))) is None:
-            count_steps(10)
+        elif (answer := problems_by_pair.get(key := _pair_identity_key(step))) is None:
+            count_toward_work_limit(10)
             problems_by_pair[key] = no_problems
             stack.append((step, compare(step), []))
     return answer or []
 
 
-def _pair_id(pair: TypePair) -> int:
+def _pair_identity_key(pair: TypePair) -> int:
     """Return a number, which Python's collector does not have to visit as it does a tuple."""
     return id(pair.one) << 64 | id(pair.other)

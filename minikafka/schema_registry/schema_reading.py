@@ -10,14 +10,14 @@ from typing import TYPE_CHECKING, Any
 
 from msgspec.structs import replace
 
-from minikafka.core.base.extras import install_advice
+from minikafka.core.base.extras import install_instruction
 from minikafka.schema_registry.errors import RegistryError, invalid_schema
 from minikafka.schema_registry.parsed_schema import InvalidSchema
 from minikafka.schema_registry.schema_limits import (
     LEVELS_MAX,
     REFERENCED_BYTES_MAX,
     SCHEMA_BYTES_MAX,
-    enforce_step_limit,
+    enforce_work_limit,
 )
 from minikafka.schema_registry.subject_names import SubjectName
 
@@ -37,10 +37,10 @@ _KEPT_BYTES_MAX = 2 << 20
 
 
 @contextmanager
-def limit_parsing_steps(schema: StoredSchema) -> Iterator[None]:
+def limit_parsing_work(schema: StoredSchema) -> Iterator[None]:
     """Limit the work of a block, and report its InvalidSchema as a RegistryError."""
     try:
-        with enforce_step_limit():
+        with enforce_work_limit():
             yield
     except InvalidSchema as error:
         message = f"Invalid schema of type {schema.schema_type}, details: {error!s:.2000}"
@@ -76,7 +76,7 @@ class SchemaReader:
             size += len(schema.schema) + 100
             while self._parsed and self._kept_bytes + size > _KEPT_BYTES_MAX:
                 self._kept_bytes -= self._parsed.pop(next(iter(self._parsed)))[1]
-            with limit_parsing_steps(schema):
+            with limit_parsing_work(schema):
                 self._parsed[key] = parser(schema.schema, references, is_new=is_new), size
             self._kept_bytes += size
         # Inserting the entry again marks it as the most recently used.
@@ -117,7 +117,7 @@ class SchemaReader:
                     ),
                 )
             )
-        with limit_parsing_steps(schema):
+        with limit_parsing_work(schema):
             text = parsed.normalized_text if normalize else parsed.text
         return replace(schema, schema=text, references=references), parsed
 
@@ -126,7 +126,7 @@ class SchemaReader:
         if not notation:
             return schema.schema
         parsed = self.parse(schema)
-        with limit_parsing_steps(schema):
+        with limit_parsing_work(schema):
             return parsed.text_in_format(notation)
 
     def is_equivalent(self, schema: StoredSchema, stored: StoredSchema) -> bool:
@@ -140,7 +140,7 @@ class SchemaReader:
         try:
             if stored.references and not schema.references:
                 one, other = self.parse(schema), self.parse(stored)
-                with limit_parsing_steps(schema):
+                with limit_parsing_work(schema):
                     return (
                         one.text_with_references_inlined == other.text_with_references_inlined
                     )
@@ -149,14 +149,14 @@ class SchemaReader:
                 return False
             # An import can put another schema in the place of a removed version.
             if key not in self._digests or self._digests[key][0] is not stored:
-                self._digests[key] = stored, self._digest(stored)
-            return self._digest(schema) == self._digests[key][1]
+                self._digests[key] = stored, self._hash_comparable_text(stored)
+            return self._hash_comparable_text(schema) == self._digests[key][1]
         except RegistryError:
             return False  # an imported version need not be valid
 
-    def _digest(self, schema: StoredSchema) -> bytes:
+    def _hash_comparable_text(self, schema: StoredSchema) -> bytes:
         parsed = self.parse(schema)
-        with limit_parsing_steps(schema):
+        with limit_parsing_work(schema):
             return sha256(parsed.comparable_text.encode()).digest()
 
     def referenced_texts(self, schema: StoredSchema) -> dict[str, str]:
@@ -183,8 +183,12 @@ class SchemaReader:
     def _resolve_reference(
         self, schema: StoredSchema, reference: SchemaReference, *, include_deleted: bool
     ) -> StoredSchema:
-        subject = SubjectName.parse(schema.subject).qualify(reference.subject)
-        target = self.state.version(subject, reference.version, include_deleted=include_deleted)
+        subject = SubjectName.parse(schema.subject).qualify_referenced_subject(
+            reference.subject
+        )
+        target = self.state.find_version(
+            subject, reference.version, include_deleted=include_deleted
+        )
         if target is None:
             raise invalid_schema(
                 f'Invalid schema, details: No schema reference found for subject "{subject}" '
@@ -205,7 +209,7 @@ def _load_parser(schema_type: str) -> SchemaParser:
     except ImportError as error:
         if schema_type != "PROTOBUF":
             raise
-        message = f"Protobuf schemas need another package; {install_advice('protobuf')}"
+        message = f"Protobuf schemas need another package; {install_instruction('protobuf')}"
         raise invalid_schema(message) from error
     return parser
 
@@ -213,10 +217,10 @@ def _load_parser(schema_type: str) -> SchemaParser:
 _LONGEST_TEXT = 10 * 1024
 
 
-def incompatibilities(
+def find_compatibility_violations(
     reader: SchemaReader,
     config: Mapping[str, Any],
-    new: ParsedSchema,
+    parsed_schema: ParsedSchema,
     schema: StoredSchema,
     earlier_versions: Sequence[StoredSchema],
 ) -> list[str]:
@@ -225,7 +229,7 @@ def incompatibilities(
     Args:
         reader: parses the earlier schemas.
         config: of the subject.
-        new: the new schema, parsed.
+        parsed_schema: the new schema, parsed.
         schema: the new schema.
         earlier_versions: the schemas to compare with, oldest first.
     """
@@ -242,7 +246,7 @@ def incompatibilities(
     compared = earlier_versions if level.endswith("_TRANSITIVE") else earlier_versions[-1:]
     for old in reversed(compared):
         problems = _incompatibilities_with_version(
-            level.partition("_")[0], reader, new, schema, old
+            level.partition("_")[0], reader, parsed_schema, schema, old
         )
         if problems:
             return [*problems, f"{{validateFields: 'false', compatibility: '{level}'}}"]
@@ -252,7 +256,7 @@ def incompatibilities(
 def _incompatibilities_with_version(
     direction: str,
     reader: SchemaReader,
-    new: ParsedSchema,
+    parsed_schema: ParsedSchema,
     schema: StoredSchema,
     old: StoredSchema,
 ) -> list[str]:
@@ -261,11 +265,11 @@ def _incompatibilities_with_version(
     parsed = reader.parse(old)
     problems: list[str] = []
     if direction in ("FORWARD", "FULL"):
-        with limit_parsing_steps(schema):
-            problems += parsed.find_read_incompatibilities(new, ("old", "new"))
+        with limit_parsing_work(schema):
+            problems += parsed.find_read_incompatibilities(parsed_schema, ("old", "new"))
     if direction in ("BACKWARD", "FULL"):
-        with limit_parsing_steps(schema):
-            problems += new.find_read_incompatibilities(parsed, ("new", "old"))
+        with limit_parsing_work(schema):
+            problems += parsed_schema.find_read_incompatibilities(parsed, ("new", "old"))
     problems = [problem[:_LONGEST_TEXT] for problem in problems]
     if problems:
         shown = f"'{old.schema}'"

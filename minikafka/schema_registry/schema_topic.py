@@ -78,10 +78,10 @@ class SchemaTopic:
         Raises:
             RegistryError: the topic is not available.
         """
-        await self._retry(self._read_with_recovery, with_lock=True)
+        await self._retry(self._read_creating_or_rewinding_topic, with_lock=True)
 
     @asynccontextmanager
-    async def newest_state(self) -> AsyncIterator[RegistryState]:
+    async def lock_latest_state(self) -> AsyncIterator[RegistryState]:
         """Catch up, and leave the state unchanged during the block, for a reader in a thread."""
         await self.catch_up()
         async with self._reading:
@@ -113,7 +113,7 @@ class SchemaTopic:
 
         return await self._retry(request_cluster_id)
 
-    async def _read_with_recovery(self) -> None:
+    async def _read_creating_or_rewinding_topic(self) -> None:
         """Read the topic. Create it if it is missing, and reset an out-of-range offset."""
         try:
             await self._read_new_records()

@@ -59,14 +59,14 @@ class RegistryState:
             self._settings.pop(key, None)
 
     def _soft_delete_versions(self, subject: str, last_version: int) -> None:
-        for schema in self.versions(subject):
+        for schema in self.list_versions(subject):
             if schema.version <= last_version:
                 self._add_version(replace(schema, deleted=True))
 
     def _purge_deleted_versions(self, subject_or_context: str | None) -> None:
         """Remove the deleted versions of a subject or a context."""
         for subject in self.subjects_in(subject_or_context, include_deleted=True):
-            for schema in self.versions(subject, include_deleted=True):
+            for schema in self.list_versions(subject, include_deleted=True):
                 if schema.deleted:
                     self._remove_version(SchemaKey(subject, schema.version))
 
@@ -75,7 +75,7 @@ class RegistryState:
         self._subjects.setdefault(schema.subject, {})[schema.version] = schema
         key = SchemaKey(schema.subject, schema.version)
         self._by_id.setdefault((context, schema.id), {})[key] = None
-        self._by_content[context, schema.content] = schema.id
+        self._by_content[context, schema.equality_key] = schema.id
         self._last_ids[context] = max(schema.id, self._last_ids.get(context, 0))
 
     def _remove_version(self, key: SchemaKey) -> None:
@@ -90,11 +90,11 @@ class RegistryState:
         del same[key]
         if not same:
             del self._by_id[context, schema.id]
-            self._by_content.pop((context, schema.content), None)
+            self._by_content.pop((context, schema.equality_key), None)
 
     # --- schemas ---------------------------------------------------------------------------
 
-    def subjects(self, prefix: str = "", *, include_deleted: bool = False) -> list[str]:
+    def list_subjects(self, prefix: str = "", *, include_deleted: bool = False) -> list[str]:
         """Return the names that begin with a prefix, sorted.
 
         Args:
@@ -116,14 +116,16 @@ class RegistryState:
     ) -> list[str]:
         """Return the subjects of a context, or the one with this name; None is the default context."""
         if subject_or_context is None or not SubjectName.parse(subject_or_context).name:
-            return self.subjects(subject_or_context or "", include_deleted=include_deleted)
+            return self.list_subjects(subject_or_context or "", include_deleted=include_deleted)
         return (
             [subject_or_context]
-            if self.versions(subject_or_context, include_deleted=include_deleted)
+            if self.list_versions(subject_or_context, include_deleted=include_deleted)
             else []
         )
 
-    def versions(self, subject: str, *, include_deleted: bool = False) -> list[StoredSchema]:
+    def list_versions(
+        self, subject: str, *, include_deleted: bool = False
+    ) -> list[StoredSchema]:
         """Return the versions of a subject, oldest first."""
         by_version = self._subjects.get(subject, {})
         return [
@@ -132,12 +134,12 @@ class RegistryState:
             if include_deleted or not by_version[number].deleted
         ]
 
-    def version(
+    def find_version(
         self, subject: str, version: int, *, include_deleted: bool = False
     ) -> StoredSchema | None:
         """Return one version; -1 is the latest one that is not deleted."""
         if version == -1:
-            return next(reversed(self.versions(subject)), None)
+            return next(reversed(self.list_versions(subject)), None)
         schema = self._subjects.get(subject, {}).get(version)
         return None if schema is None or (schema.deleted and not include_deleted) else schema
 
@@ -146,7 +148,7 @@ class RegistryState:
         keys = self._by_id.get((context, schema_id), {})
         return [self._subjects[subject][version] for subject, version in keys]
 
-    def id_of(self, context: str, content: object) -> int | None:
+    def find_id_by_content(self, context: str, content: object) -> int | None:
         """Return the id that a schema with this content has in the context, or None."""
         return self._by_content.get((context, content))
 
@@ -182,7 +184,9 @@ class RegistryState:
 
     # --- settings --------------------------------------------------------------------------
 
-    def setting(self, setting_type: str, subject: str | None) -> Mapping[str, Any] | None:
+    def explicit_setting(
+        self, setting_type: str, subject: str | None
+    ) -> Mapping[str, Any] | None:
         """Return the setting of a subject or context itself, or None."""
         return self._settings.get((setting_type, subject))
 
@@ -196,15 +200,17 @@ class RegistryState:
 
     def resolve_alias(self, subject: str) -> str:
         """Return the subject that a name stands for: its `alias`, or the name itself."""
-        alias = (self.setting("CONFIG", subject) or {}).get("alias")
-        return SubjectName.parse(subject).qualify(alias) if alias else subject
+        alias = (self.explicit_setting("CONFIG", subject) or {}).get("alias")
+        return (
+            SubjectName.parse(subject).qualify_referenced_subject(alias) if alias else subject
+        )
 
     def effective_setting(
         self, setting_type: str, subject: str | None
     ) -> Mapping[str, Any] | None:
         """Return a subject's effective setting: its own, its context's, or the global one."""
         name = SubjectName.parse(subject or "")
-        for subject_or_context in (subject, name.prefix or None, f":{GLOBAL_CONTEXT}:"):
+        for subject_or_context in (subject, name.context_prefix or None, f":{GLOBAL_CONTEXT}:"):
             if (setting := self._settings.get((setting_type, subject_or_context))) is not None:
                 return setting
         return None
@@ -214,6 +220,6 @@ def _referenced_keys(schema: StoredSchema) -> list[SchemaKey]:
     """Return the versions that a schema refers to."""
     owner = SubjectName.parse(schema.subject)
     return [
-        SchemaKey(owner.qualify(reference.subject), reference.version)
+        SchemaKey(owner.qualify_referenced_subject(reference.subject), reference.version)
         for reference in schema.references
     ]

@@ -33,17 +33,17 @@ class SubjectName(NamedTuple):
         return cls(context, name)
 
     @property
-    def prefix(self) -> str:
+    def context_prefix(self) -> str:
         """The text before the name: empty in the default context."""
         return "" if self.context == DEFAULT_CONTEXT else f":{self.context}:"
 
     def __str__(self) -> str:
-        return self.prefix + self.name
+        return self.context_prefix + self.name
 
-    def qualify(self, text: str) -> str:
+    def qualify_referenced_subject(self, text: str) -> str:
         """Return the full name of a subject that this one refers to, in this context by default."""
         other = SubjectName.parse(text)
-        return text if other.context != DEFAULT_CONTEXT else self.prefix + other.name
+        return text if other.context != DEFAULT_CONTEXT else self.context_prefix + other.name
 
 
 def has_prefix(subject: str, prefix: str) -> bool:

@@ -9,7 +9,7 @@ from base64 import b64decode
 from importlib import import_module
 from typing import Any, NamedTuple
 
-from minikafka.core.base.extras import install_advice
+from minikafka.core.base.extras import install_instruction
 from minikafka.schema_registry.avro_schema import parse_avro_schema
 from minikafka.schema_registry.avro_types import AvroType
 
@@ -19,7 +19,7 @@ WELL_KNOWN = ("google/protobuf/", "google/type/", "confluent/")
 _DIGITS_MAX = 1_000
 
 
-class WholeSchema(NamedTuple):
+class SchemaWithReferences(NamedTuple):
     """A registered schema.
 
     Attributes:
@@ -51,7 +51,7 @@ def import_optional(name: str) -> Any:
     try:
         return import_module(name)
     except ImportError as error:
-        message = f"this schema needs {name}; {install_advice('schemas')}"
+        message = f"this schema needs {name}; {install_instruction('schemas')}"
         raise ValueError(message) from error
 
 

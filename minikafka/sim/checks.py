@@ -28,7 +28,7 @@ def no_acked_lost(simulation: Simulation) -> str | None:
     Compacted topics are skipped, because compaction removes records.
     """
     for topic in _topic_names(simulation):
-        if image_of(simulation.cluster).topic_config(topic).compacted:
+        if image_of(simulation.cluster).topic_config(topic).has_compact_policy:
             continue
         stored_values = {
             (r.partition, r.offset): r.value
@@ -74,7 +74,7 @@ def offsets_monotonic(simulation: Simulation) -> str | None:
     """
     for topic in _topic_names(simulation):
         last: dict[int, int] = {}
-        compacted = image_of(simulation.cluster).topic_config(topic).compacted
+        compacted = image_of(simulation.cluster).topic_config(topic).has_compact_policy
         for record in simulation.records(topic, isolation="read_uncommitted"):
             before = last.get(record.partition, record.offset - 1)
             last[record.partition] = record.offset

@@ -6,7 +6,7 @@ from collections.abc import Mapping
 from typing import Any
 
 from minikafka.core.base.clock import Clock
-from minikafka.core.security.sasl.bearer_tokens import unsecured_token
+from minikafka.core.security.sasl.bearer_tokens import build_unsecured_jwt
 
 SECURE_CONFIG: Mapping[str, str] = {
     "listeners": "SASL_PLAINTEXT://:9092",
@@ -40,7 +40,7 @@ class Logins:
         class Tokens(AbstractTokenProvider):  # type: ignore[misc]  # aiokafka has no types
             async def token(self) -> str:
                 valid_ms = -_TOKEN_MS if logins.tokens_have_expired else _TOKEN_MS
-                return unsecured_token("app", logins._clock.wall_ms() + valid_ms)
+                return build_unsecured_jwt("app", logins._clock.wall_ms() + valid_ms)
 
         return {
             "security_protocol": "SASL_PLAINTEXT",

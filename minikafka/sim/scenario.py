@@ -17,9 +17,9 @@ from pkgutil import walk_packages
 from typing import Any, cast
 
 from minikafka import broker
-from minikafka.core.base.arguments import checks_arguments
+from minikafka.core.base.arguments import with_argument_type_checks
 from minikafka.core.base.config_keys import ConfigInput
-from minikafka.core.wire.codec import preload
+from minikafka.core.wire.codec import preload_message_schemas
 from minikafka.core.wire.versions import ApiKey
 from minikafka.moved_modules import ABOVE_SIM
 from minikafka.sim.engine.loop import SimLoop
@@ -184,7 +184,7 @@ def prepare() -> None:
     Otherwise each of many runs would spend time on the same imports.
     """
     import_brokers()
-    preload(
+    preload_message_schemas(
         (key, version) for key, versions in _PRELOADED_VERSIONS.items() for version in versions
     )
     run(_empty_scenario, seed="warm-up", topics={"warm-up": 1}, keep_trace=False)
@@ -195,7 +195,7 @@ async def _empty_scenario(simulation: Simulation) -> None:
     """Do nothing: the cluster starts and stops."""
 
 
-@checks_arguments
+@with_argument_type_checks
 def run(
     scenario: Scenario,
     *,

@@ -40,32 +40,32 @@ class SimClock:
     """The clocks of the running host, in whole milliseconds.
 
     Attributes:
-        lead_ms: how far the monotonic clock and the wall clock were advanced.
+        advanced_by_ms: how far the monotonic clock and the wall clock were advanced.
     """
 
-    __slots__ = ("_loop", "lead_ms")
+    __slots__ = ("_loop", "advanced_by_ms")
 
     def __init__(self, loop: SimLoop) -> None:
         self._loop = loop
-        self.lead_ms = 0
+        self.advanced_by_ms = 0
 
     def monotonic_ms(self) -> int:
         """Return virtual milliseconds since the start, rounded down, plus the lead."""
         loop = self._loop
-        return (loop.now_ns + loop.lag_ns) // NS_PER_MS + self.lead_ms
+        return (loop.now_ns + loop.lag_ns) // NS_PER_MS + self.advanced_by_ms
 
-    def steady_ms(self) -> int:
+    def unadvanced_monotonic_ms(self) -> int:
         """Return virtual milliseconds since the start, rounded down."""
         loop = self._loop
         return (loop.now_ns + loop.lag_ns) // NS_PER_MS
 
     def began_ms(self) -> int:
         """Return `monotonic_ms` as it was when the running callback started."""
-        return self._loop.now_ns // NS_PER_MS + self.lead_ms
+        return self._loop.now_ns // NS_PER_MS + self.advanced_by_ms
 
     def wall_ms(self) -> int:
         """Return milliseconds since 1970 on the running host's wall clock, plus the lead."""
-        return self._loop.wall_ns() // NS_PER_MS + self.lead_ms
+        return self._loop.wall_ns() // NS_PER_MS + self.advanced_by_ms
 
 
 class _Machine(Protocol):
@@ -172,7 +172,7 @@ class SimHosting:
 
     def advance(self, ms: int) -> None:
         """Move the clocks of all brokers forward, and the timers that run on them."""
-        self.clock.lead_ms += ms
+        self.clock.advanced_by_ms += ms
         self._timers.advance(ms / 1000)
 
     def host(self, broker: int) -> Host:
@@ -186,7 +186,7 @@ class SimHosting:
         disk = self._disks.get(broker)
         if disk is None:
             host = self.host(broker)
-            draws = self._seeds.generator(f"disk-{broker}")
+            draws = self._seeds.new_generator(f"disk-{broker}")
             disk = self._disks[broker] = SimDisk(host, MemoryStorage(), draws)
             host.disk = disk
         return disk

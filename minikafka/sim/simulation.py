@@ -21,7 +21,7 @@ from minikafka.cluster.polling import Attempts, cancel_and_wait
 from minikafka.cluster.views.fetched_records import Isolation
 from minikafka.cluster.views.partition_state import Record
 from minikafka.cluster.waits.conditions import predicate_condition
-from minikafka.core.base.arguments import checks_arguments
+from minikafka.core.base.arguments import with_argument_type_checks
 from minikafka.core.base.config import BrokerConfig
 from minikafka.core.base.config_keys import ConfigInput
 from minikafka.core.base.errors import ErrorCode, KafkaError
@@ -52,7 +52,7 @@ _UNTIL_RECHECK_S = 0.05
 _SHUT_DOWN_S = 600.0
 
 
-@checks_arguments
+@with_argument_type_checks
 class BrokerHost:
     """A broker and its machine.
 
@@ -214,7 +214,7 @@ class BrokerHost:
         self.host.clock_skew(seconds)
 
 
-@checks_arguments
+@with_argument_type_checks
 class Simulation:
     """A running cluster in virtual time, with hosts for clients and with faults.
 

@@ -15,7 +15,7 @@ from dataclasses import dataclass
 from operator import index
 from typing import Any, SupportsIndex
 
-from minikafka.core.base.arguments import checks_arguments
+from minikafka.core.base.arguments import with_argument_type_checks
 from minikafka.core.base.config_keys import ConfigInput
 from minikafka.sim.engine.trace import printable
 from minikafka.sim.runner.job import Job, Report
@@ -168,7 +168,7 @@ class SimTest:
         return inspect.getsourcefile(self.scenario) or "?"
 
 
-@checks_arguments
+@with_argument_type_checks
 def test(
     seeds: int | Sequence[int] = 20,
     *,

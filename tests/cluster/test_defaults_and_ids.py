@@ -14,7 +14,9 @@ KAFKAS = {name: key.default for name, key in BROKER_KEYS.items() if key.default 
 
 def changed(config: BrokerConfig) -> set[str]:
     """Return the configs whose value is not Kafka's default."""
-    return {name for name, text in KAFKAS.items() if config.text(name) != text} - {"broker.id"}
+    return {name for name, text in KAFKAS.items() if config.get_text(name) != text} - {
+        "broker.id"
+    }
 
 
 def test_defaults_kafka_option_overrides_no_broker_config() -> None:

@@ -11,7 +11,7 @@ import pytest
 from minikafka.broker.net.http.guard import Limits
 from minikafka.http import feed
 from minikafka.http.changes import Event
-from minikafka.http.feed import Listener
+from minikafka.http.feed import EventListener
 from tests.support.http_api import serving
 
 FAST = {"broker.session.timeout.ms": 600, "broker.heartbeat.interval.ms": 100}
@@ -128,17 +128,17 @@ async def test_event_listeners_over_the_limit_are_refused() -> None:
         state = api.server._state
         assert state is not None
         # Nothing is sent to it meanwhile.
-        await api.cluster.wait_until(lambda: not state.feed.full)
+        await api.cluster.wait_until(lambda: not state.feed.has_max_listeners)
         async with api.session.get("/v1/events") as second:
             await wait_for(events(second), "hello")
 
 
 async def test_slow_event_listener_is_disconnected() -> None:
     """A listener's queue is bounded, and its stream ends after the queued events."""
-    listener = Listener()
+    listener = EventListener()
     for number in range(feed.QUEUE_EVENTS_MAX + 5):
-        listener.put(Event("n", {"number": number}))
+        listener.enqueue_event(Event("n", {"number": number}))
     assert listener.gone
-    assert len(await listener.take(1)) == feed.QUEUE_EVENTS_MAX
-    assert await listener.take(1) == []
-    assert await listener.take(1) == []
+    assert len(await listener.wait_for_events(1)) == feed.QUEUE_EVENTS_MAX
+    assert await listener.wait_for_events(1) == []
+    assert await listener.wait_for_events(1) == []

@@ -89,11 +89,13 @@ async def test_lag_is_sampled_without_an_event_listener() -> None:
 def test_lag_history_drops_old_samples_and_skips_unknown_lag() -> None:
     """A partition without a leader has no lag, so the sum would be too low."""
     history = lag_history.LagHistory()
-    history.add(0, [{"group_id": "old", "offsets": [{"lag": 1}]}])
+    history.add_samples(0, [{"group_id": "old", "offsets": [{"lag": 1}]}])
     offsets = {"new": [{"lag": 1}, {"lag": 2}], "unknown": [{"lag": 1}, {"lag": None}]}
     late = lag_history.KEPT_MS + 1
-    history.add(late, [{"group_id": name, "offsets": each} for name, each in offsets.items()])
-    assert history.groups() == [{"group_id": "new", "samples": [(late, 3)]}]
+    history.add_samples(
+        late, [{"group_id": name, "offsets": each} for name, each in offsets.items()]
+    )
+    assert history.samples_by_group() == [{"group_id": "new", "samples": [(late, 3)]}]
 
 
 @pytest.mark.parametrize(

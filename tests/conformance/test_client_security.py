@@ -14,7 +14,7 @@ from minikafka import Cluster
 from minikafka.cli import main
 from minikafka.cli.broker_settings import security_lines
 from minikafka.cluster.security.client_settings import ClientAccess, client_settings
-from minikafka.core.security.sasl.bearer_tokens import unsecured_token
+from minikafka.core.security.sasl.bearer_tokens import build_unsecured_jwt
 from minikafka.core.wire.versions import ApiKey
 from tests.conformance.java_tools import Tools
 from tests.conformance.kafka import missing_tools
@@ -96,7 +96,7 @@ class Side(NamedTuple):
         settings = client_settings(client, access)
         if is_token:
             assert user is not None
-            settings["token"] = unsecured_token(user[0], 2**41 * 1000)
+            settings["token"] = build_unsecured_jwt(user[0], 2**41 * 1000)
         return settings
 
 

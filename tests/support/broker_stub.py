@@ -147,7 +147,7 @@ class BrokerStub:
             self.config.explicit, lambda: self.image.acls or AclIndex()
         )
         self.large_answers: dict[object, tuple[MetadataImage, Any]] = {}
-        self.telemetry = ClientTelemetry(node_id, 1_048_576, Seeds("stub").generator("t"))
+        self.telemetry = ClientTelemetry(node_id, 1_048_576, Seeds("stub").new_generator("t"))
         self.clock = ManualClock()
         self.clients = ConnectedClients(self.clock)
         self.seeds = Seeds("stub")
@@ -251,7 +251,7 @@ class BrokerStub:
         answer: Deferred[Any] = Deferred()
 
         async def ask() -> None:
-            answer.set(await self._forward(api_key, version, request))
+            answer.set_result(await self._forward(api_key, version, request))
 
         self.asked.append(asyncio.get_running_loop().create_task(ask()))
         return answer
@@ -270,7 +270,7 @@ class BrokerStub:
         answer: Deferred[Any] = Deferred()
 
         async def ask() -> None:
-            answer.set(await self.answer(api_key, version, request, from_broker=True))
+            answer.set_result(await self.answer(api_key, version, request, from_broker=True))
 
         self.asked.append(asyncio.get_running_loop().create_task(ask()))
         return answer
@@ -283,9 +283,9 @@ class BrokerStub:
             try:
                 value = await coroutine
             except KafkaError as error:
-                answer.fail(error)
+                answer.set_exception(error)
             else:
-                answer.set(value)
+                answer.set_result(value)
 
         self.spawned.append(run())
         self._unstarted.append(coroutine)

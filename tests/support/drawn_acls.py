@@ -167,7 +167,7 @@ def answer(authorizer: StandardAuthorizer, question: Question) -> bool:
     kind, _, name = question.user.partition(":")
     principal = Principal(name, kind)
     if question.name is None:
-        return authorizer.allows_any(
+        return authorizer.allows_any_resource_of_type(
             principal, question.address, question.operation, question.resource_type
         )
     return authorizer.allows(

@@ -9,7 +9,7 @@ class ManualClock:
     """A `Clock` that moves only in `advance`."""
 
     __slots__ = ("_now_ms", "_wall_offset_ms")
-    lead_ms = 0
+    advanced_by_ms = 0
 
     def __init__(self, now_ms: int = 0, wall_ms: int = 1_700_000_000_000) -> None:
         self._now_ms = now_ms
@@ -19,7 +19,7 @@ class ManualClock:
         """Return the monotonic time."""
         return self._now_ms
 
-    def steady_ms(self) -> int:
+    def unadvanced_monotonic_ms(self) -> int:
         """Return the same as `monotonic_ms`."""
         return self._now_ms
 

@@ -86,7 +86,7 @@ class Member:
         self.fetch_sessions = FetchSessionCache(
             self.config.max_incremental_fetch_session_cache_slots,
             self.replicas,
-            Seeds("cell").generator(f"sessions-{node_id}"),
+            Seeds("cell").new_generator(f"sessions-{node_id}"),
             loop.turns.soon,
         )
 
@@ -128,7 +128,7 @@ class Member:
         if isinstance(value, Deferred):
             return value
         answer: Deferred[Any] = Deferred()
-        answer.set(value)
+        answer.set_result(value)
         return answer
 
     def fetch(self, version: int = 17, **fields: Any) -> Deferred[Any]:

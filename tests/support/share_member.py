@@ -10,7 +10,7 @@ from typing import Any
 from minikafka.cluster.client.connection import ClientConnection
 from minikafka.cluster.client.errors import ConnectionLost
 from minikafka.core.base.errors import ErrorCode, KafkaError
-from minikafka.core.base.ids import short_id
+from minikafka.core.base.ids import format_base64_uuid
 from minikafka.core.wire.versions import ApiKey
 
 __all__ = ["ShareLedger", "share_member"]
@@ -80,7 +80,7 @@ class _Member:
         rejects: Callable[[int], bool],
     ) -> None:
         self._rejects = rejects
-        self.member_id = short_id(member_id)
+        self.member_id = format_base64_uuid(member_id)
         self._bootstrap = bootstrap
         self._ledger = ledger
         self._releases = releases

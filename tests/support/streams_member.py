@@ -6,7 +6,7 @@ import uuid
 from random import Random
 from typing import Any
 
-from minikafka.core.base.ids import short_id
+from minikafka.core.base.ids import format_base64_uuid
 from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
 from minikafka.selftest.workloads.heartbeats import Heartbeats
@@ -99,7 +99,7 @@ class _StreamsMember:
     def __init__(self, number: int, ledger: TaskLedger, draws: Random) -> None:
         self._number = number
         self._ledger = ledger
-        self._member_id = short_id(uuid.UUID(int=draws.getrandbits(128)))
+        self._member_id = format_base64_uuid(uuid.UUID(int=draws.getrandbits(128)))
         self._epoch = 0
         self._owned: dict[str, list[Shape]] = {}
 

@@ -20,11 +20,15 @@ class TlsFiles:
         self._count = 0
         self._name = name
         self.ca_file = folder / f"{name}.pem"
-        self.ca_file.write_bytes(self.authority.pem)
+        self.ca_file.write_bytes(self.authority.certificate_pem)
 
     def issue(self, name: str, *hosts: str, days: float = 1) -> str:
         """Return the path of a new key with its certificate; it has expired if `days` is negative."""
         self._count += 1
         path = self._folder / f"{self._name}-{self._count}.pem"
-        path.write_bytes(self.authority.issue(name, hosts, valid_for=timedelta(days=days)))
+        path.write_bytes(
+            self.authority.issue_key_and_certificate(
+                name, hosts, valid_for=timedelta(days=days)
+            )
+        )
         return str(path)

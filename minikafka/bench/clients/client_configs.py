@@ -16,7 +16,7 @@ from typing import Any, NamedTuple
 from minikafka.bench.experiment import ClientPlan, ConsumerPlan, ProducerPlan
 from minikafka.broker.requests.protocol_names import did_you_mean
 from minikafka.cluster.client.values import partition_for_key
-from minikafka.core.base.extras import install_advice
+from minikafka.core.base.extras import install_instruction
 
 _MODULES = {
     "aiokafka": "aiokafka",
@@ -78,7 +78,7 @@ def initial_member_client_ids(plan: ConsumerPlan) -> list[str]:
 def check_client_library_installed(client: str) -> None:
     """Raise ValueError if a library cannot be imported."""
     if find_spec(_MODULES[client]) is None:
-        raise ValueError(f"{client} is not installed; {install_advice(client)}")
+        raise ValueError(f"{client} is not installed; {install_instruction(client)}")
 
 
 def check_library_accepts_setting(plan: ClientPlan, name: str) -> None:

@@ -23,7 +23,7 @@ from minikafka.bench.file.config_checks import check_broker_configs, check_topic
 from minikafka.bench.file.fault_checks import check_faults
 from minikafka.bench.file.tables import BadValue, KeyPath, attribute_errors_to, spelling_hint
 from minikafka.cluster.client.cluster_connections import parse_bootstrap_servers
-from minikafka.core.base.placeholders import check_placeholders
+from minikafka.core.base.placeholders import reject_unknown_placeholders
 
 CLIENTS_MAX = 200
 _PLACEHOLDERS = ("address", "addresses", "host", "port", "registry", "dir", "name", "free_port")
@@ -127,7 +127,9 @@ def _check_client_command_or_library(
     for key, texts in (("command", plan.command), ("env", plan.env.values())):
         for text in texts:
             with attribute_errors_to((*path, key)):
-                check_placeholders(text, key, foreign=key == "command", known=_PLACEHOLDERS)
+                reject_unknown_placeholders(
+                    text, key, has_own_braces=key == "command", known=_PLACEHOLDERS
+                )
                 if "{registry}" in text and not experiment.cluster.schema_registry:
                     raise ValueError("{registry} needs schema_registry = true in [cluster]")
     if not plan.command:

@@ -12,7 +12,7 @@ from minikafka.core.base.config import (
     BrokerConfig,
     LogConfig,
     UpdateMode,
-    config_text,
+    format_config_value,
 )
 from minikafka.core.base.config_brokers import DYNAMIC_KEYS
 from minikafka.core.base.config_names import (
@@ -47,7 +47,7 @@ def check_topic_configs(configs: Mapping[str, Any], path: KeyPath) -> None:
             if name not in TOPIC_KEYS:
                 hint = _format_config_name_suggestion(nearest_topic_config(name))
                 raise ValueError(f"a topic has no config {name!r}{hint}")
-            LogConfig.resolve(BrokerConfig.parse(1, {}), {name: config_text(value)})
+            LogConfig.resolve(BrokerConfig.parse(1, {}), {name: format_config_value(value)})
 
 
 def check_config_change(
@@ -72,7 +72,7 @@ def check_config_change(
         raise BadValue((*path, "broker"), f"a run leaves your brokers' configs alone: {fix}")
     for name, value in configs.items():
         with attribute_errors_to((*path, "config", name)):
-            _check_dynamic_config(name, config_text(value))
+            _check_dynamic_config(name, format_config_value(value))
 
 
 def _check_dynamic_config(name: str, text: str) -> None:

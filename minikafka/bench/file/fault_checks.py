@@ -33,7 +33,7 @@ from minikafka.bench.file.tables import (
     to_snake_case,
 )
 from minikafka.cluster.cluster_config import first_broker_id
-from minikafka.core.base.placeholders import check_placeholders
+from minikafka.core.base.placeholders import reject_unknown_placeholders
 from minikafka.core.wire.versions import ApiKey
 from minikafka.faults import CLIENTS
 
@@ -304,7 +304,9 @@ class _FaultChecker:
                 raise BadValue((*path, "do"), message)
             fields = FAULT_KINDS[name].__struct_fields__
             with attribute_errors_to(("cluster", "commands", name)):
-                check_placeholders(cluster.commands[name], name, known=fields, foreign=True)
+                reject_unknown_placeholders(
+                    cluster.commands[name], name, known=fields, has_own_braces=True
+                )
         for name in given:
             if f"{{{name}}}" not in cluster.commands[step.do]:
                 message = f"{name} has no effect: the command of {step.do} lacks {{{name}}}"

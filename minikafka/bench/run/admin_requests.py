@@ -14,12 +14,12 @@ from minikafka.cluster.client.cluster_connections import RemoteCluster, RemotePa
 from minikafka.cluster.client.errors import check
 from minikafka.cluster.client.single_requests import RemoteClient
 from minikafka.core.base.clock import LoopClock
-from minikafka.core.base.config import config_text
+from minikafka.core.base.config import format_config_value
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import TopicPartition, java_hash
 from minikafka.core.metadata.controller_commands import OpType
 from minikafka.core.metadata.image_parts import BROKER_RESOURCE, TOPIC_RESOURCE
-from minikafka.core.wire.shapes import Shape, optional
+from minikafka.core.wire.shapes import Shape, field_or_default
 from minikafka.core.wire.versions import ApiKey
 from minikafka.faults import listed
 
@@ -53,7 +53,7 @@ async def create_topic(
     factor = plan.replication_factor or min(3, len(brokers or monitor.brokers))
     if brokers and factor > len(brokers):
         raise ExperimentFailed(f"topic {name} needs {factor} brokers, but names {len(brokers)}")
-    configs = {key: config_text(value) for key, value in plan.config.items()}
+    configs = {key: format_config_value(value) for key, value in plan.config.items()}
     replicas = [
         [*brokers, *brokers][number % len(brokers) :][:factor]
         for number in range(plan.partitions if brokers else 0)
@@ -122,7 +122,9 @@ async def fetch_group_state(monitor: ClusterMonitor, group: str) -> str:
         )
         check(response.error_code)
         own = (listing for listing in response.groups if listing.group_id == group)
-        return next((optional(listing, "group_state", "Empty") for listing in own), "Dead")
+        return next(
+            (field_or_default(listing, "group_state", "Empty") for listing in own), "Dead"
+        )
 
     return await monitor.retry_on_healthy_broker(
         send_request, f"the request for the state of group {group}"
@@ -186,7 +188,7 @@ async def alter_partition_reassignment(
 
 async def set_config(monitor: ClusterMonitor, change: SetConfig) -> None:
     """Change configs of a topic or of one broker."""
-    texts = {name: config_text(value) for name, value in change.config.items()}
+    texts = {name: format_config_value(value) for name, value in change.config.items()}
     resource = {
         "resource_type": BROKER_RESOURCE if change.topic is None else TOPIC_RESOURCE,
         "resource_name": change.topic or str(change.broker),

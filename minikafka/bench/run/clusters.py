@@ -19,8 +19,8 @@ from minikafka.bench.clients.handles import BenchProcess
 from minikafka.bench.experiment import ClusterPlan, Experiment, ExperimentFailed
 from minikafka.bench.run.cluster_watch import TIMEOUT_S
 from minikafka.cluster.cluster import AsyncCluster
-from minikafka.core.base.config import config_text
-from minikafka.core.base.placeholders import expand
+from minikafka.core.base.config import format_config_value
+from minikafka.core.base.placeholders import expand_placeholders
 from minikafka.faults import BrokerFault, Fault
 from minikafka.system import command_line, describe_exit_code
 
@@ -67,7 +67,7 @@ async def open_bench_cluster(experiment: Experiment) -> AsyncIterator[BenchClust
     """Yield the cluster of an experiment on sockets, and end it afterwards."""
     plan = experiment.cluster
     if plan.bootstrap_servers is not None:
-        login = {name: config_text(value) for name, value in plan.client_config.items()}
+        login = {name: format_config_value(value) for name, value in plan.client_config.items()}
         apply_fault = partial(_run_fault_shell_command, plan, experiment.folder)
         yield BenchCluster(plan.bootstrap_servers, apply_fault, login or None, is_kept=True)
     elif plan.processes:
@@ -107,7 +107,7 @@ def shell_command_for_fault(plan: ClusterPlan, fault: Fault) -> str:
         name: command_line(map(str, value if isinstance(value, tuple) else [value]))
         for name, value in structs.asdict(fault).items()
     }
-    return expand(plan.commands[fault.name], values, foreign=True)
+    return expand_placeholders(plan.commands[fault.name], values, has_own_braces=True)
 
 
 async def _run_fault_shell_command(plan: ClusterPlan, folder: str, fault: Fault) -> None:
@@ -169,6 +169,6 @@ class _BrokerProcesses:
         # A restart is an injected fault here, so it must have the outcome that it has in Kafka.
         command += ["--config", "replica.comparison.enable=false"]
         for name, value in self._plan.config.items():
-            command += ["--config", f"{name}={config_text(value)}"]
+            command += ["--config", f"{name}={format_config_value(value)}"]
         self._running[broker] = BenchProcess(command, {}, ".")
         await self._running[broker].start()

@@ -107,7 +107,7 @@ class FaultRunner:
         self._monitor = monitor
         self._ledger = ledger
         self._load = load
-        self._draws = Seeds(experiment.seed).generator("faults")
+        self._draws = Seeds(experiment.seed).new_generator("faults")
         self.spans: list[FaultSpan] = []
         self.notes: list[str] = []
         self._injections: list[_Injection] = []

@@ -45,7 +45,7 @@ from minikafka.bench.run.cluster_watch import TIMEOUT_S, ClusterMonitor
 from minikafka.bench.run.clusters import BenchCluster, find_free_ports
 from minikafka.bench.run.ledger import Ledger
 from minikafka.core.base.ids import TopicPartition
-from minikafka.core.base.placeholders import address_placeholder_values, expand
+from minikafka.core.base.placeholders import address_placeholder_values, expand_placeholders
 
 if TYPE_CHECKING:
     from minikafka.sim.simulation import Simulation
@@ -304,8 +304,12 @@ class Load:
             "name": client.name,
             "free_port": str(find_free_ports(1)[0]),
         }
-        variables = {name: expand(value, values) for name, value in plan.env.items()}
-        words = [expand(word, values, foreign=True) for word in plan.command]
+        variables = {
+            name: expand_placeholders(value, values) for name, value in plan.env.items()
+        }
+        words = [
+            expand_placeholders(word, values, has_own_braces=True) for word in plan.command
+        ]
         return BenchProcess(words, variables, self._experiment.folder)
 
     def _on_client_events(self, client: LoadClient, events: list[ClientEvent]) -> None:

@@ -35,7 +35,7 @@ from minikafka.bench.run.stories import (
     describe_unused_settings,
 )
 from minikafka.bench.run.undo_log import UndoLog
-from minikafka.core.base.config import config_text
+from minikafka.core.base.config import format_config_value
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.base.seeds import Seeds
 from minikafka.system import cpu_wait_seconds_by_thread
@@ -209,7 +209,7 @@ class _ExperimentRun:
         await watch.restart_polling()
         await self._undo.capture_initial_state()
         self._limit_retention_to_fit_memory()
-        draws = Seeds(experiment.seed).generator("topics")
+        draws = Seeds(experiment.seed).new_generator("topics")
         for name, topic in experiment.topics.items():
             brokers = await resolve_endpoints(watch, topic.brokers or (), draws)
             self._undo.plan_topic_deletion(name)
@@ -224,7 +224,7 @@ class _ExperimentRun:
         for name, topic in experiment.topics.items():
             await produce_initial_records(watch, name, topic)
             given = experiment.cluster.config | topic.config
-            configs[name] = {key: config_text(value) for key, value in given.items()}
+            configs[name] = {key: format_config_value(value) for key, value in given.items()}
             configs[name] |= await watch.describe_configs(name)
             watch.topic_configs[name] = [(0.0, configs[name])]
             for number in range(topic.partitions):

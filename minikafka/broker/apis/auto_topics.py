@@ -16,7 +16,7 @@ from minikafka.broker.coordinators.transaction_registry import TRANSACTIONS_TOPI
 from minikafka.broker.forwarding import forward
 from minikafka.core.base.config import BrokerConfig
 from minikafka.core.base.errors import DEFAULT_MESSAGES, ErrorCode, KafkaError
-from minikafka.core.wire.shapes import Shape, build_request, build_response, new_topic_shape
+from minikafka.core.wire.shapes import Shape, build_request, build_response, create_topics_entry
 from minikafka.core.wire.versions import SERVED, ApiKey
 
 # Kafka's own topics: the prefix of the broker configs for each, and its fixed configs. See
@@ -102,7 +102,7 @@ def build_creatable_topic(name: str, config: BrokerConfig, brokers: int) -> Shap
     unless a config sets the replicas.
     """
     if name not in _INTERNAL:
-        return new_topic_shape(
+        return create_topics_entry(
             name, config.num_partitions, config.default_replication_factor, ()
         )
     prefix, fixed = _INTERNAL[name]
@@ -121,4 +121,4 @@ def build_creatable_topic(name: str, config: BrokerConfig, brokers: int) -> Shap
         )
     configs["segment.bytes"] = str(config.get_int(f"{prefix}.segment.bytes"))
     partitions = config.get_int(f"{prefix}.num.partitions")
-    return new_topic_shape(name, partitions, factor, configs.items())
+    return create_topics_entry(name, partitions, factor, configs.items())

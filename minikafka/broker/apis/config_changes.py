@@ -24,7 +24,7 @@ from minikafka.core.metadata.controller_commands import (
 )
 from minikafka.core.metadata.image_parts import BROKER_LOGGER_RESOURCE
 from minikafka.core.security.authorization import CLUSTER_NAME, Operation, ResourceType
-from minikafka.core.wire.shapes import Shape, build_request, optional
+from minikafka.core.wire.shapes import Shape, build_request, field_or_default
 from minikafka.core.wire.versions import ApiKey
 
 if TYPE_CHECKING:
@@ -150,7 +150,7 @@ def _parse_resources(request: _ConfigsRequest) -> tuple[ConfigResource, ...]:
             resource.resource_type,
             resource.resource_name,
             tuple(
-                ConfigOp(c.name, optional(c, "config_operation", OpType.SET), c.value)
+                ConfigOp(c.name, field_or_default(c, "config_operation", OpType.SET), c.value)
                 for c in resource.configs
             ),
         )

@@ -194,7 +194,7 @@ class Dispatcher:
         """
         if api_key in _INTERNAL and not from_broker:
             refused: Deferred[Any] = Deferred()
-            refused.fail(CloseConnection(f"api key {api_key} is for brokers"))
+            refused.set_exception(CloseConnection(f"api key {api_key} is for brokers"))
             return refused
         now_ms = self._broker.clock.monotonic_ms()
         context = RequestContext(self._broker, version, client_id, 0, now_ms, from_broker)
@@ -220,7 +220,7 @@ class Dispatcher:
             return waiting
         answer: Deferred[Any] = Deferred()
         if not waits:
-            answer.set(to_response_object(api_key, version, result))
+            answer.set_result(to_response_object(api_key, version, result))
             return answer
 
         def on_handler_done(done: Deferred[Any]) -> None:
@@ -228,9 +228,9 @@ class Dispatcher:
                 value = self._result_or_error_response(registration, request, version, done)
             except Exception as error:
                 # `on_error` fails, too, if the request object is malformed.
-                answer.fail(error)
+                answer.set_exception(error)
                 return
-            answer.set(to_response_object(api_key, version, value))
+            answer.set_result(to_response_object(api_key, version, value))
 
         result.on_done(on_handler_done)
         return answer
@@ -255,10 +255,10 @@ class Dispatcher:
                 response = done.result()
             except BaseException as error:
                 journal.add_call(broker, header, request, None, faults)
-                later.fail(error)
+                later.set_exception(error)
                 return
             journal.add_call(broker, header, request, response, faults)
-            later.set(response)
+            later.set_result(response)
 
         answer.on_done(record_in_journal)
         return later
@@ -326,18 +326,18 @@ class Dispatcher:
             try:
                 value = self._result_or_error_response(registration, request, version, done)
             except (KafkaError, CloseConnection) as error:
-                answer.fail(error)
+                answer.set_exception(error)
                 return
             observer = self._broker.observer
             if observer is not None and faulty.delivers_real_response:
                 observer.answered(registration.key, version, request, value, False)
-            answer.set(to_response_object(registration.key, version, value))
+            answer.set_result(to_response_object(registration.key, version, value))
 
         result = self._run_handler(registration, request, faulty.context)
         if not isinstance(result, Deferred):
             value = result
             result = Deferred()
-            result.set(value)
+            result.set_result(value)
         result.on_done(on_handler_done)
         return answer
 
@@ -356,10 +356,10 @@ class Dispatcher:
             try:
                 value = done.result()
             except BaseException as error:
-                later.fail(error)
+                later.set_exception(error)
                 return
             observer.answered(api_key, version, request, value, from_broker)
-            later.set(value)
+            later.set_result(value)
 
         result.on_done(observe)
         return later
@@ -390,7 +390,7 @@ class Dispatcher:
             return result
         except Exception as error:
             failed: Deferred[Any] = Deferred()
-            failed.fail(error)
+            failed.set_exception(error)
             return failed
 
     def _respond_or_close(
@@ -520,7 +520,7 @@ def _describe_unsupported_version(
     """Describe a request that a release does not serve, and name a release that serves it."""
     served = release.served.get(key)
     has = f"v{served[0]} to v{served[-1]}" if served else "no version of it for clients"
-    text = f"it sent {SERVED[key].title} v{version}, and Kafka {release.name} serves {has}"
+    text = f"it sent {SERVED[key].pascal_case_name} v{version}, and Kafka {release.name} serves {has}"
     others = (
         name for name in reversed(RELEASES) if version in get_release(name).served.get(key, ())
     )

@@ -149,9 +149,9 @@ class FaultInjector:
             try:
                 value = done.result()
             except BaseException as error:  # noqa: BLE001 - passed on to the listener
-                later.fail(error)
+                later.set_exception(error)
                 return
-            later.set(value)
+            later.set_result(value)
             if throttle_s:
                 deadline_ms = self._broker.clock.monotonic_ms() + round(throttle_s * 1000)
                 alarm = Alarm(deadline_ms, connection.unmute)
@@ -249,7 +249,7 @@ class FaultInjector:
             return map_deferred(self._answer(replace(faulty, request=rest)), add_errors)
         answer: Deferred[Any] = Deferred()
         unanswered = key == ApiKey.PRODUCE and request.acks == 0
-        answer.set(
+        answer.set_result(
             None if unanswered else build_error_response(key, version, (), ErrorCode.NONE)
         )
         return map_deferred(answer, add_errors)
@@ -300,7 +300,7 @@ def _fails_whole_request(error: PartError, key: ApiKey, version: int) -> bool:
 
 def _close_connection(rule: FaultRule) -> Deferred[Any]:
     answer: Deferred[Any] = Deferred()
-    answer.fail(CloseConnection(str(rule)))
+    answer.set_exception(CloseConnection(str(rule)))
     return answer
 
 
@@ -313,7 +313,7 @@ def _error_response(error: PartError, faulty: FaultyRequest) -> Deferred[Any]:
     refused = on_error(faulty.request, KafkaError(error.code, INJECTED), version)
     answer: Deferred[Any] = Deferred()
     is_shape = isinstance(refused, Mapping)
-    answer.set(build_response(faulty.key, version, refused) if is_shape else refused)
+    answer.set_result(build_response(faulty.key, version, refused) if is_shape else refused)
     return answer
 
 

@@ -72,7 +72,7 @@ _FEATURES = {"consumer": "group.version", "streams": "streams.version"}
 
 def require_rebalance_protocol(context: RequestContext, name: str) -> None:
     """Raise KafkaError UNSUPPORTED_VERSION if the cluster does not have this rebalance protocol."""
-    protocols = context.broker.config.value("group.coordinator.rebalance.protocols")
+    protocols = context.broker.config.get_parsed("group.coordinator.rebalance.protocols")
     assert isinstance(protocols, tuple)
     if name not in protocols or not context.broker.image.feature_level(_FEATURES[name]):
         raise KafkaError(ErrorCode.UNSUPPORTED_VERSION)
@@ -127,7 +127,7 @@ def respond_if_write_fails(
             done.result()
         except KafkaError as error:
             if not answer.done:
-                answer.set(build_error_answer(error.code))
+                answer.set_result(build_error_answer(error.code))
 
     log_write.on_done(on_written)
 

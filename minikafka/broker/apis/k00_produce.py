@@ -54,7 +54,7 @@ from minikafka.core.records.compressors import Codec
 from minikafka.core.records.validate import (
     RecordsRefused,
     parse_single_batch,
-    validate_produced,
+    validate_produced_batch,
 )
 from minikafka.core.replication.leader import PartitionLeader
 from minikafka.core.security.authorization import Operation, ResourceType
@@ -132,13 +132,13 @@ class _DelayedProduce(Delayed):
         self._awaited = [awaited for awaited in self._awaited if not awaited.is_complete()]
         if self._awaited:
             return False
-        self.answer.set(self.response)
+        self.answer.set_result(self.response)
         return True
 
     def expire(self) -> None:
         for awaited in self._awaited:
             awaited.result.error_code = ErrorCode.REQUEST_TIMED_OUT
-        self.answer.set(self.response)
+        self.answer.set_result(self.response)
 
 
 def _authorize_and_produce(request: ProduceRequest, context: RequestContext) -> _Answer:
@@ -313,7 +313,7 @@ def _append(
     assert leader is not None
     config = partition.log.config
     now_timestamp_ms = broker.clock.wall_ms()
-    batch = validate_produced(
+    batch = validate_produced_batch(
         partition_data.records,
         api_version=context.api_version,
         max_message_bytes=config.max_message_bytes,

@@ -287,8 +287,8 @@ def _record_follower_progress(
 ) -> None:
     """Report the follower's progress to the leaders; wake waiting requests after all are updated."""
     replicas = context.broker.replicas
-    # Equal to `steady_ms` at the arrival of the request, without reading the clock again.
-    now_ms = context.received_ms - replicas.clock.lead_ms
+    # Equal to `unadvanced_monotonic_ms` at the arrival of the request, without reading the clock again.
+    now_ms = context.received_ms - replicas.clock.advanced_by_ms
     if session is not None:
         session.activity.fetched_ms = now_ms
         if session.replica_epoch != request.replica_epoch:

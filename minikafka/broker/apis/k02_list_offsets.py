@@ -43,7 +43,7 @@ from minikafka.core.base.ids import NO_LEADER_EPOCH, NO_OFFSET, NO_TIMESTAMP, Of
 from minikafka.core.log.partition_log import PartitionLog
 from minikafka.core.log.timestamps import TimestampOffset, max_timestamp, offset_for_timestamp
 from minikafka.core.security.authorization import Operation, ResourceType
-from minikafka.core.wire.shapes import Shape, optional, partition_results
+from minikafka.core.wire.shapes import Shape, build_partition_results, field_or_default
 from minikafka.core.wire.versions import ApiKey
 
 if TYPE_CHECKING:
@@ -91,7 +91,7 @@ def _error_response(request: ListOffsetsRequest, error: KafkaError, version: int
     def partition_error(topic: str, query: ListOffsetsRequest.Partition) -> Shape:
         return _partition_result(query.partition_index, error.code)
 
-    return {"topics": partition_results(request.topics, partition_error)}
+    return {"topics": build_partition_results(request.topics, partition_error)}
 
 
 @api(ApiKey.LIST_OFFSETS, on_error=_error_response)
@@ -147,7 +147,7 @@ def _look_up_offset(
     partition = _find_replica(topic, query, request.replica_id, context)
     from_consumer = request.replica_id == _CONSUMER
     # Kafka validates the isolation level per partition.
-    isolation_level = optional(request, "isolation_level", 0)
+    isolation_level = field_or_default(request, "isolation_level", 0)
     if from_consumer and isolation_level not in _ISOLATION_LEVELS:
         raise KafkaError(ErrorCode.UNKNOWN_SERVER_ERROR)
     log = partition.log
@@ -175,7 +175,7 @@ def _find_replica(
     topic: str, query: ListOffsetsRequest.Partition, replica_id: int, context: RequestContext
 ) -> Partition:
     replicas = context.broker.replicas
-    epoch = optional(query, "current_leader_epoch", NO_LEADER_EPOCH)
+    epoch = field_or_default(query, "current_leader_epoch", NO_LEADER_EPOCH)
     if replica_id == _DEBUGGING:
         hosted = replicas.partition((topic, query.partition_index))
         if hosted is not None and epoch < 0 and not hosted.internal:

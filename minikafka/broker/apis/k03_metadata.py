@@ -48,7 +48,7 @@ from minikafka.core.base.ids import BrokerId, TopicId
 from minikafka.core.metadata.image import MetadataImage, TopicImage
 from minikafka.core.security.authorization import CLUSTER_NAME, Operation, ResourceType
 from minikafka.core.wire.codec import with_cached_encoding
-from minikafka.core.wire.shapes import Shape, build_response, optional
+from minikafka.core.wire.shapes import Shape, build_response, field_or_default
 from minikafka.core.wire.versions import ApiKey
 
 if TYPE_CHECKING:
@@ -68,7 +68,7 @@ def _error_response(request: MetadataRequest, error: KafkaError, version: int) -
         "topics": [
             build_topic_metadata(
                 requested_topics.name or "",
-                optional(requested_topics, "topic_id", None),
+                field_or_default(requested_topics, "topic_id", None),
                 error.code,
             )
             for requested_topics in request.topics or ()
@@ -121,8 +121,8 @@ def _cache_key(
         context.listener,
         controller_id,
         None if requested_topics is None else tuple(requested_topics),
-        optional(request, "include_topic_authorized_operations", False),
-        optional(request, "include_cluster_authorized_operations", False),
+        field_or_default(request, "include_topic_authorized_operations", False),
+        field_or_default(request, "include_cluster_authorized_operations", False),
     )
 
 
@@ -141,7 +141,7 @@ def _build_response(
 ) -> Shape:
     broker = context.broker
     image = broker.metadata.shown
-    is_requested = optional(request, "include_cluster_authorized_operations", False)
+    is_requested = field_or_default(request, "include_cluster_authorized_operations", False)
     addresses = image.addresses(context.listener)
     return {
         "brokers": [
@@ -214,7 +214,9 @@ def _requested_names_and_ids(
 ) -> tuple[list[str], list[TopicId]]:
     """Return the distinct names and the distinct ids of a request."""
     names = dict.fromkeys(topic.name for topic in requested_topics)
-    topic_ids = dict.fromkeys(optional(topic, "topic_id", None) for topic in requested_topics)
+    topic_ids = dict.fromkeys(
+        field_or_default(topic, "topic_id", None) for topic in requested_topics
+    )
     topic_ids.pop(None, None)
     if version < 12 and (None in names or topic_ids):
         raise KafkaError(ErrorCode.INVALID_REQUEST)
@@ -256,7 +258,7 @@ def _handle_missing_topics(
 ) -> list[Shape]:
     """Return the errors of missing topics, and create them if the request and the broker allow it."""
     creates = (
-        optional(request, "allow_auto_topic_creation", True)
+        field_or_default(request, "allow_auto_topic_creation", True)
         and context.broker.config.auto_create_topics_enable
     )
     refused: Collection[str] = ()
@@ -268,7 +270,7 @@ def _handle_missing_topics(
     ]
     if creatable and creates:
         context.broker.work.spawn(create_missing_topics(creatable, context))
-        if context.broker.config.is_like_zookeeper:
+        if context.broker.config.uses_zookeeper_era_errors:
             # kafkajs retries only after this error.
             codes |= dict.fromkeys(creatable, ErrorCode.LEADER_NOT_AVAILABLE)
     return [
@@ -288,7 +290,7 @@ def _handle_missing_topics(
 def _topic_authorized_operations(
     request: MetadataRequest, name: str, context: RequestContext
 ) -> int:
-    is_requested = optional(request, "include_topic_authorized_operations", False)
+    is_requested = field_or_default(request, "include_topic_authorized_operations", False)
     return authorized_operations_field(
         context, ResourceType.TOPIC, name, is_requested=is_requested
     )

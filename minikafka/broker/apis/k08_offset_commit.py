@@ -29,7 +29,7 @@ from minikafka.broker.context import RequestContext
 from minikafka.core.base.deferred import Deferred, map_deferred
 from minikafka.core.base.errors import KafkaError
 from minikafka.core.security.authorization import Operation, ResourceType
-from minikafka.core.wire.shapes import Shape, optional
+from minikafka.core.wire.shapes import Shape, field_or_default
 from minikafka.core.wire.versions import ApiKey
 
 if TYPE_CHECKING:
@@ -49,7 +49,7 @@ def handle_offset_commit(
     offsets = OffsetsInRequest(request, context)
     if not offsets.to_commit:
         return offsets.response()
-    generation_id = optional(request, "generation_id_or_member_epoch", _NO_GENERATION)
+    generation_id = field_or_default(request, "generation_id_or_member_epoch", _NO_GENERATION)
     command = offsets.build_command(
         generation_id, supports_member_epochs=context.api_version >= _EPOCHS_FROM
     )

@@ -37,7 +37,7 @@ from minikafka.core.base.ids import (
 from minikafka.core.groups.group_coordinator import GroupCoordinator
 from minikafka.core.groups.records.group_records import CommittedOffset
 from minikafka.core.security.authorization import Operation, ResourceType
-from minikafka.core.wire.shapes import Shape, optional, partition_results
+from minikafka.core.wire.shapes import Shape, build_partition_results, field_or_default
 from minikafka.core.wire.versions import ApiKey
 
 if TYPE_CHECKING:
@@ -78,13 +78,13 @@ def _error_response(request: OffsetFetchRequest, error: KafkaError, version: int
 @api(ApiKey.OFFSET_FETCH, on_error=_error_response)
 async def handle_offset_fetch(request: OffsetFetchRequest, context: RequestContext) -> Shape:
     """Return the committed offsets of groups."""
-    stable = optional(request, "require_stable", False)
+    stable = field_or_default(request, "require_stable", False)
     if context.api_version >= 8:
         groups = []
         for group in request.groups:
             member = (
-                optional(group, "member_id", None),
-                optional(group, "member_epoch", _NO_EPOCH),
+                field_or_default(group, "member_id", None),
+                field_or_default(group, "member_epoch", _NO_EPOCH),
             )
             code, topics = await _fetch_group_offsets(
                 group.group_id, group.topics, stable, context, member
@@ -99,7 +99,7 @@ async def handle_offset_fetch(request: OffsetFetchRequest, context: RequestConte
 
 def _partition_errors(topics: Sequence[_RequestedTopic], code: ErrorCode) -> list[Shape]:
     """Return the error in each partition, because version 1 has no other place for it."""
-    return partition_results(
+    return build_partition_results(
         topics, lambda _, index: _partition_result(index, None, code), "partition_indexes"
     )
 
@@ -179,7 +179,7 @@ class _GroupOffsets:
         for topic in topics:
             by_id = self._by_id
             partition_indexes = topic.partition_indexes
-            topic_id = optional(topic, "topic_id", None)
+            topic_id = field_or_default(topic, "topic_id", None)
             name = self._image.topic_names.get(topic_id) if by_id else topic.name
             if name is not None and self._may_describe(name):
                 shapes.append(

@@ -27,16 +27,16 @@ from minikafka.broker.apis.auto_topics import create_missing_topics
 from minikafka.broker.apis.registry import api, error_fields
 from minikafka.broker.context import RequestContext
 from minikafka.broker.coordinators.coordinator_registry import CoordinatorRegistry
-from minikafka.core.base.errors import ErrorCode, KafkaError, default_error
+from minikafka.core.base.errors import ErrorCode, KafkaError, error_with_default_message
 from minikafka.core.base.ids import NO_LEADER
 from minikafka.core.metadata.image import MetadataImage
 from minikafka.core.security.authorization import (
     CLUSTER_NAME,
     Operation,
     ResourceType,
-    not_authorized,
+    authorization_failed_error,
 )
-from minikafka.core.wire.shapes import Shape, optional
+from minikafka.core.wire.shapes import Shape, field_or_default
 from minikafka.core.wire.versions import ApiKey
 
 if TYPE_CHECKING:
@@ -70,7 +70,7 @@ async def handle_find_coordinator(
 ) -> Shape:
     """Return the coordinator of each key."""
     version = context.api_version
-    key_type = optional(request, "key_type", _GROUP)
+    key_type = field_or_default(request, "key_type", _GROUP)
     broker = context.broker
     registries: dict[int, CoordinatorRegistry[Any]] = {
         _GROUP: broker.groups,
@@ -78,7 +78,7 @@ async def handle_find_coordinator(
         _SHARE: broker.share_state,
     }
     if key_type not in registries:
-        raise default_error(ErrorCode.INVALID_REQUEST)
+        raise error_with_default_message(ErrorCode.INVALID_REQUEST)
     keys: Sequence[str] = request.coordinator_keys if version >= 4 else (request.key,)
     refusals = {key: _key_error_code(key, key_type, context) for key in keys}
     if not all(refusals.values()):
@@ -91,7 +91,7 @@ async def handle_find_coordinator(
     }
     if version < 4:
         if coordinators[keys[0]]["error_code"] != ErrorCode.NONE:
-            raise default_error(ErrorCode(coordinators[keys[0]]["error_code"]))
+            raise error_with_default_message(ErrorCode(coordinators[keys[0]]["error_code"]))
         return {**coordinators[keys[0]], "error_message": "NONE"}
     # Like Kafka, send no text with the error code of a single key.
     return {
@@ -105,7 +105,7 @@ def _key_error_code(key: str, key_type: int, context: RequestContext) -> ErrorCo
     if resource_type is not None:
         if context.may(Operation.DESCRIBE, resource_type, key):
             return ErrorCode.NONE
-        return not_authorized(resource_type).code
+        return authorization_failed_error(resource_type).code
     if context.api_version < _SHARES_FROM:
         return ErrorCode.INVALID_REQUEST
     context.require(Operation.CLUSTER_ACTION, ResourceType.CLUSTER, CLUSTER_NAME)

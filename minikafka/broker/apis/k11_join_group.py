@@ -39,7 +39,7 @@ from minikafka.core.groups.group_commands import (
     JoinGroup,
 )
 from minikafka.core.security.authorization import Operation, ResourceType
-from minikafka.core.wire.shapes import Shape, optional, to_ms
+from minikafka.core.wire.shapes import Shape, field_or_default, to_ms
 from minikafka.core.wire.versions import ApiKey
 
 if TYPE_CHECKING:
@@ -80,11 +80,11 @@ def handle_join_group(request: JoinGroupRequest, context: RequestContext) -> Def
     shortest_ms = config.group_min_session_timeout_ms
     if not shortest_ms <= session_ms <= config.group_max_session_timeout_ms:
         raise KafkaError(ErrorCode.INVALID_SESSION_TIMEOUT)
-    rebalance = optional(request, "rebalance_timeout", request.session_timeout)
+    rebalance = field_or_default(request, "rebalance_timeout", request.session_timeout)
     command = JoinGroup(
         request.group_id,
         request.member_id,
-        optional(request, "group_instance_id", None),
+        field_or_default(request, "group_instance_id", None),
         context.client_id or "",
         format_client_host(context),
         session_ms,

@@ -20,7 +20,7 @@ from minikafka.core.base.deferred import Deferred, map_deferred
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.groups.group_commands import Heartbeat
 from minikafka.core.security.authorization import Operation, ResourceType
-from minikafka.core.wire.shapes import Shape, optional
+from minikafka.core.wire.shapes import Shape, field_or_default
 from minikafka.core.wire.versions import ApiKey
 
 if TYPE_CHECKING:
@@ -42,7 +42,7 @@ def handle_heartbeat(request: HeartbeatRequest, context: RequestContext) -> Defe
         request.group_id,
         request.generation_id,
         request.member_id,
-        optional(request, "group_instance_id", None),
+        field_or_default(request, "group_instance_id", None),
     )
     answer = context.broker.groups.write(
         request.group_id, lambda coordinator, now: coordinator.heartbeat(command, now)

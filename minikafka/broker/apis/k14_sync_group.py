@@ -21,7 +21,7 @@ from minikafka.core.base.deferred import Deferred, map_deferred
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.groups.group_commands import SyncAnswer, SyncGroup
 from minikafka.core.security.authorization import Operation, ResourceType
-from minikafka.core.wire.shapes import Shape, optional
+from minikafka.core.wire.shapes import Shape, field_or_default
 from minikafka.core.wire.versions import ApiKey
 
 if TYPE_CHECKING:
@@ -44,8 +44,8 @@ def _error_response(request: SyncGroupRequest, error: KafkaError, version: int) 
 @api(ApiKey.SYNC_GROUP, on_error=_error_response)
 def handle_sync_group(request: SyncGroupRequest, context: RequestContext) -> Deferred[Shape]:
     """Return a member's assignment."""
-    protocol_type = optional(request, "protocol_type", None)
-    protocol_name = optional(request, "protocol_name", None)
+    protocol_type = field_or_default(request, "protocol_type", None)
+    protocol_name = field_or_default(request, "protocol_name", None)
     if context.api_version >= 5 and (protocol_type is None or protocol_name is None):
         raise KafkaError(ErrorCode.INCONSISTENT_GROUP_PROTOCOL)
     context.require(Operation.READ, ResourceType.GROUP, request.group_id)
@@ -54,7 +54,7 @@ def handle_sync_group(request: SyncGroupRequest, context: RequestContext) -> Def
         request.group_id,
         request.generation_id,
         request.member_id,
-        optional(request, "group_instance_id", None),
+        field_or_default(request, "group_instance_id", None),
         protocol_type,
         protocol_name,
         tuple(

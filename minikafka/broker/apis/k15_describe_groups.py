@@ -26,7 +26,7 @@ from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.groups.group_commands import DescribedGroup
 from minikafka.core.groups.state.classic_group import GroupState
 from minikafka.core.security.authorization import Operation, ResourceType
-from minikafka.core.wire.shapes import Shape, optional
+from minikafka.core.wire.shapes import Shape, field_or_default
 from minikafka.core.wire.versions import ApiKey
 
 if TYPE_CHECKING:
@@ -45,7 +45,7 @@ def _error_response(request: DescribeGroupsRequest, error: KafkaError, version: 
 @api(ApiKey.DESCRIBE_GROUPS, on_error=_error_response)
 def handle_describe_groups(request: DescribeGroupsRequest, context: RequestContext) -> Shape:
     """Describe groups and their members."""
-    is_requested = optional(request, "include_authorized_operations", False)
+    is_requested = field_or_default(request, "include_authorized_operations", False)
     return {
         "groups": [
             _describe_group(group_id, context, include_operations=is_requested)

@@ -19,7 +19,7 @@ from minikafka.broker.context import RequestContext
 from minikafka.core.base.errors import ErrorCode
 from minikafka.core.groups.group_commands import ListedGroup
 from minikafka.core.security.authorization import CLUSTER_NAME, Operation, ResourceType
-from minikafka.core.wire.shapes import Shape, optional
+from minikafka.core.wire.shapes import Shape, field_or_default
 from minikafka.core.wire.versions import ApiKey
 
 if TYPE_CHECKING:
@@ -29,8 +29,11 @@ if TYPE_CHECKING:
 @api(ApiKey.LIST_GROUPS, on_error=error_code_response)
 def handle_list_groups(request: ListGroupsRequest, context: RequestContext) -> Shape:
     """Return the groups that this broker coordinates and the client may describe."""
-    states = [state.strip().lower() for state in optional(request, "states_filter", ())]
-    types = [group_type.strip().lower() for group_type in optional(request, "types_filter", ())]
+    states = [state.strip().lower() for state in field_or_default(request, "states_filter", ())]
+    types = [
+        group_type.strip().lower()
+        for group_type in field_or_default(request, "types_filter", ())
+    ]
     sees_all = context.may(Operation.DESCRIBE, ResourceType.CLUSTER, CLUSTER_NAME)
     groups: list[ListedGroup] = []
     for partition in context.broker.groups.all():

@@ -32,7 +32,7 @@ from minikafka.broker.context import RequestContext
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import Offset
 from minikafka.core.wire.releases import Release, get_release
-from minikafka.core.wire.shapes import Shape, build_response, optional
+from minikafka.core.wire.shapes import Shape, build_response, field_or_default
 from minikafka.core.wire.versions import ApiKey
 
 if TYPE_CHECKING:
@@ -71,8 +71,8 @@ def handle_api_versions(request: ApiVersionsRequest, context: RequestContext) ->
 
 def _check_intended_broker(request: ApiVersionsRequest, context: RequestContext) -> None:
     """Raise KafkaError if the request names another broker, or only one of the two ids."""
-    cluster_id = optional(request, "cluster_id", None)
-    node_id = optional(request, "node_id", -1)
+    cluster_id = field_or_default(request, "cluster_id", None)
+    node_id = field_or_default(request, "node_id", -1)
     if cluster_id is None and node_id == -1:
         return
     if cluster_id is None or node_id == -1:

@@ -39,7 +39,7 @@ from minikafka.core.metadata.controller_commands import (
     NewTopicResult,
 )
 from minikafka.core.security.authorization import CLUSTER_NAME, Operation, ResourceType
-from minikafka.core.wire.shapes import Shape, optional, to_ms
+from minikafka.core.wire.shapes import Shape, field_or_default, to_ms
 from minikafka.core.wire.versions import ApiKey
 
 if TYPE_CHECKING:
@@ -74,7 +74,7 @@ async def handle_create_topics(request: CreateTopicsRequest, context: RequestCon
     refused = _unauthorized_topics(request, context)
     command = CreateTopics(
         tuple(_parse_topic(topic) for topic in request.topics if topic.name not in refused),
-        validate_only=optional(request, "validate_only", False),
+        validate_only=field_or_default(request, "validate_only", False),
     )
     quota = PartitionQuota(context, strict_from_version=6)
     results = await context.broker.quorum.decide(

@@ -22,7 +22,7 @@ from typing import TYPE_CHECKING
 from minikafka.broker.apis.partition_quota import PartitionQuota
 from minikafka.broker.apis.registry import api
 from minikafka.broker.context import RequestContext
-from minikafka.core.base.errors import ErrorCode, KafkaError, default_error
+from minikafka.core.base.errors import ErrorCode, KafkaError, error_with_default_message
 from minikafka.core.base.ids import ZERO_ID
 from minikafka.core.metadata.controller_commands import DeletedTopic, DeleteTopics, TopicRef
 from minikafka.core.security.authorization import CLUSTER_NAME, Operation, ResourceType
@@ -57,7 +57,7 @@ def _authorization_error(topic: TopicRef, context: RequestContext) -> DeletedTop
         name not in image.topics or context.may(Operation.DELETE, ResourceType.TOPIC, name)
     ):
         return None
-    error = default_error(ErrorCode.TOPIC_AUTHORIZATION_FAILED)
+    error = error_with_default_message(ErrorCode.TOPIC_AUTHORIZATION_FAILED)
     shown = name if is_visible or not by_id else None
     return DeletedTopic(shown, topic.topic_id, error.code, error.message)
 

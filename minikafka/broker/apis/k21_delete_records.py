@@ -25,7 +25,12 @@ from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import NO_OFFSET, Offset, TopicPartition
 from minikafka.core.metadata.names import is_internal_topic
 from minikafka.core.security.authorization import Operation, ResourceType
-from minikafka.core.wire.shapes import Shape, by_topic, partition_results, to_ms
+from minikafka.core.wire.shapes import (
+    Shape,
+    build_partition_results,
+    group_entries_by_topic,
+    to_ms,
+)
 from minikafka.core.wire.versions import ApiKey
 
 if TYPE_CHECKING:
@@ -40,7 +45,7 @@ def _error_response(request: DeleteRecordsRequest, error: KafkaError, version: i
     def partition_error(topic: str, partition: DeleteRecordsRequest.Partition) -> Shape:
         return _partition_result(partition.partition_index, error.code)
 
-    return {"topics": partition_results(request.topics, partition_error)}
+    return {"topics": build_partition_results(request.topics, partition_error)}
 
 
 @api(ApiKey.DELETE_RECORDS, on_error=_error_response)
@@ -66,7 +71,7 @@ async def handle_delete_records(
         (partition.topic, await _await_deletion(partition, waiting, context))
         for partition, waiting in started.items()
     ]
-    return {"topics": by_topic(results)}
+    return {"topics": group_entries_by_topic(results)}
 
 
 def _start_deletion(
@@ -79,7 +84,7 @@ def _start_deletion(
     replicas = context.broker.replicas
     try:
         config = replicas.leader(partition).log.config
-        if config.compacted and not config.deleted:
+        if config.has_compact_policy and not config.has_delete_policy:
             return ErrorCode.POLICY_VIOLATION
         return record_deletion.delete_records(replicas, partition, offset, deadline_ms)
     except KafkaError as error:

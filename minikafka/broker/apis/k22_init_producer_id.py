@@ -26,7 +26,7 @@ from minikafka.core.security.authorization import CLUSTER_NAME, Operation, Resou
 from minikafka.core.transactions.initializing import check_init_request
 from minikafka.core.transactions.metadata import NO_PRODUCER_EPOCH, NO_PRODUCER_ID
 from minikafka.core.transactions.transaction_commands import InitProducerId, ProducerIdentity
-from minikafka.core.wire.shapes import Shape, optional, to_ms
+from minikafka.core.wire.shapes import Shape, field_or_default, to_ms
 from minikafka.core.wire.versions import ApiKey
 
 if TYPE_CHECKING:
@@ -55,8 +55,8 @@ async def handle_init_producer_id(
 ) -> Shape:
     """Return a producer id and epoch."""
     _check_permission(request.transactional_id, context)
-    known_id = optional(request, "producer_id", NO_PRODUCER_ID)
-    known_epoch = optional(request, "producer_epoch", NO_PRODUCER_EPOCH)
+    known_id = field_or_default(request, "producer_id", NO_PRODUCER_ID)
+    known_epoch = field_or_default(request, "producer_epoch", NO_PRODUCER_EPOCH)
     if (known_id == NO_PRODUCER_ID) != (known_epoch == NO_PRODUCER_EPOCH):
         raise KafkaError(ErrorCode.INVALID_REQUEST)
     if request.transactional_id is None:

@@ -22,7 +22,7 @@ from minikafka.broker.context import RequestContext
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import NO_LEADER_EPOCH, NO_OFFSET, TopicPartition
 from minikafka.core.security.authorization import CLUSTER_NAME, Operation, ResourceType
-from minikafka.core.wire.shapes import Shape, optional, partition_results
+from minikafka.core.wire.shapes import Shape, build_partition_results, field_or_default
 from minikafka.core.wire.versions import ApiKey
 
 if TYPE_CHECKING:
@@ -46,7 +46,9 @@ def _error_response(
     ) -> Shape:
         return _partition_result(query.partition, error.code, NO_LEADER_EPOCH, NO_OFFSET)
 
-    return {"topics": partition_results(request.topics, partition_error, name="topic")}
+    return {
+        "topics": build_partition_results(request.topics, partition_error, topic_field="topic")
+    }
 
 
 @api(ApiKey.OFFSET_FOR_LEADER_EPOCH, on_error=_error_response)
@@ -64,7 +66,11 @@ def handle_offset_for_leader_epoch(
         code = ErrorCode.TOPIC_AUTHORIZATION_FAILED
         return _partition_result(query.partition, code, NO_LEADER_EPOCH, NO_OFFSET)
 
-    return {"topics": partition_results(request.topics, look_up_partition, name="topic")}
+    return {
+        "topics": build_partition_results(
+            request.topics, look_up_partition, topic_field="topic"
+        )
+    }
 
 
 def _look_up_epoch_end(
@@ -74,7 +80,7 @@ def _look_up_epoch_end(
 ) -> Shape:
     partition = TopicPartition(topic, query.partition)
     try:
-        current = optional(query, "current_leader_epoch", NO_LEADER_EPOCH)
+        current = field_or_default(query, "current_leader_epoch", NO_LEADER_EPOCH)
         log = context.broker.replicas.leader(partition, current).log
         if current < NO_LEADER_EPOCH:
             # In Fetch any negative epoch means "unknown"; here only -1 does.

@@ -30,7 +30,7 @@ from minikafka.core.log.producer_state import AppendOrigin
 from minikafka.core.records.transaction_markers import EndTransactionMarker, build_marker
 from minikafka.core.security.authorization import Operation
 from minikafka.core.transactions.metadata import V2
-from minikafka.core.wire.shapes import Shape, optional, partition_results
+from minikafka.core.wire.shapes import Shape, build_partition_results, field_or_default
 from minikafka.core.wire.versions import ApiKey
 
 if TYPE_CHECKING:
@@ -50,7 +50,7 @@ def _build_response(
         def partition_result(topic: str, index: int) -> Shape:
             return {"partition_index": index, "error_code": code(marker, topic, index)}
 
-        return partition_results(marker.topics, partition_result, "partition_indexes")
+        return build_partition_results(marker.topics, partition_result, "partition_indexes")
 
     return {
         "markers": [
@@ -104,7 +104,7 @@ def _start_marker_write(
     end_marker = EndTransactionMarker(marker.transaction_result, marker.coordinator_epoch)
     try:
         producer = _producer_id_and_epoch(marker)
-        if optional(marker, "transaction_version", 0) >= V2:
+        if field_or_default(marker, "transaction_version", 0) >= V2:
             _reject_late_marker(context.broker, partition, producer)
         return _write_marker(context.broker, partition, producer, end_marker)
     except KafkaError as error:

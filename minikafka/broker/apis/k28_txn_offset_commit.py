@@ -28,7 +28,7 @@ from minikafka.broker.purgatory import wait_for
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.groups.group_commands import CommitOffsets, PartitionResult
 from minikafka.core.security.authorization import Operation, ResourceType
-from minikafka.core.wire.shapes import Shape, optional
+from minikafka.core.wire.shapes import Shape, field_or_default
 from minikafka.core.wire.versions import ApiKey
 
 if TYPE_CHECKING:
@@ -55,7 +55,7 @@ async def handle_txn_offset_commit(
     if not offsets.to_commit:
         return offsets.response()
     command = offsets.build_command(
-        optional(request, "generation_id", _NO_GENERATION),
+        field_or_default(request, "generation_id", _NO_GENERATION),
         supports_member_epochs=context.api_version >= _EPOCHS_FROM,
         producer=(request.producer_id, request.producer_epoch),
     )
@@ -92,7 +92,7 @@ async def _verify_transaction(
     broker = context.broker
     adds = context.api_version >= _ADDS_FROM
     config = broker.image.broker_config()
-    if not adds and not config.value("transaction.partition.verification.enable"):
+    if not adds and not config.get_parsed("transaction.partition.verification.enable"):
         return
     transaction = transaction_to_verify(
         broker.groups.runner_for(command.group_id).partition, *command.producer

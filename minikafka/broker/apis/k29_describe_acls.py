@@ -25,7 +25,7 @@ from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.metadata.acls import describe_acls
 from minikafka.core.security.acl import AclFilter, PatternType
 from minikafka.core.security.authorization import Operation
-from minikafka.core.wire.shapes import Shape, optional
+from minikafka.core.wire.shapes import Shape, field_or_default
 from minikafka.core.wire.versions import ApiKey
 
 if TYPE_CHECKING:
@@ -38,7 +38,7 @@ def handle_describe_acls(request: DescribeAclsRequest, context: RequestContext) 
     acl_filter = AclFilter(
         request.resource_type_filter,
         request.resource_name_filter,
-        optional(request, "pattern_type_filter", PatternType.LITERAL),
+        field_or_default(request, "pattern_type_filter", PatternType.LITERAL),
         request.principal_filter,
         request.host_filter,
         request.operation,

@@ -23,7 +23,7 @@ from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.metadata.acls import create_acls
 from minikafka.core.security.acl import Acl, PatternType
 from minikafka.core.security.authorization import Operation
-from minikafka.core.wire.shapes import Shape, optional
+from minikafka.core.wire.shapes import Shape, field_or_default
 from minikafka.core.wire.versions import ApiKey
 
 if TYPE_CHECKING:
@@ -50,7 +50,7 @@ async def handle_create_acls(request: CreateAclsRequest, context: RequestContext
         Acl(
             int(creation.resource_type),
             creation.resource_name,
-            optional(creation, "resource_pattern_type", PatternType.LITERAL),
+            field_or_default(creation, "resource_pattern_type", PatternType.LITERAL),
             creation.principal,
             creation.host,
             int(creation.operation),

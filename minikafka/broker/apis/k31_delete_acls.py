@@ -23,7 +23,7 @@ from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.metadata.acls import AclDeletion, delete_acls
 from minikafka.core.security.acl import AclFilter, PatternType
 from minikafka.core.security.authorization import Operation
-from minikafka.core.wire.shapes import Shape, optional
+from minikafka.core.wire.shapes import Shape, field_or_default
 from minikafka.core.wire.versions import ApiKey
 
 if TYPE_CHECKING:
@@ -65,7 +65,7 @@ async def handle_delete_acls(request: DeleteAclsRequest, context: RequestContext
         AclFilter(
             int(acl_filter.resource_type_filter),
             acl_filter.resource_name_filter,
-            optional(acl_filter, "pattern_type_filter", PatternType.LITERAL),
+            field_or_default(acl_filter, "pattern_type_filter", PatternType.LITERAL),
             acl_filter.principal_filter,
             acl_filter.host_filter,
             int(acl_filter.operation),

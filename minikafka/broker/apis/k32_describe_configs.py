@@ -27,7 +27,7 @@ from minikafka.broker.apis.registry import api
 from minikafka.broker.context import RequestContext
 from minikafka.broker.loggers import levels
 from minikafka.core.base.config_keys import ConfigType
-from minikafka.core.base.errors import ErrorCode, KafkaError, default_error
+from minikafka.core.base.errors import ErrorCode, KafkaError, error_with_default_message
 from minikafka.core.metadata.controller_commands import ConfigEntry
 from minikafka.core.metadata.describe import (
     DEFAULT_SOURCE,
@@ -48,7 +48,7 @@ from minikafka.core.metadata.image_parts import (
 )
 from minikafka.core.metadata.names import check_topic_name
 from minikafka.core.security.authorization import Operation
-from minikafka.core.wire.shapes import Shape, optional
+from minikafka.core.wire.shapes import Shape, field_or_default
 from minikafka.core.wire.versions import ApiKey
 
 if TYPE_CHECKING:
@@ -91,9 +91,9 @@ def _error_response(request: DescribeConfigsRequest, error: KafkaError, version:
 def handle_describe_configs(request: DescribeConfigsRequest, context: RequestContext) -> Shape:
     """Return the configs of each resource."""
     if any(resource.resource_type not in _KINDS for resource in request.resources):
-        raise default_error(ErrorCode.INVALID_REQUEST)
+        raise error_with_default_message(ErrorCode.INVALID_REQUEST)
     image = context.broker.image
-    synonyms = optional(request, "include_synonyms", False)
+    synonyms = field_or_default(request, "include_synonyms", False)
     results = []
     refused = []
     for resource in request.resources:

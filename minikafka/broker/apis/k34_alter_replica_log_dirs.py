@@ -21,7 +21,7 @@ from minikafka.broker.context import RequestContext
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.security.authorization import CLUSTER_NAME, Operation, ResourceType
-from minikafka.core.wire.shapes import Shape, by_topic
+from minikafka.core.wire.shapes import Shape, group_entries_by_topic
 from minikafka.core.wire.versions import ApiKey
 
 if TYPE_CHECKING:
@@ -82,4 +82,4 @@ def _build_response(codes: dict[tuple[str, int], ErrorCode]) -> Shape:
         (topic, {"partition_index": index, "error_code": code})
         for (topic, index), code in codes.items()
     )
-    return {"results": by_topic(results, "topic_name")}
+    return {"results": group_entries_by_topic(results, "topic_name")}

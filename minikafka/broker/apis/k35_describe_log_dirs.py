@@ -25,7 +25,7 @@ from minikafka.broker.context import RequestContext
 from minikafka.broker.partition import Partition
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.security.authorization import CLUSTER_NAME, Operation, ResourceType
-from minikafka.core.wire.shapes import Shape, by_topic
+from minikafka.core.wire.shapes import Shape, group_entries_by_topic
 from minikafka.core.wire.versions import ApiKey
 
 if TYPE_CHECKING:
@@ -53,7 +53,7 @@ def handle_describe_log_dirs(request: DescribeLogDirsRequest, context: RequestCo
         wanted = {
             (topic.topic, index) for topic in request.topics for index in topic.partitions
         }
-    topics = by_topic(
+    topics = group_entries_by_topic(
         (replica.topic_partition.topic, _describe_replica(replica))
         for replica in broker.replicas
         if wanted is None or replica.topic_partition in wanted

@@ -27,14 +27,14 @@ from minikafka.broker.broker import Broker
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.decisions import Decision
 from minikafka.core.base.errors import ErrorCode, KafkaError
-from minikafka.core.base.ids import short_id
+from minikafka.core.base.ids import format_base64_uuid
 from minikafka.core.base.principal import ANONYMOUS, USER_TYPE, Principal
 from minikafka.core.base.seeds import random_id
 from minikafka.core.metadata.controller import Controller
 from minikafka.core.metadata.delegation_tokens import NewToken, create_token
 from minikafka.core.metadata.image_parts import DelegationToken
 from minikafka.core.security.authorization import Operation, ResourceType
-from minikafka.core.wire.shapes import Shape, optional, to_ms
+from minikafka.core.wire.shapes import Shape, field_or_default, to_ms
 from minikafka.core.wire.versions import ApiKey
 
 if TYPE_CHECKING:
@@ -57,7 +57,7 @@ def _error_response_for_user(
 
 
 def _token_owner(request: CreateDelegationTokenRequest, requester: Principal) -> Principal:
-    name = optional(request, "owner_principal_name", None)
+    name = field_or_default(request, "owner_principal_name", None)
     return Principal(name, request.owner_principal_type or "") if name else requester
 
 
@@ -105,8 +105,8 @@ async def _create_on_controller(
         nonlocal token_id
         image = controller.image
         # Each token is created at another metadata offset, and so gets another id.
-        chance = broker.services.seeds.generator(f"delegation-token:{image.offset}")
-        token_id = short_id(random_id(chance))
+        chance = broker.services.seeds.new_generator(f"delegation-token:{image.offset}")
+        token_id = format_base64_uuid(random_id(chance))
         return create_token(image, new_token, token_id, broker.clock.wall_ms())
 
     token = await broker.quorum.decide(decide)

@@ -26,7 +26,7 @@ from minikafka.core.metadata.reassignment import (
     Reassignment,
 )
 from minikafka.core.security.authorization import Operation
-from minikafka.core.wire.shapes import Shape, optional, to_ms
+from minikafka.core.wire.shapes import Shape, field_or_default, to_ms
 from minikafka.core.wire.versions import ApiKey
 
 if TYPE_CHECKING:
@@ -58,7 +58,7 @@ async def handle_alter_partition_reassignments(
     if to_ms(request.timeout) <= 0:
         raise KafkaError(ErrorCode.REQUEST_TIMED_OUT)
     command = AlterReassignments(
-        _parse_reassignments(request), optional(request, _MAY_CHANGE, True)
+        _parse_reassignments(request), field_or_default(request, _MAY_CHANGE, True)
     )
     results = await context.broker.quorum.decide(
         lambda controller, _: controller.alter_reassignments(command)
@@ -90,7 +90,7 @@ def _build_response(
             }
             for topic in request.topics
         ],
-        _MAY_CHANGE: optional(request, _MAY_CHANGE, True),
+        _MAY_CHANGE: field_or_default(request, _MAY_CHANGE, True),
     }
 
 

@@ -21,7 +21,7 @@ from minikafka.core.base.decisions import Decision
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.metadata.reassignment import OngoingReassignment, ongoing_reassignments
 from minikafka.core.security.authorization import Operation
-from minikafka.core.wire.shapes import Shape, by_topic, partition_results
+from minikafka.core.wire.shapes import Shape, build_partition_results, group_entries_by_topic
 from minikafka.core.wire.versions import ApiKey
 
 if TYPE_CHECKING:
@@ -32,7 +32,7 @@ def _error_response(
     request: ListPartitionReassignmentsRequest, error: KafkaError, version: int
 ) -> Shape:
     nothing: Shape = {"replicas": [], "adding_replicas": [], "removing_replicas": []}
-    topics = partition_results(
+    topics = build_partition_results(
         request.topics or (),
         lambda _, index: {"partition_index": index, **nothing},
         "partition_indexes",
@@ -54,7 +54,7 @@ async def handle_list_partition_reassignments(
     reassignments = await context.broker.quorum.decide(
         lambda controller, _: Decision((), ongoing_reassignments(controller.image, wanted))
     )
-    topics = by_topic(
+    topics = group_entries_by_topic(
         (reassignment.topic, _describe_reassignment(reassignment))
         for reassignment in reassignments
     )

@@ -20,7 +20,7 @@ from minikafka.core.base.errors import ErrorCode
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.groups.group_commands import PartitionResult
 from minikafka.core.security.authorization import Operation, ResourceType
-from minikafka.core.wire.shapes import Shape, partition_results
+from minikafka.core.wire.shapes import Shape, build_partition_results
 from minikafka.core.wire.versions import ApiKey
 
 if TYPE_CHECKING:
@@ -53,7 +53,7 @@ def handle_offset_delete(
 
     def build_response(results: tuple[PartitionResult, ...]) -> Shape:
         codes.update({TopicPartition(topic, index): code for topic, index, code in results})
-        topics = partition_results(request.topics, partition_result)
+        topics = build_partition_results(request.topics, partition_result)
         return {"error_code": ErrorCode.NONE, "topics": topics}
 
     answer = context.broker.groups.write(

@@ -21,7 +21,7 @@ from minikafka.broker.quorum.quorum_messages import (
     extract_metadata_partition,
 )
 from minikafka.core.base.errors import ErrorCode
-from minikafka.core.wire.shapes import Shape, optional
+from minikafka.core.wire.shapes import Shape, field_or_default
 from minikafka.core.wire.versions import ApiKey
 
 if TYPE_CHECKING:
@@ -34,8 +34,9 @@ def handle_end_quorum_epoch(request: EndQuorumEpochRequest, context: RequestCont
     quorum = context.broker.quorum
     check_cluster(request, context.broker.cluster_id)
     partition: EndQuorumEpochRequest.PartitionData = extract_metadata_partition(request)
-    preferred = tuple(optional(partition, "preferred_successors", ())) or tuple(
-        candidate.candidate_id for candidate in optional(partition, "preferred_candidates", ())
+    preferred = tuple(field_or_default(partition, "preferred_successors", ())) or tuple(
+        candidate.candidate_id
+        for candidate in field_or_default(partition, "preferred_candidates", ())
     )
     fenced = partition.leader_epoch < quorum.machine.epoch
     quorum.on_end_epoch(partition.leader_id, partition.leader_epoch, preferred)

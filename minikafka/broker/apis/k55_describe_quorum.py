@@ -80,7 +80,7 @@ def _describe_metadata_partition(broker: Broker) -> Shape:
     leadership = machine.leadership
     if leadership is None:
         raise KafkaError(ErrorCode.NOT_LEADER_OR_FOLLOWER)
-    now_ms = clock.steady_ms()
+    now_ms = clock.unadvanced_monotonic_ms()
     timestamp_ms = clock.wall_ms()
     own = FetcherState(
         machine.log.log_end_offset, now_ms, timestamp_ms, caught_up_timestamp_ms=timestamp_ms

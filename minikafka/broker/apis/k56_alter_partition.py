@@ -24,7 +24,7 @@ from minikafka.core.metadata.controller_commands import (
     IsrChange,
     IsrChangeResult,
 )
-from minikafka.core.wire.shapes import Shape, by_topic
+from minikafka.core.wire.shapes import Shape, group_entries_by_topic
 from minikafka.core.wire.versions import ApiKey
 
 if TYPE_CHECKING:
@@ -52,7 +52,7 @@ async def handle_alter_partition(
     results = await context.broker.quorum.decide(
         lambda controller, _: controller.alter_partition(command)
     )
-    topics = by_topic(
+    topics = group_entries_by_topic(
         ((result.topic_id, _partition_result(result)) for result in results), "topic_id"
     )
     return {"error_code": ErrorCode.NONE, "topics": topics}

@@ -25,7 +25,7 @@ from minikafka.core.base.errors import ErrorCode
 from minikafka.core.metadata import features
 from minikafka.core.metadata.features import FeatureUpdate, UpgradeType
 from minikafka.core.security.authorization import Operation
-from minikafka.core.wire.shapes import Shape, optional
+from minikafka.core.wire.shapes import Shape, field_or_default
 from minikafka.core.wire.versions import ApiKey
 
 if TYPE_CHECKING:
@@ -42,7 +42,7 @@ async def handle_update_features(
         FeatureUpdate(update.feature, update.max_version_level, _upgrade_type(update))
         for update in request.feature_updates
     ]
-    validate_only = optional(request, "validate_only", False)
+    validate_only = field_or_default(request, "validate_only", False)
     await context.broker.quorum.decide(
         lambda controller, _: features.update_features(
             controller.image, updates, validate_only=validate_only
@@ -54,7 +54,7 @@ async def handle_update_features(
 
 
 def _upgrade_type(update: UpdateFeaturesRequest.FeatureUpdateKey) -> UpgradeType:
-    code = optional(update, "upgrade_type", UpgradeType.UPGRADE)
+    code = field_or_default(update, "upgrade_type", UpgradeType.UPGRADE)
     return (
         UpgradeType(code) if code in UpgradeType.__members__.values() else UpgradeType.UNKNOWN
     )

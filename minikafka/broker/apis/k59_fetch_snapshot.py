@@ -22,7 +22,7 @@ from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import CLUSTER_METADATA_TOPIC, ZERO_ID
 from minikafka.core.quorum.machine import QuorumMachine
 from minikafka.core.quorum.snapshots import SnapshotId
-from minikafka.core.wire.shapes import Shape, optional, partition_results
+from minikafka.core.wire.shapes import Shape, build_partition_results, field_or_default
 from minikafka.core.wire.versions import ApiKey
 
 if TYPE_CHECKING:
@@ -33,7 +33,7 @@ if TYPE_CHECKING:
 def handle_fetch_snapshot(request: FetchSnapshotRequest, context: RequestContext) -> Shape:
     """Return a part of a snapshot."""
     check_cluster(request, context.broker.cluster_id)
-    topics = partition_results(
+    topics = build_partition_results(
         request.topics,
         lambda name, partition: _read_snapshot_chunk(context.broker, request, name, partition),
     )
@@ -66,10 +66,10 @@ def _read_snapshot_chunk(
         result["unaligned_records"] = piece
         replica = (
             request.replica_id,
-            optional(partition, "replica_directory_id", None) or ZERO_ID,
+            field_or_default(partition, "replica_directory_id", None) or ZERO_ID,
         )
         clock = broker.clock
-        machine.on_snapshot_fetch(replica, clock.steady_ms(), clock.wall_ms())
+        machine.on_snapshot_fetch(replica, clock.unadvanced_monotonic_ms(), clock.wall_ms())
     except KafkaError as error:
         # DIVERGENCE(snapshot-refusals): Kafka fails to encode this response.
         result["error_code"] = error.code

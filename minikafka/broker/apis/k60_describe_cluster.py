@@ -21,7 +21,7 @@ from minikafka.broker.apis.topic_shapes import advertised_controller
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.metadata.image import BrokerImage
-from minikafka.core.wire.shapes import Shape, optional
+from minikafka.core.wire.shapes import Shape, field_or_default
 from minikafka.core.wire.versions import ApiKey
 
 if TYPE_CHECKING:
@@ -35,10 +35,10 @@ _CONTROLLERS = 2
 @api(ApiKey.DESCRIBE_CLUSTER, on_error=error_message_response)
 def handle_describe_cluster(request: DescribeClusterRequest, context: RequestContext) -> Shape:
     """Return the brokers of the cluster."""
-    _check_endpoint_type(optional(request, "endpoint_type", _BROKERS))
+    _check_endpoint_type(field_or_default(request, "endpoint_type", _BROKERS))
     image = context.broker.metadata.shown
     brokers = image.alive_brokers()
-    if optional(request, "include_fenced_brokers", False):
+    if field_or_default(request, "include_fenced_brokers", False):
         brokers = [broker for _, broker in sorted(image.brokers.items())]
     addresses = image.addresses(context.listener)
     is_requested = request.include_cluster_authorized_operations

@@ -22,7 +22,7 @@ from minikafka.core.base.ids import NO_OFFSET, ProducerId
 from minikafka.core.log.producer_state import ProducerEntry
 from minikafka.core.metadata.names import topic_name_problem
 from minikafka.core.security.authorization import Operation, ResourceType
-from minikafka.core.wire.shapes import Shape, partition_results
+from minikafka.core.wire.shapes import Shape, build_partition_results
 from minikafka.core.wire.versions import ApiKey
 
 if TYPE_CHECKING:
@@ -32,7 +32,7 @@ if TYPE_CHECKING:
 def _error_response(
     request: DescribeProducersRequest, error: KafkaError, version: int
 ) -> Shape:
-    topics = partition_results(
+    topics = build_partition_results(
         request.topics,
         lambda _, index: _partition_result(index, error.code),
         "partition_indexes",
@@ -45,7 +45,7 @@ def handle_describe_producers(
     request: DescribeProducersRequest, context: RequestContext
 ) -> Shape:
     """Return the producers of each partition, from this replica's producer state."""
-    topics = partition_results(
+    topics = build_partition_results(
         request.topics,
         lambda name, index: _describe_partition(name, index, context),
         "partition_indexes",

@@ -30,7 +30,7 @@ from minikafka.core.base.addresses import DEFAULT_LISTENER, AdvertisedListener
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import ZERO_ID
 from minikafka.core.metadata.controller_commands import RegisterBroker
-from minikafka.core.wire.shapes import Shape, optional
+from minikafka.core.wire.shapes import Shape, field_or_default
 from minikafka.core.wire.versions import ApiKey
 
 if TYPE_CHECKING:
@@ -62,7 +62,7 @@ async def handle_broker_registration(
         0 if for_brokers is None else for_brokers.port,
         request.previous_broker_epoch if context.api_version >= 3 else -1,
         () if list(listeners_by_name) == [DEFAULT_LISTENER] else listeners,
-        next(iter(optional(request, "log_dirs", ())), None) or ZERO_ID,
+        next(iter(field_or_default(request, "log_dirs", ())), None) or ZERO_ID,
     )
     registration = await context.broker.quorum.decide(
         lambda controller, now_ms: controller.register_broker(command, now_ms)

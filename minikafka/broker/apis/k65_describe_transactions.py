@@ -20,7 +20,7 @@ from minikafka.broker.purgatory import wait_for
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.security.authorization import Operation, ResourceType
 from minikafka.core.transactions.metadata import TransactionMetadata
-from minikafka.core.wire.shapes import Shape, by_topic
+from minikafka.core.wire.shapes import Shape, group_entries_by_topic
 from minikafka.core.wire.versions import ApiKey
 
 if TYPE_CHECKING:
@@ -93,7 +93,7 @@ def _transaction_result(
         "transaction_start_time": metadata.start_timestamp_ms,
         "producer_id": metadata.producer_id,
         "producer_epoch": metadata.producer_epoch,
-        "topics": by_topic(
+        "topics": group_entries_by_topic(
             (partition for partition in partitions if partition.topic not in hidden), "topic"
         ),
     }

@@ -22,7 +22,7 @@ from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.groups.re2 import RegexError, compile_regex
 from minikafka.core.security.authorization import Operation, ResourceType
 from minikafka.core.transactions.metadata import TransactionState
-from minikafka.core.wire.shapes import Shape, optional
+from minikafka.core.wire.shapes import Shape, field_or_default
 from minikafka.core.wire.versions import ApiKey
 
 if TYPE_CHECKING:
@@ -39,8 +39,8 @@ def handle_list_transactions(
     """Return the transactional ids that match the filters."""
     names = request.state_filters
     states = [_STATES[name] for name in names if name in _STATES] if names else None
-    duration_ms = optional(request, "duration_filter", -1)
-    pattern = optional(request, "transactional_id_pattern", None)
+    duration_ms = field_or_default(request, "duration_filter", -1)
+    pattern = field_or_default(request, "transactional_id_pattern", None)
     matches = _compile_id_pattern(pattern) if pattern else None
     timestamp_ms = context.broker.clock.wall_ms()
     listed = [

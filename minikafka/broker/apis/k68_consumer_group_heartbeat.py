@@ -35,7 +35,7 @@ from minikafka.core.base.ids import ZERO_ID
 from minikafka.core.groups.assignable_topics import Partitions, partitions_of
 from minikafka.core.groups.group_commands import ConsumerHeartbeat
 from minikafka.core.security.authorization import Operation, ResourceType
-from minikafka.core.wire.shapes import Shape, optional, to_ms
+from minikafka.core.wire.shapes import Shape, field_or_default, to_ms
 from minikafka.core.wire.versions import ApiKey
 
 if TYPE_CHECKING:
@@ -58,7 +58,7 @@ def handle_consumer_group_heartbeat(
         request.rack_id,
         to_ms(request.rebalance_timeout),
         _subscribed_names(request.subscribed_topic_names),
-        optional(request, "subscribed_topic_regex", None),
+        field_or_default(request, "subscribed_topic_regex", None),
         request.server_assignor,
         _parse_owned_partitions(request.topic_partitions),
         context.client_id or "",

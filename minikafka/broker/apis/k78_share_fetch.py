@@ -50,7 +50,7 @@ from minikafka.core.base.ids import ZERO_ID, TopicId
 from minikafka.core.shares.acquisition import AcquireMode
 from minikafka.core.shares.share_state_records import ShareKey
 from minikafka.core.wire.fetch import FINAL_EPOCH, INITIAL_EPOCH
-from minikafka.core.wire.shapes import Shape, optional, to_ms
+from minikafka.core.wire.shapes import Shape, field_or_default, to_ms
 from minikafka.core.wire.versions import ApiKey
 
 if TYPE_CHECKING:
@@ -62,7 +62,7 @@ async def handle_share_fetch(request: ShareFetchRequest, context: RequestContext
     """Handle acknowledgements, then deliver records to a member."""
     require_share_groups_enabled(context)
     check_member(request, context)
-    renews = bool(optional(request, "is_renew_ack", False))
+    renews = bool(field_or_default(request, "is_renew_ack", False))
     if renews:
         _reject_fetch_with_lock_renewal(request)
     session = await _find_or_create_session(request, context)
@@ -157,7 +157,7 @@ async def _fetch(
         turn = max(0, request.share_session_epoch) % len(partition_keys)
         partition_keys = [*partition_keys[turn:], *partition_keys[:turn]]
     max_bytes = min(request.max_bytes, broker.config.fetch_max_bytes)
-    strict = optional(request, "share_acquire_mode", 0) == AcquireMode.RECORD_LIMIT
+    strict = field_or_default(request, "share_acquire_mode", 0) == AcquireMode.RECORD_LIMIT
     limits = ShareFetchLimits(
         min(request.min_bytes, max_bytes),
         max_bytes,
@@ -185,7 +185,7 @@ async def _fetch(
     if not targets or fetch.try_complete():
         fetch.done = True
         if not targets:
-            fetch.answer.set([])
+            fetch.answer.set_result([])
     else:
         deadline_ms = context.received_ms + to_ms(request.max_wait)
         broker.purgatory.watch(fetch, fetch.wake_conditions(), deadline_ms)

@@ -27,7 +27,7 @@ from minikafka.broker.apis.share_requests import (
     share_partition_fields,
 )
 from minikafka.broker.context import RequestContext
-from minikafka.core.base.errors import ErrorCode, default_error
+from minikafka.core.base.errors import ErrorCode, error_with_default_message
 from minikafka.core.wire.fetch import FINAL_EPOCH, INITIAL_EPOCH
 from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
@@ -45,7 +45,7 @@ async def handle_share_acknowledge(
     check_member(request, context)
     epoch = request.share_session_epoch
     if epoch == INITIAL_EPOCH:
-        raise default_error(ErrorCode.INVALID_SHARE_SESSION_EPOCH)
+        raise error_with_default_message(ErrorCode.INVALID_SHARE_SESSION_EPOCH)
     shares = context.broker.shares
     key = session_key(request)
     shares.sessions.find(key, epoch)

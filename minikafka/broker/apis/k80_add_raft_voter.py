@@ -30,7 +30,7 @@ from minikafka.core.base.ids import ZERO_ID
 from minikafka.core.quorum.voter_changes import add_voter, check_can_add_voter
 from minikafka.core.quorum.voters import Endpoint, Voter
 from minikafka.core.security.authorization import CLUSTER_NAME, Operation, ResourceType
-from minikafka.core.wire.shapes import Shape, optional, to_ms
+from minikafka.core.wire.shapes import Shape, field_or_default, to_ms
 from minikafka.core.wire.versions import ApiKey
 
 if TYPE_CHECKING:
@@ -72,6 +72,6 @@ async def handle_add_raft_voter(request: AddRaftVoterRequest, context: RequestCo
     await quorum.change_voters(
         lambda voters: add_voter(voters, voter),
         deadline_ms,
-        until_committed=optional(request, "ack_when_committed", True),
+        until_committed=field_or_default(request, "ack_when_committed", True),
     )
     return {"error_code": ErrorCode.NONE, "error_message": None}

@@ -22,7 +22,7 @@ from minikafka.broker.context import RequestContext
 from minikafka.broker.shares.persister import parse_state_batches
 from minikafka.core.shares.share_coordinator import WriteShare
 from minikafka.core.shares.share_state_records import ShareKey
-from minikafka.core.wire.shapes import Shape, optional
+from minikafka.core.wire.shapes import Shape, field_or_default
 from minikafka.core.wire.versions import ApiKey
 
 if TYPE_CHECKING:
@@ -52,5 +52,5 @@ def _parse_write_command(
         partition.leader_epoch,
         partition.start_offset,
         parse_state_batches(partition),
-        optional(partition, "delivery_complete_count", -1),
+        field_or_default(partition, "delivery_complete_count", -1),
     )

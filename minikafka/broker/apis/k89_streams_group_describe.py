@@ -43,7 +43,7 @@ from minikafka.core.groups.state.streams_group import (
     TaskOffsets,
 )
 from minikafka.core.security.authorization import Operation, ResourceType
-from minikafka.core.wire.shapes import Shape, optional
+from minikafka.core.wire.shapes import Shape, field_or_default
 from minikafka.core.wire.versions import ApiKey
 
 if TYPE_CHECKING:
@@ -66,7 +66,7 @@ def handle_streams_group_describe(
 ) -> Shape:
     """Return the state, the topology and the members of streams groups."""
     require_rebalance_protocol(context, "streams")
-    includes_description = optional(request, "include_topology_description", False)
+    includes_description = field_or_default(request, "include_topology_description", False)
     status = {
         "topology_description_status": _NOT_STORED if includes_description else _NOT_REQUESTED
     }

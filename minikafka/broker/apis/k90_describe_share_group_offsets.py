@@ -27,7 +27,7 @@ from minikafka.broker.net.channel import ChannelClosed
 from minikafka.broker.purgatory import wait_for
 from minikafka.broker.services import BrokerServices
 from minikafka.broker.shares.persister import ShareSummary
-from minikafka.core.base.errors import ErrorCode, KafkaError, default_error
+from minikafka.core.base.errors import ErrorCode, KafkaError, error_with_default_message
 from minikafka.core.base.ids import NO_LEADER, NO_OFFSET, ZERO_ID, Offset, TopicPartition
 from minikafka.core.security.authorization import Operation, ResourceType
 from minikafka.core.shares.share_state_records import ShareKey
@@ -93,7 +93,7 @@ async def _describe_group(
 
 def _unauthorized_topic_result(name: str, partition_indexes: Iterable[int]) -> Shape:
     """Return the error result for a topic that the client may not describe."""
-    error = default_error(ErrorCode.TOPIC_AUTHORIZATION_FAILED)
+    error = error_with_default_message(ErrorCode.TOPIC_AUTHORIZATION_FAILED)
     partitions = [
         _partition_result(number, _NO_STATE, -1, error) for number in partition_indexes
     ]

@@ -18,7 +18,7 @@ from minikafka.broker.apis.registry import api, error_fields, error_message_resp
 from minikafka.broker.apis.share_requests import require_share_groups_enabled
 from minikafka.broker.context import RequestContext
 from minikafka.broker.shares.share_sessions import PartitionKey
-from minikafka.core.base.errors import ErrorCode, KafkaError, default_error
+from minikafka.core.base.errors import ErrorCode, KafkaError, error_with_default_message
 from minikafka.core.base.ids import ZERO_ID, TopicPartition
 from minikafka.core.security.authorization import Operation, ResourceType
 from minikafka.core.wire.shapes import Shape
@@ -28,8 +28,8 @@ if TYPE_CHECKING:
     from minikafka.core.wire.request_types import AlterShareGroupOffsetsRequest
 
 
-_UNKNOWN = default_error(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
-_REFUSED = default_error(ErrorCode.TOPIC_AUTHORIZATION_FAILED)
+_UNKNOWN = error_with_default_message(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
+_REFUSED = error_with_default_message(ErrorCode.TOPIC_AUTHORIZATION_FAILED)
 
 
 @api(ApiKey.ALTER_SHARE_GROUP_OFFSETS, on_error=error_message_response)
@@ -40,7 +40,7 @@ async def handle_alter_share_group_offsets(
     require_share_groups_enabled(context)
     context.require(Operation.READ, ResourceType.GROUP, request.group_id)
     if not request.group_id:
-        raise default_error(ErrorCode.INVALID_GROUP_ID)
+        raise error_with_default_message(ErrorCode.INVALID_GROUP_ID)
     image = context.broker.image
     refused = unauthorized_topics(
         context, Operation.READ, [topic.topic_name for topic in request.topics]

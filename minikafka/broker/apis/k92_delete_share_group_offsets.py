@@ -18,7 +18,7 @@ from minikafka.broker.apis.permissions import unauthorized_topics
 from minikafka.broker.apis.registry import api, error_fields, error_message_response
 from minikafka.broker.apis.share_requests import require_share_groups_enabled
 from minikafka.broker.context import RequestContext
-from minikafka.core.base.errors import ErrorCode, KafkaError, default_error
+from minikafka.core.base.errors import ErrorCode, KafkaError, error_with_default_message
 from minikafka.core.base.ids import ZERO_ID
 from minikafka.core.security.authorization import Operation, ResourceType
 from minikafka.core.wire.shapes import Shape
@@ -28,8 +28,8 @@ if TYPE_CHECKING:
     from minikafka.core.wire.request_types import DeleteShareGroupOffsetsRequest
 
 
-_UNKNOWN = default_error(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
-_REFUSED = default_error(ErrorCode.TOPIC_AUTHORIZATION_FAILED)
+_UNKNOWN = error_with_default_message(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
+_REFUSED = error_with_default_message(ErrorCode.TOPIC_AUTHORIZATION_FAILED)
 _NOTHING = KafkaError(
     ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "There is no offset information to delete."
 )

@@ -13,7 +13,7 @@ from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import NO_LEADER_EPOCH, ZERO_ID, ProducerId, TopicPartition
 from minikafka.core.groups.group_commands import CommitOffsets, OffsetToCommit, PartitionResult
 from minikafka.core.security.authorization import Operation, ResourceType
-from minikafka.core.wire.shapes import Shape, optional, to_ms
+from minikafka.core.wire.shapes import Shape, field_or_default, to_ms
 
 if TYPE_CHECKING:
     from minikafka.core.wire.request_types import OffsetCommitRequest, TxnOffsetCommitRequest
@@ -36,7 +36,7 @@ class OffsetsInRequest:
         self._names: dict[object, str] = {}
         to_commit: dict[TopicPartition, OffsetToCommit] = {}
         for topic in request.topics:
-            name = optional(topic, "name", None)
+            name = field_or_default(topic, "name", None)
             missing = ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
             if name is None:
                 name = image.topic_names.get(topic.topic_id or ZERO_ID)
@@ -58,7 +58,7 @@ class OffsetsInRequest:
                     name,
                     commit.partition_index,
                     commit.committed_offset,
-                    optional(commit, "committed_leader_epoch", NO_LEADER_EPOCH),
+                    field_or_default(commit, "committed_leader_epoch", NO_LEADER_EPOCH),
                     commit.committed_metadata,
                     topic_image.topic_id,
                 )
@@ -73,12 +73,12 @@ class OffsetsInRequest:
     ) -> CommitOffsets:
         """Return the command that commits the offsets in `to_commit`."""
         request = self._request
-        retention = optional(request, "retention_time", None)
+        retention = field_or_default(request, "retention_time", None)
         return CommitOffsets(
             request.group_id,
             generation_id,
-            optional(request, "member_id", ""),
-            optional(request, "group_instance_id", None),
+            field_or_default(request, "member_id", ""),
+            field_or_default(request, "group_instance_id", None),
             self.to_commit,
             -1 if retention is None else to_ms(retention),
             ErrorCode.GROUP_ID_NOT_FOUND
@@ -106,7 +106,7 @@ class OffsetsInRequest:
         return _build_response(self._request, self._partition_error_code)
 
     def _partition_error_code(self, topic: _Topic, index: int) -> ErrorCode:
-        name = optional(topic, "name", None)
+        name = field_or_default(topic, "name", None)
         if name is None:
             name = self._names.get(topic.topic_id)
         key = topic.topic_id if name is None else TopicPartition(name, index)
@@ -122,8 +122,8 @@ def _build_response(request: _CommitRequest, code: Callable[[_Topic, int], Error
     return {
         "topics": [
             {
-                "name": optional(topic, "name", ""),
-                "topic_id": optional(topic, "topic_id", None),
+                "name": field_or_default(topic, "name", ""),
+                "topic_id": field_or_default(topic, "topic_id", None),
                 "partitions": [
                     {
                         "partition_index": partition.partition_index,

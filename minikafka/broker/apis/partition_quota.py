@@ -33,7 +33,7 @@ class PartitionQuota:
         if context.quotas is None:
             return
         now_ms = context.broker.clock.monotonic_ms()
-        allowed, throttle_ms = context.quotas.changed.take(
+        allowed, throttle_ms = context.quotas.changed.try_take_tokens(
             context.principal.name,
             context.client_id or "",
             partition_count,

@@ -15,7 +15,7 @@ from minikafka.core.security.authorization import (
     CLUSTER_NAME,
     Operation,
     ResourceType,
-    not_authorized,
+    authorization_failed_error,
 )
 
 _CONFIG_OWNERS = MappingProxyType(
@@ -47,7 +47,7 @@ def check_permission(
     Some of Kafka's responses have only the code.
     """
     if not context.may(operation, resource_type, name):
-        raise KafkaError(not_authorized(resource_type).code)
+        raise KafkaError(authorization_failed_error(resource_type).code)
 
 
 def unauthorized_topics(
@@ -76,7 +76,9 @@ def config_authorization_error(
     if resource_type is ResourceType.CLUSTER:
         name = CLUSTER_NAME
     return (
-        None if context.may(operation, resource_type, name) else not_authorized(resource_type)
+        None
+        if context.may(operation, resource_type, name)
+        else authorization_failed_error(resource_type)
     )
 
 

@@ -70,7 +70,7 @@ def begin_verifications(
 def _is_verification_enabled(context: RequestContext) -> bool:
     config = context.broker.image.broker_config()
     return context.api_version >= ADDS_FROM or bool(
-        config.value("transaction.partition.verification.enable")
+        config.get_parsed("transaction.partition.verification.enable")
     )
 
 

@@ -154,7 +154,7 @@ class QuotaDispatcher(Dispatcher):
         context.quotas = self._quotas
         if registration.key in _READING:
             client_id = context.client_id or ""
-            burst = self._quotas.fetched.burst(context.principal.name, client_id)
+            burst = self._quotas.fetched.max_burst_for(context.principal.name, client_id)
             if burst is not None and burst < request.max_bytes:
                 request = replace_fields(request, max_bytes=int(burst))
         return super()._run_handler(registration, request, context)
@@ -208,15 +208,20 @@ class QuotaDispatcher(Dispatcher):
                 busy_s = self._time_s() - slot.started_s
             # The controller has counted partitions, and written the throttle time.
             throttle_ms = max(
-                throttle_ms_of(value), quotas.busy.record(*client, busy_s * 100, now_ms)
+                throttle_ms_of(value),
+                quotas.busy.record_and_get_throttle_ms(*client, busy_s * 100, now_ms),
             )
         if key == ApiKey.PRODUCE:
-            return max(throttle_ms, quotas.produced.record(*client, size, now_ms))
-        if key in _READING and quotas.fetched.limit(*client) is not None:
+            return max(
+                throttle_ms, quotas.produced.record_and_get_throttle_ms(*client, size, now_ms)
+            )
+        if key in _READING and quotas.fetched.limit_for(*client) is not None:
             size = _response_size(header, value)
-            throttle_ms = max(throttle_ms, quotas.fetched.record(*client, size, now_ms))
+            throttle_ms = max(
+                throttle_ms, quotas.fetched.record_and_get_throttle_ms(*client, size, now_ms)
+            )
             if throttle_ms and key == ApiKey.FETCH:
-                quotas.fetched.unrecord(*client, size, now_ms)
+                quotas.fetched.unrecord_usage(*client, size, now_ms)
         return throttle_ms
 
     def _withhold_records(

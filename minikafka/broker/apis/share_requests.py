@@ -14,13 +14,13 @@ from minikafka.broker.purgatory import wait_for
 from minikafka.broker.shares.share_group_config import record_lock_duration_ms
 from minikafka.broker.shares.share_sessions import PartitionKey, SessionKey
 from minikafka.core.base.deferred import Deferred
-from minikafka.core.base.errors import ErrorCode, KafkaError, default_error
+from minikafka.core.base.errors import ErrorCode, KafkaError, error_with_default_message
 from minikafka.core.base.ids import ZERO_ID, BrokerId, LeaderEpoch, TopicId, TopicPartition
 from minikafka.core.security.authorization import Operation, ResourceType
 from minikafka.core.shares.share_partition import RENEW, AcknowledgementBatch
 from minikafka.core.shares.share_state_records import ShareKey
 from minikafka.core.wire.endpoints import NodeEndpoint
-from minikafka.core.wire.shapes import Shape, by_topic, optional
+from minikafka.core.wire.shapes import Shape, field_or_default, group_entries_by_topic
 
 if TYPE_CHECKING:
     from minikafka.core.wire.request_types import ShareAcknowledgeRequest, ShareFetchRequest
@@ -42,9 +42,10 @@ def require_share_groups_enabled(context: RequestContext) -> None:
     """
     broker = context.broker
     if not (
-        broker.image.feature_level("share.version") or broker.config.value("group.share.enable")
+        broker.image.feature_level("share.version")
+        or broker.config.get_parsed("group.share.enable")
     ):
-        raise default_error(ErrorCode.UNSUPPORTED_VERSION)
+        raise error_with_default_message(ErrorCode.UNSUPPORTED_VERSION)
 
 
 def check_member(request: _ShareRequest, context: RequestContext) -> None:
@@ -74,7 +75,7 @@ def begin_acknowledging(
     otherwise.
     """
     key = session_key(request)
-    types_max = RENEW if optional(request, "is_renew_ack", False) else RENEW - 1
+    types_max = RENEW if field_or_default(request, "is_renew_ack", False) else RENEW - 1
     partitions = [
         (
             (topic.topic_id or ZERO_ID, partition.partition_index),
@@ -132,9 +133,9 @@ def _acknowledge_partition(
                     for batch in batches
                 ],
             )
-        answer.set(None)
+        answer.set_result(None)
     except KafkaError as error:
-        answer.fail(error)
+        answer.set_exception(error)
     return answer
 
 
@@ -212,6 +213,6 @@ def build_share_response(
     return {
         **error_fields(None),
         "acquisition_lock_timeout": record_lock_duration_ms(image, group_id),
-        "responses": by_topic(results, "topic_id"),
+        "responses": group_entries_by_topic(results, "topic_id"),
         "node_endpoints": [asdict(node) for node in nodes],
     }

@@ -17,7 +17,7 @@ from minikafka.core.base.ids import ZERO_ID
 from minikafka.core.security.authorization import CLUSTER_NAME, Operation, ResourceType
 from minikafka.core.shares.share_coordinator import ShareCoordinator
 from minikafka.core.shares.share_state_records import ShareKey
-from minikafka.core.wire.shapes import Shape, by_topic, partition_results
+from minikafka.core.wire.shapes import Shape, build_partition_results, group_entries_by_topic
 
 
 class _Partition(Protocol):
@@ -59,10 +59,10 @@ def error_response_builder(default_fields: Shape) -> ErrorResponseBuilder:
     def error_response(
         request: _StateRequest[_Partition], error: KafkaError, version: int
     ) -> Shape:
-        results = partition_results(
+        results = build_partition_results(
             request.topics,
             lambda _, partition: _partition_result(partition.partition, error, default_fields),
-            name="topic_id",
+            topic_field="topic_id",
         )
         return {"results": results}
 
@@ -108,7 +108,7 @@ async def handle_share_partitions(
             results.append(
                 (topic_id, _partition_result(partition.partition, None, build_fields(result)))
             )
-    return {"results": by_topic(results, "topic_id")}
+    return {"results": group_entries_by_topic(results, "topic_id")}
 
 
 def _submit_to_coordinator(
@@ -121,5 +121,5 @@ def _submit_to_coordinator(
         )
     except KafkaError as error:
         refused: Deferred[T] = Deferred()
-        refused.fail(error)
+        refused.set_exception(error)
         return refused

@@ -16,7 +16,7 @@ from minikafka.core.groups.records.streams_group_records import (
 )
 from minikafka.core.groups.streams.streams_commands import StreamsHeartbeatAnswer
 from minikafka.core.security.authorization import CLUSTER_NAME, Operation, ResourceType
-from minikafka.core.wire.shapes import Shape, new_topic_shape
+from minikafka.core.wire.shapes import Shape, create_topics_entry
 
 _SHOWN_MAX = 3
 
@@ -77,7 +77,7 @@ async def _create_topics(
 
 def _build_creatable_topic(topic: InternalTopic) -> Shape:
     factor = topic.replication_factor or -1
-    return new_topic_shape(topic.name, topic.partitions, factor, topic.configs)
+    return create_topics_entry(topic.name, topic.partitions, factor, topic.configs)
 
 
 def assigned_tasks(tasks: AssignedTasks | TargetTasks | None) -> Shape:

@@ -122,9 +122,9 @@ class _Write(Delayed):
         if self._decision.on_commit is not None:
             self._decision.on_commit(error, self._now())
         if error is ErrorCode.NONE:
-            self._answer.set(self._decision.result)
+            self._answer.set_result(self._decision.result)
         else:
-            self._answer.fail(KafkaError(error))
+            self._answer.set_exception(KafkaError(error))
 
     def try_complete(self) -> bool:
         return False
@@ -314,7 +314,7 @@ class CoordinatorRunner(Watcher, Generic[C]):
             if not self._waiting:
                 if decision.on_commit is not None:
                     decision.on_commit(ErrorCode.NONE, self._now())
-                answer.set(decision.result)
+                answer.set_result(decision.result)
             else:
                 self._wait_for_commit(decision, self._waiting[-1].end_offset, answer)
             return
@@ -324,7 +324,7 @@ class CoordinatorRunner(Watcher, Generic[C]):
             error = coordinator_error(refusal.code)
             if decision.on_commit is not None:
                 decision.on_commit(error, self._now())
-            answer.fail(KafkaError(error))
+            answer.set_exception(KafkaError(error))
             return
         if decision.on_commit is None or decision.replays:
             self.coordinator.replay(decision.records)

@@ -183,7 +183,7 @@ class GroupCoordinatorRegistry(CoordinatorRegistry["GroupCoordinator"]):
 
         services = self._services
         index = partition.topic_partition.partition
-        seeds = services.seeds.child(f"groups:{index}:{leader_epoch}")
+        seeds = services.seeds.for_component(f"groups:{index}:{leader_epoch}")
         coordinator = GroupCoordinator(self._limits, seeds)
         coordinator.update_topics(self._topics.topics, ())
         coordinator.set_group_timeouts(self._times, self._default_times)

@@ -126,7 +126,7 @@ class GroupCoordinatorRunner(CoordinatorRunner[GroupCoordinator]):
     ) -> None:
         for record in decision.records if decision is not None else ():
             if not isinstance(record, OffsetRecord):
-                self.changed_ms[record.group_id] = self._clock.steady_ms()
+                self.changed_ms[record.group_id] = self._clock.unadvanced_monotonic_ms()
                 if not self.coordinator.table.has_group(record.group_id):
                     del self.changed_ms[record.group_id]
         if self._observer is not None:

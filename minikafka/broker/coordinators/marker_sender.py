@@ -25,7 +25,7 @@ from minikafka.core.transactions.marker_queue import (
     outcome_of,
 )
 from minikafka.core.transactions.transaction_coordinator import TransactionCoordinator
-from minikafka.core.wire.shapes import build_request, by_topic
+from minikafka.core.wire.shapes import build_request, group_entries_by_topic
 from minikafka.core.wire.versions import ApiKey
 
 _MARKERS_VERSION = 2
@@ -103,7 +103,7 @@ class MarkerSender:
             "producer_id": owed.producer_id,
             "producer_epoch": owed.producer_epoch,
             "transaction_result": owed.committed,
-            "topics": by_topic(partitions, partitions="partition_indexes"),
+            "topics": group_entries_by_topic(partitions, partitions_field="partition_indexes"),
             "coordinator_epoch": self._coordinator_epoch,
             "transaction_version": owed.version,
         }

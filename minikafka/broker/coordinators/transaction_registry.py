@@ -69,9 +69,9 @@ class ProducerIds:
             try:
                 done.result()
             except Exception as error:  # noqa: BLE001 - each waiter raises it
-                waiter.fail(error)
+                waiter.set_exception(error)
             else:
-                waiter.set(None)
+                waiter.set_result(None)
 
     async def _allocate_block(self) -> None:
         services = self._services

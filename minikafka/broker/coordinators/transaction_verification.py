@@ -21,7 +21,7 @@ from minikafka.broker.services import Channels
 from minikafka.core.base.deferred import Deferred
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import Offset, ProducerId, TopicPartition
-from minikafka.core.wire.shapes import build_request, by_topic
+from minikafka.core.wire.shapes import build_request, group_entries_by_topic
 from minikafka.core.wire.versions import ApiKey
 
 _ADD_VERSION = 5
@@ -123,7 +123,7 @@ class TransactionVerifier:
         """Let the next batch continue."""
         if self._last.get(transactional_id) is own_turn:
             del self._last[transactional_id]
-        own_turn.set(None)
+        own_turn.set_result(None)
 
     async def verify(
         self,
@@ -185,7 +185,7 @@ class TransactionVerifier:
             "producer_id": producer.producer_id,
             "producer_epoch": producer.producer_epoch,
             "verify_only": verify_only,
-            "topics": by_topic(partitions),
+            "topics": group_entries_by_topic(partitions),
         }
         request = build_request(
             ApiKey.ADD_PARTITIONS_TO_TXN, _ADD_VERSION, {"transactions": [transaction]}

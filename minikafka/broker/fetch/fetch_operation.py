@@ -247,7 +247,7 @@ class FetchOperation(ParkedFetch):
         )
 
     def _now_ms(self) -> int:
-        return self._replicas.clock.steady_ms()
+        return self._replicas.clock.unadvanced_monotonic_ms()
 
     def _is_throttling(self) -> bool:
         """Return True if a follower fetches and the leader's quota is exceeded."""
@@ -321,7 +321,7 @@ class FetchOperation(ParkedFetch):
         answer = _build_response(results, 0 if session is None else session.number)
         if read_results.refused:
             self._on_refusal(answer)
-        self.answer.set(answer)
+        self.answer.set_result(answer)
 
     def _update_session_partition(
         self,

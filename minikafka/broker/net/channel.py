@@ -92,7 +92,7 @@ class Channel:
         """
         pending = PendingRequest(api_key, version, self._time.time() + self._timeout)
         if self._closed:
-            pending.fail(ChannelClosed(f"channel to {self.target} is closed"))
+            pending.set_exception(ChannelClosed(f"channel to {self.target} is closed"))
             return pending
         self._pending.append(pending)
         if self._watchdog is None:
@@ -136,7 +136,7 @@ class Channel:
         self._pending = deque()
         for pending in failed:
             if not pending.done:
-                pending.fail(ChannelClosed(f"channel to {self.target}: {reason}"))
+                pending.set_exception(ChannelClosed(f"channel to {self.target}: {reason}"))
 
     def _transmit(self, pending: PendingRequest, request: object) -> None:
         raise NotImplementedError
@@ -245,10 +245,10 @@ class MemoryChannel(Channel):
             try:
                 value = early_response.result()
             except (KafkaError, ChannelClosed) as error:
-                answer.fail(error)
+                answer.set_exception(error)
             except Exception as error:  # noqa: BLE001 - over TCP it would close the connection
                 why = f"the broker closed the connection: {error}"
-                answer.fail(ChannelClosed(f"channel to {self.target}: {why}"))
+                answer.set_exception(ChannelClosed(f"channel to {self.target}: {why}"))
                 self.reset(why)
             else:
-                answer.set(value)
+                answer.set_result(value)

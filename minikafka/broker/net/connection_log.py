@@ -10,7 +10,7 @@ from typing import Literal, NamedTuple
 from msgspec import Struct
 
 from minikafka.broker.net.connection import Connection
-from minikafka.core.base.addresses import address_text
+from minikafka.core.base.addresses import format_host_port
 
 CLOSED_MAX = 1_000
 """The number of closed connections that a cluster keeps."""
@@ -92,7 +92,7 @@ class ConnectionLog:
             broker,
             listener,
             connection.client_id,
-            address_text(connection.peer_host, connection.peer_port),
+            format_host_port(connection.peer_host, connection.peer_port),
             "closed" if is_closed else "silent" if reason else "open",
             reason,
             opened_ms,

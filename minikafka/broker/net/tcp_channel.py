@@ -188,4 +188,4 @@ class TcpChannel(Channel, asyncio.BufferedProtocol):
             self.reset(f"malformed response: {error}")
             return
         if self._remove_pending(pending):
-            pending.set(response)
+            pending.set_result(response)

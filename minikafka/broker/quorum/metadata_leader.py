@@ -46,7 +46,7 @@ class MetadataLeader(PartitionLeader):
             leader_epoch=machine.epoch,
             partition_epoch=0,
             lag_max_ms=0,
-            now_ms=clock.steady_ms(),
+            now_ms=clock.unadvanced_monotonic_ms(),
         )
         self._machine = machine
         self._clock = clock
@@ -63,7 +63,7 @@ class MetadataLeader(PartitionLeader):
             replica,
             fetch_offset,
             last_fetched_epoch,
-            now_ms=clock.steady_ms(),
+            now_ms=clock.unadvanced_monotonic_ms(),
             now_timestamp_ms=clock.wall_ms(),
         )
         self._fetched.wake()

@@ -117,18 +117,24 @@ class QuorumDriver:
         services = self._services
         self._applied.start()
         self.execute_effects(
-            self.machine.start(services.clock.steady_ms(), services.clock.wall_ms())
+            self.machine.start(
+                services.clock.unadvanced_monotonic_ms(), services.clock.wall_ms()
+            )
         )
         self._fetcher.follow_or_find_leader()
 
     def campaign(self) -> None:
         """Start an election now, if this broker is a voter without a leader."""
         clock = self._services.clock
-        self.execute_effects(self.machine.campaign(clock.steady_ms(), clock.wall_ms()))
+        self.execute_effects(
+            self.machine.campaign(clock.unadvanced_monotonic_ms(), clock.wall_ms())
+        )
 
     async def resign(self) -> None:
         """Resign if this broker leads; wait until the other voters respond or time is up."""
-        self.execute_effects(self.machine.resign(self._services.clock.steady_ms()))
+        self.execute_effects(
+            self.machine.resign(self._services.clock.unadvanced_monotonic_ms())
+        )
         services = self._services
         deadline_ms = (
             services.clock.monotonic_ms() + services.config.controller_quorum_request_timeout_ms
@@ -153,20 +159,22 @@ class QuorumDriver:
 
     def vote(self, request: VoteRequest) -> VoteAnswer:
         """Handle a Vote request."""
-        answer = self.machine.on_vote_request(request, self._services.clock.steady_ms())
+        answer = self.machine.on_vote_request(
+            request, self._services.clock.unadvanced_monotonic_ms()
+        )
         self.execute_effects(self.machine.take_effects())
         return answer
 
     def on_leader(self, leader_id: BrokerId, epoch: int) -> None:
         """Handle a message that names the leader of an epoch."""
-        now_ms = self._services.clock.steady_ms()
+        now_ms = self._services.clock.unadvanced_monotonic_ms()
         self.execute_effects(self.machine.on_leader(leader_id, epoch, now_ms))
 
     def on_end_epoch(
         self, leader_id: BrokerId, epoch: int, preferred: Sequence[BrokerId]
     ) -> None:
         """Handle the resignation of a leader."""
-        now_ms = self._services.clock.steady_ms()
+        now_ms = self._services.clock.unadvanced_monotonic_ms()
         self.execute_effects(self.machine.on_end_epoch(leader_id, epoch, preferred, now_ms))
 
     # --- decisions ---
@@ -245,7 +253,7 @@ class QuorumDriver:
         if voters == machine.voter_set:
             return
         epoch = machine.epoch
-        offset = machine.change_voters(voters, clock.steady_ms(), clock.wall_ms())
+        offset = machine.change_voters(voters, clock.unadvanced_monotonic_ms(), clock.wall_ms())
         controller.replay((), self._log.log_end_offset, epoch)
         self.partition.log_end_moved.wake()
         self.execute_effects(machine.take_effects())
@@ -269,7 +277,7 @@ class QuorumDriver:
         controller = self.controller
         if controller is None:
             raise KafkaError(ErrorCode.NOT_CONTROLLER)
-        decision = decide(controller, self._services.clock.steady_ms())
+        decision = decide(controller, self._services.clock.unadvanced_monotonic_ms())
         if decision.records:
             self._append(controller, decision.records)
         self._schedule_timer()
@@ -279,7 +287,7 @@ class QuorumDriver:
         """Append records to the log, replay them in the controller, and wake the followers."""
         payloads = [encode_record(record) for record in records]
         clock = self._services.clock
-        self.machine.append(payloads, clock.steady_ms(), clock.wall_ms())
+        self.machine.append(payloads, clock.unadvanced_monotonic_ms(), clock.wall_ms())
         controller.replay(records, self._log.log_end_offset, self.machine.epoch)
         self.partition.log_end_moved.wake()
         self.execute_effects(self.machine.take_effects())
@@ -325,14 +333,16 @@ class QuorumDriver:
         machine = self.machine
         self._fetcher.stop()
         controller = Controller(
-            services.config, services.seeds.child("controller"), self._services.metadata.image
+            services.config,
+            services.seeds.for_component("controller"),
+            self._services.metadata.image,
         )
         end = self._log.log_end_offset
         payloads = committed_payloads(self._log, self._services.metadata.image.offset, end)
         controller.replay(
             [decode_record(payload) for _, payload in payloads], end, machine.epoch
         )
-        bootstrap = controller.activate(services.clock.steady_ms())
+        bootstrap = controller.activate(services.clock.unadvanced_monotonic_ms())
         self.controller = controller
         self.partition.follower = None
         self.partition.leader = MetadataLeader(
@@ -378,18 +388,20 @@ class QuorumDriver:
                 return
             self._timer.cancel()
         self._timer_ms = due_ms
-        delay_ms = max(0, due_ms - self._services.clock.steady_ms() + 1)
+        delay_ms = max(0, due_ms - self._services.clock.unadvanced_monotonic_ms() + 1)
         self._timer = self._services.turns.later(delay_ms / 1000, self._on_timer)
 
     def _on_timer(self) -> None:
         self._timer = None
         clock = self._services.clock
-        self.ticked_ms = clock.steady_ms()
-        self.execute_effects(self.machine.tick(clock.steady_ms(), clock.wall_ms()))
+        self.ticked_ms = clock.unadvanced_monotonic_ms()
+        self.execute_effects(
+            self.machine.tick(clock.unadvanced_monotonic_ms(), clock.wall_ms())
+        )
         controller = self.controller
         if controller is not None:
             due_ms = controller.next_deadline_ms()
-            if due_ms is not None and due_ms <= clock.steady_ms():
+            if due_ms is not None and due_ms <= clock.unadvanced_monotonic_ms():
                 self._execute_decision(lambda active, now_ms: active.tick(now_ms))
 
 
@@ -429,7 +441,7 @@ def open_quorum_machine(
         SnapshotStore(storage, name),
         QuorumStateStore(storage, name),
         timing=_quorum_timing_from_config(config),
-        draw=seeds.generator("election").randrange,
+        draw=seeds.new_generator("election").randrange,
     )
 
 

@@ -179,12 +179,12 @@ class QuorumFetcher:
             fetched = done.result().topics[0].partitions[0]
         except (ChannelClosed, KafkaError, IndexError) as error:
             logger.debug("broker %d: quorum fetch: %s", self._services.node_id, error)
-            self._machine.on_leader_unavailable(self._services.clock.steady_ms())
+            self._machine.on_leader_unavailable(self._services.clock.unadvanced_monotonic_ms())
             self._retry()
             self._execute_effects([])
             return
         machine = self._machine
-        now_ms = self._services.clock.steady_ms()
+        now_ms = self._services.clock.unadvanced_monotonic_ms()
         if fetched.error_code:
             self._on_fetch_error(fetched, now_ms)
             return
@@ -228,7 +228,7 @@ class QuorumFetcher:
             high_watermark=-1,
             batches=(),
             diverging=None,
-            now_ms=self._services.clock.steady_ms(),
+            now_ms=self._services.clock.unadvanced_monotonic_ms(),
         )
         self._execute_effects(effects)
 

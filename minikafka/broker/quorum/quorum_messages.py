@@ -16,7 +16,7 @@ from minikafka.core.quorum.epochs import EpochKeeper
 from minikafka.core.quorum.leading import ReplicaKey
 from minikafka.core.quorum.snapshots import SnapshotId
 from minikafka.core.quorum.voters import Voter
-from minikafka.core.wire.shapes import Shape, build_request, optional
+from minikafka.core.wire.shapes import Shape, build_request, field_or_default
 from minikafka.core.wire.versions import ApiKey
 
 if TYPE_CHECKING:
@@ -68,8 +68,8 @@ def parse_vote_request(partition: wire.VoteRequest.PartitionData) -> VoteRequest
         partition.replica_epoch,
         partition.replica_id,
         LogEnd(epoch, partition.last_offset),
-        optional(partition, "pre_vote", False),
-        optional(partition, "replica_directory_id", None) or ZERO_ID,
+        field_or_default(partition, "pre_vote", False),
+        field_or_default(partition, "replica_directory_id", None) or ZERO_ID,
     )
 
 
@@ -207,8 +207,8 @@ def is_addressed_to_voter(
     machine: EpochKeeper,
 ) -> bool:
     """Return True if a request names this voter and its disk, or no voter (KIP-853)."""
-    voter_id = optional(request, "voter_id", NO_LEADER)
-    directory_id = optional(partition, "voter_directory_id", None) or ZERO_ID
+    voter_id = field_or_default(request, "voter_id", NO_LEADER)
+    directory_id = field_or_default(partition, "voter_directory_id", None) or ZERO_ID
     own = (machine.node_id, machine.directory_id)
     return voter_id == NO_LEADER or Voter(voter_id, directory_id).is_same(*own)
 

@@ -93,12 +93,18 @@ class QuorumSender:
         try:
             answer = messages.parse_vote_response(done.result())
         except (ChannelClosed, KafkaError):
-            machine.on_vote_unanswered(effect.target, effect.request, clock.steady_ms())
+            machine.on_vote_unanswered(
+                effect.target, effect.request, clock.unadvanced_monotonic_ms()
+            )
             self._execute_effects([])
             return
         self._execute_effects(
             machine.on_vote_answer(
-                effect.target, effect.request, answer, clock.steady_ms(), clock.wall_ms()
+                effect.target,
+                effect.request,
+                answer,
+                clock.unadvanced_monotonic_ms(),
+                clock.wall_ms(),
             )
         )
 
@@ -111,5 +117,5 @@ class QuorumSender:
         except (ChannelClosed, KafkaError):
             leader_id = -1
             epoch = -1
-        now_ms = self._services.clock.steady_ms()
+        now_ms = self._services.clock.unadvanced_monotonic_ms()
         self._execute_effects(self._machine.on_leader(leader_id, epoch, now_ms))

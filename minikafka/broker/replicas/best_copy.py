@@ -60,7 +60,7 @@ class BestCopies:
         self._services = services
         self._replicas = replicas
         self._on_change = on_change
-        self._patient_until_ms = services.clock.steady_ms() + PATIENCE_MS
+        self._patient_until_ms = services.clock.unadvanced_monotonic_ms() + PATIENCE_MS
         self._awaited: dict[Partition, Sequence[BrokerId]] = {}
         self._reported: set[tuple[BrokerId, ...]] = set()
 
@@ -82,7 +82,7 @@ class BestCopies:
 
     @property
     def _is_in_grace_period(self) -> bool:
-        return self._services.clock.steady_ms() < self._patient_until_ms
+        return self._services.clock.unadvanced_monotonic_ms() < self._patient_until_ms
 
     def _is_elected(self, partition: Partition) -> bool:
         """Return True if the controller has elected this broker for a log that is still doubtful."""

@@ -25,7 +25,7 @@ from minikafka.core.base.deferred import Deferred
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import TopicId
 from minikafka.core.replication.leader import IsrRequest, PartitionLeader
-from minikafka.core.wire.shapes import Shape, build_request, by_topic
+from minikafka.core.wire.shapes import Shape, build_request, group_entries_by_topic
 from minikafka.core.wire.versions import ApiKey
 
 Considered: TypeAlias = Callable[[Partition, PartitionLeader, IsrRequest | None, int], None]
@@ -116,7 +116,7 @@ class IsrChanges:
         leader = partition.leader
         if leader is None or self._broker_epoch() < 0:
             return
-        now_ms = self._clock.steady_ms()
+        now_ms = self._clock.unadvanced_monotonic_ms()
         change = leader.isr_change(now_ms)
         if self._on_considered is not None:
             self._on_considered(partition, leader, change, now_ms)
@@ -142,7 +142,7 @@ class IsrChanges:
             response = self._send(ApiKey.ALTER_PARTITION, VERSION, self._build_request(batch))
         except KafkaError as error:
             response = Deferred()
-            response.fail(error)
+            response.set_exception(error)
         response.on_done(lambda done: self._on_response(batch, done))
 
     def _build_request(self, batch: list[_Change]) -> object:
@@ -155,7 +155,7 @@ class IsrChanges:
             {
                 "broker_id": self._node_id,
                 "broker_epoch": self._broker_epoch(),
-                "topics": by_topic(partitions, "topic_id"),
+                "topics": group_entries_by_topic(partitions, "topic_id"),
             },
         )
 

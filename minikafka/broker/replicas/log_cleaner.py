@@ -56,7 +56,7 @@ class LogCleaner:
         self._apply_retention(
             replica
             for replica in self._replicas
-            if not (cleans and replica.log.config.compacted)
+            if not (cleans and replica.log.config.has_compact_policy)
         )
 
     def _apply_retention(self, partitions: Iterable[Partition]) -> None:
@@ -77,7 +77,7 @@ class LogCleaner:
         The clocks of producers do not change. So their new records would look as old as all
         advances together, and the next check would delete them.
         """
-        mark = self._clock.lead_ms
+        mark = self._clock.advanced_by_ms
         self._leads = {
             replica.log: (*self._leads.get(replica.log, ()), (replica.log.log_end_offset, mark))
             for replica in self._replicas
@@ -85,10 +85,10 @@ class LogCleaner:
 
     def _clock_advance_ms(self, log: PartitionLog, offset: Offset) -> int:
         """Return how far the clock was advanced when the record at `offset` was written."""
-        if log.config.log_append_time:
+        if log.config.uses_log_append_time:
             return 0
         leads = self._leads.get(log, ())
-        return next((lead for end, lead in leads if offset < end), self._clock.lead_ms)
+        return next((lead for end, lead in leads if offset < end), self._clock.advanced_by_ms)
 
     def expire_producers(self) -> None:
         """Forget producers that have written nothing for `producer.id.expiration.ms`."""
@@ -102,7 +102,9 @@ class LogCleaner:
         if self._running or not self._metadata.image.broker_config().log_cleaner_enable:
             return
         if delta.partitions_changed or delta.configs_changed:
-            self._running = any(replica.log.config.compacted for replica in self._replicas)
+            self._running = any(
+                replica.log.config.has_compact_policy for replica in self._replicas
+            )
             if self._running:
                 self._work.run_until_stopped("log cleaner", self._run())
 
@@ -121,7 +123,7 @@ class LogCleaner:
             ):
                 continue
             self._apply_retention(
-                replica for replica in self._replicas if replica.log.config.compacted
+                replica for replica in self._replicas if replica.log.config.has_compact_policy
             )
 
     async def compact(self, partition: Partition) -> None:
@@ -140,7 +142,7 @@ class LogCleaner:
         due: list[tuple[PartitionLog, Backlog]] = []
         for partition in self._replicas:
             log = partition.log
-            if not log.config.compacted or self._uncleanable.get(log.partition) is log:
+            if not log.config.has_compact_policy or self._uncleanable.get(log.partition) is log:
                 continue
             # Damaged or unverified files must not decide which records are removed.
             if log.holes or log.unverified_below:
@@ -160,7 +162,7 @@ class LogCleaner:
 
         config = self._metadata.image.broker_config()
         expiry_ms = config.producer_id_expiration_ms
-        rate = config.value("log.cleaner.io.max.bytes.per.second")
+        rate = config.get_parsed("log.cleaner.io.max.bytes.per.second")
         assert isinstance(rate, float)
         compaction = Compaction(log, pending, self._clock.wall_ms(), expiry_ms)
         looked_at = 0

@@ -137,7 +137,7 @@ class LogRepair:
         """Ask the other replicas again and again, until the log has no hole."""
         log = partition.log
         clock = self._services.clock
-        patient_until_ms = clock.steady_ms() + _PATIENCE_MS
+        patient_until_ms = clock.unadvanced_monotonic_ms() + _PATIENCE_MS
         reported: dict[tuple[Hole, bool], None] = {}
         while log.holes and not partition.deleted:
             holes = log.holes
@@ -150,7 +150,9 @@ class LogRepair:
                 self._replicas.on_damaged_records_copied(partition)
             has_leader = self._leader(partition) != NO_LEADER
             for hole, brokers in zip(holes, silent_brokers, strict=True):
-                is_due = (has_leader and not brokers) or clock.steady_ms() >= patient_until_ms
+                is_due = (
+                    has_leader and not brokers
+                ) or clock.unadvanced_monotonic_ms() >= patient_until_ms
                 if is_due and (hole, not brokers) not in reported:
                     reported[hole, not brokers] = None
                     _log_unrepaired_hole(log.name, hole, brokers)

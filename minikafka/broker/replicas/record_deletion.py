@@ -42,11 +42,11 @@ def delete_records(
 
     def finish(done: Deferred[bool]) -> None:
         if not done.result():
-            answer.fail(KafkaError(ErrorCode.REQUEST_TIMED_OUT))
+            answer.set_exception(KafkaError(ErrorCode.REQUEST_TIMED_OUT))
         elif partition.leader is None:
-            answer.fail(KafkaError(ErrorCode.NOT_LEADER_OR_FOLLOWER))
+            answer.set_exception(KafkaError(ErrorCode.NOT_LEADER_OR_FOLLOWER))
         else:
-            answer.set(_low_watermark(replicas, partition))
+            answer.set_result(_low_watermark(replicas, partition))
 
     waited.on_done(finish)
     return answer

@@ -65,8 +65,8 @@ class Throttles:
 
     def __init__(self, config: BrokerConfig) -> None:
         self._node_id = config.node_id
-        count = config.value("replication.quota.window.num")
-        seconds = config.value("replication.quota.window.size.seconds")
+        count = config.get_parsed("replication.quota.window.num")
+        seconds = config.get_parsed("replication.quota.window.size.seconds")
         assert isinstance(count, int)
         assert isinstance(seconds, int)
         self.leader = ReplicationQuota(count, seconds * 1000)
@@ -144,7 +144,7 @@ class ReplicaManager:
         self.clock = clock
         self.purgatory = purgatory
         self.roles_changed = Condition(self)
-        selector_class = config.value("replica.selector.class")
+        selector_class = config.get_parsed("replica.selector.class")
         self.selector = selector_of(None if selector_class is None else str(selector_class))
         self.throttles = Throttles(config)
         self._config = config
@@ -263,7 +263,9 @@ class ReplicaManager:
         if self._on_produced is not None:
             self._on_produced(partition, acks)
         partition.log_end_moved.wake()
-        if len(leader.isr) == 1 and leader.maybe_advance_high_watermark(self.clock.steady_ms()):
+        if len(leader.isr) == 1 and leader.maybe_advance_high_watermark(
+            self.clock.unadvanced_monotonic_ms()
+        ):
             partition.high_watermark_moved.wake()
 
     def on_follower_fetch(
@@ -298,7 +300,7 @@ class ReplicaManager:
     def _update_isr_and_watermark(self, partition: Partition, leader: PartitionLeader) -> None:
         """Request another ISR if needed, and advance the high watermark if possible."""
         self._on_isr_wanted(partition)
-        if leader.maybe_advance_high_watermark(self.clock.steady_ms()):
+        if leader.maybe_advance_high_watermark(self.clock.unadvanced_monotonic_ms()):
             partition.high_watermark_moved.wake()
 
     def flush(self) -> None:
@@ -518,7 +520,7 @@ class ReplicaManager:
             self.mark_log_trusted(partition)
 
     def _become_leader(self, partition: Partition, state: PartitionImage) -> None:
-        now_ms = self.clock.steady_ms()
+        now_ms = self.clock.unadvanced_monotonic_ms()
         leader = partition.leader
         if leader is not None and leader.leader_epoch == state.leader_epoch:
             leader.on_partition_changed(

@@ -7,14 +7,14 @@ from dataclasses import KW_ONLY, dataclass, field
 
 from minikafka.broker.requests.protocol_names import api_named, error_named
 from minikafka.broker.requests.request_parts import Part
-from minikafka.core.base.arguments import checks_arguments
+from minikafka.core.base.arguments import with_argument_type_checks
 from minikafka.core.base.errors import ErrorCode
 from minikafka.core.wire.versions import ApiKey
 
 _ACTIONS = ("error", "drop", "delay", "hold", "throttle")
 
 
-@checks_arguments
+@with_argument_type_checks
 @dataclass(frozen=True, repr=False)
 class FaultRule:
     """Makes matching client requests fail, wait or lose their response.
@@ -114,7 +114,7 @@ class FaultRule:
 
     def __repr__(self) -> str:
         """Return the rule as it is written, without the arguments that are not given."""
-        shown = [repr(self.key.title)] if self.key is not None else []
+        shown = [repr(self.key.pascal_case_name)] if self.key is not None else []
         if self.code is not None:
             shown.append(f"error={self.code.name!r}")
         for name in self.__dataclass_fields__:

@@ -29,11 +29,13 @@ def api_named(api: str | int) -> ApiKey:
     else:
         api_key = SERVED.get(api)
     if api_key is None:
-        titles = [key.title for key in ApiKey if not key.internal]
+        titles = [key.pascal_case_name for key in ApiKey if not key.internal]
         hint = did_you_mean(api, titles) or ": use a name such as 'Produce'"
         raise ValueError(f"there is no API {api!r}{hint}")
     if api_key.internal:
-        raise ValueError(f"only brokers send {api_key.title}: name an API that clients use")
+        raise ValueError(
+            f"only brokers send {api_key.pascal_case_name}: name an API that clients use"
+        )
     return api_key
 
 

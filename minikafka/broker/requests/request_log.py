@@ -17,7 +17,7 @@ from minikafka.broker.requests.fault_rules import ActiveFault
 from minikafka.broker.requests.protocol_names import api_named
 from minikafka.broker.requests.request_journal import NO_REQUEST, RequestJournal
 from minikafka.broker.requests.request_parts import parts_of
-from minikafka.core.base.arguments import checks_arguments
+from minikafka.core.base.arguments import with_argument_type_checks
 from minikafka.core.base.config import BROKER_KEYS
 from minikafka.core.base.config_brokers import DYNAMIC_KEYS
 from minikafka.core.base.errors import ErrorCode
@@ -129,7 +129,7 @@ class RecordedRequest:
 
     def __init__(self, exchange: Exchange, topic_name: Callable[[UUID], str | None]) -> None:
         key = exchange.header.api_key
-        self.api = "" if key == NO_REQUEST else SERVED[key].title
+        self.api = "" if key == NO_REQUEST else SERVED[key].pascal_case_name
         self.closed = exchange.response if isinstance(exchange.response, str) else None
         self.version = exchange.header.api_version
         self.client_id = exchange.header.client_id or ""
@@ -210,7 +210,7 @@ def _errors_in(value: Any) -> Iterator[ErrorCode]:
             yield ErrorCode(int(getattr(field_value, "value", field_value)))
 
 
-@checks_arguments
+@with_argument_type_checks
 class RequestLog(Sequence[RecordedRequest]):
     """The most recent requests that clients sent to the cluster's brokers, oldest first.
 

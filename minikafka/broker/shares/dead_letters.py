@@ -26,7 +26,7 @@ from minikafka.core.records.record_parser import DecodedRecord, decode_records
 from minikafka.core.shares.share_partition import DeadRecords
 from minikafka.core.shares.share_state_records import ShareKey
 from minikafka.core.wire.produce import ProducePartition, ProduceRequest, ProduceTopic
-from minikafka.core.wire.shapes import build_request, new_topic_shape
+from minikafka.core.wire.shapes import build_request, create_topics_entry
 from minikafka.core.wire.versions import ApiKey
 
 _ATTEMPTS = 5
@@ -108,10 +108,12 @@ class DeadLetters:
         name = str(share_group_config(image, group_id)["errors.deadletterqueue.topic.name"])
         topic = image.topics.get(name)
         broker = image.broker_config()
-        prefix = broker.text("errors.deadletterqueue.topic.name.prefix") or ""
+        prefix = broker.get_text("errors.deadletterqueue.topic.name.prefix") or ""
         enabled = image.configs.get((TOPIC_RESOURCE, name), {}).get(_ENABLE) == "true"
         if topic is None:
-            enabled = bool(broker.value("errors.deadletterqueue.auto.create.topics.enable"))
+            enabled = bool(
+                broker.get_parsed("errors.deadletterqueue.auto.create.topics.enable")
+            )
         if not name or name.startswith("__") or not name.startswith(prefix) or not enabled:
             raise KafkaError(ErrorCode.INVALID_CONFIG)
         return name, topic
@@ -129,7 +131,7 @@ class DeadLetters:
     async def _create_topic(self, name: str) -> None:
         configs = {_ENABLE: "true", "message.timestamp.type": "CreateTime"}
         shape = {
-            "topics": [new_topic_shape(name, -1, -1, configs.items())],
+            "topics": [create_topics_entry(name, -1, -1, configs.items())],
             "timeout": self._services.config.request_timeout_ms,
             "validate_only": False,
         }

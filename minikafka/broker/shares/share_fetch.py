@@ -179,7 +179,7 @@ class ShareFetch(Delayed):
             gathered = self._acquire(target, share, left)
             left -= sum(last - first + 1 for first, last, _ in gathered.acquired)
             results.append(gathered)
-        self.answer.set(results)
+        self.answer.set_result(results)
 
     def _acquire(
         self, target: ShareFetchTarget, share: SharePartition, records_left: int

@@ -207,7 +207,7 @@ class SharePartitionRunner:
         waiting = self._waiting
         self._waiting = deque()
         for write in waiting:
-            write.answer.fail(KafkaError(ErrorCode.NOT_LEADER_OR_FOLLOWER))
+            write.answer.set_exception(KafkaError(ErrorCode.NOT_LEADER_OR_FOLLOWER))
         self.changed.wake()
 
     @property
@@ -257,7 +257,7 @@ class SharePartitionRunner:
         if transition.batches:
             self._enqueue(write)
         else:
-            write.answer.set(None)
+            write.answer.set_result(None)
         return write.answer
 
     # --- writes ----------------------------------------------------------------------------
@@ -305,9 +305,9 @@ class SharePartitionRunner:
                 self.share.advance_start_offset()
                 self._send_to_dead_letter_topic(write.dead)
             if error is None:
-                write.answer.set(None)
+                write.answer.set_result(None)
             else:
-                write.answer.fail(_error_for_member(error))
+                write.answer.set_exception(_error_for_member(error))
         if error is not None and (error.code in _FENCED or error.code in _AS_THEY_ARE):
             self.drop()
             return

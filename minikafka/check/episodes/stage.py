@@ -59,7 +59,7 @@ class EpisodeContext:
         self.episode = episode
         self.baseline = run.plan.baseline
         self.usage = self.baseline.usage
-        self.draws = Seeds(episode.seed).generator("program")
+        self.draws = Seeds(episode.seed).new_generator("program")
         self.has_input = bool(run.feed.left or run.recorder.inputs)
         self.portions = self._plan_record_counts(remaining_episodes)
         self.rule = EarlyCommitDetector(run)

@@ -69,7 +69,7 @@ async def _call_with_retries(
             if topics
             else response.error_code
         )
-        check(code, f"{api.title} failed")
+        check(code, f"{api.pascal_case_name} failed")
         return response
 
     return await with_retries(attempt)

@@ -30,7 +30,7 @@ from minikafka.core.wire.codec import RequestHeader
 from minikafka.core.wire.fetch import FetchRequest, FetchResponse
 from minikafka.core.wire.primitives import Buffer
 from minikafka.core.wire.produce import ProducePartitionResult, ProduceRequest, ProduceResponse
-from minikafka.core.wire.shapes import optional
+from minikafka.core.wire.shapes import field_or_default
 from minikafka.core.wire.versions import ApiKey
 
 PartitionKey = tuple[str, int]
@@ -172,7 +172,7 @@ class ClientRequestObserver(RequestJournal):
         api = header.api_key
         if self.connected_s is None:
             self.connected_s = self._recorder.now()
-        name = optional(request, "client_software_name", None) or header.client_id or ""
+        name = field_or_default(request, "client_software_name", None) or header.client_id or ""
         if name not in usage.client and len(usage.client) < 1_000:
             usage.client += f"{name} "
         if api == ApiKey.PRODUCE:
@@ -213,10 +213,10 @@ class ClientRequestObserver(RequestJournal):
         usage = self._recorder.usage
         usage.has_classic_group |= is_classic
         # kafkajs sends no software name, but no other client has this assignor.
-        is_kafkajs = optional(response, "protocol_name", None) == "RoundRobinAssigner"
+        is_kafkajs = field_or_default(response, "protocol_name", None) == "RoundRobinAssigner"
         if is_kafkajs and "kafkajs" not in usage.client:
             usage.client += "kafkajs "
-        is_assigned = optional(response, "assignment", None) or optional(
+        is_assigned = field_or_default(response, "assignment", None) or field_or_default(
             response, "active_tasks", None
         )
         if error_code(response) == ErrorCode.NONE and (is_classic or is_assigned):
@@ -231,7 +231,7 @@ class ClientRequestObserver(RequestJournal):
 
     def _note_client_timeouts(self, request: Any, _: Any) -> None:
         name = "session_timeout" if hasattr(request, "group_id") else "transaction_timeout"
-        timeout = optional(request, name, None)
+        timeout = field_or_default(request, name, None)
         if timeout is not None and (name == "session_timeout" or request.transactional_id):
             self.timeout_s = max(self.timeout_s, timeout.total_seconds() + 1)
 
@@ -244,7 +244,7 @@ class ClientRequestObserver(RequestJournal):
             if error_code(topic) == ErrorCode.UNKNOWN_TOPIC_OR_PARTITION and topic.name:
                 if not is_internal_topic(topic.name):
                     self.missing.setdefault(topic.name, self._recorder.now())
-                    if not optional(request, "allow_auto_topic_creation", True):
+                    if not field_or_default(request, "allow_auto_topic_creation", True):
                         self._awaited.add(topic.name)
             elif topic.name not in self._awaited:
                 self.missing.pop(topic.name, None)

@@ -11,7 +11,7 @@ from minikafka.check.process.program_engines import cancel_and_wait
 from minikafka.check.process.program_feed import ProgramFeed
 from minikafka.check.process.run_context import RunContext
 from minikafka.check.step_recorder import StepRecorder
-from minikafka.core.base.placeholders import expand
+from minikafka.core.base.placeholders import expand_placeholders
 from minikafka.harness.record_reader import InputRecord
 from minikafka.harness.template import from_template
 
@@ -73,7 +73,7 @@ class RequestFeed(ProgramFeed):
         method, template = target
         number = int(record.name.rpartition("-")[2])
         url = from_template(template.encode(), number, record.name).decode()
-        url = expand(url, self._context.placeholder_values(0))
+        url = expand_placeholders(url, self._context.placeholder_values(0))
         headers = {
             name: (value or b"").decode(errors="replace") for name, value in record.headers
         }

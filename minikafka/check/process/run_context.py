@@ -18,7 +18,7 @@ from minikafka.check.process.program_process import ProcessTree
 from minikafka.check.process.relay import Relay
 from minikafka.cluster.cluster import AsyncCluster
 from minikafka.core.base.config_keys import ConfigInput
-from minikafka.core.base.placeholders import address_placeholder_values, expand
+from minikafka.core.base.placeholders import address_placeholder_values, expand_placeholders
 from minikafka.harness.registry_client import RegistryClient
 from minikafka.system import POLL_S, quote_for_shell
 
@@ -170,7 +170,9 @@ class RunContext:
     def _write_files(self, values: Mapping[str, str]) -> None:
         for name in self.options.file:
             path = self.options.path(name)
-            text = expand(read_user_file(path, "--file"), values, foreign=True)
+            text = expand_placeholders(
+                read_user_file(path, "--file"), values, has_own_braces=True
+            )
             Path(values["dir"], path.name).write_text(text, "utf-8")
 
     async def write_files_and_run_before_hook(self) -> None:
@@ -195,7 +197,10 @@ class RunContext:
         values = self.placeholder_values(instance)
         if len(self._free_ports) > 1:
             self._write_files(values)
-        command = [expand(word, values, foreign=True) for word in self.options.program]
+        command = [
+            expand_placeholders(word, values, has_own_braces=True)
+            for word in self.options.program
+        ]
         return self._create_process_tree(command, values, on_line, may_detach=True)
 
     async def start_command(
@@ -204,7 +209,10 @@ class RunContext:
         """Start a command of the user in the shell. Processes that it leaves end with the run."""
         values = self.placeholder_values(None)
         tree = self._create_process_tree(
-            expand(command, values, quote=quote_for_shell), values, on_line, may_detach
+            expand_placeholders(command, values, quote=quote_for_shell),
+            values,
+            on_line,
+            may_detach,
         )
         await tree.start()
         return tree
@@ -220,7 +228,7 @@ class RunContext:
             ADDRESS: values["address"],
             "PYTHONUNBUFFERED": "1",  # a killed program has written its output, as in other languages
             **{
-                name: expand(value, values)
+                name: expand_placeholders(value, values)
                 for name, value in self.options.name_value_pairs("env")
             },
         }

@@ -22,7 +22,7 @@ from minikafka.check.input_records import CheckInput, build_input, input_sources
 from minikafka.check.input_schemas import encode_input
 from minikafka.check.observed_run import ObservedRun
 from minikafka.check.verdict import Drive, JudgedRun, Progress, Verdict, build_verdict
-from minikafka.core.base.extras import install_advice
+from minikafka.core.base.extras import install_instruction
 from minikafka.sim.runner.job import Job, JobRefused, Report
 from minikafka.sim.runner.seed_runner import WorkerFailed, run_seeds
 
@@ -61,7 +61,7 @@ class ApplicationCheck:
             CheckImpossible: the application cannot be simulated, or does nothing to check.
         """
         if find_spec(CLIENTS) is None:
-            message = f"{CLIENTS} is not installed; {install_advice('sim')}"
+            message = f"{CLIENTS} is not installed; {install_instruction('sim')}"
             raise CheckImpossible(message)
         options = self._options
         if options.folder not in sys.path:

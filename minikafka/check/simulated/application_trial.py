@@ -53,7 +53,7 @@ from minikafka.check.simulated.result_topics import (
 from minikafka.check.simulated.vanished_results import find_loss_causes, merge_broker_steps
 from minikafka.check.step_recorder import OFFSET_APIS, StepRecorder
 from minikafka.core.base.errors import ErrorCode
-from minikafka.core.base.placeholders import address_placeholder_values, expand
+from minikafka.core.base.placeholders import address_placeholder_values, expand_placeholders
 from minikafka.core.wire.versions import ApiKey
 from minikafka.harness.registry_client import RegistryClient
 from minikafka.sim.engine.hosts import Host
@@ -126,7 +126,8 @@ def check_importable(setup: Mapping[str, Any]) -> None:
     values |= {"registry": _REGISTRY, "run": "1", "free_port": "8000"}
     os.environ["KAFKA_BOOTSTRAP_SERVERS"] = values["address"]
     os.environ.update(
-        (name, expand(value, values)) for name, value in options.name_value_pairs("env")
+        (name, expand_placeholders(value, values))
+        for name, value in options.name_value_pairs("env")
     )
     os.chdir(options.folder)
     platform.platform()  # its first call starts a process, which a run refuses

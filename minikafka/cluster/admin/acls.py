@@ -5,7 +5,7 @@ from __future__ import annotations
 from minikafka.cluster.admin.controller import send_controller_request, wait_until_applied
 from minikafka.cluster.brokers import NOT_STARTED, Brokers
 from minikafka.cluster.waits.waits import Waits
-from minikafka.core.base.arguments import checks_arguments, one_of
+from minikafka.core.base.arguments import require_one_of, with_argument_type_checks
 from minikafka.core.wire.versions import ApiKey
 
 _CLASS = "authorizer.class.name"
@@ -24,7 +24,7 @@ _OPERATIONS = {
 """The operations besides "all" that have an effect on each type of resource."""
 
 
-@checks_arguments
+@with_argument_type_checks
 class AclAdmin:
     """The part of `AsyncCluster` that creates ACLs."""
 
@@ -88,7 +88,9 @@ class AclAdmin:
         acls = []
         for kind, name in (resources or {"cluster": "kafka-cluster"}).items():
             known = ["all", *_OPERATIONS[kind].split()]
-            chosen = Operation[one_of(f"the operation on a {kind}", operation, known).upper()]
+            chosen = Operation[
+                require_one_of(f"the operation on a {kind}", operation, known).upper()
+            ]
             is_prefix = name != WILDCARD and name.endswith(WILDCARD)
             acls.append(
                 Acl(

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING
 from minikafka.cluster.admin.controller import send_controller_request, wait_until_applied
 from minikafka.cluster.brokers import Brokers
 from minikafka.cluster.waits.waits import Waits
-from minikafka.core.base.arguments import checks_arguments
+from minikafka.core.base.arguments import with_argument_type_checks
 from minikafka.core.metadata.image_parts import CLIENT_METRICS_RESOURCE
 from minikafka.core.wire.versions import ApiKey
 
@@ -16,7 +16,7 @@ if TYPE_CHECKING:
     from minikafka.broker.requests.client_metric import PushedMetrics
 
 
-@checks_arguments
+@with_argument_type_checks
 class MetricsAdmin:
     """The part of `AsyncCluster` that concerns the metrics of clients."""
 

@@ -7,7 +7,7 @@ from minikafka.cluster.admin.topics import TopicAdmin
 from minikafka.cluster.brokers import Brokers
 from minikafka.cluster.local_requests import call
 from minikafka.cluster.waits.waits import Waits
-from minikafka.core.base.arguments import checks_arguments
+from minikafka.core.base.arguments import with_argument_type_checks
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.wire.shapes import build_request
@@ -17,7 +17,7 @@ from minikafka.faults import MoveCoordinator, MoveLeader
 _PREFERRED = 0
 
 
-@checks_arguments
+@with_argument_type_checks
 class LeaderAdmin:
     """The part of `AsyncCluster` that chooses leaders and coordinators."""
 

@@ -5,12 +5,12 @@ from __future__ import annotations
 from minikafka.cluster.admin.controller import send_controller_request, wait_until_applied
 from minikafka.cluster.brokers import Brokers
 from minikafka.cluster.waits.waits import Waits
-from minikafka.core.base.arguments import checks_arguments
+from minikafka.core.base.arguments import with_argument_type_checks
 from minikafka.core.metadata.image_parts import QuotaEntity
 from minikafka.core.wire.versions import ApiKey
 
 
-@checks_arguments
+@with_argument_type_checks
 class QuotaAdmin:
     """The part of `AsyncCluster` that sets the quotas of clients."""
 

@@ -15,8 +15,8 @@ from minikafka.cluster.admin.controller import (
 from minikafka.cluster.brokers import Brokers
 from minikafka.cluster.views.observe import ClusterView, unknown_topic_error
 from minikafka.cluster.waits.waits import Waits
-from minikafka.core.base.arguments import checks_arguments
-from minikafka.core.base.config import TOPIC_KEYS, config_text
+from minikafka.core.base.arguments import with_argument_type_checks
+from minikafka.core.base.config import TOPIC_KEYS, format_config_value
 from minikafka.core.base.config_keys import ConfigInput
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import TopicPartition
@@ -27,7 +27,7 @@ from minikafka.faults import CreateTopic, DeleteTopic, Reassign, TopicChange
 MOVE_TIMEOUT_S = 60.0
 
 
-@checks_arguments
+@with_argument_type_checks
 class TopicAdmin:
     """The part of `AsyncCluster` that creates, moves, compacts and deletes topics.
 
@@ -73,7 +73,7 @@ class TopicAdmin:
             replication_factor = (
                 -1 if self._has_default_factor else min(3, len(self._brokers.ids))
             )
-        configs = {key: config_text(value) for key, value in (config or {}).items()}
+        configs = {key: format_config_value(value) for key, value in (config or {}).items()}
         try:
             with explain_errors_from_lost_majority(self._view):
                 topic_id = await self._admin.create_topic(

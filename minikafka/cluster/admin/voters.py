@@ -7,13 +7,13 @@ from minikafka.cluster.admin.controller import (
     send_controller_request,
 )
 from minikafka.cluster.brokers import Brokers
-from minikafka.core.base.arguments import checks_arguments
+from minikafka.core.base.arguments import with_argument_type_checks
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.quorum.voters import VoterSet
 from minikafka.core.wire.versions import ApiKey
 
 
-@checks_arguments
+@with_argument_type_checks
 class VoterAdmin:
     """The part of `AsyncCluster` that concerns the metadata quorum."""
 

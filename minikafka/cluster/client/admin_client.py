@@ -16,7 +16,12 @@ from uuid import UUID
 from minikafka.cluster.client.errors import RETRY_S, ConnectionLost, check, is_temporary
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import TopicPartition
-from minikafka.core.wire.shapes import Shape, by_topic, new_topic_shape, optional
+from minikafka.core.wire.shapes import (
+    Shape,
+    create_topics_entry,
+    field_or_default,
+    group_entries_by_topic,
+)
 from minikafka.core.wire.versions import ApiKey
 
 T = TypeVar("T")
@@ -90,7 +95,9 @@ class AdminClient:
             partitions: -1 takes the broker's default, as for `replication_factor`.
             replicas: the brokers of each partition, in place of the two numbers.
         """
-        topic = new_topic_shape(name, partitions, replication_factor, (config or {}).items())
+        topic = create_topics_entry(
+            name, partitions, replication_factor, (config or {}).items()
+        )
         if replicas:
             assignments = [
                 {"partition_index": number, "broker_ids": list(brokers)}
@@ -105,7 +112,7 @@ class AdminClient:
         shape: Shape = {"topics": [topic], "timeout": self._timeout_ms}
         response = await self._send(None, ApiKey.CREATE_TOPICS, shape, None)
         _raise_first_error(response.topics)
-        topic_id: UUID | None = optional(response.topics[0], "topic_id", None)
+        topic_id: UUID | None = field_or_default(response.topics[0], "topic_id", None)
         return topic_id
 
     async def delete_topic(self, name: str) -> None:
@@ -274,7 +281,7 @@ class AdminClient:
         """Return the broker that coordinates a group."""
         shape: Shape = {"key_type": 0, "key": group, "coordinator_keys": [group]}
         response = await self._send(None, ApiKey.FIND_COORDINATOR, shape, None)
-        results = optional(response, "coordinators", [response])
+        results = field_or_default(response, "coordinators", [response])
         _raise_first_error(results)
         return int(results[0].node_id)
 
@@ -290,7 +297,7 @@ class AdminClient:
             "group_id": group,
             "generation_id_or_member_epoch": -1,
             "member_id": "",
-            "topics": by_topic(
+            "topics": group_entries_by_topic(
                 (
                     topic,
                     {
@@ -340,4 +347,4 @@ def _config_resource(topic_or_broker: str | int) -> tuple[int | None, Shape]:
 
 def _raise_first_error(results: Iterable[Any]) -> None:
     for result in results:
-        check(result.error_code, optional(result, "error_message", None))
+        check(result.error_code, field_or_default(result, "error_message", None))

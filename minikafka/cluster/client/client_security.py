@@ -22,12 +22,12 @@ from minikafka.cluster.security.java_options import java_configs, read_jaas_file
 from minikafka.core.base.config import ConfigError
 from minikafka.core.base.config_own import JAAS_FILE
 from minikafka.core.security.listener_configs import MECHANISMS, ListenerConfigs
-from minikafka.core.security.sasl.bearer_tokens import unsecured_token
-from minikafka.core.security.sasl.client_tokens import oauth_tokens
+from minikafka.core.security.sasl.bearer_tokens import build_unsecured_jwt
+from minikafka.core.security.sasl.client_tokens import oauth_client_exchange
 from minikafka.core.security.sasl.login_modules import (
     SCRAM_MODULE,
     LoginModule,
-    module_name,
+    login_module_class_name,
     parse_login_module,
 )
 
@@ -130,7 +130,7 @@ def _parse_login(settings: Mapping[str, str]) -> tuple[ClientLogin, tuple[str, s
     mechanism = given.strip().upper()
     if mechanism not in MECHANISMS:
         raise ConfigError(f"sasl.mechanism must be one of {known}, not {given!r}")
-    needed = module_name(mechanism)
+    needed = login_module_class_name(mechanism)
     module = _find_login_module(settings, needed)
     # As in Kafka, the module of SCRAM also works for PLAIN.
     if module.name != needed and (mechanism, module.name) != ("PLAIN", SCRAM_MODULE):
@@ -174,5 +174,6 @@ def _unsigned_oauth_login(module: LoginModule) -> ClientLogin:
     user = module.options[_SUBJECT]
     lifetime_ms = int(lifetime_s) * 1000
     return ClientLogin(
-        _OAUTH, lambda: oauth_tokens(unsecured_token(user, wall_ms() + lifetime_ms))
+        _OAUTH,
+        lambda: oauth_client_exchange(build_unsecured_jwt(user, wall_ms() + lifetime_ms)),
     )

@@ -21,7 +21,7 @@ from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.wire.fetch import FetchPartitionResponse, FetchRequest, FetchResponse
 from minikafka.core.wire.message_fields import replace_fields
-from minikafka.core.wire.shapes import Shape, build_request, optional
+from minikafka.core.wire.shapes import Shape, build_request, field_or_default
 from minikafka.core.wire.versions import ApiKey
 
 if TYPE_CHECKING:
@@ -175,7 +175,7 @@ class RemoteCluster:
         shape: Shape = {"topics": wanted, "allow_auto_topic_creation": create}
         answer = await self._ask_any_broker(ApiKey.METADATA, shape)
         self.controller = int(answer.controller_id)
-        self.cluster_id = optional(answer, "cluster_id", None)
+        self.cluster_id = field_or_default(answer, "cluster_id", None)
         self.brokers = {
             int(broker.node_id): RemoteBroker(
                 broker.node_id, broker.host, broker.port, broker.rack
@@ -343,15 +343,15 @@ class RemoteCluster:
 
 
 def _parse_topic(topic: Any) -> RemoteTopic:
-    topic_id = optional(topic, "topic_id", None)
+    topic_id = field_or_default(topic, "topic_id", None)
     partitions = [
         RemotePartition(
             number=int(partition.partition_index),
             leader=int(partition.leader_id),
-            leader_epoch=int(optional(partition, "leader_epoch", -1)),
+            leader_epoch=int(field_or_default(partition, "leader_epoch", -1)),
             replicas=tuple(partition.replica_nodes),
             isr=tuple(partition.isr_nodes),
-            offline=tuple(optional(partition, "offline_replicas", ())),
+            offline=tuple(field_or_default(partition, "offline_replicas", ())),
         )
         for partition in topic.partitions
     ]

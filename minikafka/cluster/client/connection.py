@@ -24,12 +24,12 @@ from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.security.sasl.client_tokens import (
     BrokerWithoutPassword,
     ClientTokens,
-    plain_tokens,
-    scram_tokens,
+    plain_client_exchange,
+    scram_client_exchange,
 )
 from minikafka.core.wire.codec import decode_response, encode_request
 from minikafka.core.wire.primitives import FrameError
-from minikafka.core.wire.shapes import Shape, build_request, optional, to_ms
+from minikafka.core.wire.shapes import Shape, build_request, field_or_default, to_ms
 from minikafka.core.wire.versions import SERVED, ApiKey
 
 _LENGTH = struct.Struct(">i")
@@ -55,12 +55,14 @@ class ClientLogin(NamedTuple):
 def password_login(
     mechanism: str, user: str, password: str, *, by_token: bool = False
 ) -> ClientLogin:
-    """Return a login with PLAIN or SCRAM; see `scram_tokens`."""
+    """Return a login with PLAIN or SCRAM; see `scram_client_exchange`."""
     if mechanism == "PLAIN":
-        return ClientLogin(mechanism, lambda: plain_tokens(user, password))
+        return ClientLogin(mechanism, lambda: plain_client_exchange(user, password))
     return ClientLogin(
         mechanism,
-        lambda: scram_tokens(mechanism, user, password, fresh_seed(), by_token=by_token),
+        lambda: scram_client_exchange(
+            mechanism, user, password, fresh_seed(), is_delegation_token=by_token
+        ),
     )
 
 
@@ -279,7 +281,7 @@ class ClientConnection:
                 if answer.error_code != ErrorCode.NONE:
                     message = f"{answer.error_message}; check username and password in sasl.jaas.config"
                     raise KafkaError(answer.error_code, message)
-                lifetime_ms = to_ms(optional(answer, "session_lifetime", 0))
+                lifetime_ms = to_ms(field_or_default(answer, "session_lifetime", 0))
                 token = tokens.send(answer.auth_bytes)
         except StopIteration:
             now_s = asyncio.get_running_loop().time()

@@ -13,7 +13,7 @@ from minikafka.cluster.client.errors import ConnectionLost, TlsRefused
 from minikafka.cluster.security.cluster_security import ClusterSecurity
 from minikafka.core.base.config import ConfigError
 from minikafka.core.base.errors import KafkaError
-from minikafka.core.security.sasl.login_modules import module_name
+from minikafka.core.security.sasl.login_modules import login_module_class_name
 
 # Logging configurations may use this released name.
 logger = logging.getLogger("minikafka.cluster.broker_links")
@@ -66,7 +66,7 @@ def _broker_login(security: ClusterSecurity) -> ClientLogin:
     configs = security.configs_of(security.link)
     modules = security.logins[security.link.name].modules
     usable = [name for name in modules if name != "OAUTHBEARER"]
-    given = (configs.text(_MECHANISM) or "").strip() if configs.is_set(_MECHANISM) else None
+    given = (configs.get_text(_MECHANISM) or "").strip() if configs.is_set(_MECHANISM) else None
     mechanism = given or next(iter(usable), "PLAIN")
     if mechanism not in usable:
         raise ConfigError(
@@ -78,7 +78,7 @@ def _broker_login(security: ClusterSecurity) -> ClientLogin:
     if login is None:
         raise ConfigError(
             f"brokers have no login for the listener {security.link.name}: set "
-            f"{configs.prefixed_name('sasl.jaas.config', mechanism)}={module_name(mechanism)} required "
+            f"{configs.listener_prefixed_name('sasl.jaas.config', mechanism)}={login_module_class_name(mechanism)} required "
             'username="NAME" password="PASSWORD" ...;'
         )
     return password_login(mechanism, *login)

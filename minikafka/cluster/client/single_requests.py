@@ -29,7 +29,7 @@ from minikafka.cluster.views.fetched_records import (
 )
 from minikafka.cluster.views.observe import ClusterView
 from minikafka.cluster.views.partition_state import Record
-from minikafka.core.base.arguments import checks_arguments
+from minikafka.core.base.arguments import with_argument_type_checks
 from minikafka.core.base.clock import Clock
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import TopicPartition
@@ -124,7 +124,7 @@ def _parse_acks(acks: int | str) -> int:
     return -1 if text == "all" else int(text)
 
 
-@checks_arguments
+@with_argument_type_checks
 class Client:
     """A client that sends one request for each call and never retries.
 
@@ -203,7 +203,7 @@ class Client:
     ) -> dict[int, dict[int, Outgoing]]:
         """Return the records with timestamps, by partition and by position in `records`."""
         # Like the clock of any client, this clock does not follow `cluster.clock.advance`.
-        now_timestamp_ms = self._clock.wall_ms() - self._clock.lead_ms
+        now_timestamp_ms = self._clock.wall_ms() - self._clock.advanced_by_ms
         count = await self._partition_count(topic) if partition is None else 0
         placed: dict[int, dict[int, Outgoing]] = {}
         for position, record in enumerate(records):
@@ -327,7 +327,7 @@ class Client:
             key = api_named(key)
         if not key.min <= version <= key.max:
             raise ValueError(
-                f"{key.title} has the versions {key.min} to {key.max}, not {version}"
+                f"{key.pascal_case_name} has the versions {key.min} to {key.max}, not {version}"
             )
         if request is None:
             raise TypeError("request must be a dict of fields, not None")

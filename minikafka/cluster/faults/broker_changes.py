@@ -11,9 +11,9 @@ from msgspec.structs import replace
 from minikafka.cluster.brokers import Brokers
 from minikafka.cluster.cluster_config import shared_config
 from minikafka.core.base.addresses import LISTENER_CONFIGS, ClientListener
-from minikafka.core.base.config import BrokerConfig, ConfigError, config_text
+from minikafka.core.base.config import BrokerConfig, ConfigError, format_config_value
 from minikafka.core.base.config_keys import ConfigInput
-from minikafka.core.wire.releases import RELEASES, get_release, release_name
+from minikafka.core.wire.releases import RELEASES, get_release, normalize_kafka_version
 from minikafka.faults import Restart
 
 _PORT_MAX = 65_535
@@ -41,7 +41,9 @@ def apply_restart_changes(brokers: Brokers, fault: Restart) -> Iterator[None]:
     listeners = brokers.bound_listeners[broker]
     before = (config, listeners)
     if fault.version is not None:
-        config = _config_for_release(config, release_name(fault.version), brokers.release)
+        config = _config_for_release(
+            config, normalize_kafka_version(fault.version), brokers.release
+        )
     if fault.config:
         config = config.with_overrides(
             _validate_config_changes(fault.config, config, listeners)
@@ -93,7 +95,10 @@ def _validate_config_changes(
                 raise ConfigError(
                     f"{name} would have no effect, because {own} is set: set that"
                 )
-    texts = {name: config_text(value) for name, value in shared_config(config_changes).items()}
+    texts = {
+        name: format_config_value(value)
+        for name, value in shared_config(config_changes).items()
+    }
     for listener in listeners:
         if listener.protocol != "PLAINTEXT":
             from minikafka.cluster.security.unenforced_configs import refuse_unenforced_configs

@@ -13,12 +13,12 @@ from minikafka.cluster.faults.broker_changes import apply_restart_changes
 from minikafka.cluster.faults.network_faults import ClusterNetwork
 from minikafka.cluster.forwarding import forward_with_broker_id
 from minikafka.cluster.security_plan import SecurityPlan
-from minikafka.core.base.arguments import checks_arguments
+from minikafka.core.base.arguments import with_argument_type_checks
 from minikafka.core.base.config_keys import ConfigInput
 from minikafka.faults import CrashMode
 
 
-@checks_arguments
+@with_argument_type_checks
 class BrokerFaults:
     """The part of `AsyncCluster` that breaks and repairs brokers."""
 

@@ -6,7 +6,7 @@ from collections.abc import Collection, Iterable
 from typing import TypeAlias
 
 from minikafka.cluster.brokers import Brokers
-from minikafka.core.base.arguments import checks_arguments
+from minikafka.core.base.arguments import with_argument_type_checks
 from minikafka.faults import (
     Disconnect,
     DropConnects,
@@ -25,7 +25,7 @@ class UnknownEndpoint(ValueError):
     """A fault names a broker or a client that does not exist."""
 
 
-@checks_arguments
+@with_argument_type_checks
 class ClusterNetwork:
     """The links between brokers, and between brokers and clients.
 

@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Any, TypeVar
 
 from minikafka.broker.requests.request_journal import ClientTraffic
 from minikafka.cluster.views.observe import ClusterView
-from minikafka.core.base.arguments import checks_arguments
+from minikafka.core.base.arguments import with_argument_type_checks
 from minikafka.core.base.errors import KafkaError
 from minikafka.core.base.seeds import Seeds
 
@@ -24,7 +24,7 @@ if TYPE_CHECKING:
 T = TypeVar("T")
 
 
-@checks_arguments
+@with_argument_type_checks
 class RequestFaults:
     """The fault rules of a cluster: `cluster.faults`. Iterate over it to see the active ones.
 
@@ -76,7 +76,7 @@ class RequestFaults:
         rules = self._traffic.rules
         if rules is None:
             rules = self._traffic.rules = FaultRules(
-                lambda name: self._seeds.generator(name).random
+                lambda name: self._seeds.new_generator(name).random
             )
         self._traffic.rules_added += 1
         return rules.add(rule, lambda fault: self._run(rules.remove, fault))

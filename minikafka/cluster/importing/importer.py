@@ -80,7 +80,7 @@ class Importer:
         factor = min(3, len(cluster.ids))
         if has_default_factor:
             factor = config.default_replication_factor
-        generator = cluster.seeds.generator("import")
+        generator = cluster.seeds.new_generator("import")
         with refuse_on_os_error():
             directories = newest_copies(self._imported)
             topics = imported_topics(
@@ -113,7 +113,7 @@ class Importer:
             listeners = hosting.open_ports(listeners)
             cluster.bound_listeners[broker] = listeners
             advertised = tuple(
-                listener.advertised for listener in listeners if listener.is_advertised
+                listener.advertised_listener for listener in listeners if listener.is_advertised
             )
             brokers[broker] = BrokerImage(
                 broker,

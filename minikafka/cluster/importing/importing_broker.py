@@ -51,7 +51,7 @@ def import_into(
             f"broker {config.node_id} cannot import: only the voters can, each the same DIR"
         )
         raise ImportRefused(message)
-    generator = Seeds(cluster_id).generator("import")
+    generator = Seeds(cluster_id).new_generator("import")
     factor = min(3, len(voters))
     with refuse_on_os_error():
         directories = newest_copies(find_partitions(sources))

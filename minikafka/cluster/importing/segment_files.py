@@ -15,7 +15,7 @@ from typing import NamedTuple
 
 from minikafka.core.base.errors import KafkaError
 from minikafka.core.base.ids import Offset
-from minikafka.core.records.batch import MAGIC_POSITION, Batch, batch_size
+from minikafka.core.records.batch import MAGIC_POSITION, Batch, complete_batch_size_at
 
 _LOG = ".log"
 _CLEANED = ".log.cleaned"
@@ -100,7 +100,7 @@ def _last_batch_bounds(content: memoryview) -> tuple[int, int]:
     """Return the start and the end of the last batch that is complete by its length."""
     start = end = 0
     with suppress(KafkaError):
-        while end < len(content) and (size := batch_size(content, end)) is not None:
+        while end < len(content) and (size := complete_batch_size_at(content, end)) is not None:
             start = end
             end = end + size
     return start, end

@@ -24,7 +24,7 @@ from minikafka.core.metadata.metadata_records import (
     TopicRemoved,
     decode_record,
 )
-from minikafka.core.records.batch import Batch, batch_size, check_crc
+from minikafka.core.records.batch import Batch, check_crc, complete_batch_size_at
 from minikafka.core.records.record_parser import decode_records
 from minikafka.core.wire.primitives import FrameError
 from minikafka.core.wire.record_reader import RecordReader
@@ -82,7 +82,7 @@ def _read_record_values(content: memoryview, start: Offset) -> Iterator[bytes]:
     position = 0
     while position < len(content):
         try:
-            size = batch_size(content, position)
+            size = complete_batch_size_at(content, position)
             if size is None:
                 return
             batch = Batch(content[position : position + size])
@@ -126,15 +126,15 @@ def _decode_metadata_record(payload: bytes) -> object:
     kind = payload[1]
     reader = RecordReader(payload[3:])
     if kind == _TOPIC:
-        return TopicCreated(reader.compact_string(), reader.uuid())
+        return TopicCreated(reader.read_compact_string(), reader.read_uuid())
     if kind == _PARTITION:
-        number = reader.int32()
-        topic_id = reader.uuid()
+        number = reader.read_int32()
+        topic_id = reader.read_uuid()
         return PartitionCreated(topic_id, number, (), (), -1, 0, 0)
     if kind == _CONFIG:
-        resource_type = reader.int8()
-        resource_name = reader.compact_string()
-        name = reader.compact_string()
-        value = reader.compact_nullable()
+        resource_type = reader.read_int8()
+        resource_name = reader.read_compact_string()
+        name = reader.read_compact_string()
+        value = reader.read_nullable_compact_string()
         return ConfigChanged(resource_type, resource_name, name, value)
-    return TopicRemoved(reader.uuid()) if kind == _REMOVED else None
+    return TopicRemoved(reader.read_uuid()) if kind == _REMOVED else None

@@ -12,7 +12,7 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from minikafka.core.base.addresses import LISTENER_CONFIGS, ClientListener
-from minikafka.core.base.arguments import one_of
+from minikafka.core.base.arguments import require_one_of
 from minikafka.core.base.config import BrokerConfig
 
 _PORT_MAX = 65_535
@@ -55,7 +55,7 @@ def security_protocol(text: str | None) -> str:
     """
     if text is None:
         return "PLAINTEXT"
-    return one_of("security", text, _PROTOCOLS).upper()
+    return require_one_of("security", text, _PROTOCOLS).upper()
 
 
 def listeners_of(

@@ -94,7 +94,7 @@ class ConnectionGate:
             listener_rate_max=configs.get_int("max.connection.creation.rate"),
             address_count_max=broker.get_int("max.connections.per.ip"),
             address_counts=_parse_per_ip_overrides(
-                broker.text("max.connections.per.ip.overrides") or ""
+                broker.get_text("max.connections.per.ip.overrides") or ""
             ),
             address_rates=_creation_rates_by_ip(image),
         )

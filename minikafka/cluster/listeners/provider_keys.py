@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING, Any
 from urllib.parse import urlsplit
 
 from minikafka.core.base.config import ConfigError
-from minikafka.core.base.properties import decoded_text
+from minikafka.core.base.properties import decode_text_file
 from minikafka.core.security.listener_configs import ListenerConfigs
 from minikafka.core.security.sasl.bearer_tokens import SignatureCheck, UnknownKey
 from minikafka.core.security.sasl.login_modules import parse_login_module
@@ -116,7 +116,7 @@ class ProviderKeys:
         if data == self._data:
             return
         try:
-            self._check = build_signature_verifier(decoded_text(data))
+            self._check = build_signature_verifier(decode_text_file(data))
             self._data = data
         except ValueError as error:
             hint = "; use the jwks_uri that it names" if b'"jwks_uri"' in data else ""
@@ -142,7 +142,7 @@ def _provider_tls_context(configs: ListenerConfigs) -> ssl.SSLContext:
     """Return the TLS settings for the provider: as in Kafka, the `ssl.*` options of JAAS."""
     from minikafka.broker.net.tls.client_context import client_context
 
-    text = configs.prefixed_text("sasl.jaas.config", "OAUTHBEARER")
+    text = configs.get_listener_override("sasl.jaas.config", "OAUTHBEARER")
     options = {} if text is None else parse_login_module(text).options
     return client_context(ListenerConfigs("PROVIDER", (options,)))
 

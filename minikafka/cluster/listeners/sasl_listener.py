@@ -69,10 +69,10 @@ def key_set_url(configs: ListenerConfigs) -> str | None:
     Raises:
         ConfigError: the callback handler needs a key set, and there is none.
     """
-    handler = (configs.text(_HANDLER, _MECHANISM) or "").strip()
+    handler = (configs.get_text(_HANDLER, _MECHANISM) or "").strip()
     if handler.endswith(".OAuthBearerUnsecuredValidatorCallbackHandler"):
         return None
-    url = (configs.text(KEY_SET, _MECHANISM) or "").strip()
+    url = (configs.get_text(KEY_SET, _MECHANISM) or "").strip()
     if not url and handler.endswith(".OAuthBearerValidatorCallbackHandler"):
         raise ConfigError(f"OAuthBearerValidatorCallbackHandler needs keys: set {KEY_SET}")
     return url or None
@@ -88,20 +88,20 @@ def token_validation_rules(configs: ListenerConfigs, release: str) -> TokenRules
         return _unsecured_rules(configs)
 
     def config_text(name: str) -> str:
-        return (configs.text(_PREFIX + name, _MECHANISM) or "").strip()
+        return (configs.get_text(_PREFIX + name, _MECHANISM) or "").strip()
 
     def is_unverified(claim: str, allow: str) -> bool:
         expected = f"{_PREFIX}expected.{claim}"
         if config_text(f"expected.{claim}") or release < _VERIFIES_FROM:
             return False
-        if not configs.value(allow, _MECHANISM):
+        if not configs.get_parsed(allow, _MECHANISM):
             raise ConfigError(
                 f"a listener with {KEY_SET} must verify the {claim} of tokens: set {expected}, "
                 f"or set {allow}=true to accept every {claim}"
             )
         return True
 
-    audience = configs.items(f"{_PREFIX}expected.audience", _MECHANISM)
+    audience = configs.get_list(f"{_PREFIX}expected.audience", _MECHANISM)
     return TokenRules(
         config_text("sub.claim.name") or "sub",
         config_text("scope.claim.name") or "scope",
@@ -114,7 +114,7 @@ def token_validation_rules(configs: ListenerConfigs, release: str) -> TokenRules
 
 
 def _unsecured_rules(configs: ListenerConfigs) -> TokenRules:
-    text = configs.prefixed_text("sasl.jaas.config", _MECHANISM)
+    text = configs.get_listener_override("sasl.jaas.config", _MECHANISM)
     options = {} if text is None else parse_login_module(text).options
 
     def jaas_option(name: str) -> str:
@@ -177,13 +177,13 @@ class SaslListener:
         """
         configs = ListenerConfigs(listener, (config.explicit,))
         url = key_set_url(configs)
-        if url is not None and "OAUTHBEARER" in configs.items("sasl.enabled.mechanisms"):
+        if url is not None and "OAUTHBEARER" in configs.get_list("sasl.enabled.mechanisms"):
             self._keys = ProviderKeys(url, configs, self._broker)
             await self._keys.load()
 
     def start(self) -> None:
         """Read the users, and keep the key set current while the broker runs."""
-        for mechanism in self.mechanisms():
+        for mechanism in self.enabled_mechanisms():
             self._read_logins(mechanism)
         if self._keys is not None:
             self._broker().work.spawn(self._keys.refresh_periodically())
@@ -208,7 +208,7 @@ class SaslListener:
         version = int.from_bytes(frame[2:4])
         request = _REQUESTS.get(key, SaslRequest.OTHER)
         is_served = key in SERVED and version <= SERVED[key].max
-        if session.admit_request(request, now_ms, is_served=is_served):
+        if session.admit_request(request, now_ms, is_version_supported=is_served):
             self._handler.on_frame(frame, connection, slot)
         elif session.has_expired(now_ms):
             # As in Kafka, clients that do not authenticate again in time just lose the connection.
@@ -242,21 +242,21 @@ class SaslListener:
 
     # the mechanisms
 
-    def mechanisms(self) -> tuple[str, ...]:
+    def enabled_mechanisms(self) -> tuple[str, ...]:
         """Return the names of the enabled mechanisms that minikafka has."""
-        enabled = self._configs().items("sasl.enabled.mechanisms")
+        enabled = self._configs().get_list("sasl.enabled.mechanisms")
         return tuple(
             sorted((name for name in enabled if name in MECHANISMS), key=_java_hash_bucket)
         )
 
-    def session_ms_max(self, mechanism: str) -> int:
+    def max_reauth_ms(self, mechanism: str) -> int:
         """Return for how long a client is authenticated; 0 if there is no limit."""
         if self._link_users is not None:
             # The logins of brokers do not change while they run.
             return 0
         return self._configs().get_int("connections.max.reauth.ms", mechanism)
 
-    def exchange(self, mechanism: str) -> SaslExchange:
+    def create_exchange(self, mechanism: str) -> SaslExchange:
         """Return a new exchange of an enabled mechanism."""
         self._read_logins(mechanism)
         if mechanism == "PLAIN":
@@ -271,7 +271,7 @@ class SaslListener:
         configs = self._configs()
         try:
             if mechanism == "PLAIN":
-                text = configs.prefixed_text(_JAAS, mechanism)
+                text = configs.get_listener_override(_JAAS, mechanism)
                 self._passwords = {} if text is None else parse_login_module(text).passwords
             elif mechanism == "OAUTHBEARER":
                 is_ready = self._keys is not None or key_set_url(configs) is None

@@ -171,8 +171,8 @@ class SecureListener:
         """Return the settings for new connections; the former ones if the present are invalid."""
         configs = self._configs
         present = (
-            *map(configs.text, _OF_TLS),
-            *(_modified_time_ns(configs.text(name)) for name in _FILES),
+            *map(configs.get_text, _OF_TLS),
+            *(_modified_time_ns(configs.get_text(name)) for name in _FILES),
         )
         if present != self._context_of:
             from minikafka.broker.net.tls.server_context import server_context
@@ -209,7 +209,7 @@ class SecureListener:
             distinguished_name,
         )
 
-        rules = self._configs.text("ssl.principal.mapping.rules") or "DEFAULT"
+        rules = self._configs.get_text("ssl.principal.mapping.rules") or "DEFAULT"
         try:
             name = apply_principal_mapping_rules(distinguished_name(certificate), rules)
         except NoMatchingRule as error:

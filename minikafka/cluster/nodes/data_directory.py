@@ -18,7 +18,7 @@ from uuid import UUID
 from minikafka.cluster.nodes.file_storage import FileStorage
 from minikafka.cluster.nodes.hosting import DataDirectoryRefused
 from minikafka.core.base.clock import Timer, TimerSource
-from minikafka.core.base.ids import parse_short_id, short_id
+from minikafka.core.base.ids import format_base64_uuid, parse_base64_uuid
 from minikafka.core.log.checkpoint import write_checkpoint
 from minikafka.core.log.fail_stop import FailStopStorage
 from minikafka.system import close_locked, fsync_directory, open_locked
@@ -135,7 +135,7 @@ class DataDirectory:
     def _meta_properties_text(self, node_id: int, directory_id: UUID) -> str:
         return (
             f"version={_VERSION}\ncluster.id={self.cluster_id}\nnode.id={node_id}\n"
-            f"directory.id={short_id(directory_id)}\n"
+            f"directory.id={format_base64_uuid(directory_id)}\n"
         )
 
     def _validate_meta_properties(
@@ -165,7 +165,7 @@ class DataDirectory:
             )
             raise DataDirectoryRefused(message)
         try:
-            return stored["cluster.id"], parse_short_id(stored["directory.id"])
+            return stored["cluster.id"], parse_base64_uuid(stored["directory.id"])
         except ValueError as error:
             message = f"{self.path / _META} has an invalid directory.id: {error}"
             raise DataDirectoryRefused(message) from error

@@ -156,7 +156,7 @@ class FileHosting(LocalHosting):
             )
         self.stored = stored
         self._check_folders()
-        self._directories = Directories(self._seeds.child(f"run-{stored.runs}"))
+        self._directories = Directories(self._seeds.for_component(f"run-{stored.runs}"))
         self._from_files.update(stored.racks)
         for broker in stored.racks:
             # A voter with an empty folder keeps its vote, because the start compares the logs of

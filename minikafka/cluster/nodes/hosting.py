@@ -161,7 +161,7 @@ class Directories:
     def id(self, broker: int) -> uuid.UUID:
         """Return the id of the broker's current disk."""
         number = self._replaced.get(broker, 0)
-        return random_id(self._seeds.generator(f"directory:{broker}:{number}"))
+        return random_id(self._seeds.new_generator(f"directory:{broker}:{number}"))
 
     def replace(self, broker: int) -> None:
         """Give the broker another disk."""

@@ -22,7 +22,7 @@ from minikafka.cluster.listeners.cluster_listeners import ClusterListeners
 from minikafka.cluster.listeners.reserved_ports import ReservedPorts
 from minikafka.cluster.nodes.hosting import BrokerLocation, Directories, memory_bytes
 from minikafka.cluster.nodes.node import Node
-from minikafka.core.base.addresses import ClientListener, address_text
+from minikafka.core.base.addresses import ClientListener, format_host_port
 from minikafka.core.base.clock import LoopClock
 from minikafka.core.base.seeds import Seeds
 from minikafka.core.log.saved_log import SavedLog, SavedStorage
@@ -59,12 +59,12 @@ _ENDINGS = {"close": Connection.close, "reset": Connection.abort, "silent": Conn
 class Disks(Struct, frozen=True):
     """Copies of the brokers' storages, with the state of open logs and the ids of the disks.
 
-    `lead_ms` is how far the clock was advanced. The timestamps on the disks follow that clock.
+    `advanced_by_ms` is how far the clock was advanced. The timestamps on the disks follow that clock.
     """
 
     storages: Mapping[int, SavedStorage]
     directories: Directories
-    lead_ms: int
+    advanced_by_ms: int
 
 
 class LocalHosting:
@@ -115,7 +115,7 @@ class LocalHosting:
     def advance(self, ms: int) -> None:
         """Move the clock forward, and the timers that run on it."""
         self.fault_count += 1
-        self.clock.lead_ms += ms
+        self.clock.advanced_by_ms += ms
         self._timers.advance(ms / 1000)
 
     def publish(self, fault: Fault) -> None:
@@ -198,7 +198,7 @@ class LocalHosting:
 
     @cached_property
     def _link_random_source(self) -> Callable[[], float]:
-        return self._seeds.generator("links").random
+        return self._seeds.new_generator("links").random
 
     def _set_idle_drop_timeout(self, after: float) -> None:
         """Change the rule; the connections that the former one has dropped do not return."""
@@ -245,7 +245,7 @@ class LocalHosting:
             broker: SavedStorage(storage, logs.get(broker, {}))
             for broker, storage in self._storages.items()
         }
-        return Disks(storages, self._directories.copy(), self.clock.lead_ms)
+        return Disks(storages, self._directories.copy(), self.clock.advanced_by_ms)
 
     def storage(self, broker: int) -> MemoryStorage | FileStorage:
         """Return the storage of a broker; an empty one if the broker is new."""
@@ -270,7 +270,7 @@ class LocalHosting:
             for broker, storage in disks.storages.items()
         }
         self._directories = disks.directories.copy()
-        self.clock.lead_ms = disks.lead_ms
+        self.clock.advanced_by_ms = disks.advanced_by_ms
 
     def open_ports(self, listeners: tuple[ClientListener, ...]) -> tuple[ClientListener, ...]:
         """Return the listeners with a reserved port for port 0; see `ReservedPorts`."""
@@ -286,7 +286,7 @@ class LocalHosting:
             listener.host,
             lambda: node.client_servers[index] if (node := choose_node()) else None,
         )
-        return address_text(listener.advertised.host, self._balanced.port)
+        return format_host_port(listener.advertised_listener.host, self._balanced.port)
 
     async def close(self) -> None:
         """Close the port of `open_load_balancer`, and release the reserved ports."""

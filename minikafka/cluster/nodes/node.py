@@ -24,9 +24,9 @@ from minikafka.cluster.nodes.hosting import BrokerLocation
 from minikafka.core.base.addresses import (
     AdvertisedListener,
     ClientListener,
-    address_text,
-    listener_configs,
-    reachable_host,
+    format_host_port,
+    format_listener_configs,
+    host_for_clients,
 )
 from minikafka.core.base.config import BrokerConfig
 from minikafka.core.base.deferred import Deferred
@@ -149,7 +149,7 @@ class Node:
             # Imported here because most clusters are plaintext.
             from minikafka.cluster.listeners.secure_listener import SecureListener
 
-            chance = self._seeds.generator(f"sasl-{listener.name}")
+            chance = self._seeds.new_generator(f"sasl-{listener.name}")
             protection = SecureListener(listener, lambda: self.broker, handler, chance)
             handler = protection.handler
             self._secure_listeners.append(protection)
@@ -217,14 +217,16 @@ class Node:
     def addresses(self) -> dict[str, str]:
         """`host:port` that clients get, by name of the listener; valid after `start`."""
         return {
-            listener.name: address_text(listener.host, listener.port)
+            listener.name: format_host_port(listener.host, listener.port)
             for listener in self._advertised_listeners
         }
 
     @property
     def _advertised_listeners(self) -> tuple[AdvertisedListener, ...]:
         return tuple(
-            listener.advertised for listener in self.listeners if listener.is_advertised
+            listener.advertised_listener
+            for listener in self.listeners
+            if listener.is_advertised
         )
 
     @property
@@ -318,7 +320,9 @@ class Node:
         location = self._location
         former = self._broker
         configured = self.config.explicit.get("listeners", "")
-        self.config = self.config.with_overrides(listener_configs(self.listeners, configured))
+        self.config = self.config.with_overrides(
+            format_listener_configs(self.listeners, configured)
+        )
         reached_at = self.port if self._broker_server is None else self._broker_server.port
         address = location.advertised_to_brokers
         self._broker = Broker(
@@ -348,7 +352,7 @@ class Node:
         self._dispatcher = Dispatcher(self._broker, self._traffic, location.network.links)
         self._client_dispatcher = self._dispatcher
         self._broker.on_quotas = self._apply_quotas
-        reached_host = reachable_host(self.listeners[0].host)
+        reached_host = host_for_clients(self.listeners[0].host)
         for secure in self._secure_listeners:
             secure.load_credentials()
         location.network.register(self.node_id, self._dispatcher, reached_host, reached_at)

@@ -9,7 +9,7 @@ from typing import Any
 from minikafka.cluster.polling import Attempts
 from minikafka.cluster.remote.existing_cluster import ExistingCluster
 from minikafka.cluster.waits.conditions import predicate_condition
-from minikafka.core.base.arguments import checks_arguments
+from minikafka.core.base.arguments import with_argument_type_checks
 
 _POLL_S = 0.05
 # The coroutines of `AsyncCluster` among the methods of `ExistingCluster`.
@@ -26,7 +26,7 @@ _AWAITED = frozenset(
 )
 
 
-@checks_arguments
+@with_argument_type_checks
 class AsyncExistingCluster:
     """A running Kafka cluster, for `async def` tests.
 

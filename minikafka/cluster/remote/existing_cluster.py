@@ -44,9 +44,9 @@ from minikafka.cluster.waits.conditions import (
 from minikafka.cluster.waits.group_view import Group
 from minikafka.cluster.waits.log_progress import RecordCounter, RecordsCondition
 from minikafka.cluster.waits.summary import summary
-from minikafka.core.base.arguments import checks_arguments
+from minikafka.core.base.arguments import with_argument_type_checks
 from minikafka.core.base.clock import LoopClock
-from minikafka.core.base.config import config_text
+from minikafka.core.base.config import format_config_value
 from minikafka.core.base.config_keys import ConfigInput
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.wire.shapes import Shape
@@ -60,7 +60,7 @@ _POLL_S = 0.05
 _BROKER_RESOURCE = 4
 
 
-@checks_arguments
+@with_argument_type_checks
 class ExistingCluster:
     """A running Kafka cluster, for synchronous tests.
 
@@ -165,7 +165,7 @@ class ExistingCluster:
     ) -> None:
         """Create a topic and wait until every partition has a leader; see `Cluster`."""
         factor = min(3, len(self.brokers)) if replication_factor is None else replication_factor
-        texts = {key: config_text(value) for key, value in (config or {}).items()}
+        texts = {key: format_config_value(value) for key, value in (config or {}).items()}
         self._thread.run(self._remote.admin.create_topic(name, partitions, factor, texts))
         self._created.add(name)
 
@@ -346,8 +346,8 @@ class ExistingCluster:
             return f"configs that the cluster does not show: {ErrorCode(int(code)).name}"
         actual = {entry.name: entry.value for entry in answer.results[0].configs}
         for name, value in config.items():
-            if actual.get(name) != config_text(value):
-                return f"{name}={config_text(value)}, and the brokers have {actual.get(name)}"
+            if actual.get(name) != format_config_value(value):
+                return f"{name}={format_config_value(value)}, and the brokers have {actual.get(name)}"
         return None
 
     @contextmanager

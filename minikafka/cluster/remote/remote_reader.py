@@ -23,7 +23,7 @@ from minikafka.cluster.waits.log_progress import LogChunk, ReadableRange, Record
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.records.batch import Batch
-from minikafka.core.wire.shapes import Shape, optional
+from minikafka.core.wire.shapes import Shape, field_or_default
 from minikafka.core.wire.versions import ApiKey
 
 _EARLIEST = -2
@@ -65,7 +65,7 @@ class RemoteReader:
         # Before version 4 (Kafka 3.0), the request and the response are about a single key.
         shape: Shape = {"key_type": 0, "key": group_id, "coordinator_keys": [group_id]}
         answer = self.ask(min(self._cluster.brokers), ApiKey.FIND_COORDINATOR, shape)
-        (coordinator,) = optional(answer, "coordinators", [answer])
+        (coordinator,) = field_or_default(answer, "coordinators", [answer])
         check(coordinator.error_code, coordinator.error_message)
         return int(coordinator.node_id)
 

@@ -9,9 +9,9 @@ from typing import Any, Literal, TypeAlias
 from msgspec import Struct
 
 from minikafka.cluster.runtime.seed_and_clock import wall_ms
-from minikafka.core.base.arguments import one_of
-from minikafka.core.security.sasl.bearer_tokens import unsecured_token
-from minikafka.core.security.sasl.login_modules import LoginModule, module_name
+from minikafka.core.base.arguments import require_one_of
+from minikafka.core.security.sasl.bearer_tokens import build_unsecured_jwt
+from minikafka.core.security.sasl.login_modules import LoginModule, login_module_class_name
 
 _OAUTH = "OAUTHBEARER"
 _TOKEN_S = 3600
@@ -66,12 +66,12 @@ def client_settings(client: str, access: ClientAccess) -> dict[str, Any]:
     Raises:
         ValueError: the library is unknown.
     """
-    return _SETTINGS[one_of("client", client, tuple(_SETTINGS))](access)
+    return _SETTINGS[require_one_of("client", client, tuple(_SETTINGS))](access)
 
 
 def _oauth_token(user: str, access: ClientAccess) -> str:
     """Return an OAuth token for tests, which is valid for an hour of the brokers' clock."""
-    return unsecured_token(user, access.clock() + _TOKEN_S * 1000)
+    return build_unsecured_jwt(user, access.clock() + _TOKEN_S * 1000)
 
 
 def _token_lifetime_s(access: ClientAccess) -> int:
@@ -173,7 +173,9 @@ def _java_settings(access: ClientAccess) -> dict[str, Any]:
             options = {"unsecuredLoginStringClaim_sub": access.user[0]}
         if access.mechanism == _OAUTH and access.lead_s:
             options["unsecuredLoginLifetimeSeconds"] = str(_token_lifetime_s(access))
-        settings["sasl.jaas.config"] = LoginModule(module_name(access.mechanism), options).text
+        settings["sasl.jaas.config"] = LoginModule(
+            login_module_class_name(access.mechanism), options
+        ).jaas_config
     return settings
 
 

@@ -21,11 +21,11 @@ from minikafka.cluster.security.unenforced_configs import (
     unread_configs,
 )
 from minikafka.core.base.addresses import EVERY_INTERFACE, ClientListener
-from minikafka.core.base.arguments import one_of
+from minikafka.core.base.arguments import require_one_of
 from minikafka.core.base.config import NEWEST_RELEASE
 from minikafka.core.base.config_own import JAAS_FILE
 from minikafka.core.security.listener_configs import MECHANISMS, ListenerConfigs
-from minikafka.core.security.tls.certificate_names import check_rules
+from minikafka.core.security.tls.certificate_names import check_principal_mapping_rules
 
 if TYPE_CHECKING:
     from minikafka.cluster.security.run_certificates import RunCertificates
@@ -102,7 +102,7 @@ class ClusterSecurity:
 
     def has_generated_keystore(self, listener: ClientListener) -> bool:
         """Return True if the certificate of a listener is from the authority in `ca_file`."""
-        return self.configs_of(listener).prefixed_name(_KEYS[0]) in self.configs
+        return self.configs_of(listener).listener_prefixed_name(_KEYS[0]) in self.configs
 
     def new_key(self, listener: ClientListener, *, expired: bool, trusted: bool) -> bytes:
         """Return a new key with its certificate for a listener; see `RunCertificates.broker_key`.
@@ -140,7 +140,7 @@ class ClusterSecurity:
             ValueError: there is no such user or mechanism.
         """
         if mechanism is not None:
-            mechanism = one_of("mechanism", mechanism, MECHANISMS)
+            mechanism = require_one_of("mechanism", mechanism, MECHANISMS)
         access = ClientAccess(servers, listener.protocol, clock=clock)
         if listener.name in self.logins:
             access = self._access_with_login(
@@ -218,8 +218,8 @@ class ClusterSecurity:
         else:
             lacks = "a truststore with the authority of the brokers' certificate"
             access = replace(access, lacks=(*access.lacks, lacks))
-        wanted = configs.client_auth(listener.protocol)
-        if wanted != "none" and configs.prefixed_name(_TRUSTED[0]) in self.configs:
+        wanted = configs.ssl_client_auth(listener.protocol)
+        if wanted != "none" and configs.listener_prefixed_name(_TRUSTED[0]) in self.configs:
             assert self._made is not None
             if self._certified and user is not None and user not in self._certified:
                 known = ", ".join(self._certified)
@@ -233,9 +233,11 @@ class ClusterSecurity:
     def _add_certificates(self, listener: ClientListener) -> None:
         configs = ListenerConfigs(listener.name, (self._given,))
         if listener.protocol == "SSL":
-            check_rules(configs.text("ssl.principal.mapping.rules") or "DEFAULT")
+            check_principal_mapping_rules(
+                configs.get_text("ssl.principal.mapping.rules") or "DEFAULT"
+            )
         if self._certified and listener is not self.link and not configs.is_set(_CLIENT_AUTH):
-            self.configs[configs.prefixed_name(_CLIENT_AUTH)] = "required"
+            self.configs[configs.listener_prefixed_name(_CLIENT_AUTH)] = "required"
         if any(map(configs.is_set, _KEYS)):
             return
         from minikafka.cluster.security.run_certificates import run_certificates
@@ -251,7 +253,9 @@ class ClusterSecurity:
                 "ssl.truststore.location": str(made.ca_file),
                 "ssl.truststore.type": "PEM",
             }
-        self.configs |= {configs.prefixed_name(name): text for name, text in added.items()}
+        self.configs |= {
+            configs.listener_prefixed_name(name): text for name, text in added.items()
+        }
 
     def _warnings(self, listeners: tuple[ClientListener, ...]) -> list[str]:
         warnings = []
@@ -295,7 +299,12 @@ class ClusterSecurity:
 
 def _certificate_hosts(listener: ClientListener) -> set[str]:
     """Return the names and addresses by which clients may reach a listener."""
-    hosts = {*_LOCAL_NAMES, socket.gethostname(), listener.advertised.host, listener.host}
+    hosts = {
+        *_LOCAL_NAMES,
+        socket.gethostname(),
+        listener.advertised_listener.host,
+        listener.host,
+    }
     return hosts.difference(EVERY_INTERFACE)
 
 

@@ -14,7 +14,7 @@ from functools import partial
 from pathlib import Path
 
 from minikafka.core.base.config import ConfigError
-from minikafka.core.base.properties import decoded_text, parse_properties
+from minikafka.core.base.properties import decode_text_file, parse_properties
 
 PLACEHOLDER = re.compile(r"\$\{([^}:]{0,200}+):(?:([^}:]*+):)?([^}]*+)\}")
 """The name of the provider, the path if there is one, and the key."""
@@ -97,7 +97,7 @@ def _read_value_from_file(provider_type: str, path: Path, key: str) -> str:
     if provider_type == _DIRECTORY:
         if Path(key).name != key:
             raise ValueError(f"{key} must be the name of a file directly in {path}")
-        return decoded_text((path / key).read_bytes())
+        return decode_text_file((path / key).read_bytes())
     values = parse_properties(path.read_bytes(), trim=False)
     if key not in values:
         raise ValueError(f"{path} has no setting {key}")

@@ -10,7 +10,7 @@ from pathlib import Path
 from minikafka.cluster.listeners.provider_keys import path_of_url
 from minikafka.core.base.config import ConfigError
 from minikafka.core.base.config_own import ALLOWED_URLS, JAAS_FILE
-from minikafka.core.base.properties import decoded_text
+from minikafka.core.base.properties import decode_text_file
 from minikafka.core.security.sasl.login_modules import LoginModule, parse_jaas_sections
 
 
@@ -36,7 +36,7 @@ def read_jaas_file(location: str) -> dict[str, list[LoginModule]]:
     location = location.strip().removeprefix("=")
     path = path_of_url(location) if location.startswith("file:") else Path(location)
     try:
-        text = decoded_text(path.read_bytes())
+        text = decode_text_file(path.read_bytes())
     except (OSError, ValueError) as error:
         reason = error.strerror if isinstance(error, OSError) else error
         raise ConfigError(f"cannot read {JAAS_FILE}={location}: {reason}") from error

@@ -23,7 +23,7 @@ from minikafka.core.security.sasl.login_modules import (
     PLAIN_MODULE,
     SCRAM_MODULE,
     LoginModule,
-    module_name,
+    login_module_class_name,
     parse_login_module,
 )
 from minikafka.core.security.sasl.scram_exchange import SCRAM_MECHANISMS
@@ -104,7 +104,7 @@ class LoginPlan:
                     configs, listener, mechanism, has_signed_tokens=has_signed_tokens
                 )
             is_complete = for_brokers and module is not None
-            module = module or LoginModule(module_name(mechanism), {})
+            module = module or LoginModule(login_module_class_name(mechanism), {})
             if mechanism == "PLAIN":
                 own = (
                     [module.username_and_password]
@@ -115,7 +115,9 @@ class LoginPlan:
             if mechanism in SCRAM_MECHANISMS and module.username_and_password is not None:
                 self.scram_users.setdefault(*module.username_and_password)
             if module.options:
-                self.configs[configs.prefixed_name(_JAAS, mechanism)] = module.text
+                self.configs[configs.listener_prefixed_name(_JAAS, mechanism)] = (
+                    module.jaas_config
+                )
             modules[mechanism] = module
         if not modules:
             raise ConfigError(
@@ -134,7 +136,7 @@ class LoginPlan:
     ) -> Sequence[str]:
         """Return the mechanisms that are set, or else those that have logins."""
         if configs.is_set(_ENABLED):
-            return configs.items(_ENABLED)
+            return configs.get_list(_ENABLED)
         if not self._names_logins:
             self.configs[_ENABLED] = ",".join(MECHANISMS)
             return MECHANISMS
@@ -146,17 +148,17 @@ class LoginPlan:
         ]
         if not mechanisms:
             raise self._no_users_error(configs, listener)
-        self.configs[configs.prefixed_name(_ENABLED)] = ",".join(mechanisms)
+        self.configs[configs.listener_prefixed_name(_ENABLED)] = ",".join(mechanisms)
         return mechanisms
 
     def _find_login_module(
         self, configs: ListenerConfigs, listener: str, mechanism: str
     ) -> LoginModule | None:
         """Return the module in the listener's config, or else in the JAAS file."""
-        name = configs.prefixed_name(_JAAS, mechanism)
+        name = configs.listener_prefixed_name(_JAAS, mechanism)
         if name in self._given:
             module = parse_login_module(self._given[name], name)
-            needed = module_name(mechanism)
+            needed = login_module_class_name(mechanism)
             if module.name != needed and (
                 mechanism == "PLAIN" or module.name not in _KAFKA_MODULES
             ):
@@ -168,7 +170,7 @@ class LoginPlan:
         modules = [
             module
             for module in self._jaas_section(listener)
-            if module.name == module_name(mechanism)
+            if module.name == login_module_class_name(mechanism)
         ]
         if not modules:
             return None
@@ -199,7 +201,7 @@ class LoginPlan:
         if mechanism == _OAUTH and self._names_logins and not has_signed_tokens:
             raise ConfigError(
                 f"the listener {listener} would accept OAuth tokens without a signature, for any "
-                f"user: set {KEY_SET}, or allow them with {configs.prefixed_name(_JAAS, _OAUTH)}="
+                f"user: set {KEY_SET}, or allow them with {configs.listener_prefixed_name(_JAAS, _OAUTH)}="
                 f"{OAUTH_MODULE} required;"
             )
         has_scram = mechanism in SCRAM_MECHANISMS and self._can_create_scram_users(configs)
@@ -211,16 +213,17 @@ class LoginPlan:
     def _can_create_scram_users(self, configs: ListenerConfigs) -> bool:
         """Return True if a client can log in by another mechanism, and create users of SCRAM."""
         return any(
-            configs.prefixed_name(_JAAS, mechanism) in self._given for mechanism in MECHANISMS
+            configs.listener_prefixed_name(_JAAS, mechanism) in self._given
+            for mechanism in MECHANISMS
         )
 
     def _no_users_error(
         self, configs: ListenerConfigs, listener: str, mechanism: str = "PLAIN"
     ) -> ConfigError:
-        name = configs.prefixed_name(_JAAS, mechanism)
+        name = configs.listener_prefixed_name(_JAAS, mechanism)
         fix = f"set {name}"
         if JAAS_FILE in self._given:
-            fix = f"add {module_name(mechanism)} to a section {_SECTION} of {self._given[JAAS_FILE]}"
+            fix = f"add {login_module_class_name(mechanism)} to a section {_SECTION} of {self._given[JAAS_FILE]}"
         others = [key for key in self._given if key.endswith(_JAAS)]
         instead = (
             f" (the listener does not read {', '.join(others)} for that)" if others else ""

@@ -55,9 +55,9 @@ class RunCertificates:
             self._authority = CertificateAuthority(now_s, secret.read_bytes())
             return
         self._authority = CertificateAuthority(now_s, stored)
-        self.ca_file.write_bytes(self._authority.pem)
-        _write_secret(self.client_file, self._authority.issue(CLIENT_NAME))
-        _write_secret(secret, self._authority.secret_pem)
+        self.ca_file.write_bytes(self._authority.certificate_pem)
+        _write_secret(self.client_file, self._authority.issue_key_and_certificate(CLIENT_NAME))
+        _write_secret(secret, self._authority.key_and_certificate_pem)
 
     def client_file_for(self, user: str | None, lead_s: int) -> Path:
         """Return a file with a key and a certificate for a client, valid for a year.
@@ -73,7 +73,12 @@ class RunCertificates:
             return self.client_file
         if key not in self._clients:
             path = self._folder / f"client-{os.getpid()}-{len(self._clients) + 1}.pem"
-            _write_secret(path, self._authority.issue(name, valid_for=timedelta(365 + days)))
+            _write_secret(
+                path,
+                self._authority.issue_key_and_certificate(
+                    name, valid_for=timedelta(365 + days)
+                ),
+            )
             self._clients[key] = path
         return self._clients[key]
 
@@ -92,7 +97,9 @@ class RunCertificates:
         """Return a new key and its certificate as PEM; another authority signs an untrusted one."""
         authority = self._authority if trusted else type(self._authority)(wall_ms() / 1000)
         valid_for = timedelta(-1 if expired else 365)
-        return authority.issue("minikafka", sorted(hosts), valid_for=valid_for)
+        return authority.issue_key_and_certificate(
+            "minikafka", sorted(hosts), valid_for=valid_for
+        )
 
 
 def _write_secret(path: Path, data: bytes) -> None:

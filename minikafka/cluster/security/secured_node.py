@@ -26,7 +26,7 @@ class SecuredNode(Node):
     def _make_server(self, listener: ClientListener | None) -> Server:
         server = super()._make_server(listener)
         if listener is None and self._link is not None:
-            chance = self._seeds.generator(f"sasl-{self._link.name}")
+            chance = self._seeds.new_generator(f"sasl-{self._link.name}")
             protection = SecureListener(
                 self._link, lambda: self.broker, server.handler, chance, self._link_users
             )

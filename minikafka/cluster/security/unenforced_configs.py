@@ -47,7 +47,7 @@ def refuse_unenforced_configs(listener: ClientListener, user_config: Mapping[str
         ConfigError: a value is invalid, a name has the wrong case, or a config names a plugin.
     """
     configs = ListenerConfigs(listener.name, (user_config,))
-    prefix = configs.prefixed_name("")
+    prefix = configs.listener_prefixed_name("")
     for name, text in user_config.items():
         if name.lower().startswith(prefix):
             _check_listener_config(name, name.lower().removeprefix(prefix), text)
@@ -70,7 +70,7 @@ def _check_listener_config(name: str, unprefixed_name: str, text: str) -> None:
 
 def _check_sasl(configs: ListenerConfigs, user_config: Mapping[str, str]) -> None:
     name = "sasl.enabled.mechanisms"
-    enabled = configs.items(name) if configs.is_set(name) else MECHANISMS
+    enabled = configs.get_list(name) if configs.is_set(name) else MECHANISMS
     known = {
         *(handler for handlers in _HANDLERS.values() for handler in handlers),
         _SCRAM_HANDLER,
@@ -78,7 +78,10 @@ def _check_sasl(configs: ListenerConfigs, user_config: Mapping[str, str]) -> Non
     for mechanism in (candidate for candidate in MECHANISMS if candidate in enabled):
         handler = "sasl.server.callback.handler.class"
         # Kafka reads it only with the mechanism in its name.
-        if configs.prefixed_text(handler, mechanism) or configs.text(handler) not in known:
+        if (
+            configs.get_listener_override(handler, mechanism)
+            or configs.get_text(handler) not in known
+        ):
             _require_supported_value(
                 configs, handler, _HANDLERS.get(mechanism, (_SCRAM_HANDLER,)), mechanism
             )
@@ -87,7 +90,7 @@ def _check_sasl(configs: ListenerConfigs, user_config: Mapping[str, str]) -> Non
     _require_supported_value(
         configs, "sasl.oauthbearer.jwt.validator.class", _VALIDATORS, "OAUTHBEARER"
     )
-    url = (configs.text(_KEY_SET, "OAUTHBEARER") or "").strip()
+    url = (configs.get_text(_KEY_SET, "OAUTHBEARER") or "").strip()
     if url and url not in map(str.strip, user_config.get(ALLOWED_URLS, url).split(",")):
         raise ConfigError(
             f"{url} is not allowed. Update system property '{ALLOWED_URLS}' to allow it"
@@ -97,7 +100,7 @@ def _check_sasl(configs: ListenerConfigs, user_config: Mapping[str, str]) -> Non
 def _require_supported_value(
     configs: ListenerConfigs, name: str, allowed: Sequence[str], mechanism: str | None = None
 ) -> None:
-    text = (configs.text(name, mechanism) or "").strip()
+    text = (configs.get_text(name, mechanism) or "").strip()
     if text and text not in allowed:
         raise ConfigError(
             f"{name} must be {allowed[0]} or left out, not {text}: brokers run no Java classes"

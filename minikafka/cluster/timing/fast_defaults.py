@@ -8,8 +8,8 @@ from __future__ import annotations
 from collections.abc import Mapping
 from types import MappingProxyType
 
-from minikafka.core.base.arguments import one_of
-from minikafka.core.base.config import BROKER_KEYS, config_text
+from minikafka.core.base.arguments import require_one_of
+from minikafka.core.base.config import BROKER_KEYS, format_config_value
 from minikafka.core.base.config_keys import ConfigInput
 
 # DIVERGENCE(groups-sooner): Kafka's values, in this order, are 3 s, 5 s, 5 s, 1 s;
@@ -66,7 +66,7 @@ def fast_defaults(
     Raises:
         ValueError: `defaults` is unknown, or a bound is no number.
     """
-    if one_of("defaults", defaults or "minikafka", ("minikafka", "kafka")) == "kafka":
+    if require_one_of("defaults", defaults or "minikafka", ("minikafka", "kafka")) == "kafka":
         return {}
     configs = {
         name: value
@@ -87,5 +87,5 @@ def _meets_lower_bound(
     bound = ".".join([*kind, "min", rest])
     if bound not in user_config or bound not in BROKER_KEYS:
         return True
-    lowest = BROKER_KEYS[bound].parse(config_text(user_config[bound]))
+    lowest = BROKER_KEYS[bound].parse(format_config_value(user_config[bound]))
     return isinstance(lowest, int) and lowest <= int(value)

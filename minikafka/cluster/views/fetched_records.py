@@ -11,7 +11,7 @@ from dataclasses import make_dataclass
 from typing import Literal, TypeAlias, cast
 
 from minikafka.cluster.views.partition_state import Record
-from minikafka.core.base.arguments import one_of
+from minikafka.core.base.arguments import require_one_of
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.records.batch import PREFIX_BYTES, Batch, split_batches
 from minikafka.core.records.record_parser import decode_records
@@ -40,7 +40,7 @@ def parse_isolation(text: str) -> Isolation:
     Raises:
         ValueError: there is no such level.
     """
-    return one_of("isolation", text, _LEVELS)
+    return require_one_of("isolation", text, _LEVELS)
 
 
 def fetch_request(

@@ -220,7 +220,7 @@ class ClusterView:
     def compacted_replicas(self, topic: str) -> Iterator[tuple[Node, Partition]]:
         """Yield the running replicas of a topic; raise KafkaError if it is not compacted."""
         partitions = self.partitions(topic)
-        if not self.image().topic_config(topic).compacted:
+        if not self.image().topic_config(topic).has_compact_policy:
             message = f"topic {topic!r} is not compacted: set cleanup.policy=compact"
             raise KafkaError(ErrorCode.INVALID_CONFIG, message)
         for _, node in sorted(self.nodes.items()):

@@ -14,7 +14,7 @@ from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.base.words import format_count
 from minikafka.core.groups.embedded_protocol import read_assignment
-from minikafka.core.wire.shapes import Shape, optional
+from minikafka.core.wire.shapes import Shape, field_or_default
 from minikafka.core.wire.versions import ApiKey
 
 if TYPE_CHECKING:
@@ -203,11 +203,11 @@ def _describe_group(
     source: GroupSource, broker_id: int, listed: Any, *, members: bool, offsets: bool
 ) -> Group:
     name = listed.group_id
-    kind = str(optional(listed, "group_type", None) or "classic").lower()
+    kind = str(field_or_default(listed, "group_type", None) or "classic").lower()
     group_members = _describe_members(source, broker_id, name, kind) if members else ()
     return Group(
         name=name,
-        state=str(optional(listed, "group_state", "")),
+        state=str(field_or_default(listed, "group_state", "")),
         members=group_members,
         kind=kind,
         protocol_type=listed.protocol_type,
@@ -243,10 +243,10 @@ def _describe_members(
 
 def _to_group_member(member: Any, partitions: Iterable[TopicPartition]) -> GroupMember:
     """Return a member; the field names differ between the group protocols."""
-    instance_id = optional(member, "instance_id", None)
+    instance_id = field_or_default(member, "instance_id", None)
     return GroupMember(
         member_id=member.member_id,
-        instance_id=optional(member, "group_instance_id", instance_id),
+        instance_id=field_or_default(member, "group_instance_id", instance_id),
         client_id=member.client_id,
         client_host=member.client_host,
         partitions=tuple(partitions),
@@ -335,7 +335,7 @@ def committed_offsets(
         "require_stable": False,
     }
     response = source.ask(broker_id, ApiKey.OFFSET_FETCH, shape, _NAMED)
-    (answer,) = optional(response, "groups", [response])
+    (answer,) = field_or_default(response, "groups", [response])
     if answer.error_code == ErrorCode.GROUP_ID_NOT_FOUND:
         return {}  # the group was deleted after the broker listed it
     _raise_if_error(answer)

@@ -15,7 +15,7 @@ from minikafka.cluster.views.partition_state import PartitionState
 from minikafka.cluster.waits.group_view import Group
 from minikafka.cluster.waits.log_progress import RecordCount
 from minikafka.core.base.errors import ErrorCode, KafkaError
-from minikafka.core.base.words import printable
+from minikafka.core.base.words import escape_control_characters
 
 LINES_MAX = 36
 """Lines of a summary. A message has a few more, and stays below 40."""
@@ -62,7 +62,7 @@ def summary(
         if topic.internal
         for line in _format_internal_topic(topic)
     ]
-    return "\n".join(map(printable, truncate_lines(lines, LINES_MAX)))
+    return "\n".join(map(escape_control_characters, truncate_lines(lines, LINES_MAX)))
 
 
 def truncate_lines(lines: Sequence[str], lines_max: int) -> list[str]:
@@ -190,7 +190,9 @@ def failure_report(cluster: SummarySource) -> str:
     except KafkaError as error:
         state = [f"topics and groups are unknown: {error}"]
     room = _LINES_MAX - len(faults) - len(failed)
-    return "\n".join(map(printable, [*faults, *truncate_lines(state, room), *failed]))
+    return "\n".join(
+        map(escape_control_characters, [*faults, *truncate_lines(state, room), *failed])
+    )
 
 
 def _format_fault_rules(cluster: SummarySource) -> Iterator[str]:

@@ -15,7 +15,7 @@ from minikafka.cluster.waits.conditions import (
     group_members_condition,
     predicate_condition,
 )
-from minikafka.core.base.arguments import checks_arguments
+from minikafka.core.base.arguments import with_argument_type_checks
 
 if TYPE_CHECKING:
     from minikafka.cluster.overview import Overview
@@ -29,7 +29,7 @@ _GROUP_REST_S = 0.04
 """A rebalance mostly waits for timers, so frequent checks would cost more than it does."""
 
 
-@checks_arguments
+@with_argument_type_checks
 class Waits:
     """The part of `AsyncCluster` that shows groups, and waits.
 

@@ -51,16 +51,16 @@ class ClientListener(Struct, frozen=True):
     is_advertised: bool = True
 
     @property
-    def advertised(self) -> AdvertisedListener:
+    def advertised_listener(self) -> AdvertisedListener:
         """The address that clients get; valid if `port` is the bound port."""
-        host = self.advertised_host or reachable_host(self.host)
+        host = self.advertised_host or host_for_clients(self.host)
         return AdvertisedListener(self.name, host, self.advertised_port or self.port)
 
 
-def address_text(host: str, port: int) -> str:
+def format_host_port(host: str, port: int) -> str:
     """Return `host:port`, with an IPv6 address in brackets.
 
-    >>> address_text("::1", 9092)
+    >>> format_host_port("::1", 9092)
     '[::1]:9092'
     """
     return f"[{host}]:{port}" if ":" in host else f"{host}:{port}"
@@ -80,32 +80,36 @@ def check_host(option: str, host: str) -> None:
         raise ValueError(f"{option} must be {message}, not {host!r}")
 
 
-def listener_configs(listeners: Iterable[ClientListener], configured: str) -> dict[str, str]:
+def format_listener_configs(
+    listeners: Iterable[ClientListener], configured_listeners: str
+) -> dict[str, str]:
     """Return `listeners` and `advertised.listeners` of a broker with these listeners.
 
     Args:
         listeners: with the bound ports.
-        configured: the configured `listeners`. Those for controllers stay in the text.
+        configured_listeners: the configured `listeners`. Those for controllers stay in the text.
     """
     own = {
-        listener.name: f"{listener.name}://{address_text(listener.host, listener.port)}"
+        listener.name: f"{listener.name}://{format_host_port(listener.host, listener.port)}"
         for listener in listeners
     }
     others = [
         text
-        for text in map(str.strip, configured.split(","))
+        for text in map(str.strip, configured_listeners.split(","))
         if text and text.partition("://")[0].upper() not in own
     ]
-    advertised = [listener.advertised for listener in listeners if listener.is_advertised]
+    advertised = [
+        listener.advertised_listener for listener in listeners if listener.is_advertised
+    ]
     return {
         "listeners": ",".join([*own.values(), *others]),
         "advertised.listeners": ",".join(
-            f"{listener.name}://{address_text(listener.host, listener.port)}"
+            f"{listener.name}://{format_host_port(listener.host, listener.port)}"
             for listener in advertised
         ),
     }
 
 
-def reachable_host(host: str) -> str:
-    """Return the host for clients of a broker that listens on `host`."""
-    return "localhost" if host in EVERY_INTERFACE else host
+def host_for_clients(bind_host: str) -> str:
+    """Return the host for clients of a broker that listens on `bind_host`."""
+    return "localhost" if bind_host in EVERY_INTERFACE else bind_host

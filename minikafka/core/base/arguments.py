@@ -20,13 +20,13 @@ S = TypeVar("S", bound=str)
 _CO_COROUTINE = 0x80
 
 
-def one_of(name: str, value: object, options: Sequence[S]) -> S:
+def require_one_of(name: str, value: object, options: Sequence[S]) -> S:
     """Return the option that is given, in any letter case and with `_` for `-`.
 
     Raises:
         ValueError: there is no such option.
 
-    >>> one_of("client", "Kafka_Python", ["java", "kafka-python"])
+    >>> require_one_of("client", "Kafka_Python", ["java", "kafka-python"])
     'kafka-python'
     """
     for option in options:
@@ -44,7 +44,7 @@ def _normalize_option(text: str) -> str:
     return text.strip().lower().replace("_", "-")
 
 
-def checks_arguments(target: C) -> C:
+def with_argument_type_checks(target: C) -> C:
     """Make a function, or all public methods of a class, raise TypeError for wrong types.
 
     The annotations define the types. Those that `_TYPES` does not list are not checked.

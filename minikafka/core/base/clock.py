@@ -17,7 +17,7 @@ class Clock(Protocol):
     """A monotonic clock, a steady clock and a wall clock."""
 
     @property
-    def lead_ms(self) -> int:
+    def advanced_by_ms(self) -> int:
         """How far `cluster.clock.advance` has moved the monotonic clock and the wall clock."""
         ...
 
@@ -25,7 +25,7 @@ class Clock(Protocol):
         """Return milliseconds on a clock that never goes back; only differences are meaningful."""
         ...
 
-    def steady_ms(self) -> int:
+    def unadvanced_monotonic_ms(self) -> int:
         """Return milliseconds on a monotonic clock that `cluster.clock.advance` does not move."""
         ...
 
@@ -76,24 +76,24 @@ class LoopClock:
         wall: returns milliseconds since 1970.
 
     Attributes:
-        lead_ms: how far the monotonic clock and the wall clock were advanced.
+        advanced_by_ms: how far the monotonic clock and the wall clock were advanced.
     """
 
-    __slots__ = ("_loop_time", "_wall", "lead_ms")
+    __slots__ = ("_loop_time", "_wall", "advanced_by_ms")
 
     def __init__(self, loop_time: Callable[[], float], wall: Callable[[], int]) -> None:
         self._loop_time = loop_time
         self._wall = wall
-        self.lead_ms = 0
+        self.advanced_by_ms = 0
 
     def monotonic_ms(self) -> int:
         """Return the loop's time in milliseconds, rounded down, plus the lead."""
-        return int(self._loop_time() * 1000) + self.lead_ms
+        return int(self._loop_time() * 1000) + self.advanced_by_ms
 
-    def steady_ms(self) -> int:
+    def unadvanced_monotonic_ms(self) -> int:
         """Return the loop's time in milliseconds, rounded down."""
         return int(self._loop_time() * 1000)
 
     def wall_ms(self) -> int:
         """Return the wall clock's time plus the lead."""
-        return self._wall() + self.lead_ms
+        return self._wall() + self.advanced_by_ms

@@ -56,7 +56,7 @@ TOGETHER = frozenset(
 ).union(*_INTERVALS)
 """The configs that `_check_consistency` compares with each other."""
 
-_Value = Callable[[str], ConfigValue]
+_ConfigGetter = Callable[[str], ConfigValue]
 __all__ = [
     "BROKER_KEYS",
     "NEWEST_RELEASE",
@@ -70,7 +70,7 @@ __all__ = [
     "LogConfig",
     "Synonym",
     "UpdateMode",
-    "config_text",
+    "format_config_value",
 ]
 
 NEWEST_RELEASE = "4.4"
@@ -80,38 +80,38 @@ _CACHED_COUNT = 256
 """The number of cached configs. The brokers of later tests mostly have the same configs."""
 
 
-def _check_consistency(value: _Value) -> None:
-    """Check the configs in `TOGETHER`; `value` returns any config of the broker.
+def _check_consistency(get_config: _ConfigGetter) -> None:
+    """Check the configs in `TOGETHER`; `get_config` returns any config of the broker.
 
     Raises:
         ConfigError: two configs contradict each other.
     """
-    if _get_int_config(value, _JITTER) < 0:
+    if _get_int_config(get_config, _JITTER) < 0:
         raise ConfigError(f"requirement failed: {_JITTER} must be greater than or equal to 0")
-    cleaners = _get_int_config(value, _CLEANERS)
+    cleaners = _get_int_config(get_config, _CLEANERS)
     if cleaners == 0:
         raise ConfigError("/ by zero")
-    if _get_int_config(value, _BUFFER) // cleaners <= _MIB:
+    if _get_int_config(get_config, _BUFFER) // cleaners <= _MIB:
         raise ConfigError(
             f"requirement failed: {_BUFFER} must be at least 1MB per cleaner thread."
         )
-    if 0 < _get_int_config(value, _QUEUED) < _get_int_config(value, _REQUEST):
+    if 0 < _get_int_config(get_config, _QUEUED) < _get_int_config(get_config, _REQUEST):
         raise ConfigError(
             f"requirement failed: {_QUEUED} must be larger or equal to {_REQUEST}"
         )
-    _check_cordoned_log_dirs(value)
-    _check_per_ip_limits(value)
+    _check_cordoned_log_dirs(get_config)
+    _check_per_ip_limits(get_config)
     for low, name, high in _INTERVALS:
-        if _get_int_config(value, name) > _get_int_config(value, high):
+        if _get_int_config(get_config, name) > _get_int_config(get_config, high):
             raise ConfigError(f"{name} must be less than or equal to {high}")
-        if _get_int_config(value, name) < _get_int_config(value, low):
+        if _get_int_config(get_config, name) < _get_int_config(get_config, low):
             raise ConfigError(f"{name} must be greater than or equal to {low}")
 
 
-def _check_cordoned_log_dirs(value: _Value) -> None:
+def _check_cordoned_log_dirs(get_config: _ConfigGetter) -> None:
     """Check that cordoned.log.dirs names directories of the broker, or all with `*`."""
-    directories = value("log.dirs") or value("log.dir")
-    cordoned = value(_CORDONED)
+    directories = get_config("log.dirs") or get_config("log.dir")
+    cordoned = get_config(_CORDONED)
     assert isinstance(cordoned, tuple)
     assert isinstance(directories, tuple)
     missing = [
@@ -124,22 +124,22 @@ def _check_cordoned_log_dirs(value: _Value) -> None:
         )
 
 
-def _check_per_ip_limits(value: _Value) -> None:
-    items = [item for item in str(value(_OF_ADDRESSES) or "").split(",") if item]
+def _check_per_ip_limits(get_config: _ConfigGetter) -> None:
+    items = [item for item in str(get_config(_OF_ADDRESSES) or "").split(",") if item]
     for item in items:
         address, _, count = item.rpartition(":")
         if not address or not count.strip().isdecimal():
             raise ConfigError(f"Error parsing configuration property '{_OF_ADDRESSES}': {item}")
-    if value(_PER_ADDRESS) == 0 and not items:
+    if get_config(_PER_ADDRESS) == 0 and not items:
         raise ConfigError(
             f"requirement failed: {_PER_ADDRESS} can be set to zero only if {_OF_ADDRESSES} "
             "property is set."
         )
 
 
-def _get_int_config(value: _Value, name: str) -> int:
+def _get_int_config(get_config: _ConfigGetter, name: str) -> int:
     """Return an integer config; 0 if it is null."""
-    number = value(name)
+    number = get_config(name)
     return number if isinstance(number, int) else 0
 
 
@@ -149,7 +149,7 @@ def _parse_broker_value(name: str, text: str | None) -> ConfigValue:
     return BROKER_KEYS[name].parse(text)
 
 
-def config_text(value: str | int | float | bool) -> str:
+def format_config_value(value: str | int | float | bool) -> str:
     """Return a config value as Kafka writes it: `true`, not `True`."""
     if isinstance(value, float):
         return format_java_double(value)
@@ -268,13 +268,15 @@ class BrokerConfig(Struct, frozen=True):
     ) -> BrokerConfig:
         """Return the config of broker `node_id`, with Kafka's defaults for what `overrides` lacks.
 
-        Names that are not Kafka configs have no effect; `config_names.unknown_configs` finds
+        Names that are not Kafka configs have no effect; `config_names.unknown_configs_with_suggestions` finds
         them.
 
         Raises:
             ConfigError: a value is invalid.
         """
-        explicit = {name: config_text(value) for name, value in (overrides or {}).items()}
+        explicit = {
+            name: format_config_value(value) for name, value in (overrides or {}).items()
+        }
         if explicit.get("broker.id") == BROKER_KEYS["broker.id"].default:
             del explicit["broker.id"]
         for name in ("node.id", "broker.id"):
@@ -295,8 +297,8 @@ class BrokerConfig(Struct, frozen=True):
             if key is None:
                 continue
             value = key.parse(text)
-            if key.attribute in values:
-                values[key.attribute] = value
+            if key.attribute_name in values:
+                values[key.attribute_name] = value
         config = cls(
             explicit=MappingProxyType(dict(explicit_configs)), release=release, **values
         )
@@ -305,45 +307,47 @@ class BrokerConfig(Struct, frozen=True):
 
     def with_overrides(self, overrides: Mapping[str, str | int | float | bool]) -> BrokerConfig:
         """Return a copy with these configs set; raises ConfigError as `parse` does."""
-        changed = {name: config_text(value) for name, value in overrides.items()}
+        changed = {name: format_config_value(value) for name, value in overrides.items()}
         if not changed:
             return self
         copy = self._parse_cached(tuple({**self.explicit, **changed}.items()), self.release)
         return replace(copy, first_release=self.first_release) if self.first_release else copy
 
-    def text(self, name: str) -> str | None:
+    def get_text(self, name: str) -> str | None:
         """Return the text of any config of Kafka 4.4, set or default; None if it is null."""
         given = self.explicit.get(name)
         return BROKER_KEYS[name].default if given is None else given
 
-    def value(self, name: str) -> ConfigValue:
+    def get_parsed(self, name: str) -> ConfigValue:
         """Return the typed value of any config of Kafka 4.4, by Kafka's name."""
-        return _parse_broker_value(name, self.text(name))
+        return _parse_broker_value(name, self.get_text(name))
 
     def get_int(self, name: str) -> int:
         """Return the value of an integer config that has a default."""
-        value = self.value(name)
+        value = self.get_parsed(name)
         assert isinstance(value, int)
         return value
 
     @property
     def log_directory(self) -> str:
         """The first of log.dirs, or else log.dir; only a name, because logs are in memory."""
-        return (self.text("log.dirs") or self.text("log.dir") or "").split(",")[0].strip()
+        return (
+            (self.get_text("log.dirs") or self.get_text("log.dir") or "").split(",")[0].strip()
+        )
 
     @property
-    def is_like_zookeeper(self) -> bool:
+    def uses_zookeeper_era_errors(self) -> bool:
         """True if clients get the errors of a broker with ZooKeeper, as in the releases up to 3.2."""
         return self.zookeeper_errors_enable or self.release < "3.3"
 
-    def topic_default(self, name: str) -> str | None:
+    def topic_config_default(self, name: str) -> str | None:
         """Return the text of topic config `name` for topics that do not set it.
 
         The first broker config that is not null applies: for example log.retention.ms, then
         log.retention.minutes, then log.retention.hours, all in milliseconds.
         """
         for synonym in TOPIC_SYNONYMS.get(name, ()):
-            text = self.text(synonym.name)
+            text = self.get_text(synonym.name)
             if text is not None:
                 unlimited = name == "retention.ms" and int(text) < 0
                 return "-1" if unlimited else _multiply_number_text(text, synonym.factor)
@@ -365,14 +369,14 @@ class BrokerConfig(Struct, frozen=True):
         if self.log_roll_ms is not None and self.log_roll_ms < 1:
             raise ConfigError("log.roll.ms must be at least 1")
         for name in ("log.retention.ms", "log.retention.minutes", "log.retention.hours"):
-            if self.value(name) == 0:
+            if self.get_parsed(name) == 0:
                 raise ConfigError(f"{name} must be -1 (unlimited) or at least 1")
         if "authorizer.class.name" in self.explicit:
             from minikafka.core.base.config_authorizer import authorizer_config
 
             authorizer_config(self.explicit)
         if not TOGETHER.isdisjoint(self.explicit):
-            _check_consistency(self.value)
+            _check_consistency(self.get_parsed)
 
 
 class LogConfig(Struct, frozen=True):
@@ -445,8 +449,8 @@ class LogConfig(Struct, frozen=True):
         for name, newest in TOPIC_KEYS.items():
             given = overrides.get(name)
             key = keys.get(name, newest)
-            values[key.attribute] = key.parse(
-                broker.topic_default(name) if given is None else given
+            values[key.attribute_name] = key.parse(
+                broker.topic_config_default(name) if given is None else given
             )
         small_segment = values.pop("internal_segment_bytes")
         if small_segment is not None:
@@ -454,24 +458,24 @@ class LogConfig(Struct, frozen=True):
         return cls(**values)
 
     @property
-    def compacted(self) -> bool:
+    def has_compact_policy(self) -> bool:
         """True if compaction keeps the newest record of each key (cleanup.policy has `compact`)."""
         return "compact" in self.cleanup_policy
 
     @property
     def max_segment_ms(self) -> int:
         """How long a segment may be active; shorter if compaction has to reach its records in time."""
-        if self.compacted:
+        if self.has_compact_policy:
             return min(self.segment_ms, self.max_compaction_lag_ms)
         return self.segment_ms
 
     @property
-    def deleted(self) -> bool:
+    def has_delete_policy(self) -> bool:
         """True if old segments are deleted (cleanup.policy has `delete`)."""
         return "delete" in self.cleanup_policy
 
     @property
-    def log_append_time(self) -> bool:
+    def uses_log_append_time(self) -> bool:
         """True if records get the broker's time instead of the client's (KIP-32)."""
         return self.message_timestamp_type == "LogAppendTime"
 
@@ -482,7 +486,7 @@ def _multiply_number_text(text: str, factor: int) -> str:
 
 
 _BROKER_DEFAULTS = {
-    key.attribute: key.default_value()
+    key.attribute_name: key.default_value()
     for key in (*BROKER_KEYS.values(), *OWN_KEYS.values())
-    if key.attribute in BrokerConfig.__struct_fields__
+    if key.attribute_name in BrokerConfig.__struct_fields__
 }

@@ -36,7 +36,7 @@ class ClientMetricsError(ConfigError):
     """A config error for which Kafka returns INVALID_REQUEST instead of INVALID_CONFIG."""
 
 
-def resolve_client_metrics(overrides: Mapping[str, str]) -> dict[str, ConfigValue]:
+def resolve_client_metrics_config(overrides: Mapping[str, str]) -> dict[str, ConfigValue]:
     """Return all configs of a subscription that sets `overrides`; raises ConfigError."""
     return {
         name: key.parse(overrides.get(name, key.default))
@@ -44,7 +44,7 @@ def resolve_client_metrics(overrides: Mapping[str, str]) -> dict[str, ConfigValu
     }
 
 
-def check_client_metrics(name: str, overrides: Mapping[str, str]) -> None:
+def check_client_metrics_config(subscription_name: str, overrides: Mapping[str, str]) -> None:
     """Check the configs that a user sets for a subscription.
 
     Raises:
@@ -52,12 +52,12 @@ def check_client_metrics(name: str, overrides: Mapping[str, str]) -> None:
             its bounds.
         ConfigError: another value is invalid.
     """
-    if not name:
+    if not subscription_name:
         raise ClientMetricsError("Subscription name can't be empty")
     for config in overrides:
         if config not in CLIENT_METRICS_KEYS:
             raise ClientMetricsError(f"Unknown client metrics configuration: {config}")
-    values = resolve_client_metrics(overrides)
+    values = resolve_client_metrics_config(overrides)
     if values[_INTERVAL] not in _INTERVAL_MS:
         raise ClientMetricsError(
             f"Invalid value {values[_INTERVAL]} for {_INTERVAL}, interval must be between "

@@ -37,8 +37,8 @@ def check_reconfiguration(old: BrokerConfig, new: BrokerConfig) -> None:
         client_listeners(new.explicit)
     try:
         _check_thread_pool_resize(old, new)
-        _check_local_retention(new, "ms", new.topic_default("retention.ms"))
-        _check_local_retention(new, "bytes", new.topic_default("retention.bytes"))
+        _check_local_retention(new, "ms", new.topic_config_default("retention.ms"))
+        _check_local_retention(new, "bytes", new.topic_config_default("retention.bytes"))
         for name in ("max.connections", "max.connection.creation.rate"):
             if new.get_int(name) <= 0:
                 raise ConfigError(f"Invalid {name} {new.get_int(name)}")

@@ -71,7 +71,7 @@ GROUP_SYNONYMS: Mapping[str, str] = MappingProxyType(
 def group_config_default(broker: BrokerConfig, name: str) -> str | None:
     """Return the text of a group config for groups that do not set it."""
     synonym = GROUP_SYNONYMS.get(name)
-    text = GROUP_KEYS[name].default if synonym is None else broker.text(synonym)
+    text = GROUP_KEYS[name].default if synonym is None else broker.get_text(synonym)
     return text.partition(",")[0].strip() if name == _ASSIGNOR and text else text
 
 
@@ -138,7 +138,7 @@ def check_group_config(broker: BrokerConfig, overrides: Mapping[str, str]) -> No
     given = _parse_overrides(overrides)
     for name, value in given.items():
         _check_bounds(name, value, *_allowed_bounds(broker, name))
-    assignors = broker.value("group.streams.assignors")
+    assignors = broker.get_parsed("group.streams.assignors")
     if (
         _ASSIGNOR in given
         and isinstance(assignors, tuple)
@@ -153,7 +153,7 @@ def check_group_config(broker: BrokerConfig, overrides: Mapping[str, str]) -> No
         interval = f"{kind}.heartbeat.interval.ms"
         if session in given or interval in given:
             times = [
-                _as_int(given.get(name, broker.value(f"group.{name}")))
+                _as_int(given.get(name, broker.get_parsed(f"group.{name}")))
                 for name in (session, interval)
             ]
             if times[0] <= times[1]:

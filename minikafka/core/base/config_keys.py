@@ -101,16 +101,16 @@ class ConfigKey(Struct, frozen=True):
         return self.type is ConfigType.PASSWORD
 
     @property
-    def attribute(self) -> str:
+    def attribute_name(self) -> str:
         """The name as a Python attribute: dots turned to underscores."""
         return self.name.replace(".", "_")
 
-    def parse(self, text: str | None, *, exact: bool = False) -> ConfigValue:
+    def parse(self, text: str | None, *, reject_duplicates: bool = False) -> ConfigValue:
         """Return the typed value of `text`; None stays None.
 
         Args:
             text: as a user writes it.
-            exact: refuse a list that has an item twice. Otherwise the item counts once.
+            reject_duplicates: refuse a list that has an item twice. Otherwise the item counts once.
 
         Raises:
             ConfigError: the text has another type, or is not a valid value.
@@ -120,7 +120,7 @@ class ConfigKey(Struct, frozen=True):
         value = self._convert_to_type(text)
         if isinstance(value, tuple) and self._requires_unique_items:
             single = tuple(dict.fromkeys(value))
-            if exact and single != value:
+            if reject_duplicates and single != value:
                 raise ConfigError(f"Configuration '{self.name}' values must not be duplicated.")
             value = single
         self._check_value(value)

@@ -249,11 +249,13 @@ def _parse_listeners(broker_configs: Mapping[str, str]) -> list[_Endpoint]:
     for port in dict.fromkeys(endpoint.port for endpoint in endpoints if endpoint.port):
         hosts = [endpoint.host for endpoint in endpoints if endpoint.port == port]
         if len(hosts) > 1:
-            _check_shared_port(port, hosts, _get_config_text(broker_configs, _LISTENERS))
+            _check_listeners_can_share_port(
+                port, hosts, _get_config_text(broker_configs, _LISTENERS)
+            )
     return endpoints
 
 
-def _check_shared_port(port: int, hosts: list[str], text: str) -> None:
+def _check_listeners_can_share_port(port: int, hosts: list[str], listeners_config: str) -> None:
     """Refuse a port of several listeners, unless one has an IPv4 and one an IPv6 address."""
     from ipaddress import ip_address
 
@@ -262,24 +264,26 @@ def _check_shared_port(port: int, hosts: list[str], text: str) -> None:
         with suppress(ValueError):
             families.append(ip_address(host).version)
     if len(hosts) - len(families) > 1:
-        raise ConfigError(f"Each listener must have a different port, listeners: {text}")
+        raise ConfigError(
+            f"Each listener must have a different port, listeners: {listeners_config}"
+        )
     if len(hosts) != 2 or len(families) != 2:
         raise ConfigError(
             "Each listener must have a different port unless exactly one listener has an IPv4 "
-            f"address and the other IPv6 address, listeners: {text}, port: {port}"
+            f"address and the other IPv6 address, listeners: {listeners_config}, port: {port}"
         )
     if families[0] == families[1]:
         raise ConfigError(
             "If you have two listeners on the same port then one needs to be IPv4 and the other "
-            f"IPv6, listeners: {text}, port: {port}"
+            f"IPv6, listeners: {listeners_config}, port: {port}"
         )
 
 
 def _check_process_roles(
-    roles: list[str], names: list[str], controller_listener_names: list[str]
+    roles: list[str], listener_names: list[str], controller_listener_names: list[str]
 ) -> None:
     """Check that a node has listeners for controllers exactly if it is a controller."""
-    listed = [name for name in controller_listener_names if name in names]
+    listed = [name for name in controller_listener_names if name in listener_names]
     if "controller" in roles and not listed:
         raise ConfigError(
             f"{_CONTROLLERS} must contain at least one value appearing in the 'listeners' "
@@ -290,7 +294,7 @@ def _check_process_roles(
             f"{_CONTROLLERS} must only contain values appearing in the 'listeners' configuration "
             "when running the KRaft controller role"
         )
-    if roles == ["controller"] and len(listed) != len(names):
+    if roles == ["controller"] and len(listed) != len(listener_names):
         raise ConfigError(
             "The listeners config must only contain KRaft controller listeners from "
             f"{_CONTROLLERS} when process.roles=controller"
@@ -303,7 +307,7 @@ def _check_process_roles(
 
 
 def _check_advertised_listeners(
-    advertised: list[str], names: list[str], for_brokers: str
+    advertised: list[str], listener_names: list[str], inter_broker_listener: str
 ) -> None:
     """Check that clients and other brokers get addresses of listeners that exist."""
     if not advertised:
@@ -311,14 +315,14 @@ def _check_advertised_listeners(
             "There must be at least one broker advertised listener. Perhaps all listeners appear "
             f"in {_CONTROLLERS}?"
         )
-    if for_brokers not in advertised:
+    if inter_broker_listener not in advertised:
         raise ConfigError(
             f"{_INTER_BROKER} must be a listener name defined in {_ADVERTISED}. The valid options "
             f"based on currently configured listeners are {','.join(advertised)}"
         )
-    if not set(advertised) <= set(names):
+    if not set(advertised) <= set(listener_names):
         raise ConfigError(
             f"{_ADVERTISED} listener names must be equal to or a subset of the ones defined in "
             f"{_LISTENERS}. Found {','.join(advertised)}. The valid options based on the current "
-            f"configuration are {','.join(names)}"
+            f"configuration are {','.join(listener_names)}"
         )

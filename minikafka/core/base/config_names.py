@@ -21,10 +21,10 @@ _REMOVED = ("zookeeper.",)
 _RESEMBLANCE = 0.8
 
 
-def unknown_configs(names: Iterable[str]) -> list[str]:
+def unknown_configs_with_suggestions(names: Iterable[str]) -> list[str]:
     """Return the names that are not Kafka broker configs, each with the nearest known name.
 
-    >>> unknown_configs(["num.partitions", "log.retention.hour", "my.plugin"])
+    >>> unknown_configs_with_suggestions(["num.partitions", "log.retention.hour", "my.plugin"])
     ['log.retention.hour (did you mean log.retention.hours?)', 'my.plugin']
     """
     unknown = []

@@ -120,10 +120,10 @@ def has_security_config(names: Iterable[str]) -> bool:
     return any(name.startswith(begins) for name in names)
 
 
-def unused_configs(names: Iterable[str]) -> list[str]:
+def configs_without_effect(names: Iterable[str]) -> list[str]:
     """Return the names of Kafka's configs that have no effect here.
 
-    >>> unused_configs(["ssl.provider", "num.partitions", "num.io.threads"])
+    >>> configs_without_effect(["ssl.provider", "num.partitions", "num.io.threads"])
     ['ssl.provider', 'num.io.threads']
     """
     return [name for name in names if unimplemented_feature_of_config(name)]

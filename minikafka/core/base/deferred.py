@@ -26,7 +26,7 @@ class Deferred(Generic[T]):
         self._error: BaseException | None = None
         self._listener: Callable[[Deferred[T]], None] | None = None
 
-    def set(self, value: T) -> None:
+    def set_result(self, value: T) -> None:
         """Set the value, and call the listener before returning."""
         if self.done:
             raise BrokerBug("a deferred value can be set only once")
@@ -35,7 +35,7 @@ class Deferred(Generic[T]):
         if self._listener is not None:
             self._listener(self)
 
-    def fail(self, error: BaseException) -> None:
+    def set_exception(self, error: BaseException) -> None:
         """Set the error that `result` raises, and call the listener."""
         if self.done:
             raise BrokerBug("a deferred value can be set only once")
@@ -64,11 +64,11 @@ class Deferred(Generic[T]):
 def map_deferred(
     deferred: Deferred[T],
     convert: Callable[[T], U],
-    refused: Callable[[KafkaError], U] | None = None,
+    convert_error: Callable[[KafkaError], U] | None = None,
 ) -> Deferred[U]:
     """Return the result of `convert` for the value of `deferred`, deferred as well.
 
-    Errors are passed on; a KafkaError becomes the value that `refused` returns, if given.
+    Errors are passed on; a KafkaError becomes the value that `convert_error` returns, if given.
     """
     later: Deferred[U] = Deferred()
 
@@ -76,11 +76,11 @@ def map_deferred(
         try:
             value = convert(done.result())
         except BaseException as error:  # noqa: BLE001 - passed on to the listener
-            if refused is None or not isinstance(error, KafkaError):
-                later.fail(error)
+            if convert_error is None or not isinstance(error, KafkaError):
+                later.set_exception(error)
                 return
-            value = refused(error)
-        later.set(value)
+            value = convert_error(error)
+        later.set_result(value)
 
     deferred.on_done(forward_result)
     return later

@@ -251,17 +251,17 @@ class KafkaError(Exception):
         return self.code in RETRIABLE
 
 
-def default_error(code: ErrorCode) -> KafkaError:
+def error_with_default_message(code: ErrorCode) -> KafkaError:
     """Return the error with Kafka's message for its code."""
     return KafkaError(code, DEFAULT_MESSAGES[code])
 
 
-def invalid_request(message: str) -> KafkaError:
+def invalid_request_error(message: str) -> KafkaError:
     """Return an INVALID_REQUEST error."""
     return KafkaError(ErrorCode.INVALID_REQUEST, message)
 
 
-def invalid_config(message: str) -> KafkaError:
+def invalid_config_error(message: str) -> KafkaError:
     """Return an INVALID_CONFIG error."""
     return KafkaError(ErrorCode.INVALID_CONFIG, message)
 

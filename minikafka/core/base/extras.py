@@ -20,9 +20,9 @@ PACKAGES = {
 """The packages of each extra in pyproject.toml."""
 
 
-def install_advice(name: str) -> str:
+def install_instruction(extra_or_package: str) -> str:
     """Return the instruction that installs an extra, or the package with this name."""
-    packages = PACKAGES.get(name, (name,))
+    packages = PACKAGES.get(extra_or_package, (extra_or_package,))
     names = " ".join(packages)
     options = " ".join(f"--with {package}" for package in packages)
     environment = Path(sys.prefix)

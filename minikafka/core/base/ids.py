@@ -56,7 +56,7 @@ METADATA_PARTITION = TopicPartition(CLUSTER_METADATA_TOPIC, 0)
 
 
 @lru_cache(maxsize=4096)
-def uuid_of(raw: bytes) -> uuid.UUID:
+def uuid_from_bytes(raw: bytes) -> uuid.UUID:
     """Return the UUID of 16 bytes; raises ValueError for another length.
 
     Cached, because the same few ids arrive in all requests: a cached UUID costs a tenth, and
@@ -65,11 +65,11 @@ def uuid_of(raw: bytes) -> uuid.UUID:
     return uuid.UUID(bytes=raw)
 
 
-def short_id(value: uuid.UUID) -> str:
+def format_base64_uuid(value: uuid.UUID) -> str:
     """Return a UUID in Kafka's text form: 22 characters of base64."""
     return urlsafe_b64encode(value.bytes).rstrip(b"=").decode("ascii")
 
 
-def parse_short_id(text: str) -> uuid.UUID:
-    """Return the UUID of a text that `short_id` returned; raises ValueError for other texts."""
-    return uuid_of(urlsafe_b64decode(text + "=="))
+def parse_base64_uuid(text: str) -> uuid.UUID:
+    """Return the UUID of a text that `format_base64_uuid` returned; raises ValueError for other texts."""
+    return uuid_from_bytes(urlsafe_b64decode(text + "=="))

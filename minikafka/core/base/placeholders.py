@@ -40,20 +40,22 @@ def address_placeholder_values(servers: str) -> dict[str, str]:
     return {"address": address, "addresses": servers, "host": host, "port": port}
 
 
-def expand(
+def expand_placeholders(
     text: str,
     values: Mapping[str, str],
     *,
-    foreign: bool = False,
+    has_own_braces: bool = False,
     quote: Callable[[str, str], str] = lambda value, _: value,
 ) -> str:
     """Return a text with the values of its placeholders. `{{name}}` gives `{name}`.
 
     Args:
-        foreign: True for code or a config file, which has braces of its own.
+        has_own_braces: True for code or a config file, which has braces of its own.
         quote: gets each value and the text before its placeholder, and returns what to insert.
 
-    >>> expand("-b {address} ${port} {{dir}} {other}", {"address": "a:1", "port": "1"})
+    >>> expand_placeholders(
+    ...     "-b {address} ${port} {{dir}} {other}", {"address": "a:1", "port": "1"}
+    ... )
     '-b a:1 ${port} {dir} {other}'
     """
 
@@ -63,7 +65,7 @@ def expand(
         if match[1] is None:
             return match[0]
         is_known = match[1] in (*PLACEHOLDERS, *values) or ":" in match[1]
-        return match[0] if foreign and not is_known else match[0][1:-1]
+        return match[0] if has_own_braces and not is_known else match[0][1:-1]
 
     return _PLACEHOLDER.sub(substitute_placeholder, text)
 
@@ -74,7 +76,7 @@ def placeholder_names_in(texts: Iterable[str | None]) -> list[str]:
     return list(dict.fromkeys(match[2] for match in matches if match[2]))
 
 
-def is_used(name: str, texts: Iterable[str | None]) -> bool:
+def is_placeholder_used(name: str, texts: Iterable[str | None]) -> bool:
     """Return True if one of the texts has the placeholder. `{{name}}` and `${name}` do not count."""
     return name in placeholder_names_in(texts)
 
@@ -94,15 +96,19 @@ def placeholder_warnings(arguments: Sequence[str]) -> Iterator[str]:
                     yield f"the program got {{{name}}} unchanged; the placeholder is {{{near}}}"
 
 
-def check_placeholders(
-    text: str, where: str, *, foreign: bool = False, known: Sequence[str] = PLACEHOLDERS
+def reject_unknown_placeholders(
+    text: str,
+    option_name: str,
+    *,
+    has_own_braces: bool = False,
+    known: Sequence[str] = PLACEHOLDERS,
 ) -> None:
     """Refuse a text with an unknown placeholder.
 
     Args:
-        where: the option that has the text.
+        option_name: the option that has the text.
         known: the placeholders that have a value here.
-        foreign: True for code or a config file. Such a text is refused only for a name that is
+        has_own_braces: True for code or a config file. Such a text is refused only for a name that is
             nearly that of a placeholder, or that is its whole value.
 
     Raises:
@@ -113,11 +119,11 @@ def check_placeholders(
         if name is None or name in known:
             continue
         near = get_close_matches(name.lower(), known, 1, _NEAR)
-        if foreign and not near and not re.fullmatch(rf"([\w.-]+=)?\{{{name}\}}", text):
+        if has_own_braces and not near and not re.fullmatch(rf"([\w.-]+=)?\{{{name}\}}", text):
             continue
         names = near or known
         offered = ", ".join(f"{{{candidate}}}" for candidate in names)
         raise ValueError(
-            f"{where} has the unknown placeholder {{{name}}}: use {offered}, "
+            f"{option_name} has the unknown placeholder {{{name}}}: use {offered}, "
             f"or write {{{{{name}}}}} to keep the braces"
         )

@@ -13,7 +13,7 @@ _BYTE_ORDER_MARKS = (
 )
 
 
-def decoded_text(data: bytes) -> str:
+def decode_text_file(data: bytes) -> str:
     """Return the text of a file in UTF-8, in Latin-1, or in the encoding of its byte-order mark.
 
     Raises:
@@ -46,7 +46,7 @@ def parse_properties(data: bytes, *, trim: bool = True) -> dict[str, str]:
     """
     from javaproperties import loads  # only if the option is given
 
-    properties = loads(decoded_text(data))
+    properties = loads(decode_text_file(data))
     return {
         name: value.strip() if trim else value for name, value in properties.items() if name
     }

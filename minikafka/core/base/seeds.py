@@ -25,11 +25,11 @@ class Seeds:
     def __init__(self, seed: int | str) -> None:
         self._seed = str(seed)
 
-    def generator(self, name: str) -> random.Random:
+    def new_generator(self, name: str) -> random.Random:
         """Return a new generator for `name`; the same name starts the same sequence again."""
         return random.Random(f"{self._seed}:{name}")  # noqa: S311 - reproducible by intent
 
-    def child(self, name: str) -> Seeds:
+    def for_component(self, name: str) -> Seeds:
         """Return the generators of a component, for example of one broker."""
         return Seeds(f"{self._seed}:{name}")
 

@@ -14,7 +14,7 @@ T = TypeVar("T")
 Steps: TypeAlias = Generator[None, None, T]
 
 
-def run_all_steps(steps: Steps[T]) -> T:
+def run_to_completion(steps: Steps[T]) -> T:
     """Do all steps, and return the result."""
     while True:
         try:

@@ -20,10 +20,10 @@ def format_list(items: Iterable[object], conjunction: str = "and") -> str:
     return f"{', '.join(others)} {conjunction} {last}" if others else last
 
 
-def printable(text: str) -> str:
+def escape_control_characters(text: str) -> str:
     r"""Escape control characters, which could change the terminal or split a line.
 
-    >>> printable("a\n")
+    >>> escape_control_characters("a\n")
     'a\\n'
     """
     if text.isprintable():

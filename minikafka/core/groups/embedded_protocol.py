@@ -11,7 +11,13 @@ import struct
 from collections.abc import Iterable
 from typing import NamedTuple
 
-from minikafka.core.wire.primitives import INT16, INT32, NULL_INT32, FrameError, legacy_string
+from minikafka.core.wire.primitives import (
+    INT16,
+    INT32,
+    NULL_INT32,
+    FrameError,
+    encode_legacy_string,
+)
 from minikafka.core.wire.record_reader import RecordReader
 
 _NEWEST = 3
@@ -39,12 +45,12 @@ def read_subscription(data: bytes) -> Subscription | None:
     reader = RecordReader(data)
     try:
         version = _read_version(reader)
-        topics = tuple(reader.string() for _ in range(_read_array_length(reader)))
-        reader.data()
+        topics = tuple(reader.read_string() for _ in range(_read_array_length(reader)))
+        reader.read_length_prefixed_bytes()
         owned = _read_topic_partitions(reader) if version >= 1 else ()
         if version >= 2:
-            reader.int32()
-        rack = reader.nullable() if version >= 3 else None
+            reader.read_int32()
+        rack = reader.read_nullable_string() if version >= 3 else None
     except _MALFORMED:
         return None
     return Subscription(version, topics, owned, rack or None)
@@ -57,7 +63,9 @@ def read_assignment(data: bytes) -> EmbeddedAssignment | None:
     reader = RecordReader(data)
     try:
         _read_version(reader)
-        return EmbeddedAssignment(_read_topic_partitions(reader), reader.data())
+        return EmbeddedAssignment(
+            _read_topic_partitions(reader), reader.read_length_prefixed_bytes()
+        )
     except _MALFORMED:
         return None
 
@@ -67,13 +75,13 @@ def encode_assignment(version: int, topics: Iterable[tuple[str, tuple[int, ...]]
     assigned = tuple(topics)
     parts = [INT16.pack(version), INT32.pack(len(assigned))]
     for name, numbers in assigned:
-        parts += [legacy_string(name), INT32.pack(len(numbers))]
+        parts += [encode_legacy_string(name), INT32.pack(len(numbers))]
         parts += [INT32.pack(number) for number in numbers]
     return b"".join([*parts, NULL_INT32])
 
 
 def _read_version(reader: RecordReader) -> int:
-    version = reader.int16()
+    version = reader.read_int16()
     if version < 0:
         raise ValueError(f"version {version}")
     # Newer versions begin with the fields of the newest supported one.
@@ -81,7 +89,7 @@ def _read_version(reader: RecordReader) -> int:
 
 
 def _read_array_length(reader: RecordReader) -> int:
-    count = reader.int32()
+    count = reader.read_int32()
     if count < 0:
         raise ValueError("null where an array must be")
     return count
@@ -90,6 +98,8 @@ def _read_array_length(reader: RecordReader) -> int:
 def _read_topic_partitions(reader: RecordReader) -> tuple[tuple[str, tuple[int, ...]], ...]:
     topics = []
     for _ in range(_read_array_length(reader)):
-        name = reader.string()
-        topics.append((name, tuple(reader.int32() for _ in range(_read_array_length(reader)))))
+        name = reader.read_string()
+        topics.append(
+            (name, tuple(reader.read_int32() for _ in range(_read_array_length(reader))))
+        )
     return tuple(topics)

@@ -316,10 +316,12 @@ class GroupCoordinator:
                 self._table, consumers, command, answer, now
             )
         if group.members:
-            answer.set(JoinAnswer(ErrorCode.INCONSISTENT_GROUP_PROTOCOL, command.member_id))
+            answer.set_result(
+                JoinAnswer(ErrorCode.INCONSISTENT_GROUP_PROTOCOL, command.member_id)
+            )
             return NOTHING
         if command.member_id != UNKNOWN_MEMBER:
-            answer.set(JoinAnswer(ErrorCode.UNKNOWN_MEMBER_ID, command.member_id))
+            answer.set_result(JoinAnswer(ErrorCode.UNKNOWN_MEMBER_ID, command.member_id))
             return NOTHING
         # The first member decides the type of an empty group.
         self._table.consumers.pop(group_id, None)

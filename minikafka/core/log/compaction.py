@@ -23,9 +23,9 @@ from minikafka.core.records.batch import Batch
 from minikafka.core.records.batch_builder import rebuild_with_records
 from minikafka.core.records.record_parser import (
     RecordKey,
+    decode_record_keys,
     decode_records,
-    records_at,
-    scan_keys,
+    decode_records_at,
 )
 from minikafka.core.records.transaction_markers import decode_marker
 
@@ -149,7 +149,7 @@ class Compaction:
         # An aborted record must not supersede the committed value of its key.
         if batch.is_control or self._is_aborted(batch):
             return
-        for key, offset, _, _ in scan_keys(batch):
+        for key, offset, _, _ in decode_record_keys(batch):
             if key is not None:
                 self._newest[key] = offset
 
@@ -238,7 +238,7 @@ def compact_batch(
     """
     if not batch.record_count:
         return batch
-    records = scan_keys(batch)
+    records = decode_record_keys(batch)
     horizon_ms = batch.delete_horizon_ms
     expired = horizon_ms is not None and now_timestamp_ms >= horizon_ms
     kept = [record for record in records if _should_retain(record, newest_offsets, expired)]
@@ -249,7 +249,7 @@ def compact_batch(
         return batch
     return rebuild_with_records(
         batch,
-        records_at(batch, (position for _, _, _, position in kept)),
+        decode_records_at(batch, (position for _, _, _, position in kept)),
         now_timestamp_ms=now_timestamp_ms,
         delete_horizon_ms=now_timestamp_ms + delete_retention_ms if marked else None,
     )

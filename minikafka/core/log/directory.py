@@ -11,7 +11,7 @@ import logging
 import re
 from uuid import UUID
 
-from minikafka.core.base.ids import ZERO_ID, TopicId, short_id
+from minikafka.core.base.ids import ZERO_ID, TopicId, format_base64_uuid
 from minikafka.core.log.checkpoint import DamagedFile, read_checkpoint, write_checkpoint
 from minikafka.core.log.damage.own_files import delete_log, files_with_records
 from minikafka.core.log.files.directory_labels import (
@@ -69,9 +69,7 @@ def belongs_to_other_partition(
 def set_directory_aside(storage: Storage, log_name: str, now_ms: int) -> None:
     """Empty a directory whose log this broker does not host there, and keep its batches."""
     owner = read_partition_from_label(storage, log_name) or log_name
-    of_topic = (
-        f"{owner} with the topic id {short_id(owning_topic_id(storage, log_name) or ZERO_ID)}"
-    )
+    of_topic = f"{owner} with the topic id {format_base64_uuid(owning_topic_id(storage, log_name) or ZERO_ID)}"
     files = [(name, None) for name in files_with_records(storage, log_name)]
     if where := set_aside(storage, owner, files, now_ms):
         logger.warning(

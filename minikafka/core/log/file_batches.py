@@ -6,7 +6,7 @@ from collections.abc import Iterator
 
 from minikafka.core.base.errors import KafkaError
 from minikafka.core.log.storage import Storage
-from minikafka.core.records.batch import PREFIX_BYTES, Batch, batch_size, check_crc
+from minikafka.core.records.batch import PREFIX_BYTES, Batch, check_crc, complete_batch_size_at
 
 _PART_BYTES = 4 << 20
 
@@ -30,13 +30,13 @@ def read_batches_without_crc_check(
             rest = piece if not rest else memoryview(bytes(rest) + piece)
             while rest:
                 try:
-                    size = batch_size(rest, 0)
+                    size = complete_batch_size_at(rest, 0)
                 except KafkaError:
                     return
                 if size is None:
                     break
                 batch = Batch(rest[:size])
-                batch.seal()
+                batch.detach_from_request_if_small()
                 yield batch
                 framed_bytes += size
                 rest = rest[size:]

@@ -43,7 +43,7 @@ from minikafka.core.log.saved_log import SavedLog, saved_log
 from minikafka.core.log.segment import AppendInfo, Segment, Slice
 from minikafka.core.log.segments import Segments
 from minikafka.core.log.storage import Storage
-from minikafka.core.records.batch import Batch, stamp
+from minikafka.core.records.batch import Batch, assign_offset_and_epoch
 
 __all__ = ["AppendInfo", "LogObserver", "PartitionLog", "Slice"]
 
@@ -166,7 +166,7 @@ class PartitionLog(RepairableLog):
         """Use `config` from now on; existing segments do not change."""
         self.config = config
         self._segment_bytes = config.segment_bytes
-        self._log_append_time = config.log_append_time
+        self._log_append_time = config.uses_log_append_time
         self._flush_messages = config.flush_messages
         self._segments.active.set_roll_deadline(config.max_segment_ms)
 
@@ -203,7 +203,7 @@ class PartitionLog(RepairableLog):
         base_offset = self.log_end_offset
         size = batch.size
         append_time_ms = now_timestamp_ms if self._log_append_time else None
-        stamp(batch, base_offset, leader_epoch, append_time_ms)
+        assign_offset_and_epoch(batch, base_offset, leader_epoch, append_time_ms)
         segment = self._segments.active
         if (
             segment.size + size > self._segment_bytes
@@ -216,7 +216,7 @@ class PartitionLog(RepairableLog):
             segment = self._segment_for(batch)
         if leader_epoch != self.epochs.latest_epoch:
             self._begin_epoch(leader_epoch, base_offset)
-        batch.seal()
+        batch.detach_from_request_if_small()
         self._storage_append(segment.name, batch.view)
         segment.append(batch)
         self.log_end_offset = batch.last_offset + 1
@@ -263,7 +263,7 @@ class PartitionLog(RepairableLog):
                 segment = self._segment_for(batch)
             if batch.leader_epoch != self.epochs.latest_epoch:
                 self._begin_epoch(batch.leader_epoch, max(base_offset, self.log_start_offset))
-            batch.seal()
+            batch.detach_from_request_if_small()
             self._storage_append(segment.name, batch.view)
             segment.append(batch)
             self.log_end_offset = batch.last_offset + 1

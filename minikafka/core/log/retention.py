@@ -51,7 +51,7 @@ def count_deletable_segments(
     lost before consumers could read it (KAFKA-5634). A segment without timestamps is as old as
     its last append.
     """
-    if not config.deleted:
+    if not config.has_delete_policy:
         return 0
     count = 0
     while count < len(segments) and (

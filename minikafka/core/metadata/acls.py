@@ -11,7 +11,7 @@ from typing import TypeVar
 from msgspec import Struct
 
 from minikafka.core.base.decisions import Decision
-from minikafka.core.base.errors import ErrorCode, KafkaError, invalid_request
+from minikafka.core.base.errors import ErrorCode, KafkaError, invalid_request_error
 from minikafka.core.metadata.image import MetadataImage
 from minikafka.core.metadata.metadata_records import AclCreated, AclRemoved
 from minikafka.core.security.acl import WILDCARD, Acl, AclFilter, PatternType, Permission
@@ -65,22 +65,24 @@ def create_acls(
 def _check_acl(image: MetadataImage, acl: Acl) -> None:
     kind = _enum_or_unknown(ResourceType, acl.resource_type)
     if kind == ResourceType.CLUSTER and acl.resource_name != CLUSTER_NAME:
-        raise invalid_request(f"The only valid name for the CLUSTER resource is {CLUSTER_NAME}")
+        raise invalid_request_error(
+            f"The only valid name for the CLUSTER resource is {CLUSTER_NAME}"
+        )
     if not acl.resource_name:
-        raise invalid_request("Invalid empty resource name")
+        raise invalid_request_error("Invalid empty resource name")
     if kind in (ResourceType.UNKNOWN, ResourceType.ANY):
-        raise invalid_request(f"Invalid resourceType {kind.name}")
+        raise invalid_request_error(f"Invalid resourceType {kind.name}")
     pattern = _enum_or_unknown(PatternType, acl.pattern_type)
     if pattern not in (PatternType.LITERAL, PatternType.PREFIXED):
-        raise invalid_request(f"Invalid patternType {pattern.name}")
+        raise invalid_request_error(f"Invalid patternType {pattern.name}")
     operation = _enum_or_unknown(Operation, acl.operation)
     if operation in (Operation.UNKNOWN, Operation.ANY):
-        raise invalid_request(f"Invalid operation {operation.name}")
+        raise invalid_request_error(f"Invalid operation {operation.name}")
     permission = _enum_or_unknown(Permission, acl.permission)
     if permission not in (Permission.ALLOW, Permission.DENY):
-        raise invalid_request(f"Invalid permissionType {permission.name}")
+        raise invalid_request_error(f"Invalid permissionType {permission.name}")
     if ":" not in acl.principal:
-        raise invalid_request(
+        raise invalid_request_error(
             f"Could not parse principal from `{acl.principal}` (no colon is present separating "
             "the principal type from the principal name)"
         )
@@ -89,7 +91,7 @@ def _check_acl(image: MetadataImage, acl: Acl) -> None:
 
 def _check_host(image: MetadataImage, host: str) -> None:
     if not host:
-        raise invalid_request("Host pattern cannot be null or empty")
+        raise invalid_request_error("Host pattern cannot be null or empty")
     if host == WILDCARD or "/" not in host:
         return
     if image.feature_level("metadata.version") < _RANGES_FROM_LEVEL:
@@ -100,7 +102,7 @@ def _check_host(image: MetadataImage, host: str) -> None:
     try:
         check_cidr_range(host)
     except ValueError as error:
-        raise invalid_request(f"Invalid CIDR notation '{host}': {error}") from error
+        raise invalid_request_error(f"Invalid CIDR notation '{host}': {error}") from error
 
 
 def delete_acls(
@@ -122,7 +124,7 @@ def delete_acls(
         matching = describe_acls(image, acl_filter)
         deleted.update(dict.fromkeys(matching))
         if len(deleted) > CHANGES_MAX:
-            raise invalid_request(
+            raise invalid_request_error(
                 f"Cannot remove more than {CHANGES_MAX} acls in a single delete operation."
             )
         results.append(AclDeletion(matching))
@@ -134,12 +136,12 @@ def _check_filter(acl_filter: AclFilter) -> None:
         _enum_or_unknown(ResourceType, acl_filter.resource_type)
         and _enum_or_unknown(PatternType, acl_filter.pattern_type)
     ):
-        raise invalid_request("Unknown patternFilter.")
+        raise invalid_request_error("Unknown patternFilter.")
     if not (
         _enum_or_unknown(Operation, acl_filter.operation)
         and _enum_or_unknown(Permission, acl_filter.permission)
     ):
-        raise invalid_request("Unknown entryFilter.")
+        raise invalid_request_error("Unknown entryFilter.")
 
 
 def describe_acls(image: MetadataImage, acl_filter: AclFilter) -> tuple[Acl, ...]:

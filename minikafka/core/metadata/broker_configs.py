@@ -19,7 +19,7 @@ from minikafka.core.base.config import (
 )
 from minikafka.core.base.config_brokers import DYNAMIC_KEYS
 from minikafka.core.base.config_dynamic import check_reconfiguration
-from minikafka.core.base.errors import invalid_config, invalid_request
+from minikafka.core.base.errors import invalid_config_error, invalid_request_error
 from minikafka.core.base.ids import BrokerId
 from minikafka.core.metadata.controller_commands import ConfigOp, ConfigResource, OpType
 from minikafka.core.metadata.image import MetadataImage
@@ -61,7 +61,7 @@ def check_broker_config_change(
             plain = _OF_LISTENER.sub(r"\1", name)
             key = BROKER_KEYS.get(plain) or DYNAMIC_KEYS.get(plain)
             if key is not None:
-                key.parse(text, exact=name != "config.providers")
+                key.parse(text, reject_duplicates=name != "config.providers")
         if not resource.name:
             _reject_configs_if_any(
                 "Cannot update these configs at default cluster level, broker id must be "
@@ -72,31 +72,33 @@ def check_broker_config_change(
         if receiving_broker is not None:
             check_reconfiguration(image.broker_config(), after)
     except ConfigError as error:
-        raise invalid_request(str(error)) from error
+        raise invalid_request_error(str(error)) from error
 
 
 def _check_broker_id(name: str, receiving_broker: BrokerId | None) -> None:
     try:
         broker_id = int(name)
     except ValueError:
-        raise invalid_request(f"Node id must be an integer, but it is: {name}") from None
+        raise invalid_request_error(f"Node id must be an integer, but it is: {name}") from None
     if receiving_broker is not None and broker_id != receiving_broker:
-        raise invalid_request(
+        raise invalid_request_error(
             f"Unexpected broker id, expected {receiving_broker}, but received {name}"
         )
 
 
 def _check_operation(op: ConfigOp) -> None:
     if op.op not in OpType.__members__.values():
-        raise invalid_request(f"Unknown operations type {op.op}")
+        raise invalid_request_error(f"Unknown operations type {op.op}")
     if op.op in (OpType.SET, OpType.DELETE):
         return
     key = BROKER_KEYS.get(op.name)
     if key is None:
-        raise invalid_config(f"Unknown config name: {op.name}")
+        raise invalid_config_error(f"Unknown config name: {op.name}")
     if key.type is not ConfigType.LIST:
         word = OpType(op.op).name.lower()
-        raise invalid_config(f"Config value {word} is not allowed for config key: {op.name}")
+        raise invalid_config_error(
+            f"Config value {word} is not allowed for config key: {op.name}"
+        )
 
 
 def _apply_operations(
@@ -151,7 +153,7 @@ def _is_per_broker(name: str) -> bool:
 
 def _reject_configs_if_any(reason: str, names: list[str]) -> None:
     if names:
-        raise invalid_request(f"{reason}: [{', '.join(names)}]")
+        raise invalid_request_error(f"{reason}: [{', '.join(names)}]")
 
 
 def _config_after_change(

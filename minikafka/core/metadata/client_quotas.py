@@ -14,7 +14,7 @@ from types import MappingProxyType
 from msgspec import Struct
 
 from minikafka.core.base.decisions import Decision
-from minikafka.core.base.errors import ErrorCode, KafkaError, invalid_request
+from minikafka.core.base.errors import ErrorCode, KafkaError, invalid_request_error
 from minikafka.core.metadata.image import MetadataImage
 from minikafka.core.metadata.image_parts import QuotaEntity
 from minikafka.core.metadata.metadata_records import ClientQuotaChanged, MetadataRecord
@@ -64,16 +64,16 @@ class _Quota(Struct, frozen=True):
     def check(self, name: str, value: float) -> None:
         """Raise KafkaError if the quota cannot have this value."""
         if value <= 0:
-            raise invalid_request(f"Quota {name} must be greater than 0")
+            raise invalid_request_error(f"Quota {name} must be greater than 0")
         if self.type_name == "DOUBLE":
             return
         if value > self.limit:
             article = "an" if self.type_name == "INT" else "a"
-            raise invalid_request(
+            raise invalid_request_error(
                 f"Proposed value for {name} is too large for {article} {self.type_name}."
             )
         if value % 1 > _WHOLE_WITHIN:
-            raise invalid_request(f"{name} cannot be a fractional value.")
+            raise invalid_request_error(f"{name} cannot be a fractional value.")
 
 
 _WHOLE_WITHIN = 1e-6
@@ -120,7 +120,9 @@ def alter_client_quotas(
         try:
             values = dict(alteration.values)
             if entity in results or len(values) < len(alteration.values):
-                raise invalid_request(f"Ignoring duplicate entity {_format_entity(entity)}")
+                raise invalid_request_error(
+                    f"Ignoring duplicate entity {_format_entity(entity)}"
+                )
             records += _quota_change_records(image, dict(entity), values)
         except KafkaError as error:
             results[entity] = QuotaResult(entity, error.code, error.message)
@@ -146,7 +148,7 @@ def _quota_change_records(
         if value is not None:
             quota = quotas.get(name)
             if quota is None:
-                raise invalid_request(f"Invalid configuration key {name}")
+                raise invalid_request_error(f"Invalid configuration key {name}")
             quota.check(name, value)
         if value != present.get(name):
             changes.append(ClientQuotaChanged(*entity, name, value))
@@ -156,22 +158,22 @@ def _quota_change_records(
 def _parse_entity(names: Mapping[str, str | None]) -> QuotaEntity:
     """Return the entity; raise KafkaError if it is invalid."""
     if not names:
-        raise invalid_request("Invalid empty client quota entity")
+        raise invalid_request_error("Invalid empty client quota entity")
     for kind, name in names.items():
         if kind not in _ENTITY_TYPES:
-            raise invalid_request(f"Unhandled client quota entity type: {kind}")
+            raise invalid_request_error(f"Unhandled client quota entity type: {kind}")
         if name == "":
-            raise invalid_request(f"Empty {kind} not supported")
+            raise invalid_request_error(f"Empty {kind} not supported")
     entity = QuotaEntity(**{_ENTITY_TYPES[kind]: name or "" for kind, name in names.items()})
     if entity.ip is not None:
         if len(names) > 1:
             # The missing space is Kafka's.
-            raise invalid_request(
+            raise invalid_request_error(
                 "Invalid quota entity combination, IP entity should"
                 "not be combined with User or ClientId"
             )
         if entity.ip and not _is_address(entity.ip):
-            raise invalid_request(f"{entity.ip} is not a valid IP or resolvable host.")
+            raise invalid_request_error(f"{entity.ip} is not a valid IP or resolvable host.")
     return entity
 
 
@@ -205,7 +207,7 @@ def describe_client_quotas(
             None if quota_filter.match_type == MATCH_SPECIFIED else quota_filter.match or ""
         )
     if "ip" in wanted and len(wanted) > 1:
-        raise invalid_request(
+        raise invalid_request_error(
             "Invalid entity filter component combination. IP filter component should not be "
             "used with user or clientId filter component."
         )
@@ -220,24 +222,26 @@ def _check_filter(quota_filter: QuotaFilter, earlier_filters: Mapping[str, str |
     kind = quota_filter.entity_type
     match = quota_filter.match
     if not kind:
-        raise invalid_request("Invalid empty entity type.")
+        raise invalid_request_error("Invalid empty entity type.")
     if kind in earlier_filters:
-        raise invalid_request(f"Entity type {kind} cannot appear more than once in the filter.")
+        raise invalid_request_error(
+            f"Entity type {kind} cannot appear more than once in the filter."
+        )
     if kind not in _ENTITY_TYPES:
         raise KafkaError(ErrorCode.UNSUPPORTED_VERSION, f"Unsupported entity type {kind}")
     if quota_filter.match_type == MATCH_EXACT:
         if match is None:
-            raise invalid_request(
+            raise invalid_request_error(
                 "Request specified MATCH_TYPE_EXACT, but set match string to null."
             )
     elif quota_filter.match_type in (MATCH_DEFAULT, MATCH_SPECIFIED):
         name = "DEFAULT" if quota_filter.match_type == MATCH_DEFAULT else "SPECIFIED"
         if match is not None:
-            raise invalid_request(
+            raise invalid_request_error(
                 f"Request specified MATCH_TYPE_{name}, but also specified a match string."
             )
     else:
-        raise invalid_request(f"Unknown match type {quota_filter.match_type}")
+        raise invalid_request_error(f"Unknown match type {quota_filter.match_type}")
 
 
 def _matches_filters(

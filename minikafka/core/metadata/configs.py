@@ -22,7 +22,12 @@ from minikafka.core.base.config import (
 from minikafka.core.base.config_groups import check_group_config
 from minikafka.core.base.config_topics import topic_config_keys
 from minikafka.core.base.decisions import Decision
-from minikafka.core.base.errors import ErrorCode, KafkaError, invalid_config, invalid_request
+from minikafka.core.base.errors import (
+    ErrorCode,
+    KafkaError,
+    invalid_config_error,
+    invalid_request_error,
+)
 from minikafka.core.base.ids import BrokerId
 from minikafka.core.metadata.controller_commands import (
     AlterConfigs,
@@ -75,19 +80,19 @@ def check_topic_configs(broker: BrokerConfig, overrides: Mapping[str, str]) -> L
     keys = topic_config_keys(broker.release)
     for name in overrides:
         if name not in keys:
-            raise invalid_config(f"Unknown topic config name: {name}")
+            raise invalid_config_error(f"Unknown topic config name: {name}")
     try:
         config = LogConfig.resolve(broker, overrides)
     except ConfigError as error:
-        raise invalid_config(str(error)) from error
+        raise invalid_config_error(str(error)) from error
     if config.min_compaction_lag_ms > config.max_compaction_lag_ms:
-        raise invalid_config(
+        raise invalid_config_error(
             f"conflict topic config setting min.compaction.lag.ms "
             f"({config.min_compaction_lag_ms}) > max.compaction.lag.ms "
             f"({config.max_compaction_lag_ms})"
         )
     if config.remote_storage_enable:
-        raise invalid_config(
+        raise invalid_config_error(
             "Tiered Storage functionality is disabled in the broker. "
             "Topic cannot be configured with remote log storage."
         )
@@ -106,7 +111,7 @@ def min_isr_changes_for_elr(image: MetadataImage) -> tuple[ConfigChanged, ...]:
     """
     records = []
     if _MIN_ISR not in image.configs.get((BROKER_RESOURCE, ""), {}):
-        value = image.static_config.text(_MIN_ISR)
+        value = image.static_config.get_text(_MIN_ISR)
         records.append(ConfigChanged(BROKER_RESOURCE, "", _MIN_ISR, value))
     records += [
         ConfigChanged(BROKER_RESOURCE, name, _MIN_ISR, None)
@@ -142,7 +147,7 @@ def prevalidate_changes(
     for resource in resources:
         try:
             if counts[resource.resource_type, resource.name] > 1:
-                raise invalid_request("Each resource must appear at most once.")
+                raise invalid_request_error("Each resource must appear at most once.")
             _check_names(resource)
             if not may_change_brokers and (
                 resource.resource_type == BROKER_RESOURCE
@@ -215,7 +220,7 @@ def _check_values(
     """Raise KafkaError unless these configs are valid for the resource."""
     if resource.resource_type == TOPIC_RESOURCE:
         if not resource.name:
-            raise invalid_request("Default topic resources are not allowed.")
+            raise invalid_request_error("Default topic resources are not allowed.")
         check_topic_name(resource.name)
         check_topic_configs(image.broker_config(), new_configs)
         if resource.name not in image.topics:
@@ -226,12 +231,12 @@ def _check_values(
     try:
         if resource.resource_type == GROUP_RESOURCE:  # the group need not exist
             if not resource.name:
-                raise invalid_request("Default group resources are not allowed.")
+                raise invalid_request_error("Default group resources are not allowed.")
             check_group_config(image.broker_config(), new_configs)
         if resource.resource_type == CLIENT_METRICS_RESOURCE:
             _check_client_metrics(resource.name, new_configs)
     except ConfigError as error:
-        raise invalid_config(str(error)) from error
+        raise invalid_config_error(str(error)) from error
 
 
 def _check_client_metrics(name: str, new_configs: Mapping[str, str]) -> None:
@@ -239,17 +244,19 @@ def _check_client_metrics(name: str, new_configs: Mapping[str, str]) -> None:
     from minikafka.core.base import config_client_metrics  # few clusters need it
 
     try:
-        config_client_metrics.check_client_metrics(name, new_configs)
+        config_client_metrics.check_client_metrics_config(name, new_configs)
     except config_client_metrics.ClientMetricsError as error:
-        raise invalid_request(str(error)) from error
+        raise invalid_request_error(str(error)) from error
 
 
 def _check_min_isr(broker: str, value: str | None) -> None:
     """Keep the invariant of `min_isr_changes_for_elr`: all brokers have one value, and it is always set."""
     if broker:
-        raise invalid_config(f"Broker-level {_MIN_ISR} cannot be altered while ELR is enabled.")
+        raise invalid_config_error(
+            f"Broker-level {_MIN_ISR} cannot be altered while ELR is enabled."
+        )
     if value is None:
-        raise invalid_config(
+        raise invalid_config_error(
             f"Cluster-level {_MIN_ISR} cannot be removed while ELR is enabled."
         )
 
@@ -265,12 +272,12 @@ def _value_after_operation(
     topic = resource.resource_type == TOPIC_RESOURCE
     key = _LISTS.get(resource.resource_type, {}).get(op.name)
     if key is None or key.type is not ConfigType.LIST:
-        raise invalid_config(
+        raise invalid_config_error(
             f"Can't {OpType(op.op).name} to key {op.name} because its type is not LIST."
         )
     if current is None:
         config = image.static_config
-        current = config.topic_default(op.name) if topic else config.text(op.name)
+        current = config.topic_config_default(op.name) if topic else config.get_text(op.name)
     from minikafka.core.metadata.broker_configs import apply_list_operation
 
     return apply_list_operation(current or "", op)
@@ -280,10 +287,10 @@ def _check_names(resource: ConfigResource) -> None:
     """Raise KafkaError if a config is named twice, or has no new value."""
     names = [op.name for op in resource.ops]
     if len(dict.fromkeys(names)) != len(names):
-        raise invalid_request("Error due to duplicate config keys")
+        raise invalid_request_error("Error due to duplicate config keys")
     nulls = [op.name for op in resource.ops if op.op != OpType.DELETE and op.value is None]
     if nulls:
-        raise invalid_request(f"Null value not supported for : {', '.join(nulls)}")
+        raise invalid_request_error(f"Null value not supported for : {', '.join(nulls)}")
 
 
 def _check_type_and_operations(
@@ -304,7 +311,7 @@ def _check_type_and_operations(
     ):
         return  # The levels of its loggers are no metadata: `broker/loggers.py` changes them.
     elif resource.resource_type not in _KINDS:
-        raise invalid_request(f"Unknown resource type {resource.resource_type}")
+        raise invalid_request_error(f"Unknown resource type {resource.resource_type}")
     for op in resource.ops:
         if op.op not in OpType.__members__.values():
             raise KafkaError(ErrorCode.UNKNOWN_SERVER_ERROR)

@@ -248,8 +248,8 @@ class Controller:
         # The offset makes the seeds unique: a controller that is active again must not generate
         # the same topic ids.
         offset = self._image.offset
-        self._placement = self._seeds.generator(f"placement:{offset}")
-        self._topic_ids = self._seeds.generator(f"topic-ids:{offset}")
+        self._placement = self._seeds.new_generator(f"placement:{offset}")
+        self._topic_ids = self._seeds.new_generator(f"topic-ids:{offset}")
 
     def _open_broker_sessions(self, now_ms: int) -> None:
         for broker_id, broker in sorted(self._image.brokers.items()):

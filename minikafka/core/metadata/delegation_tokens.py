@@ -42,12 +42,12 @@ class NewToken(Struct, frozen=True):
 
 def tokens_are_enabled(config: BrokerConfig) -> bool:
     """Return True if the broker has `delegation.token.secret.key`."""
-    return config.text("delegation.token.secret.key") is not None
+    return config.get_text("delegation.token.secret.key") is not None
 
 
 def token_hmac(config: BrokerConfig, token_id: str) -> bytes:
     """Return the HMAC of a token, which is its password in base64."""
-    secret = config.text("delegation.token.secret.key") or ""
+    secret = config.get_text("delegation.token.secret.key") or ""
     return hmac.digest(secret.encode(), token_id.encode(), "sha512")
 
 

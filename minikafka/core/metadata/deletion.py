@@ -8,7 +8,12 @@ from __future__ import annotations
 from collections import Counter
 
 from minikafka.core.base.decisions import Decision
-from minikafka.core.base.errors import ErrorCode, KafkaError, default_error, invalid_request
+from minikafka.core.base.errors import (
+    ErrorCode,
+    KafkaError,
+    error_with_default_message,
+    invalid_request_error,
+)
 from minikafka.core.base.ids import ZERO_ID, TopicId
 from minikafka.core.metadata.controller_commands import (
     Charge,
@@ -71,14 +76,16 @@ def _find_topic(image: MetadataImage, ref: TopicRef, count: int) -> TopicImage:
     """Return the topic to which `ref` refers, or raise KafkaError."""
     has_id = ref.topic_id != ZERO_ID
     if ref.name is not None and has_id:
-        raise invalid_request("You may not specify both topic name and topic id.")
+        raise invalid_request_error("You may not specify both topic name and topic id.")
     if ref.name is None and not has_id:
-        raise invalid_request("Neither topic name nor id were specified.")
+        raise invalid_request_error("Neither topic name nor id were specified.")
     if count > 1:
-        raise invalid_request("Duplicate topic id." if has_id else "Duplicate topic name.")
+        raise invalid_request_error(
+            "Duplicate topic id." if has_id else "Duplicate topic name."
+        )
     topic = image.topic_by_id(ref.topic_id) if ref.name is None else image.topics.get(ref.name)
     if topic is None:
-        raise default_error(
+        raise error_with_default_message(
             ErrorCode.UNKNOWN_TOPIC_ID if has_id else ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
         )
     return topic

@@ -19,7 +19,7 @@ from minikafka.core.base.config import (
     ConfigKey,
     ConfigType,
     UpdateMode,
-    config_text,
+    format_config_value,
 )
 from minikafka.core.base.config_brokers import DYNAMIC_KEYS
 from minikafka.core.base.config_client_metrics import CLIENT_METRICS_KEYS
@@ -113,7 +113,9 @@ def effective_topic_configs(
             continue
         broker_names = TOPIC_SYNONYMS.get(name)
         synonyms = sources.synonyms(broker_names[0].name) if broker_names else []
-        value = _format_value(key, broker.topic_default(name) if given is None else given)
+        value = _format_value(
+            key, broker.topic_config_default(name) if given is None else given
+        )
         if given is not None and as_written:
             value = given
         if given is not None:
@@ -167,7 +169,7 @@ def describe_broker(image: MetadataImage) -> list[ConfigEntry]:
     for name, key in BROKER_KEYS.items():
         if key.internal and name not in config.explicit:
             continue
-        value = None if key.sensitive else _format_value(key, config.text(name))
+        value = None if key.sensitive else _format_value(key, config.get_text(name))
         synonyms = sources.synonyms(name, sensitive=key.sensitive)
         entries.append(_config_entry(name, key, value, synonyms))
     given = dict.fromkeys((*config.explicit, *sources.dynamic))
@@ -232,4 +234,4 @@ def _format_value(key: ConfigKey, text: str | None) -> str | None:
         return text
     value = key.parse(text)
     assert value is not None
-    return ",".join(value) if isinstance(value, tuple) else config_text(value)
+    return ",".join(value) if isinstance(value, tuple) else format_config_value(value)

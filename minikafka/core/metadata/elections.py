@@ -13,7 +13,7 @@ from itertools import islice
 from msgspec import Struct
 
 from minikafka.core.base.decisions import Decision
-from minikafka.core.base.errors import ErrorCode, KafkaError, default_error
+from minikafka.core.base.errors import ErrorCode, KafkaError, error_with_default_message
 from minikafka.core.base.ids import TopicId
 from minikafka.core.metadata.controller_commands import (
     ElectionResult,
@@ -125,7 +125,7 @@ def elect_leaders(
     for topic, partition_index in existing if for_all_partitions else command.partitions or ():
         try:
             if (topic, partition_index) in done:
-                raise default_error(ErrorCode.ELECTION_NOT_NEEDED)
+                raise error_with_default_message(ErrorCode.ELECTION_NOT_NEEDED)
             done[topic, partition_index] = None
             records.append(_elect(image, topic, partition_index, command.election_type))
         except KafkaError as error:
@@ -152,15 +152,15 @@ def _elect(
         )
     preferred = election_type == ElectionType.PREFERRED
     if not _needs_election(topic_image.partitions[partition_index], preferred=preferred):
-        raise default_error(ErrorCode.ELECTION_NOT_NEEDED)
+        raise error_with_default_message(ErrorCode.ELECTION_NOT_NEEDED)
     record = change_partition_in_image(
         image, topic_image, partition_index, unclean=not preferred, preferred=preferred
     )
     if record is not None:
         return record
     if preferred:
-        raise default_error(ErrorCode.PREFERRED_LEADER_NOT_AVAILABLE)
-    raise default_error(ErrorCode.ELIGIBLE_LEADERS_NOT_AVAILABLE)
+        raise error_with_default_message(ErrorCode.PREFERRED_LEADER_NOT_AVAILABLE)
+    raise error_with_default_message(ErrorCode.ELIGIBLE_LEADERS_NOT_AVAILABLE)
 
 
 def preferred_elections(image: MetadataImage) -> list[PartitionChanged]:

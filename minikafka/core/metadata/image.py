@@ -48,7 +48,7 @@ class _Cache(Struct, eq=False):
     """Parsed configs; shared by images that have the same `configs`."""
 
     broker: BrokerConfig | None = None
-    topic_default: LogConfig | None = None
+    topic_config_default: LogConfig | None = None
     topics: dict[str, LogConfig] = {}
     client_metrics: Mapping[str, Mapping[str, str]] | None = None
 
@@ -201,9 +201,9 @@ class MetadataImage(MetadataContent, frozen=True):
         """Return the topic's effective config; the defaults for an unknown topic."""
         overrides = self.configs.get((TOPIC_RESOURCE, name))
         if overrides is None:
-            if self._cache.topic_default is None:
-                self._cache.topic_default = LogConfig.resolve(self.broker_config())
-            return self._cache.topic_default
+            if self._cache.topic_config_default is None:
+                self._cache.topic_config_default = LogConfig.resolve(self.broker_config())
+            return self._cache.topic_config_default
         config = self._cache.topics.get(name)
         if config is None:
             config = LogConfig.resolve(self.broker_config(), overrides)

@@ -20,7 +20,14 @@ from msgspec import DecodeError, Struct, msgpack
 
 from minikafka.core.base.addresses import AdvertisedListener
 from minikafka.core.base.errors import BrokerBug
-from minikafka.core.base.ids import ZERO_ID, BrokerId, LeaderEpoch, ProducerId, TopicId, uuid_of
+from minikafka.core.base.ids import (
+    ZERO_ID,
+    BrokerId,
+    LeaderEpoch,
+    ProducerId,
+    TopicId,
+    uuid_from_bytes,
+)
 
 VERSION = 0
 _DECODED_COUNT = 1024
@@ -309,7 +316,7 @@ def decode_record(data: bytes) -> MetadataRecord:
         record_type = _TYPES[number]
         for index in _UUID_FIELDS[record_type]:
             if index < len(values):  # earlier releases have stored fewer fields
-                values[index] = uuid_of(values[index])
+                values[index] = uuid_from_bytes(values[index])
         values = [tuple(item) if type(item) is list else item for item in values]
         record: MetadataRecord = record_type(*values)
         return record

@@ -13,7 +13,12 @@ from collections import Counter
 from collections.abc import Callable, Iterable, Mapping, Sequence
 
 from minikafka.core.base.decisions import Decision
-from minikafka.core.base.errors import ErrorCode, KafkaError, invalid_config, invalid_request
+from minikafka.core.base.errors import (
+    ErrorCode,
+    KafkaError,
+    invalid_config_error,
+    invalid_request_error,
+)
 from minikafka.core.base.ids import CLUSTER_METADATA_TOPIC, BrokerId, TopicId
 from minikafka.core.base.seeds import Generator
 from minikafka.core.metadata.assignments import check_replicas, invalid_assignment_error
@@ -129,7 +134,7 @@ def _create_topic(
 
 def _check_new_name(image: MetadataImage, name: str, taken_names: Mapping[str, str]) -> None:
     if name == CLUSTER_METADATA_TOPIC:
-        raise invalid_request(f"Creation of internal topic {name} is prohibited.")
+        raise invalid_request_error(f"Creation of internal topic {name} is prohibited.")
     if name in image.topics:
         raise KafkaError(ErrorCode.TOPIC_ALREADY_EXISTS, f"Topic '{name}' already exists.")
     check_topic_name(name)
@@ -153,7 +158,9 @@ def _existing_topics_by_collision_key(
 def _creation_configs(topic: NewTopic) -> dict[str, str]:
     nulls = [name for name, value in topic.configs if value is None]
     if nulls:
-        raise invalid_config(f"Null value not supported for topic configs: {','.join(nulls)}")
+        raise invalid_config_error(
+            f"Null value not supported for topic configs: {','.join(nulls)}"
+        )
     return {name: value for name, value in topic.configs if value is not None}
 
 
@@ -196,7 +203,7 @@ def _manually_assigned_partitions(
         (topic.num_partitions, "numPartitions"),
     ):
         if given != -1:
-            raise invalid_request(
+            raise invalid_request_error(
                 f"A manual partition assignment was specified, but {what} was not set to -1."
             )
     wanted: dict[int, tuple[BrokerId, ...]] = {}

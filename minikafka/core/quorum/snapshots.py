@@ -35,9 +35,9 @@ from minikafka.core.quorum.control import (
 from minikafka.core.records.batch import (
     HEADER_BYTES,
     Batch,
+    assign_offset_and_epoch,
     check_crc,
     split_batches,
-    stamp,
 )
 from minikafka.core.records.record_parser import DecodedRecord, decode_records
 
@@ -166,7 +166,7 @@ def encode_snapshot(
     )
     offset = 0
     for batch in batches:
-        stamp(batch, offset, snapshot.epoch)
+        assign_offset_and_epoch(batch, offset, snapshot.epoch)
         offset = batch.next_offset
     return b"".join(batch.view for batch in batches)
 

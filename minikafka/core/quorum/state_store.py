@@ -11,7 +11,13 @@ import uuid
 import msgspec
 from msgspec import Struct
 
-from minikafka.core.base.ids import NO_LEADER, ZERO_ID, BrokerId, parse_short_id, short_id
+from minikafka.core.base.ids import (
+    NO_LEADER,
+    ZERO_ID,
+    BrokerId,
+    format_base64_uuid,
+    parse_base64_uuid,
+)
 from minikafka.core.log.checkpoint import (
     METADATA_FIX,
     DamagedFile,
@@ -62,7 +68,7 @@ class QuorumStateStore:
                 fields["leaderEpoch"],
                 fields["votedId"],
                 fields["leaderId"],
-                parse_short_id(fields.get("votedDirectoryId", short_id(ZERO_ID))),
+                parse_base64_uuid(fields.get("votedDirectoryId", format_base64_uuid(ZERO_ID))),
             )
         except (msgspec.DecodeError, ValueError, KeyError, TypeError, AttributeError) as error:
             raise DamagedFile(self._name, "is damaged", METADATA_FIX) from error
@@ -73,7 +79,7 @@ class QuorumStateStore:
             "leaderId": state.leader_id,
             "leaderEpoch": state.epoch,
             "votedId": state.voted_id,
-            "votedDirectoryId": short_id(state.voted_directory_id),
+            "votedDirectoryId": format_base64_uuid(state.voted_directory_id),
             "data_version": _DATA_VERSION,
         }
         write_checkpoint(self._storage, self._name, msgspec.json.encode(fields).decode())

@@ -35,7 +35,7 @@ class QuotaLimits:
     def __bool__(self) -> bool:
         return bool(self._limits)
 
-    def find(self, user: str, client_id: str) -> tuple[QuotaKey, float] | None:
+    def find_key_and_limit(self, user: str, client_id: str) -> tuple[QuotaKey, float] | None:
         """Return the `QuotaKey` and the limit of a client; None if it has no limit."""
         shared_user, shared_id = sharing = self._quota_sharing_key(user, client_id)
         if shared_user and shared_id:
@@ -94,17 +94,19 @@ class ClientQuota(Generic[M]):
         """Replace all limits; the recorded usage still counts."""
         self._limits = QuotaLimits(limits)
 
-    def limit(self, user: str, client_id: str) -> float | None:
+    def limit_for(self, user: str, client_id: str) -> float | None:
         """Return the limit of a client, or None."""
-        match = self._limits.find(user, client_id) if self._limits else None
+        match = self._limits.find_key_and_limit(user, client_id) if self._limits else None
         return None if match is None else match[1]
 
     def _meter_and_limit(
         self, user: str, client_id: str, now_ms: int
     ) -> tuple[M, float] | None:
         """Return the meter and the limit of a client; None without a limit."""
-        match = self._limits.find(user, client_id) if self._limits else None
-        return None if match is None else (self._meters.get(match[0], now_ms), match[1])
+        match = self._limits.find_key_and_limit(user, client_id) if self._limits else None
+        return (
+            None if match is None else (self._meters.get_or_create(match[0], now_ms), match[1])
+        )
 
 
 class RateQuota(ClientQuota[QuotaRate]):
@@ -119,7 +121,9 @@ class RateQuota(ClientQuota[QuotaRate]):
         self._window = window
         self._throttle_ms_max = throttle_ms_max
 
-    def record(self, user: str, client_id: str, value: float, now_ms: int) -> int:
+    def record_and_get_throttle_ms(
+        self, user: str, client_id: str, value: float, now_ms: int
+    ) -> int:
         """Record a client's usage; return its throttle time in milliseconds."""
         meter_and_limit = self._meter_and_limit(user, client_id, now_ms)
         if meter_and_limit is None:
@@ -131,20 +135,20 @@ class RateQuota(ClientQuota[QuotaRate]):
             return min(excess_ms, self._throttle_ms_max)
         return excess_ms
 
-    def unrecord(self, user: str, client_id: str, value: float, now_ms: int) -> None:
+    def unrecord_usage(self, user: str, client_id: str, value: float, now_ms: int) -> None:
         """Subtract a value that was recorded at `now_ms`."""
         meter_and_limit = self._meter_and_limit(user, client_id, now_ms)
         if meter_and_limit is not None:
             meter_and_limit[0].record(-value, now_ms)
 
-    def rates(self, now_ms: int) -> dict[QuotaKey, float]:
+    def rates_by_client(self, now_ms: int) -> dict[QuotaKey, float]:
         """Return the usage per second, by user and client id."""
-        return {client: meter.rate(now_ms) for client, meter in self._meters.items()}
+        return {client: meter.rate_per_second(now_ms) for client, meter in self._meters.items()}
 
-    def burst(self, user: str, client_id: str) -> float | None:
+    def max_burst_for(self, user: str, client_id: str) -> float | None:
         """Return the largest burst of a client after a pause; None without a limit."""
-        limit = self.limit(user, client_id)
-        return None if limit is None else limit * self._window.burst_s
+        limit = self.limit_for(user, client_id)
+        return None if limit is None else limit * self._window.max_burst_seconds
 
 
 class BucketQuota(ClientQuota[TokenBucket]):
@@ -153,7 +157,7 @@ class BucketQuota(ClientQuota[TokenBucket]):
     def __init__(self, window: QuotaWindow) -> None:
         super().__init__(lambda: TokenBucket(window))
 
-    def take(
+    def try_take_tokens(
         self, user: str, client_id: str, count: int, now_ms: int, *, strict: bool
     ) -> tuple[bool, int]:
         """Count `count` changes against the limit of a client.
@@ -170,9 +174,9 @@ class BucketQuota(ClientQuota[TokenBucket]):
         bucket, limit = meter_and_limit
         if strict:
             missing_ms = bucket.throttle_time_ms(limit, now_ms)
-            if bucket.tokens(limit, now_ms) < 0:
+            if bucket.refill_and_count_tokens(limit, now_ms) < 0:
                 return False, missing_ms
-            bucket.take(count, limit, now_ms)
+            bucket.take_tokens(count, limit, now_ms)
             return True, 0
-        bucket.take(count, limit, now_ms)
+        bucket.take_tokens(count, limit, now_ms)
         return True, bucket.throttle_time_ms(limit, now_ms)

@@ -95,13 +95,15 @@ class ConnectionQuotas:
 
     def queue_connection(self, connection_id: int, listener: str, address: str) -> None:
         """Queue a new connection until `admit_waiting` decides on it."""
-        self._acceptor(listener).queue.append(_Client(connection_id, listener, address))
+        self._get_or_create_acceptor(listener).queue.append(
+            _Client(connection_id, listener, address)
+        )
 
     def add_open_connection(self, connection_id: int, listener: str, address: str) -> None:
         """Count a connection that is open already."""
         self._open[connection_id] = _Client(connection_id, listener, address)
         self._counts[address] = self._counts.get(address, 0) + 1
-        self._acceptor(listener).count += 1
+        self._get_or_create_acceptor(listener).count += 1
 
     def remove_connection(self, connection_id: int) -> None:
         """Stop counting a connection that has closed."""
@@ -148,7 +150,7 @@ class ConnectionQuotas:
                 break
         return decided, next_ms
 
-    def _acceptor(self, listener: str) -> _Acceptor:
+    def _get_or_create_acceptor(self, listener: str) -> _Acceptor:
         acceptor = self._acceptors.get(listener)
         if acceptor is None:
             acceptor = self._acceptors[listener] = _Acceptor(self._window)
@@ -175,7 +177,7 @@ class ConnectionQuotas:
         address = client.address
         rate_max = limits.address_rates.get(address, limits.address_rates.get(""))
         if rate_max is not None:
-            rate = self._rates.get(address, now_ms)
+            rate = self._rates.get_or_create(address, now_ms)
             rate.record(1, now_ms)
             excess_ms = min(rate.throttle_time_ms(rate_max, now_ms), self._window.sample_ms)
             if excess_ms:

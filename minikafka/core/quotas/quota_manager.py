@@ -60,7 +60,7 @@ class QuotaManager:
         }
         self._applied: Mapping[QuotaEntity, Mapping[str, float]] = {}
 
-    def apply(self, quotas: Mapping[QuotaEntity, Mapping[str, float]]) -> None:
+    def set_quotas(self, quotas: Mapping[QuotaEntity, Mapping[str, float]]) -> None:
         """Use these limits from now on."""
         if quotas is self._applied:
             return
@@ -70,16 +70,18 @@ class QuotaManager:
                 {entity: values[name] for entity, values in quotas.items() if name in values}
             )
 
-    def rates(self, now_ms: int) -> Iterator[ClientRate]:
+    def client_rates(self, now_ms: int) -> Iterator[ClientRate]:
         """Yield the usage of clients that have a limit; the partition quota has no rate."""
         for metric, quota in (
             ("produce_byte_rate", self.produced),
             ("fetch_byte_rate", self.fetched),
             ("request_time", self.busy),
         ):
-            for (user, client_id), rate in quota.rates(now_ms).items():
+            for (user, client_id), rate in quota.rates_by_client(now_ms).items():
                 yield ClientRate(metric, user, client_id, rate)
 
     def has_limit(self, user: str, client_id: str) -> bool:
         """Return True if any limit applies to a client."""
-        return any(quota.limit(user, client_id) is not None for quota in self._by_name.values())
+        return any(
+            quota.limit_for(user, client_id) is not None for quota in self._by_name.values()
+        )

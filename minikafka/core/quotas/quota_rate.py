@@ -25,7 +25,7 @@ class QuotaWindow(Struct, frozen=True):
     sample_ms: int = 1_000
 
     @property
-    def burst_s(self) -> float:
+    def max_burst_seconds(self) -> float:
         """The seconds of the quota that a client can use at once after a pause."""
         return (self.sample_count - 1) * self.sample_ms / 1000
 
@@ -60,14 +60,14 @@ class QuotaRate:
         samples[-1].value += value
         samples[-1].last_ms = now_ms
 
-    def rate(self, now_ms: int) -> float:
+    def rate_per_second(self, now_ms: int) -> float:
         """Return the units per second in the window that ends now."""
         elapsed_ms = self._elapsed_ms(now_ms)
         return sum(sample.value for sample in self._samples) * 1000 / elapsed_ms
 
     def throttle_time_ms(self, limit: float, now_ms: int) -> int:
         """Return the idle time until the rate is down to `limit`; 0 if it is not above."""
-        rate = self.rate(now_ms)
+        rate = self.rate_per_second(now_ms)
         if rate <= limit:
             return 0
         return int((rate - limit) / limit * self._elapsed_ms(now_ms) + 0.5)
@@ -103,7 +103,7 @@ class TokenBucket:
         self._tokens: float | None = None
         self._updated_ms = 0
 
-    def tokens(self, limit: float, now_ms: int) -> float:
+    def refill_and_count_tokens(self, limit: float, now_ms: int) -> float:
         """Refill the bucket, and return its tokens; negative if it has a debt."""
         burst = limit * self._window.sample_count * self._window.sample_ms / 1000
         if self._tokens is None:
@@ -113,13 +113,13 @@ class TokenBucket:
         self._updated_ms = now_ms
         return self._tokens
 
-    def take(self, count: float, limit: float, now_ms: int) -> None:
+    def take_tokens(self, count: float, limit: float, now_ms: int) -> None:
         """Take tokens, even if the bucket has too few."""
-        self._tokens = self.tokens(limit, now_ms) - count
+        self._tokens = self.refill_and_count_tokens(limit, now_ms) - count
 
     def throttle_time_ms(self, limit: float, now_ms: int) -> int:
         """Return the time until the bucket has no debt; 0 if it has none."""
-        tokens = self.tokens(limit, now_ms)
+        tokens = self.refill_and_count_tokens(limit, now_ms)
         return int(-tokens / limit * 1000 + 0.5) if tokens < 0 else 0
 
     def is_idle(self, now_ms: int) -> bool:
@@ -165,7 +165,7 @@ class Meters(Generic[K, M]):
         """Return all clients with their meters."""
         return self._meters.items()
 
-    def get(self, client: K, now_ms: int) -> M:
+    def get_or_create(self, client: K, now_ms: int) -> M:
         """Return the meter of a client; create it if it does not exist."""
         meter = self._meters.get(client)
         if meter is None:

@@ -79,7 +79,7 @@ class Batch:
     """One record batch: its bytes, and the fields of its header.
 
     Only `seal` copies the bytes: the storage, the other replicas in this process and the sockets
-    share them. They must not change after `stamp`.
+    share them. They must not change after `assign_offset_and_epoch`.
 
     Args:
         view: exactly one batch, format `B`; not validated here, but in `split_batches`.
@@ -136,7 +136,7 @@ class Batch:
         self.last_offset = base_offset + last_offset_delta
         self.size = length + PREFIX_BYTES
 
-    def seal(self) -> None:
+    def detach_from_request_if_small(self) -> None:
         """Store a small, final batch as plain bytes, so that it does not keep its request alive."""
         view = self.view
         if self.size <= SMALL_BYTES_MAX and type(view) is memoryview:
@@ -197,7 +197,7 @@ def split_batches(records: memoryview) -> list[Batch]:
     batches: list[Batch] = []
     position = 0
     while position < end:
-        size = batch_size(records, position)
+        size = complete_batch_size_at(records, position)
         if size is None:
             message = f"the last record batch is incomplete: {end - position} bytes"
             raise KafkaError(ErrorCode.CORRUPT_MESSAGE, message)
@@ -208,7 +208,7 @@ def split_batches(records: memoryview) -> list[Batch]:
     return batches
 
 
-def batch_size(records: memoryview, position: int) -> int | None:
+def complete_batch_size_at(records: memoryview, position: int) -> int | None:
     """Return the size of the batch at `position`, or None if it is incomplete.
 
     Raises:
@@ -245,7 +245,7 @@ def check_crc(batch: Batch) -> None:
         raise KafkaError(ErrorCode.CORRUPT_MESSAGE, f"CRC-32C of {batch!r} does not match")
 
 
-def stamp(
+def assign_offset_and_epoch(
     batch: Batch,
     base_offset: Offset,
     leader_epoch: LeaderEpoch,

@@ -169,9 +169,9 @@ def rebuild_with_records(
     return _assemble_batch(header, stored)
 
 
-def _assemble_batch(header: Iterable[int], stored: bytes | bytearray) -> Batch:
+def _assemble_batch(header: Iterable[int], encoded_records: bytes | bytearray) -> Batch:
     buffer = bytearray(HEADER.pack(*header))
-    buffer += stored
+    buffer += encoded_records
     crc = crc32c(memoryview(buffer)[ATTRIBUTES_POSITION:])
     buffer[ATTRIBUTES_POSITION - 4 : ATTRIBUTES_POSITION] = crc.to_bytes(4)
     return Batch(memoryview(buffer))

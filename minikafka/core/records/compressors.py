@@ -33,7 +33,7 @@ class Codec(IntEnum):
     ZSTD = 4
 
 
-class _Module(Protocol):
+class _CodecModule(Protocol):
     """The functions of each cramjam submodule that are used here; cramjam's stubs lack them."""
 
     def compress(self, data: _Bytes) -> _Bytes: ...
@@ -46,13 +46,13 @@ class _Lz4Compressor(Protocol):
     def finish(self) -> _Bytes: ...
 
 
-class _Lz4(_Module, Protocol):
+class _Lz4(_CodecModule, Protocol):
     def Compressor(  # noqa: N802 - cramjam's name
         self, *, content_checksum: bool, block_linked: bool
     ) -> _Lz4Compressor: ...
 
 
-class _Snappy(_Module, Protocol):
+class _Snappy(_CodecModule, Protocol):
     def compress_raw(self, data: _Bytes) -> _Bytes: ...
     def decompress_raw(self, data: _Bytes) -> _Bytes: ...
     def decompress_raw_len(self, data: _Bytes) -> int: ...
@@ -101,7 +101,7 @@ def decompress(codec: Codec, data: _Bytes, bytes_max: int | None = None) -> memo
         if codec is Codec.SNAPPY:
             return _decompress_snappy(memoryview(data), bytes_max)
         return _decompress(codec, data, bytes_max)
-    except (_decompression_error(), ValueError, struct.error) as error:
+    except (_decompression_error_class(), ValueError, struct.error) as error:
         raise KafkaError(
             ErrorCode.CORRUPT_MESSAGE,
             f"records are not valid {codec.name.lower()} of at most {bytes_max} bytes: {error}",
@@ -118,22 +118,22 @@ def _decompress(codec: Codec, data: _Bytes, bytes_max: int) -> memoryview:
         buffer = bytearray(size)
         try:
             return memoryview(buffer)[: module.decompress_into(data, buffer)]
-        except _decompression_error():
+        except _decompression_error_class():
             # The buffer is too small, or the data is invalid; the last attempt shows which.
             size *= _FIRST_GUESS
     buffer = bytearray(bytes_max)
     return memoryview(buffer)[: module.decompress_into(data, buffer)]
 
 
-def _codec_module(codec: Codec) -> _Module:
+def _codec_module(codec: Codec) -> _CodecModule:
     # Importing cramjam takes several milliseconds, and most clusters never read the records.
     import cramjam
 
-    module: _Module = getattr(cramjam, codec.name.lower())
+    module: _CodecModule = getattr(cramjam, codec.name.lower())
     return module
 
 
-def _decompression_error() -> type[Exception]:
+def _decompression_error_class() -> type[Exception]:
     import cramjam
 
     return cramjam.DecompressionError
@@ -158,7 +158,7 @@ def _compress_xerial(data: memoryview) -> bytes:
 
 def _decompress_snappy(data: memoryview, bytes_max: int) -> memoryview:
     if data[: len(_XERIAL_MAGIC)] != _XERIAL_MAGIC:
-        return memoryview(_decompress_block(data, bytes_max))
+        return memoryview(_decompress_snappy_block(data, bytes_max))
     parts: list[_Bytes] = []
     position = len(_XERIAL_HEADER)
     while position < len(data):
@@ -166,14 +166,14 @@ def _decompress_snappy(data: memoryview, bytes_max: int) -> memoryview:
         position += _BLOCK_LENGTH.size
         if not 0 < length <= len(data) - position:
             raise ValueError(f"block of {length} bytes at position {position}")
-        part = _decompress_block(data[position : position + length], bytes_max)
+        part = _decompress_snappy_block(data[position : position + length], bytes_max)
         bytes_max -= len(part)
         parts.append(part)
         position += length
     return memoryview(b"".join(parts))
 
 
-def _decompress_block(data: memoryview, bytes_max: int) -> _Bytes:
+def _decompress_snappy_block(data: memoryview, bytes_max: int) -> _Bytes:
     snappy = cast("_Snappy", _codec_module(Codec.SNAPPY))
     size = snappy.decompress_raw_len(data)
     if size > bytes_max:

@@ -96,7 +96,7 @@ def decode_records(batch: Batch) -> list[DecodedRecord]:
     position = 0
     try:
         # The count is limited by the size, so that a forged count cannot cause a long loop.
-        for _ in range(_validate_count(batch.record_count, data)):
+        for _ in range(_validate_count_fits_data(batch.record_count, data)):
             record, position = _decode_record(data, position, base_offset, base_timestamp_ms)
             records.append(record)
     except (IndexError, UnicodeDecodeError) as error:
@@ -109,8 +109,10 @@ def decode_records(batch: Batch) -> list[DecodedRecord]:
     return records
 
 
-def record_slices(batch: Batch, size: int) -> Iterator[list[DecodedRecord]]:
-    """Yield the records of a stored batch in lists of `size`, so that a reader can pause between.
+def decode_records_in_chunks(
+    batch: Batch, records_per_chunk: int
+) -> Iterator[list[DecodedRecord]]:
+    """Yield the records of a stored batch in lists of `records_per_chunk`, so that a reader can pause between.
 
     Raises:
         KafkaError: as `decode_records`.
@@ -119,9 +121,11 @@ def record_slices(batch: Batch, size: int) -> Iterator[list[DecodedRecord]]:
     bases = (batch.base_offset, batch.base_timestamp_ms)
     position = 0
     try:
-        for done in range(0, _validate_count(batch.record_count, data), size):
+        for done in range(
+            0, _validate_count_fits_data(batch.record_count, data), records_per_chunk
+        ):
             records = []
-            for _ in range(min(size, batch.record_count - done)):
+            for _ in range(min(records_per_chunk, batch.record_count - done)):
                 record, position = _decode_record(data, position, *bases)
                 records.append(record)
             if batch.uses_log_append_time:
@@ -133,7 +137,7 @@ def record_slices(batch: Batch, size: int) -> Iterator[list[DecodedRecord]]:
         raise _malformed_error(batch) from error
 
 
-def scan_keys(batch: Batch) -> list[RecordKey]:
+def decode_record_keys(batch: Batch) -> list[RecordKey]:
     """Return the key of each record, without decoding timestamps, values or headers.
 
     Raises:
@@ -144,7 +148,7 @@ def scan_keys(batch: Batch) -> list[RecordKey]:
     keys: list[RecordKey] = []
     end = 0
     try:
-        for _ in range(_validate_count(batch.record_count, data)):
+        for _ in range(_validate_count_fits_data(batch.record_count, data)):
             start = end
             length, position = _read_varint(data, start)
             end = position + length
@@ -163,8 +167,8 @@ def scan_keys(batch: Batch) -> list[RecordKey]:
     return keys
 
 
-def records_at(batch: Batch, positions: Iterable[int]) -> list[DecodedRecord]:
-    """Return the records at these positions, which `scan_keys` has returned.
+def decode_records_at(batch: Batch, byte_positions: Iterable[int]) -> list[DecodedRecord]:
+    """Return the records at these positions, which `decode_record_keys` has returned.
 
     Raises:
         KafkaError: as `decode_records`.
@@ -172,7 +176,7 @@ def records_at(batch: Batch, positions: Iterable[int]) -> list[DecodedRecord]:
     data = bytes(decompressed_body(batch))
     bases = (batch.base_offset, batch.base_timestamp_ms)
     try:
-        records = [_decode_record(data, position, *bases)[0] for position in positions]
+        records = [_decode_record(data, position, *bases)[0] for position in byte_positions]
     except (IndexError, UnicodeDecodeError) as error:
         raise _malformed_error(batch) from error
     if batch.uses_log_append_time:
@@ -231,7 +235,7 @@ def _decode_record(
 def _decode_headers(data: bytes, position: int) -> tuple[tuple[Header, ...], int]:
     count, position = _read_varint(data, position)
     headers = []
-    for _ in range(_validate_count(count, data)):
+    for _ in range(_validate_count_fits_data(count, data)):
         key, position = _read_nullable_bytes(data, position)
         if key is None:
             raise IndexError(position)
@@ -240,7 +244,7 @@ def _decode_headers(data: bytes, position: int) -> tuple[tuple[Header, ...], int
     return tuple(headers), position
 
 
-def _validate_count(count: int, data: bytes) -> int:
+def _validate_count_fits_data(count: int, data: bytes) -> int:
     if not 0 <= count <= len(data):
         raise IndexError(count)
     return count

@@ -22,7 +22,7 @@ from minikafka.core.records.batch import (
     HEADER_BYTES,
     LOG_APPEND_TIME_BIT,
     Batch,
-    batch_size,
+    complete_batch_size_at,
     crc32c,
     set_max_timestamp_and_type,
 )
@@ -72,7 +72,7 @@ _REJECTED = "One or more records have been rejected"
 _KEY_MISSING = "Compacted topic cannot accept message without key"
 
 
-def validate_produced(
+def validate_produced_batch(
     records: memoryview | None,
     *,
     api_version: int,
@@ -117,7 +117,7 @@ def validate_produced(
         or codec > _LAST_CODEC
         or (not codec and batch.size < HEADER_BYTES + _RECORD_BYTES_MIN * count)
     ):
-        raise _header_error(batch)
+        raise _invalid_header_error(batch)
     if codec and max_decompressed_message_bytes < _ARRAY_BYTES_MAX:
         _check_record_sizes(batch, max_decompressed_message_bytes)
     latest_ms = now_timestamp_ms + timestamp_after_max_ms
@@ -129,7 +129,7 @@ def validate_produced(
     has_limit = timestamp_before_max_ms != _LONG_MAX
     if compacted or attributes & LOG_APPEND_TIME_BIT or is_doubtful or has_limit:
         bounds = (now_timestamp_ms - timestamp_before_max_ms, latest_ms)
-        _check_records(batch, None if log_append_time else bounds, compacted, partition)
+        _check_each_record(batch, None if log_append_time else bounds, compacted, partition)
     return batch
 
 
@@ -138,9 +138,9 @@ def parse_single_batch(records: memoryview | None, api_version: int) -> Batch:
 
     Raises:
         KafkaError: from the checks that Kafka makes before it verifies the transaction; see
-            `validate_produced`.
+            `validate_produced_batch`.
     """
-    size = batch_size(records, 0) if records else None
+    size = complete_batch_size_at(records, 0) if records else None
     if not records or size is None:
         # DIVERGENCE(null-records): Kafka never responds to a request with null records.
         raise KafkaError(ErrorCode.INVALID_RECORD, "no complete record batch")
@@ -151,7 +151,7 @@ def parse_single_batch(records: memoryview | None, api_version: int) -> Batch:
             raise KafkaError(ErrorCode.UNKNOWN_SERVER_ERROR, _unknown_codec_message(batch))
         message = f"zstd needs Produce {_ZSTD_API_VERSION_MIN} or later, not {api_version}"
         raise KafkaError(ErrorCode.UNSUPPORTED_COMPRESSION_TYPE, message)
-    if more and batch_size(records, size) is not None:
+    if more and complete_batch_size_at(records, size) is not None:
         raise KafkaError(ErrorCode.INVALID_RECORD, "more than one record batch")
     return batch
 
@@ -173,7 +173,7 @@ def _parse_and_check_batch(
     return batch
 
 
-def _header_error(batch: Batch) -> KafkaError:
+def _invalid_header_error(batch: Batch) -> KafkaError:
     if batch.codec > Codec.ZSTD:
         return RecordsRefused(ErrorCode.UNKNOWN_SERVER_ERROR, _unknown_codec_message(batch))
     if batch.record_count <= 0 or batch.record_count != batch.last_offset + 1:
@@ -217,16 +217,16 @@ def _correct_header_timestamps(batch: Batch, records: list[DecodedRecord]) -> No
         set_max_timestamp_and_type(batch, latest_ms, log_append_time=False)
 
 
-def _check_records(
+def _check_each_record(
     batch: Batch,
-    bounds: tuple[int, int] | None,
+    timestamp_bounds: tuple[int, int] | None,
     compacted: bool,
     partition: TopicPartition | None,
 ) -> None:
     """Check each record, and correct the header.
 
     Args:
-        bounds: the earliest and the latest valid timestamp; None for any.
+        timestamp_bounds: the earliest and the latest valid timestamp; None for any.
     """
     # DIVERGENCE(producer-headers-trusted): Kafka reads the records of every batch, rejects
     # malformed ones and computes the maximum timestamp; here a plausible header is trusted.
@@ -240,7 +240,9 @@ def _check_records(
         if compacted and record.key is None:
             errors.append(RecordError(index, f"{_KEY_MISSING} in topic partition {partition}"))
             continue
-        message = _timestamp_error(record, bounds, batch.uses_log_append_time)
+        message = _invalid_timestamp_message(
+            record, timestamp_bounds, batch.uses_log_append_time
+        )
         if message is not None:
             errors.append(RecordError(index, message))
             code = ErrorCode.INVALID_TIMESTAMP
@@ -257,7 +259,7 @@ def _check_records(
     raise RecordsRefused(code, f"{_REJECTED} due to {total} at most: [{shown}]", errors)
 
 
-def _timestamp_error(
+def _invalid_timestamp_message(
     record: DecodedRecord, bounds: tuple[int, int] | None, append_time_bit: bool
 ) -> str | None:
     timestamp_ms = record.timestamp_ms

@@ -116,16 +116,16 @@ class AclIndex(Struct, frozen=True):
         names = self.patterns.get((acl.resource_type, acl.pattern_type), {})
         return acl in names.get(acl.resource_name, {}).get(acl.principal, {})
 
-    def with_changes(self, changes: Mapping[Acl, bool]) -> AclIndex:
+    def with_changes(self, is_present_by_acl: Mapping[Acl, bool]) -> AclIndex:
         """Return the set after changes.
 
         Args:
-            changes: True for each ACL to add, and False for each one to remove. An added ACL is
+            is_present_by_acl: True for each ACL to add, and False for each one to remove. An added ACL is
                 not in the set yet, and a removed one is.
         """
         patterns = dict(self.patterns)
         copied: dict[tuple[int, int], dict[str, UserAcls]] = {}
-        for acl, present in changes.items():
+        for acl, present in is_present_by_acl.items():
             key = (acl.resource_type, acl.pattern_type)
             names = copied.get(key)
             if names is None:
@@ -136,11 +136,11 @@ class AclIndex(Struct, frozen=True):
                 acls[acl] = None
             else:
                 del acls[acl]
-            _set_or_drop(users, acl.principal, acls)
-            _set_or_drop(names, acl.resource_name, users)
+            _set_or_remove_if_empty(users, acl.principal, acls)
+            _set_or_remove_if_empty(names, acl.resource_name, users)
         return AclIndex({key: names for key, names in patterns.items() if names})
 
-    def of_resource(self, resource_type: int, name: str) -> list[UserAcls]:
+    def acls_for_resource(self, resource_type: int, name: str) -> list[UserAcls]:
         """Return the ACLs that apply to a resource."""
         matching = []
         literal = self.patterns.get((resource_type, PatternType.LITERAL))
@@ -158,7 +158,7 @@ class AclIndex(Struct, frozen=True):
                     matching.append(users)
         return matching
 
-    def of_type(self, resource_type: int) -> Iterator[Acl]:
+    def acls_for_resource_type(self, resource_type: int) -> Iterator[Acl]:
         """Return the ACLs of all resources of a type."""
         for pattern_type in (PatternType.LITERAL, PatternType.PREFIXED):
             for users in self.patterns.get((resource_type, pattern_type), {}).values():
@@ -166,7 +166,7 @@ class AclIndex(Struct, frozen=True):
                     yield from acls
 
 
-def _set_or_drop(parent: dict[str, Mapping], key: str, child: Mapping) -> None:  # type: ignore[type-arg]
+def _set_or_remove_if_empty(parent: dict[str, Mapping], key: str, child: Mapping) -> None:  # type: ignore[type-arg]
     if child:
         parent[key] = child
     else:

@@ -10,7 +10,7 @@ from collections.abc import Mapping
 from enum import IntEnum
 from types import MappingProxyType
 
-from minikafka.core.base.errors import ErrorCode, KafkaError, default_error
+from minikafka.core.base.errors import ErrorCode, KafkaError, error_with_default_message
 
 CLUSTER_NAME = "kafka-cluster"
 """The name of the only resource with the type CLUSTER."""
@@ -94,17 +94,20 @@ _ERRORS: Mapping[ResourceType, ErrorCode] = MappingProxyType(
 )
 
 
-def not_authorized(resource_type: ResourceType) -> KafkaError:
+def authorization_failed_error(resource_type: ResourceType) -> KafkaError:
     """Return the error of a user without the permission for a resource of this type."""
-    return default_error(_ERRORS[resource_type])
+    return error_with_default_message(_ERRORS[resource_type])
 
 
-def operation_bits(operations: tuple[Operation, ...]) -> int:
+def operations_to_bit_field(operations: tuple[Operation, ...]) -> int:
     """Return the bit field of operations as in responses (KIP-430)."""
     return sum(1 << operation for operation in operations)
 
 
 ALL_OPERATIONS: Mapping[ResourceType, int] = MappingProxyType(
-    {kind: operation_bits(operations) for kind, operations in SUPPORTED_OPERATIONS.items()}
+    {
+        kind: operations_to_bit_field(operations)
+        for kind, operations in SUPPORTED_OPERATIONS.items()
+    }
 )
 """The bit field of all operations on a resource of each type."""

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from importlib import import_module
 
-from minikafka.core.base.extras import install_advice
+from minikafka.core.base.extras import install_instruction
 
 
 class MissingExtra(ImportError):
@@ -28,5 +28,5 @@ def _require_package(purpose: str, package: str, module: str) -> None:
         import_module(module)
     except ImportError as error:
         raise MissingExtra(
-            f"{purpose} needs the package {package}; {install_advice('security')}"
+            f"{purpose} needs the package {package}; {install_instruction('security')}"
         ) from error

@@ -28,59 +28,64 @@ class ListenerConfigs:
         self._prefix = f"listener.name.{name.lower()}."
         self._layers = layers
 
-    def prefixed_name(self, name: str, mechanism: str | None = None) -> str:
+    def listener_prefixed_name(self, name: str, mechanism: str | None = None) -> str:
         """Return the name of a config for this listener only, and for one SASL mechanism."""
         between = "" if mechanism is None else f"{mechanism.lower()}."
         return f"{self._prefix}{between}{name}"
 
     def is_set(self, name: str) -> bool:
         """Return True if a config is set for this listener or for all."""
-        return any(name in layer or self.prefixed_name(name) in layer for layer in self._layers)
+        return any(
+            name in layer or self.listener_prefixed_name(name) in layer
+            for layer in self._layers
+        )
 
-    def prefixed_text(self, name: str, mechanism: str | None = None) -> str | None:
+    def get_listener_override(self, name: str, mechanism: str | None = None) -> str | None:
         """Return the text of a config that is set for this listener only, or None.
 
         Args:
             mechanism: a SASL mechanism that the config is for.
         """
-        full = self.prefixed_name(name, mechanism)
+        full = self.listener_prefixed_name(name, mechanism)
         return next((layer[full] for layer in self._layers if full in layer), None)
 
-    def text(self, name: str, mechanism: str | None = None) -> str | None:
+    def get_text(self, name: str, mechanism: str | None = None) -> str | None:
         """Return the text of a config, with Kafka's default; None if it is null."""
         for own in (mechanism, None) if mechanism else (None,):
-            setting = self.prefixed_text(name, own)
+            setting = self.get_listener_override(name, own)
             if setting is not None:
                 return setting
         given = next((layer[name] for layer in self._layers if name in layer), None)
         return BROKER_KEYS[name].default if given is None else given
 
-    def value(self, name: str, mechanism: str | None = None) -> ConfigValue:
+    def get_parsed(self, name: str, mechanism: str | None = None) -> ConfigValue:
         """Return the typed value of a config.
 
         Raises:
             ConfigError: the text is invalid.
         """
-        return BROKER_KEYS[name].parse(self.text(name, mechanism))
+        return BROKER_KEYS[name].parse(self.get_text(name, mechanism))
 
     def get_int(self, name: str, mechanism: str | None = None) -> int:
         """Return the value of an integer config that has a default."""
-        value = self.value(name, mechanism)
+        value = self.get_parsed(name, mechanism)
         if not isinstance(value, int):
             raise ConfigError(f"{name} must be a whole number, not {value!r}")
         return value
 
-    def items(self, name: str, mechanism: str | None = None) -> tuple[str, ...]:
+    def get_list(self, name: str, mechanism: str | None = None) -> tuple[str, ...]:
         """Return the value of a config that is a list."""
-        value = self.value(name, mechanism)
+        value = self.get_parsed(name, mechanism)
         return value if isinstance(value, tuple) else ()
 
-    def client_auth(self, protocol: str) -> str:
+    def ssl_client_auth(self, protocol: str) -> str:
         """Return whether clients need a certificate: `none`, `requested` or `required`.
 
         As in Kafka, a SASL_SSL listener asks for certificates only if the config has the
         listener's prefix (KIP-684).
         """
         name = "ssl.client.auth"
-        setting = self.prefixed_text(name) if protocol == "SASL_SSL" else self.text(name)
+        setting = (
+            self.get_listener_override(name) if protocol == "SASL_SSL" else self.get_text(name)
+        )
         return (setting or "none").strip().lower()

@@ -58,7 +58,7 @@ class StandardAuthorizer:
         user = str(principal)
         if user in self._super_users:
             return True
-        applying = self._acls().of_resource(resource_type, name)
+        applying = self._acls().acls_for_resource(resource_type, name)
         if not applying:
             return self._allows_without_acl
         host = format_address_like_java(host)
@@ -74,7 +74,7 @@ class StandardAuthorizer:
                     allowed = host_matches(host, acl.host)
         return allowed
 
-    def allows_any(
+    def allows_any_resource_of_type(
         self, principal: Principal, host: str, operation: Operation, resource_type: ResourceType
     ) -> bool:
         """Return True if the user may do the operation on some resource of the type (KIP-679).
@@ -88,7 +88,7 @@ class StandardAuthorizer:
         host = format_address_like_java(host)
         allowed: dict[Acl, None] = {}
         denied: set[tuple[int, str]] = set()
-        for acl in self._acls().of_type(resource_type):
+        for acl in self._acls().acls_for_resource_type(resource_type):
             if (
                 acl.principal not in users
                 or acl.operation not in (operation, _O.ALL)

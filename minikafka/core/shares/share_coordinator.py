@@ -21,7 +21,11 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from minikafka.core.base.decisions import Decision, Moment
-from minikafka.core.base.errors import ErrorCode, default_error, invalid_request
+from minikafka.core.base.errors import (
+    ErrorCode,
+    error_with_default_message,
+    invalid_request_error,
+)
 from minikafka.core.base.ids import NO_OFFSET, LeaderEpoch, Offset, TopicId
 from minikafka.core.shares.share_state_records import (
     ShareKey,
@@ -141,7 +145,7 @@ class ShareCoordinator:
         _check_epoch(state_epoch, "state")
         former = self._shares.get(key)
         if former is not None and state_epoch < former.state_epoch:
-            raise default_error(ErrorCode.FENCED_STATE_EPOCH)
+            raise error_with_default_message(ErrorCode.FENCED_STATE_EPOCH)
         self._check_exists(key)
         stored = StoredShare(
             0 if former is None else former.snapshot_epoch + 1,
@@ -167,19 +171,19 @@ class ShareCoordinator:
         _check_epoch(command.state_epoch, "state")
         share = self._shares.get(key)
         if share is None:
-            raise invalid_request(
+            raise invalid_request_error(
                 "Write operation on uninitialized share partition not allowed."
             )
         self._check_leader_epoch(key, command.leader_epoch)
         if command.state_epoch < share.state_epoch:
-            raise default_error(ErrorCode.FENCED_STATE_EPOCH)
+            raise error_with_default_message(ErrorCode.FENCED_STATE_EPOCH)
         self._check_exists(key)
         record = self._update_or_snapshot_record(share, command, now, share.leader_epoch)
         return Decision((record,), None)
 
     def _check_leader_epoch(self, key: ShareKey, leader_epoch: LeaderEpoch) -> None:
         if leader_epoch < self._leader_epochs[key]:
-            raise default_error(ErrorCode.FENCED_LEADER_EPOCH)
+            raise error_with_default_message(ErrorCode.FENCED_LEADER_EPOCH)
 
     def _update_or_snapshot_record(
         self, share: StoredShare, command: WriteShare, now: Moment, leader_epoch: LeaderEpoch
@@ -221,7 +225,7 @@ class ShareCoordinator:
         _check_epoch(leader_epoch, "leader")
         share = self._shares.get(key)
         if share is None:
-            raise invalid_request(
+            raise invalid_request_error(
                 "Read operation on uninitialized share partition not allowed."
             )
         self._check_leader_epoch(key, leader_epoch)
@@ -262,14 +266,14 @@ class ShareCoordinator:
 
     def _check_exists(self, key: ShareKey) -> None:
         if not self._exists(key.topic_id, key.partition):
-            raise default_error(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
+            raise error_with_default_message(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
 
 
 def _check_partition(key: ShareKey) -> None:
     if key.partition < 0:
-        raise invalid_request("The partition id cannot be a negative number.")
+        raise invalid_request_error("The partition id cannot be a negative number.")
 
 
 def _check_epoch(epoch: int, epoch_name: str) -> None:
     if epoch < 0:
-        raise invalid_request(f"The {epoch_name} epoch cannot be a negative number.")
+        raise invalid_request_error(f"The {epoch_name} epoch cannot be a negative number.")

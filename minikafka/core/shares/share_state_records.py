@@ -14,7 +14,7 @@ from typing import NamedTuple, TypeAlias
 from msgspec import Struct
 
 from minikafka.core.base.errors import BrokerBug
-from minikafka.core.base.ids import Offset, TopicId, short_id
+from minikafka.core.base.ids import Offset, TopicId, format_base64_uuid
 from minikafka.core.shares.state_batches import StateBatch
 from minikafka.core.wire.field_codecs import (
     BYTE,
@@ -27,7 +27,7 @@ from minikafka.core.wire.field_codecs import (
     struct_of,
     tuple_of,
 )
-from minikafka.core.wire.primitives import INT16, INT32, FrameError, legacy_string
+from minikafka.core.wire.primitives import INT16, INT32, FrameError, encode_legacy_string
 from minikafka.core.wire.record_reader import RecordReader
 
 _SNAPSHOT = 0
@@ -43,7 +43,7 @@ class ShareKey(NamedTuple):
     partition: int
 
     def __str__(self) -> str:
-        return f"{self.group_id}:{short_id(self.topic_id)}:{self.partition}"
+        return f"{self.group_id}:{format_base64_uuid(self.topic_id)}:{self.partition}"
 
 
 class StoredShare(Struct, frozen=True):
@@ -119,7 +119,12 @@ def encode_share_record(record: ShareRecord) -> tuple[bytes, bytes | None]:
     """Return the key and the value of a record."""
     kind = _SNAPSHOT if isinstance(record, ShareSnapshot) else _UPDATE
     group_id, topic_id, partition = record.key
-    key = INT16.pack(kind) + legacy_string(group_id) + topic_id.bytes + INT32.pack(partition)
+    key = (
+        INT16.pack(kind)
+        + encode_legacy_string(group_id)
+        + topic_id.bytes
+        + INT32.pack(partition)
+    )
     codec = _SNAPSHOT_VALUE if kind == _SNAPSHOT else _UPDATE_VALUE
     return key, None if record.value is None else _VERSION + codec.write(record.value)
 
@@ -140,14 +145,14 @@ def decode_share_record(key: bytes | None, value: bytes | None) -> ShareRecord |
 
 def _decode(key: bytes, value: bytes | None) -> ShareRecord | None:
     reader = RecordReader(key)
-    kind = reader.int16()
+    kind = reader.read_int16()
     if kind not in (_SNAPSHOT, _UPDATE):
         return None
-    share_key = ShareKey(reader.string(), reader.uuid(), reader.int32())
+    share_key = ShareKey(reader.read_string(), reader.read_uuid(), reader.read_int32())
     if value is None:
         return ShareSnapshot(share_key, None)
     reader = RecordReader(value)
-    reader.version(0)
+    reader.read_version(0)
     if kind == _UPDATE:
         return ShareUpdate(share_key, _UPDATE_VALUE.read(reader))
     return ShareSnapshot(share_key, _SNAPSHOT_VALUE.read(reader))

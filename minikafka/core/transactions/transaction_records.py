@@ -25,9 +25,9 @@ from minikafka.core.wire.primitives import (
     INT32,
     NULL_INT32,
     FrameError,
-    compact_bytes,
-    legacy_string,
-    uvarint,
+    encode_compact_bytes,
+    encode_legacy_string,
+    encode_uvarint,
 )
 from minikafka.core.wire.record_reader import INT64, RecordReader
 
@@ -50,7 +50,7 @@ def encode_transaction(
     record: TransactionRecord, value_version: int
 ) -> tuple[bytes, bytes | None]:
     """Return the key and the value of a record; version 0 lacks the fields of KIP-890."""
-    key = _KEY_VERSION + legacy_string(record.transactional_id)
+    key = _KEY_VERSION + encode_legacy_string(record.transactional_id)
     metadata = record.metadata
     if metadata is None:
         return key, None
@@ -71,7 +71,7 @@ def _encode_partitions(metadata: TransactionMetadata, *, flexible: bool) -> byte
         metadata.topic_partitions, key=lambda partition: partition.topic
     ):
         numbers = [INT32.pack(partition.partition) for partition in group]
-        name = compact_bytes(topic) if flexible else legacy_string(topic)
+        name = encode_compact_bytes(topic) if flexible else encode_legacy_string(topic)
         end = NO_TAGS if flexible else b""
         topics.append(
             b"".join((name, _encode_array_length(len(numbers), flexible), *numbers, end))
@@ -80,7 +80,7 @@ def _encode_partitions(metadata: TransactionMetadata, *, flexible: bool) -> byte
 
 
 def _encode_array_length(count: int, flexible: bool) -> bytes:
-    return uvarint(count + 1) if flexible else INT32.pack(count)
+    return encode_uvarint(count + 1) if flexible else INT32.pack(count)
 
 
 def _encode_tagged_fields(metadata: TransactionMetadata) -> bytes:
@@ -104,9 +104,9 @@ def decode_transaction(key: bytes | None, value: bytes | None) -> TransactionRec
         raise BrokerBug("a record of __transaction_state without a key")
     try:
         reader = RecordReader(key)
-        if reader.int16() != 0:
+        if reader.read_int16() != 0:
             return None
-        transactional_id = reader.string()
+        transactional_id = reader.read_string()
         metadata = None if value is None else _read_value(RecordReader(value))
     except (struct.error, IndexError, ValueError, FrameError) as error:
         raise BrokerBug(f"malformed record of a transaction: {key[:60]!r}") from error
@@ -114,15 +114,15 @@ def decode_transaction(key: bytes | None, value: bytes | None) -> TransactionRec
 
 
 def _read_value(reader: RecordReader) -> TransactionMetadata:
-    flexible = reader.version(1) > 0
-    producer_id = reader.int64()
-    epoch = reader.int16()
-    timeout_ms = reader.int32()
-    state = TransactionState(reader.int8())
+    flexible = reader.read_version(1) > 0
+    producer_id = reader.read_int64()
+    epoch = reader.read_int16()
+    timeout_ms = reader.read_int32()
+    state = TransactionState(reader.read_int8())
     partitions = _read_partitions(reader, flexible)
-    last_update_ms = reader.int64()
-    start_ms = reader.int64()
-    tags = reader.tagged_fields() if flexible else {}
+    last_update_ms = reader.read_int64()
+    start_ms = reader.read_int64()
+    tags = reader.read_tagged_fields() if flexible else {}
     return TransactionMetadata(
         producer_id,
         timeout_ms,
@@ -145,8 +145,8 @@ def _read_tagged_int(tags: dict[int, bytes], tag: int, default: int) -> int:
 def _read_partitions(reader: RecordReader, flexible: bool) -> tuple[TopicPartition, ...]:
     partitions = []
     for _ in range(_read_count(reader, flexible)):
-        topic = reader.compact_string() if flexible else reader.string()
-        numbers = [reader.int32() for _ in range(_read_count(reader, flexible))]
+        topic = reader.read_compact_string() if flexible else reader.read_string()
+        numbers = [reader.read_int32() for _ in range(_read_count(reader, flexible))]
         partitions += [TopicPartition(topic, number) for number in numbers]
         if flexible:
             reader.skip_tagged_fields()
@@ -155,4 +155,6 @@ def _read_partitions(reader: RecordReader, flexible: bool) -> tuple[TopicPartiti
 
 def _read_count(reader: RecordReader, flexible: bool) -> int:
     # Null means no partitions.
-    return reader.compact_nullable_count() if flexible else max(0, reader.int32())
+    return (
+        reader.read_nullable_compact_array_length() if flexible else max(0, reader.read_int32())
+    )

@@ -25,7 +25,7 @@ class BrokerMessage:
     def __init__(self, shape: Mapping[str, object], build_entity: Callable[[], Any]) -> None:
         self._build = build_entity
         for name, value in shape.items():
-            self.__dict__[name] = _wrap_field(name, value, build_entity)
+            self.__dict__[name] = _wrap_field_for_attribute_access(name, value, build_entity)
 
     def __repr__(self) -> str:
         return repr(self._build())
@@ -36,17 +36,19 @@ class BrokerMessage:
             raise AttributeError(name)
         return getattr(self._build(), name)
 
-    def entity(self) -> Any:
+    def to_encodable_message(self) -> Any:
         """Return the entity, which can be encoded."""
         return self._build()
 
 
-def _wrap_field(name: str, value: object, build_entity: Callable[[], Any]) -> Any:
+def _wrap_field_for_attribute_access(
+    name: str, value: object, build_entity: Callable[[], Any]
+) -> Any:
     if isinstance(value, Mapping):
         return BrokerMessage(value, lambda: getattr(build_entity(), name))
     if isinstance(value, list | tuple):
         return tuple(
-            _wrap_array_item(name, index, item, build_entity)
+            _wrap_item_for_attribute_access(name, index, item, build_entity)
             for index, item in enumerate(value)
         )
     if name.endswith("error_code") and isinstance(value, int):
@@ -54,7 +56,7 @@ def _wrap_field(name: str, value: object, build_entity: Callable[[], Any]) -> An
     return None if value == ZERO_ID else value
 
 
-def _wrap_array_item(
+def _wrap_item_for_attribute_access(
     name: str, index: int, item: object, build_entity: Callable[[], Any]
 ) -> Any:
     if isinstance(item, Mapping):

@@ -21,7 +21,7 @@ from minikafka.core.wire.primitives import (
     Buffer,
     FrameError,
     UnsupportedVersion,
-    legacy_string,
+    encode_legacy_string,
     skip_tagged_fields,
 )
 from minikafka.core.wire.schemas import EntityClass, field_names, request_class, response_class
@@ -246,12 +246,12 @@ def encode_request(
 @lru_cache(maxsize=64)
 def _encode_client_id(client_id: str | None, flexible: bool) -> bytes:
     # The end of the header, which is the same in all requests of a client.
-    return legacy_string(client_id) + (b"\0" if flexible else b"")
+    return encode_legacy_string(client_id) + (b"\0" if flexible else b"")
 
 
 def _encode_entity(schema: EntityClass, entity: Any) -> list[Buffer]:
     if isinstance(entity, BrokerMessage):
-        entity = entity.entity()
+        entity = entity.to_encodable_message()
     # An entity of another version could be encoded without an error, to wrong bytes.
     assert isinstance(entity, schema), f"{type(entity)} is not {schema}"
     body: bytearray | None = getattr(entity, "encoded_body", None)
@@ -288,9 +288,9 @@ def _prepend_header(header: bytes, body: list[Buffer]) -> list[Buffer]:
     return body
 
 
-def preload(versions: Iterable[tuple[int, int]]) -> None:
+def preload_message_schemas(api_keys_and_versions: Iterable[tuple[int, int]]) -> None:
     """Load the schemas of these (api key, version) pairs now instead of on first use."""
-    for api_key, version in versions:
+    for api_key, version in api_keys_and_versions:
         if _hand_written_codec(api_key) is None:
             _cached_reader(request_class(api_key, version))
             _cached_writer(response_class(api_key, version))

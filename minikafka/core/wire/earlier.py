@@ -10,7 +10,7 @@ from collections.abc import Mapping
 from dataclasses import fields
 from typing import Any, get_args
 
-from minikafka.core.wire.later.message_classes import Message
+from minikafka.core.wire.later.message_classes import MessageVersion
 
 # The oldest version in kio.
 _OLDEST = {
@@ -80,11 +80,11 @@ def older_version_message_class(api_key: int, version: int, is_request: bool) ->
     from kio.index import load_request_schema, load_response_schema
 
     load = load_request_schema if is_request else load_response_schema
-    message = Message(api_key, version, is_request, flexible=False)
+    message = MessageVersion(api_key, version, is_request, flexible=False)
     return _derive_older_struct(message, load(api_key, oldest), "")
 
 
-def _derive_older_struct(message: Message, newer: Any, path: str) -> Any:
+def _derive_older_struct(message: MessageVersion, newer: Any, path: str) -> Any:
     """Return a struct as it was in an earlier version.
 
     Args:
@@ -105,5 +105,5 @@ def _derive_older_struct(message: Message, newer: Any, path: str) -> Any:
         if field_path in own:
             name, kind = own[field_path]
             field_types[name] = kind
-    make = message.struct if path else message.body
+    make = message.define_struct_class if path else message.define_body_class
     return make(newer.__name__, **field_types)

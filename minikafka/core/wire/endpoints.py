@@ -11,12 +11,12 @@ from msgspec import Struct
 
 from minikafka.core.wire.primitives import (
     INT32,
-    compact_bytes,
+    encode_compact_bytes,
+    encode_uvarint,
     read_compact_string,
     read_nullable_compact_string,
     read_uvarint,
     skip_tagged_fields,
-    uvarint,
 )
 
 _TAG_MAX = 2
@@ -53,7 +53,7 @@ def encode_leader_tag(tag: int, leader: tuple[int, int]) -> bytes:
     return bytes((tag, 9)) + INT32.pack(leader[0]) + INT32.pack(leader[1]) + b"\0"
 
 
-def read_leader(buffer: memoryview, position: int) -> tuple[int, int]:
+def read_leader_id_and_epoch(buffer: memoryview, position: int) -> tuple[int, int]:
     """Read (leader id, leader epoch)."""
     return INT32.unpack_from(buffer, position)[0], INT32.unpack_from(buffer, position + 4)[0]
 
@@ -62,15 +62,15 @@ def encode_endpoints(endpoints: Sequence[NodeEndpoint]) -> bytes:
     """Encode the tagged fields at the end of a response: tag 0 with the endpoints, or none."""
     if not endpoints:
         return b"\0"
-    encoded = uvarint(len(endpoints) + 1) + b"".join(
+    encoded = encode_uvarint(len(endpoints) + 1) + b"".join(
         INT32.pack(endpoint.node_id)
-        + compact_bytes(endpoint.host)
+        + encode_compact_bytes(endpoint.host)
         + INT32.pack(endpoint.port)
-        + compact_bytes(endpoint.rack)
+        + encode_compact_bytes(endpoint.rack)
         + b"\0"
         for endpoint in endpoints
     )
-    return b"\1\0" + uvarint(len(encoded)) + encoded
+    return b"\1\0" + encode_uvarint(len(encoded)) + encoded
 
 
 def read_endpoints(buffer: memoryview, position: int) -> tuple[list[NodeEndpoint], int]:

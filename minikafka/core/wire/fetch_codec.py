@@ -21,8 +21,9 @@ from minikafka.core.wire.fetch import (
 from minikafka.core.wire.primitives import (
     INT32,
     Buffer,
-    compact_bytes,
-    legacy_string,
+    encode_compact_bytes,
+    encode_legacy_string,
+    encode_uvarint,
     read_compact_count,
     read_compact_string,
     read_legacy_count,
@@ -30,7 +31,6 @@ from minikafka.core.wire.primitives import (
     read_nullable_compact_string,
     read_uuid,
     skip_tagged_fields,
-    uvarint,
 )
 
 _FLEXIBLE = 12
@@ -239,11 +239,11 @@ def encode_fetch_request(version: int, request: FetchRequest) -> list[Buffer]:
     """Encode a request body, without the fields that the version lacks."""
     flexible = version >= _FLEXIBLE
     uses_topic_ids = version >= _TOPIC_IDS
-    string = compact_bytes if flexible else legacy_string
+    string = encode_compact_bytes if flexible else encode_legacy_string
     end = b"\0" if flexible else b""
     if flexible and not request.topics and not request.forgotten:
         # An unchanged fetch session (KIP-227): two empty arrays.
-        rack = compact_bytes(request.rack_id)
+        rack = encode_compact_bytes(request.rack_id)
         return [
             _encode_fixed_fields(version, request)
             + b"\1\1"
@@ -278,7 +278,7 @@ def encode_fetch_request(version: int, request: FetchRequest) -> list[Buffer]:
 
 
 def _encode_array_count(flexible: bool, count: int) -> bytes:
-    return uvarint(count + 1) if flexible else INT32.pack(count)
+    return encode_uvarint(count + 1) if flexible else INT32.pack(count)
 
 
 def _encode_fixed_fields(version: int, request: FetchRequest) -> bytes:
@@ -323,8 +323,8 @@ def _encode_request_tags(version: int, request: FetchRequest) -> bytes:
     tags = b""
     count = 0
     if request.cluster_id is not None:
-        encoded = compact_bytes(request.cluster_id)
-        tags += b"\0" + uvarint(len(encoded)) + encoded
+        encoded = encode_compact_bytes(request.cluster_id)
+        tags += b"\0" + encode_uvarint(len(encoded)) + encoded
         count += 1
     replica = request.replica_id, request.replica_epoch
     if version >= _REPLICA_STATE and replica != (-1, -1):

@@ -14,7 +14,7 @@ from minikafka.core.wire.endpoints import (
     encode_endpoints,
     encode_leader_tag,
     read_endpoints,
-    read_leader,
+    read_leader_id_and_epoch,
     read_tagged_fields,
 )
 from minikafka.core.wire.fetch import FetchPartitionResponse, FetchResponse, FetchTopicResponse
@@ -22,8 +22,9 @@ from minikafka.core.wire.primitives import (
     INT32,
     NULL_INT32,
     Buffer,
-    compact_bytes,
-    legacy_string,
+    encode_compact_bytes,
+    encode_legacy_string,
+    encode_uvarint,
     read_compact_count,
     read_compact_string,
     read_legacy_count,
@@ -31,7 +32,6 @@ from minikafka.core.wire.primitives import (
     read_uuid,
     read_uvarint,
     skip_tagged_fields,
-    uvarint,
 )
 
 _FLEXIBLE = 12
@@ -77,12 +77,14 @@ def encode_fetch_response(version: int, response: FetchResponse) -> list[Buffer]
     by_id = version >= _TOPIC_IDS
     buffers: list[Buffer] = []
     current = bytearray(head)
-    current += uvarint(len(response.topics) + 1)
+    current += encode_uvarint(len(response.topics) + 1)
     for topic in response.topics:
         current += (
-            (topic.topic_id or ZERO_ID).bytes if by_id else compact_bytes(topic.name or "")
+            (topic.topic_id or ZERO_ID).bytes
+            if by_id
+            else encode_compact_bytes(topic.name or "")
         )
-        current += uvarint(len(topic.partitions) + 1)
+        current += encode_uvarint(len(topic.partitions) + 1)
         for partition in topic.partitions:
             if not partition.aborted_transactions:
                 current += _PARTITION_12_PLAIN.pack(
@@ -95,14 +97,14 @@ def encode_fetch_response(version: int, response: FetchResponse) -> list[Buffer]
                     partition.preferred_read_replica,
                 )
             else:
-                current += _encode_partition_with_aborted(partition)
+                current += _encode_partition_with_aborted_transactions(partition)
             if partition.batches:
-                current += uvarint(partition.size + 1)
+                current += encode_uvarint(partition.size + 1)
                 buffers.append(current)
                 buffers += [batch.view for batch in partition.batches]
                 current = bytearray()
             elif partition.records:
-                current += uvarint(len(partition.records) + 1)
+                current += encode_uvarint(len(partition.records) + 1)
                 current += partition.records
             else:
                 current += b"\1"
@@ -113,12 +115,12 @@ def encode_fetch_response(version: int, response: FetchResponse) -> list[Buffer]
     return buffers
 
 
-def _encode_partition_with_aborted(partition: FetchPartitionResponse) -> bytes:
+def _encode_partition_with_aborted_transactions(partition: FetchPartitionResponse) -> bytes:
     aborted = partition.aborted_transactions or ()
     return b"".join(
         (
             _encode_fixed_fields(partition),
-            uvarint(len(aborted) + 1),
+            encode_uvarint(len(aborted) + 1),
             *(_ABORTED_12.pack(producer_id, offset, 0) for producer_id, offset in aborted),
             INT32.pack(partition.preferred_read_replica),
         )
@@ -162,7 +164,7 @@ def _encode_legacy_response(version: int, response: FetchResponse) -> list[Buffe
         )
     current += INT32.pack(len(response.topics))
     for topic in response.topics:
-        current += legacy_string(topic.name or "")
+        current += encode_legacy_string(topic.name or "")
         current += INT32.pack(len(topic.partitions))
         for partition in topic.partitions:
             current += _encode_legacy_partition(version, partition)
@@ -274,7 +276,7 @@ def _read_partition(
     if 0 in tags:
         partition.diverging_epoch = _EPOCH_END.unpack_from(frame, tags[0])
     if 1 in tags:
-        partition.current_leader = read_leader(frame, tags[1])
+        partition.current_leader = read_leader_id_and_epoch(frame, tags[1])
     if 2 in tags:
         partition.snapshot_id = _END_EPOCH.unpack_from(frame, tags[2])
     return partition, position

@@ -20,7 +20,7 @@ from typing import Any
 
 from msgspec import Struct
 
-from minikafka.core.wire.primitives import INT16, INT32, compact_bytes, uvarint
+from minikafka.core.wire.primitives import INT16, INT32, encode_compact_bytes, encode_uvarint
 from minikafka.core.wire.record_reader import INT64, RecordReader
 
 NO_TAGS = b"\0"
@@ -41,23 +41,27 @@ class TaggedField(Struct, frozen=True):
     omitted: object = None
 
 
-BYTE = FieldCodec(struct.Struct(">b").pack, RecordReader.int8)
-SHORT = FieldCodec(INT16.pack, RecordReader.int16)
-PORT = FieldCodec(struct.Struct(">H").pack, lambda reader: reader.int16() & 0xFFFF)
-INT = FieldCodec(INT32.pack, RecordReader.int32)
-LONG = FieldCodec(INT64.pack, RecordReader.int64)
-ID = FieldCodec(attrgetter("bytes"), RecordReader.uuid)
-DATA = FieldCodec(compact_bytes, RecordReader.compact_data)
-STRING = FieldCodec(compact_bytes, RecordReader.compact_string)
-NULLABLE_STRING = FieldCodec(compact_bytes, RecordReader.compact_nullable)
+BYTE = FieldCodec(struct.Struct(">b").pack, RecordReader.read_int8)
+SHORT = FieldCodec(INT16.pack, RecordReader.read_int16)
+PORT = FieldCodec(struct.Struct(">H").pack, lambda reader: reader.read_int16() & 0xFFFF)
+INT = FieldCodec(INT32.pack, RecordReader.read_int32)
+LONG = FieldCodec(INT64.pack, RecordReader.read_int64)
+ID = FieldCodec(attrgetter("bytes"), RecordReader.read_uuid)
+DATA = FieldCodec(encode_compact_bytes, RecordReader.read_compact_bytes)
+STRING = FieldCodec(encode_compact_bytes, RecordReader.read_compact_string)
+NULLABLE_STRING = FieldCodec(encode_compact_bytes, RecordReader.read_nullable_compact_string)
 
 
 def array_of(item: FieldCodec, *, null_is_empty: bool = False) -> FieldCodec:
     """Return the codec of an array, which is decoded to a tuple."""
-    count = RecordReader.compact_nullable_count if null_is_empty else RecordReader.compact_count
+    count = (
+        RecordReader.read_nullable_compact_array_length
+        if null_is_empty
+        else RecordReader.read_compact_array_length
+    )
 
     def write(items: Collection[object]) -> bytes:
-        return uvarint(len(items) + 1) + b"".join(map(item.write, items))
+        return encode_uvarint(len(items) + 1) + b"".join(map(item.write, items))
 
     return FieldCodec(
         write, lambda reader: tuple(item.read(reader) for _ in range(count(reader)))
@@ -102,7 +106,7 @@ def struct_of(
 
     def read(reader: RecordReader) -> object:
         values = {name: field.read(reader) for name, field in plain}
-        tags = reader.tagged_fields()
+        tags = reader.read_tagged_fields()
         for name, field in tagged:
             if field.tag in tags:
                 values[name] = field.codec.read(RecordReader(tags[field.tag]))
@@ -115,7 +119,7 @@ def nullable(codec: FieldCodec) -> FieldCodec:
     """Return the codec of a struct that can be None: a signed byte precedes it."""
     return FieldCodec(
         lambda value: b"\xff" if value is None else b"\x01" + codec.write(value),
-        lambda reader: None if reader.int8() < 0 else codec.read(reader),
+        lambda reader: None if reader.read_int8() < 0 else codec.read(reader),
     )
 
 
@@ -133,5 +137,7 @@ def converting_codec(
 
 def encode_tagged_fields(fields: Mapping[int, bytes]) -> bytes:
     """Return tagged fields, in the order of `fields`."""
-    parts = [uvarint(tag) + uvarint(len(data)) + data for tag, data in fields.items()]
-    return uvarint(len(fields)) + b"".join(parts)
+    parts = [
+        encode_uvarint(tag) + encode_uvarint(len(data)) + data for tag, data in fields.items()
+    ]
+    return encode_uvarint(len(fields)) + b"".join(parts)

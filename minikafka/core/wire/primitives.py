@@ -14,7 +14,7 @@ from struct import Struct
 from typing import TypeAlias
 from uuid import UUID
 
-from minikafka.core.base.ids import uuid_of
+from minikafka.core.base.ids import uuid_from_bytes
 
 LENGTH_BYTES = 4
 # Kafka's default of socket.request.max.bytes.
@@ -64,7 +64,7 @@ def read_uvarint(buffer: memoryview, position: int) -> tuple[int, int]:
     raise FrameError("varint is too long")
 
 
-def uvarint(value: int) -> bytes:
+def encode_uvarint(value: int) -> bytes:
     """Encode an unsigned varint."""
     if value < 0x80:
         return _ONE_BYTE[value]
@@ -156,10 +156,10 @@ def _decode_utf8(buffer: memoryview, position: int, size: int) -> tuple[str, int
 def read_uuid(buffer: memoryview, position: int) -> tuple[UUID, int]:
     """Read 16 bytes; all zeros is ZERO_ID, not None."""
     end = position + _UUID_BYTES
-    return uuid_of(bytes(buffer[position:end])), end
+    return uuid_from_bytes(bytes(buffer[position:end])), end
 
 
-def legacy_string(text: str | None) -> bytes:
+def encode_legacy_string(text: str | None) -> bytes:
     """Encode a string after its int16 length; None as null."""
     if text is None:
         return NULL_INT16
@@ -167,9 +167,9 @@ def legacy_string(text: str | None) -> bytes:
     return INT16.pack(len(encoded)) + encoded
 
 
-def compact_bytes(value: str | bytes | None) -> bytes:
+def encode_compact_bytes(value: str | bytes | None) -> bytes:
     """Encode text or bytes after their length plus one; None as null."""
     if value is None:
         return b"\0"
     encoded = value.encode() if isinstance(value, str) else value
-    return uvarint(len(encoded) + 1) + encoded
+    return encode_uvarint(len(encoded) + 1) + encoded

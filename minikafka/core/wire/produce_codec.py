@@ -14,15 +14,16 @@ from minikafka.core.wire.endpoints import (
     encode_endpoints,
     encode_leader_tag,
     read_endpoints,
-    read_leader,
+    read_leader_id_and_epoch,
     read_tagged_fields,
 )
 from minikafka.core.wire.primitives import (
     INT32,
     NULL_INT32,
     Buffer,
-    compact_bytes,
-    legacy_string,
+    encode_compact_bytes,
+    encode_legacy_string,
+    encode_uvarint,
     read_compact_count,
     read_compact_string,
     read_legacy_count,
@@ -32,7 +33,6 @@ from minikafka.core.wire.primitives import (
     read_uuid,
     read_uvarint,
     skip_tagged_fields,
-    uvarint,
 )
 from minikafka.core.wire.produce import (
     ProducePartition,
@@ -126,18 +126,22 @@ def encode_produce_response(version: int, response: ProduceResponse) -> list[Buf
     if version < _FLEXIBLE:
         return [_encode_legacy_response(version, response)]
     by_id = version >= _TOPIC_IDS
-    out = [uvarint(len(response.topics) + 1)]
+    out = [encode_uvarint(len(response.topics) + 1)]
     append = out.append
     for topic in response.topics:
-        append((topic.topic_id or ZERO_ID).bytes if by_id else compact_bytes(topic.name or ""))
-        append(uvarint(len(topic.partitions) + 1))
+        append(
+            (topic.topic_id or ZERO_ID).bytes
+            if by_id
+            else encode_compact_bytes(topic.name or "")
+        )
+        append(encode_uvarint(len(topic.partitions) + 1))
         for result in topic.partitions:
             if (
                 result.record_errors
                 or result.error_message is not None
                 or result.current_leader
             ):
-                append(_encode_full_result(version, result))
+                append(_encode_result_with_errors_and_leader(version, result))
             else:
                 append(
                     _RESULT_9_PLAIN.pack(
@@ -157,11 +161,13 @@ def encode_produce_response(version: int, response: ProduceResponse) -> list[Buf
     return [b"".join(out)]
 
 
-def _encode_full_result(version: int, result: ProducePartitionResult) -> bytes:
-    out = [_pack_result(result), uvarint(len(result.record_errors) + 1)]
+def _encode_result_with_errors_and_leader(
+    version: int, result: ProducePartitionResult
+) -> bytes:
+    out = [_encode_result_fixed_fields(result), encode_uvarint(len(result.record_errors) + 1)]
     for batch_index, message in result.record_errors:
-        out += (INT32.pack(batch_index), compact_bytes(message), b"\0")
-    out.append(compact_bytes(result.error_message))
+        out += (INT32.pack(batch_index), encode_compact_bytes(message), b"\0")
+    out.append(encode_compact_bytes(result.error_message))
     leader = result.current_leader
     if version < _ENDPOINTS or leader is None or leader == (-1, -1):
         out.append(b"\0")
@@ -170,7 +176,7 @@ def _encode_full_result(version: int, result: ProducePartitionResult) -> bytes:
     return b"".join(out)
 
 
-def _pack_result(result: ProducePartitionResult) -> bytes:
+def _encode_result_fixed_fields(result: ProducePartitionResult) -> bytes:
     return _RESULT_5.pack(
         result.index,
         result.error_code,
@@ -183,7 +189,7 @@ def _pack_result(result: ProducePartitionResult) -> bytes:
 def _encode_legacy_response(version: int, response: ProduceResponse) -> bytes:
     out = [INT32.pack(len(response.topics))]
     for topic in response.topics:
-        out += (legacy_string(topic.name or ""), INT32.pack(len(topic.partitions)))
+        out += (encode_legacy_string(topic.name or ""), INT32.pack(len(topic.partitions)))
         for result in topic.partitions:
             if version < 2:
                 out.append(_RESULT_0.pack(result.index, result.error_code, result.base_offset))
@@ -198,12 +204,12 @@ def _encode_legacy_response(version: int, response: ProduceResponse) -> bytes:
                     )
                 )
                 continue
-            out.append(_pack_result(result))
+            out.append(_encode_result_fixed_fields(result))
             if version >= 8:
                 out.append(INT32.pack(len(result.record_errors)))
                 for batch_index, message in result.record_errors:
-                    out += (INT32.pack(batch_index), legacy_string(message))
-                out.append(legacy_string(result.error_message))
+                    out += (INT32.pack(batch_index), encode_legacy_string(message))
+                out.append(encode_legacy_string(result.error_message))
     if version:
         out.append(INT32.pack(response.throttle_time_ms))
     return b"".join(out)
@@ -213,17 +219,19 @@ def encode_produce_request(version: int, request: ProduceRequest) -> list[Buffer
     """Encode a request body; the records are separate buffers, not copies."""
     flexible = version >= _FLEXIBLE
     by_id = version >= _TOPIC_IDS
-    string = compact_bytes if flexible else legacy_string
+    string = encode_compact_bytes if flexible else encode_legacy_string
     end = b"\0" if flexible else b""
     out: list[Buffer] = [
         string(request.transactional_id) if version >= _TRANSACTIONS else b"",
         _ACKS_TIMEOUT.pack(request.acks, request.timeout_ms),
-        uvarint(len(request.topics) + 1) if flexible else INT32.pack(len(request.topics)),
+        encode_uvarint(len(request.topics) + 1)
+        if flexible
+        else INT32.pack(len(request.topics)),
     ]
     for topic in request.topics:
         count = len(topic.partitions)
         out.append((topic.topic_id or ZERO_ID).bytes if by_id else string(topic.name or ""))
-        out.append(uvarint(count + 1) if flexible else INT32.pack(count))
+        out.append(encode_uvarint(count + 1) if flexible else INT32.pack(count))
         for partition in topic.partitions:
             out.append(INT32.pack(partition.index))
             records = partition.records
@@ -231,7 +239,7 @@ def encode_produce_request(version: int, request: ProduceRequest) -> list[Buffer
                 out.append(b"\0" if flexible else NULL_INT32)
             else:
                 size = len(records)
-                out += (uvarint(size + 1) if flexible else INT32.pack(size), records)
+                out += (encode_uvarint(size + 1) if flexible else INT32.pack(size), records)
             out.append(end)
         out.append(end)
     out.append(end)
@@ -300,5 +308,5 @@ def _read_result(
     if flexible:
         tags, position = read_tagged_fields(frame, position)
         if version >= _ENDPOINTS and 0 in tags:
-            result.current_leader = read_leader(frame, tags[0])
+            result.current_leader = read_leader_id_and_epoch(frame, tags[0])
     return result, position

@@ -7,7 +7,7 @@ from collections.abc import Callable
 from typing import TypeVar
 from uuid import UUID
 
-from minikafka.core.base.ids import uuid_of
+from minikafka.core.base.ids import uuid_from_bytes
 from minikafka.core.wire.primitives import (
     INT16,
     INT32,
@@ -36,26 +36,26 @@ class RecordReader:
         self._view = memoryview(data)
         self._position = 0
 
-    def version(self, highest: int) -> int:
+    def read_version(self, highest: int) -> int:
         """Return the version of a value; raises ValueError if it is above `highest`."""
-        version = self.int16()
+        version = self.read_int16()
         if not 0 <= version <= highest:
             raise ValueError(f"unknown version {version}")
         return version
 
-    def int8(self) -> int:
+    def read_int8(self) -> int:
         """Return the next byte, signed."""
         return self._read_number(_INT8)
 
-    def int16(self) -> int:
+    def read_int16(self) -> int:
         """Read a signed 16-bit integer."""
         return self._read_number(INT16)
 
-    def int32(self) -> int:
+    def read_int32(self) -> int:
         """Read a signed 32-bit integer."""
         return self._read_number(INT32)
 
-    def int64(self) -> int:
+    def read_int64(self) -> int:
         """Read a signed 64-bit integer."""
         return self._read_number(INT64)
 
@@ -64,61 +64,63 @@ class RecordReader:
         self._position += form.size
         return int(number)
 
-    def string(self) -> str:
+    def read_string(self) -> str:
         """Return a string with an int16 length."""
-        return self._read(read_legacy_string)
+        return self._read_and_advance(read_legacy_string)
 
-    def nullable(self) -> str | None:
+    def read_nullable_string(self) -> str | None:
         """Return a string with an int16 length, or null."""
-        return self._read(read_nullable_legacy_string)
+        return self._read_and_advance(read_nullable_legacy_string)
 
-    def data(self) -> bytes:
+    def read_length_prefixed_bytes(self) -> bytes:
         """Return bytes with an int32 length."""
-        return self._read_bytes(max(0, self.int32()))
+        return self._read_bytes(max(0, self.read_int32()))
 
-    def all_bytes(self) -> bytes:
+    def whole_buffer(self) -> bytes:
         """Return all bytes, including those already read."""
         return bytes(self._view)
 
     # flexible versions (KIP-482)
 
-    def compact_string(self) -> str:
+    def read_compact_string(self) -> str:
         """Return a compact string."""
-        return self._read(read_compact_string)
+        return self._read_and_advance(read_compact_string)
 
-    def compact_nullable(self) -> str | None:
+    def read_nullable_compact_string(self) -> str | None:
         """Return a compact string, or null."""
-        return self._read(read_nullable_compact_string)
+        return self._read_and_advance(read_nullable_compact_string)
 
-    def compact_count(self) -> int:
+    def read_compact_array_length(self) -> int:
         """Return the length of a compact array."""
-        return self._read(read_compact_count)
+        return self._read_and_advance(read_compact_count)
 
-    def compact_nullable_count(self) -> int:
+    def read_nullable_compact_array_length(self) -> int:
         """Return the length of a compact array; null counts as empty."""
-        return max(0, self._read(read_uvarint) - 1)
+        return max(0, self._read_and_advance(read_uvarint) - 1)
 
-    def compact_data(self) -> bytes:
+    def read_compact_bytes(self) -> bytes:
         """Return bytes with a compact length."""
-        return self._read_bytes(self.compact_count())
+        return self._read_bytes(self.read_compact_array_length())
 
-    def uuid(self) -> UUID:
+    def read_uuid(self) -> UUID:
         """Return a UUID."""
-        return uuid_of(self._read_bytes(_UUID_BYTES))
+        return uuid_from_bytes(self._read_bytes(_UUID_BYTES))
 
-    def tagged_fields(self) -> dict[int, bytes]:
+    def read_tagged_fields(self) -> dict[int, bytes]:
         """Return the tagged fields by their tag."""
-        count = self._read(read_uvarint)
+        count = self._read_and_advance(read_uvarint)
         return {
-            self._read(read_uvarint): self._read_bytes(self._read(read_uvarint))
+            self._read_and_advance(read_uvarint): self._read_bytes(
+                self._read_and_advance(read_uvarint)
+            )
             for _ in range(count)
         }
 
     def skip_tagged_fields(self) -> None:
         """Skip the tagged fields."""
-        self._read(skip_tagged_fields)
+        self._read_and_advance(skip_tagged_fields)
 
-    def _read(self, read: Callable[[memoryview, int], tuple[T, int]]) -> T:
+    def _read_and_advance(self, read: Callable[[memoryview, int], tuple[T, int]]) -> T:
         value, self._position = read(self._view, self._position)
         if self._position > len(self._view):
             raise IndexError(self._position)

@@ -170,7 +170,7 @@ class Release(Struct, frozen=True):
     config: Mapping[str, str]
 
 
-def release_name(version: str | float) -> str:
+def normalize_kafka_version(version: str | float) -> str:
     """Return the name of a release, for example "3.9" for 3.9, "v3.9" and "3.9.1".
 
     Raises:

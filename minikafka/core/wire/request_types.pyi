@@ -2,7 +2,7 @@
 #
 # The types of decoded requests. They do not exist at run time, so import them under TYPE_CHECKING.
 # A field with a comment exists only in those versions, which mypy cannot check: test the version
-# first, or read the field with `shapes.optional`.
+# first, or read the field with `shapes.field_or_default`.
 
 from datetime import timedelta
 from uuid import UUID

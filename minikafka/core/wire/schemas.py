@@ -2,7 +2,7 @@
 
 kio has the schemas of Kafka 4.0 to 4.3, `later` and `earlier` have the others. All are imported
 inside functions, because loading a schema takes some milliseconds and a process that only produces and
-fetches needs none; `codec.preload` loads them in advance. Counterpart: the JSON files in
+fetches needs none; `codec.preload_message_schemas` loads them in advance. Counterpart: the JSON files in
 clients/src/main/resources/common/message.
 """
 
@@ -96,7 +96,7 @@ def _load_kio() -> None:
 
 
 @lru_cache(maxsize=1)
-def error_codes() -> dict[int, Any]:
+def error_codes_by_number() -> dict[int, Any]:
     """Return the error codes in entities, by number: kio's, and new ones for later codes."""
     _load_kio()
     from kio.schema.errors import ErrorCode as KioErrorCode
@@ -186,12 +186,12 @@ def _describe_field(item: Any) -> SchemaField:
     return replace(described, default=default_value(described))
 
 
-def duration_of(milliseconds: int) -> timedelta:
+def timedelta_from_ms(milliseconds: int) -> timedelta:
     """Return a duration as entities have it."""
     return timedelta(milliseconds=milliseconds) if milliseconds else _NO_TIME
 
 
-def time_of(milliseconds: int) -> datetime.datetime | None:
+def datetime_from_epoch_ms(milliseconds: int) -> datetime.datetime | None:
     """Return a time since 1970 as entities have it; -1 is no time."""
     return None if milliseconds == -1 else EPOCH + timedelta(milliseconds=milliseconds)
 
@@ -223,5 +223,5 @@ def default_value(item: SchemaField) -> Any:
             **{inner.name: default_value(inner) for inner in schema_fields(item.struct)}
         )
     if item.kafka_type == "error_code":
-        return error_codes()[0]
+        return error_codes_by_number()[0]
     return _ZEROS.get(item.kafka_type or "", 0)

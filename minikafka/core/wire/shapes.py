@@ -20,14 +20,14 @@ from minikafka.core.wire.broker_messages import BrokerMessage
 from minikafka.core.wire.schemas import (
     EntityClass,
     SchemaField,
+    datetime_from_epoch_ms,
     default_value,
-    duration_of,
-    error_codes,
+    error_codes_by_number,
     field_names,
     request_class,
     response_class,
     schema_fields,
-    time_of,
+    timedelta_from_ms,
 )
 from minikafka.core.wire.versions import SERVED, ApiKey
 
@@ -110,7 +110,7 @@ def build_request(api_key: int, version: int, shape: Shape) -> Any:
     return _message_builder(api_key, version, "request")(shape)
 
 
-def new_topic_shape(
+def create_topics_entry(
     name: str, partitions: int, replication_factor: int, configs: Iterable[tuple[str, object]]
 ) -> Shape:
     """Return a topic of a CreateTopics request whose replicas the controller places."""
@@ -123,37 +123,42 @@ def new_topic_shape(
     }
 
 
-def by_topic(
-    entries: Iterable[tuple[object, object]], name: str = "name", partitions: str = "partitions"
+def group_entries_by_topic(
+    entries: Iterable[tuple[object, object]],
+    topic_field: str = "name",
+    partitions_field: str = "partitions",
 ) -> list[Shape]:
-    """Group pairs of a topic and an entry; `name` and `partitions` are the fields for them.
+    """Group pairs of a topic and an entry; `topic_field` and `partitions_field` are the fields for them.
 
-    >>> by_topic([("a", 0), ("b", 0), ("a", 1)])
+    >>> group_entries_by_topic([("a", 0), ("b", 0), ("a", 1)])
     [{'name': 'a', 'partitions': [0, 1]}, {'name': 'b', 'partitions': [0]}]
     """
     topics: dict[object, list[object]] = {}
     for topic, entry in entries:
         topics.setdefault(topic, []).append(entry)
-    return [{name: topic, partitions: topic_entries} for topic, topic_entries in topics.items()]
+    return [
+        {topic_field: topic, partitions_field: topic_entries}
+        for topic, topic_entries in topics.items()
+    ]
 
 
-def partition_results(
+def build_partition_results(
     topics: Iterable[Any],
-    result: Callable[[Any, Any], Shape],
+    result_for_partition: Callable[[Any, Any], Shape],
     partitions_field: str = "partitions",
-    name: str = "name",
+    topic_field: str = "name",
 ) -> list[Shape]:
-    """Return the topics of a request with `result(topic's name, partition)` for each partition.
+    """Return the topics of a request with `result_for_partition(topic's name, partition)` for each partition.
 
     Args:
         partitions_field: the field of a request's topic that lists its partitions.
-        name: the field that identifies a topic, in the request and in the response.
+        topic_field: the field that identifies a topic, in the request and in the response.
     """
     return [
         {
-            name: getattr(topic, name),
+            topic_field: getattr(topic, topic_field),
             "partitions": [
-                result(getattr(topic, name), partition)
+                result_for_partition(getattr(topic, topic_field), partition)
                 for partition in getattr(topic, partitions_field)
             ],
         }
@@ -161,7 +166,7 @@ def partition_results(
     ]
 
 
-def optional(entity: Any, name: str, default: Any) -> Any:
+def field_or_default(entity: Any, name: str, default: Any) -> Any:
     """Return a field, or `default` if the entity's version lacks the field."""
     return getattr(entity, name, default)
 
@@ -190,19 +195,19 @@ def _struct_builder(struct: EntityClass, struct_path: tuple[int, str]) -> _Struc
     # Each handler writes its shape with the same names, so there are few plans.
     plans: dict[tuple[str, ...], _ConversionPlan] = {}
 
-    def build(shape: Shape) -> Any:
-        names = tuple(shape)
+    def build_struct(field_values: Shape) -> Any:
+        names = tuple(field_values)
         plan = plans.get(names)
         if plan is None:
             plan = plans[names] = _plan_field_conversions(names, converters, struct_path)
-        values = {**defaults, **shape}
+        values = {**defaults, **field_values}
         for name, convert in plan.converted:
-            values[name] = convert(shape[name])
+            values[name] = convert(field_values[name])
         for name in plan.dropped:
             del values[name]
         return struct(**values)
 
-    return build
+    return build_struct
 
 
 class _ConversionPlan(Struct, frozen=True):
@@ -231,7 +236,9 @@ def _check_field_exists_in_other_version(name: str, struct_path: tuple[int, str]
         return
     if name in REMOVED_NAMES.get(struct_path, ()):
         return
-    raise TypeError(f"no version of {SERVED[api_key].title} has the field {path}.{name}")
+    raise TypeError(
+        f"no version of {SERVED[api_key].pascal_case_name} has the field {path}.{name}"
+    )
 
 
 @lru_cache(maxsize=512)
@@ -290,7 +297,7 @@ def _nullable_converter(convert: _FieldConverter) -> _FieldConverter:
 
 
 def _to_error_code(value: int) -> Any:
-    return error_codes()[value]
+    return error_codes_by_number()[value]
 
 
 def _zero_id_to_none(value: Any) -> Any:
@@ -299,8 +306,8 @@ def _zero_id_to_none(value: Any) -> Any:
 
 _CONVERTING: dict[str, _FieldConverter] = {
     "error_code": _to_error_code,
-    "timedelta_i32": duration_of,
-    "timedelta_i64": duration_of,
-    "datetime_i64": time_of,
+    "timedelta_i32": timedelta_from_ms,
+    "timedelta_i64": timedelta_from_ms,
+    "datetime_i64": datetime_from_epoch_ms,
     "uuid": _zero_id_to_none,
 }

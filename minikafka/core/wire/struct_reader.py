@@ -27,10 +27,10 @@ from minikafka.core.wire.schemas import (
     NUMBER_FORMATS,
     EntityClass,
     SchemaField,
-    duration_of,
-    error_codes,
+    datetime_from_epoch_ms,
+    error_codes_by_number,
     schema_fields,
-    time_of,
+    timedelta_from_ms,
 )
 
 Reader: TypeAlias = Callable[[memoryview, int], tuple[Any, int]]
@@ -120,7 +120,7 @@ def _number_reader(struct_format: str) -> Reader:
     return read
 
 
-def _converted_reader(struct_format: str, convert: Callable[[int], Any]) -> Reader:
+def _converting_number_reader(struct_format: str, convert: Callable[[int], Any]) -> Reader:
     number = Struct(">" + struct_format)
     unpack = number.unpack_from
     size = number.size
@@ -179,7 +179,7 @@ def _nullable_struct_reader(reader: Reader) -> Reader:
 
 
 def _to_error_code(code: int) -> Any:
-    known = error_codes().get(code)
+    known = error_codes_by_number().get(code)
     if known is None:
         raise FrameError(f"error code {code} is unknown")
     return known
@@ -191,9 +191,9 @@ def _read_uuid_field(frame: memoryview, position: int) -> tuple[Any, int]:
 
 
 _CONVERTING: dict[str, Reader] = {
-    "error_code": _converted_reader("h", _to_error_code),
+    "error_code": _converting_number_reader("h", _to_error_code),
     "uuid": _read_uuid_field,
-    "timedelta_i32": _converted_reader("i", duration_of),
-    "timedelta_i64": _converted_reader("q", duration_of),
-    "datetime_i64": _converted_reader("q", time_of),
+    "timedelta_i32": _converting_number_reader("i", timedelta_from_ms),
+    "timedelta_i64": _converting_number_reader("q", timedelta_from_ms),
+    "datetime_i64": _converting_number_reader("q", datetime_from_epoch_ms),
 }

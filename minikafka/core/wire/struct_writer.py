@@ -19,9 +19,9 @@ from minikafka.core.base.ids import ZERO_ID
 from minikafka.core.wire.primitives import (
     INT32,
     NULL_INT32,
-    compact_bytes,
-    legacy_string,
-    uvarint,
+    encode_compact_bytes,
+    encode_legacy_string,
+    encode_uvarint,
 )
 from minikafka.core.wire.schemas import (
     EPOCH,
@@ -75,11 +75,11 @@ def _write_tags(
             continue
         encoded = bytearray()
         writer(encoded, value)
-        sent += uvarint(tag)
-        sent += uvarint(len(encoded))
+        sent += encode_uvarint(tag)
+        sent += encode_uvarint(len(encoded))
         sent += encoded
         count += 1
-    out += uvarint(count)
+    out += encode_uvarint(count)
     out += sent
 
 
@@ -161,9 +161,9 @@ def _number_writer(struct_format: str) -> Writer:
 def _string_or_bytes_writer(
     name: str, field_type: str, flexible: bool, nullable: bool
 ) -> Writer:
-    encode: Callable[[Any], bytes] = compact_bytes
+    encode: Callable[[Any], bytes] = encode_compact_bytes
     if not flexible:
-        encode = legacy_string if field_type == "string" else _encode_legacy_bytes
+        encode = encode_legacy_string if field_type == "string" else _encode_legacy_bytes
 
     def write(out: bytearray, value: Any) -> None:
         if value is None and not nullable:
@@ -184,7 +184,7 @@ def _write_array_length(out: bytearray, values: Any, flexible: bool, nullable: b
             raise TypeError("an array must not be null")
         out += b"\0" if flexible else NULL_INT32
         return False
-    out += uvarint(len(values) + 1) if flexible else INT32.pack(len(values))
+    out += encode_uvarint(len(values) + 1) if flexible else INT32.pack(len(values))
     return True
 
 

@@ -56,7 +56,7 @@ class ApiKey(IntEnum):
         return row
 
     @property
-    def title(self) -> str:
+    def pascal_case_name(self) -> str:
         """The name in Kafka's documents, such as `ListOffsets`."""
         return "".join(word.capitalize() for word in self.name.split("_"))
 

@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, Any
 
 from minikafka.broker.coordinators.group_registry import OFFSETS_TOPIC
 from minikafka.core.base.errors import ErrorCode
-from minikafka.core.base.ids import short_id
+from minikafka.core.base.ids import format_base64_uuid
 from minikafka.core.wire.versions import ApiKey
 from minikafka.selftest.faults.group import (
     MEMBER_HOST,
@@ -85,7 +85,7 @@ async def stubborn_member(simulation: Simulation, draws: Random) -> None:
         await wait_at_most(
             simulation, _EMPTY_WITHIN_S, lambda: _find_nonempty_group(simulation) is None
         )
-        member_id = short_id(uuid.UUID(int=draws.getrandbits(128)))
+        member_id = format_base64_uuid(uuid.UUID(int=draws.getrandbits(128)))
         staying = asyncio.get_running_loop().create_task(
             _heartbeat_without_revoking(simulation, group, member_id)
         )

@@ -83,7 +83,7 @@ def _bug_that_hands_out_former_assignments() -> list[Patch]:
         ):
             return original(table, command, answer, now)
         group.pending_syncs.pop(command.member_id, None)
-        answer.set(
+        answer.set_result(
             SyncAnswer(
                 ErrorCode.NONE, group.protocol_type, group.protocol_name, leader.assignment
             )
@@ -153,7 +153,7 @@ def wait_for_commit_that_answers_before_committing(
 ) -> None:
     """Respond before the records of a decision are committed."""
     if decision.records:
-        answer.set(decision.result)
+        answer.set_result(decision.result)
         answer = Deferred()
     original(self, decision, end_offset, answer)
 
@@ -165,7 +165,7 @@ def _append_or_wait_that_serves_reads_from_uncommitted_state(
     if decision.records:
         original(self, decision, answer)
     else:
-        answer.set(decision.result)
+        answer.set_result(decision.result)
 
 
 GROUP_MUTATIONS: dict[str, Mutation] = {

@@ -31,7 +31,7 @@ def _persist_transition_that_answers_before_writing(
 ) -> Any:
     original(self, transition)
     answer: Deferred[None] = Deferred()
-    answer.set(None)
+    answer.set_result(None)
     return answer
 
 

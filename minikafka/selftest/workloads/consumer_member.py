@@ -25,9 +25,9 @@ from minikafka.cluster.client.errors import Backoff, ConnectionLost, check
 from minikafka.cluster.views.fetched_records import fetch_request, read_partition
 from minikafka.cluster.views.partition_state import Record
 from minikafka.core.base.errors import ErrorCode, KafkaError
-from minikafka.core.base.ids import TopicPartition, short_id
+from minikafka.core.base.ids import TopicPartition, format_base64_uuid
 from minikafka.core.groups.group_commands import JOIN_EPOCH, LEAVE_EPOCH, LEAVE_STATIC_EPOCH
-from minikafka.core.wire.shapes import by_topic
+from minikafka.core.wire.shapes import group_entries_by_topic
 from minikafka.core.wire.versions import ApiKey
 from minikafka.selftest.workloads.heartbeats import Heartbeats, await_cancelled_heartbeats
 from minikafka.selftest.workloads.member_views import MemberViews
@@ -207,7 +207,7 @@ class GroupClient:
         self._link = CoordinatorLink(bootstrap, self._plan.name, self._name, self._draws)
         self._cluster = RemoteCluster(parse_bootstrap_servers(bootstrap), TIMEOUT_S)
         self._leaders = TopicLeaders(self._cluster, self._subscribed_topics())
-        self._member_id = short_id(uuid.UUID(int=self._draws.getrandbits(128)))
+        self._member_id = format_base64_uuid(uuid.UUID(int=self._draws.getrandbits(128)))
         self._epoch = JOIN_EPOCH
         self._target: tuple[TopicPartition, ...] | None = None
         self._heartbeats = Heartbeats(
@@ -305,7 +305,7 @@ class ConsumerProtocolClient(GroupClient):
 
     def _owned_partitions_by_topic(self) -> list[Mapping[str, object]]:
         topic_id = self._leaders.topic_id
-        return by_topic(
+        return group_entries_by_topic(
             ((topic_id(topic), number) for topic, number in self._owned), "topic_id"
         )
 
@@ -402,7 +402,7 @@ class ConsumerProtocolClient(GroupClient):
         lives = self._lives
         group = {
             **self._identity_fields(),
-            "topics": by_topic(partitions, partitions="partition_indexes"),
+            "topics": group_entries_by_topic(partitions, partitions_field="partition_indexes"),
         }
         shape = {"groups": [group], "require_stable": True}
         response = await self._link.ask(ApiKey.OFFSET_FETCH, shape, _NAMED)
@@ -431,7 +431,7 @@ class ConsumerProtocolClient(GroupClient):
             "generation_id_or_member_epoch": self._epoch,
             "member_id": self._member_id,
             "group_instance_id": self._name if self._plan.static else None,
-            "topics": by_topic(
+            "topics": group_entries_by_topic(
                 (
                     partition.topic,
                     {

@@ -224,7 +224,8 @@ def describe_unexpired_data(simulation: Simulation) -> str | None:
             old = [
                 segment
                 for segment in log.segments[:-1]
-                if log.config.deleted and 0 <= limit_ms < now_ms - segment.max_timestamp_ms
+                if log.config.has_delete_policy
+                and 0 <= limit_ms < now_ms - segment.max_timestamp_ms
             ]
             if old:
                 return (

@@ -23,7 +23,7 @@ from minikafka.core.records.batch_builder import build_batch
 from minikafka.core.records.record_parser import DecodedRecord
 from minikafka.core.transactions.metadata import V2
 from minikafka.core.wire.produce import ProducePartition, ProduceRequest, ProduceTopic
-from minikafka.core.wire.shapes import Shape, by_topic
+from minikafka.core.wire.shapes import Shape, group_entries_by_topic
 from minikafka.core.wire.versions import ApiKey
 from minikafka.sim.clients.coordinator_link import LOOK_ELSEWHERE, TIMEOUT_S, CoordinatorLink
 
@@ -312,7 +312,7 @@ async def committed_offsets(
 
     There is no time limit. Cancellation: safe.
     """
-    wanted = by_topic(partitions, partitions="partition_indexes")
+    wanted = group_entries_by_topic(partitions, partitions_field="partition_indexes")
     shape = {
         "groups": [{"group_id": group, "topics": wanted}],
         "require_stable": True,

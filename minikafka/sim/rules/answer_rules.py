@@ -10,7 +10,7 @@ from minikafka.cluster.views.fetched_records import consumer_records
 from minikafka.cluster.views.partition_state import Record
 from minikafka.core.base.errors import ErrorCode
 from minikafka.core.base.ids import NO_LEADER_EPOCH, Offset, TopicId, TopicPartition
-from minikafka.core.records.batch import Batch, split_batches, stamp
+from minikafka.core.records.batch import Batch, assign_offset_and_epoch, split_batches
 from minikafka.core.wire.versions import ApiKey
 from minikafka.sim.model.log_chains import Chain, Entry
 from minikafka.sim.model.partition_model import PartitionModel
@@ -226,7 +226,7 @@ class Acked:
                 if batch.base_offset != sent.base_offset:
                     # The broker did not append this duplicate, so it has no offset yet.
                     batch = Batch(memoryview(bytearray(batch.view)))
-                    stamp(batch, sent.base_offset, NO_LEADER_EPOCH)
+                    assign_offset_and_epoch(batch, sent.base_offset, NO_LEADER_EPOCH)
                 topic_partition = TopicPartition(topic, sent.partition)
                 records += consumer_records(topic_partition, batch, sent.base_offset)
         return records

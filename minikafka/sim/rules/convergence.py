@@ -214,7 +214,7 @@ def check_replicas_equal(simulation: Simulation) -> UnmetRule | None:
         epochs = _leader_epochs_from(first, start)
         # One replica may have removed aborted records before a permitted loss took their marker.
         has_lost = partition.permitted_losses > 0 or partition.revived
-        compacted = first.config.compacted and not has_lost
+        compacted = first.config.has_compact_policy and not has_lost
         # A follower keeps a log start offset that its new leader has not received.
         kept = max(log.log_start_offset for _, log in present)
         for broker, log in present[1:]:

@@ -17,7 +17,7 @@ from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import NO_OFFSET, ZERO_ID, TopicPartition
 from minikafka.core.groups.records.group_records import TOPIC_ID_RELEASE, CommittedOffset
 from minikafka.core.wire.primitives import FrameError, read_legacy_count, read_legacy_string
-from minikafka.core.wire.shapes import optional
+from minikafka.core.wire.shapes import field_or_default
 from minikafka.core.wire.versions import ApiKey
 from minikafka.sim.model.group_model import OffsetsModel
 from minikafka.sim.rules.invariants import (
@@ -63,7 +63,7 @@ def _check_partitions_have_one_owner(answer: Answer) -> str | None:
         return None
     request = answer.request
     assignment = bytes(answer.response["assignment"])
-    instance_id = optional(request, "group_instance_id", None)
+    instance_id = field_or_default(request, "group_instance_id", None)
     member = instance_id or request.member_id
     generation = request.generation_id
     history = responder.offsets.history(request.group_id)
@@ -116,7 +116,7 @@ def _check_leader_knows_all_members(answer: Answer) -> str | None:
     if response["error_code"] != ErrorCode.NONE:
         return None
     responder = responding_coordinator(answer, request.group_id)
-    if responder is None or optional(request, "group_instance_id", None) is not None:
+    if responder is None or field_or_default(request, "group_instance_id", None) is not None:
         return None
     history = responder.offsets.history(request.group_id)
     label = (responder.epoch, response["generation_id"])

@@ -233,7 +233,7 @@ def _check_acked_batch_matches_sent_batch(answer: Answer) -> str | None:
         expected = answer.model.partition(log)
         leader = partition.leader
         late = leader is None or leader.leader_epoch < expected.generation
-        if sent.producer_id < 0 or late or log.config.compacted:
+        if sent.producer_id < 0 or late or log.config.has_compact_policy:
             continue
         if base_offset < log.log_start_offset:
             continue

@@ -15,7 +15,7 @@ def _check_retention_deletes_only_segments_over_limit(event: MaintenanceEvent) -
     log = event.before.log
     before = event.before
     config = log.config
-    if not config.deleted or config.compacted:
+    if not config.has_delete_policy or config.has_compact_policy:
         return None  # clients delete records of compacted topics, too
     gone = [view for view in before.segments if view.next_offset <= log.log_start_offset]
     for number, segment in enumerate(gone):

@@ -18,7 +18,7 @@ from importlib import import_module
 from importlib.util import find_spec
 from typing import Any
 
-from minikafka.core.base.extras import install_advice
+from minikafka.core.base.extras import install_instruction
 from minikafka.sim.runner.job import Job, JobRefused, Report
 from minikafka.sim.runner.seed_runner import WorkerFailed, run_seeds
 
@@ -67,7 +67,7 @@ def dask_cluster(scheduler: str) -> Iterator[DaskCluster]:
         WorkerFailed: `distributed` is missing, or the cluster does not answer or has no workers.
     """
     if find_spec("distributed") is None:
-        raise WorkerFailed(f"Dask is not installed; {install_advice('dask')}")
+        raise WorkerFailed(f"Dask is not installed; {install_instruction('dask')}")
     distributed: Any = import_module("distributed")  # much of it has no type annotations
     try:
         if not scheduler.startswith("inproc:"):

@@ -383,7 +383,7 @@ def _format_frame(line: _Line, span: _Span) -> str | None:
         return f"{line.text}  {end - start} bytes"
     if line.side == 0 and asked.idle:
         return None
-    name = SERVED[asked.api_key].title
+    name = SERVED[asked.api_key].pascal_case_name
     number = f"#{asked.correlation_id}"
     head = f"{name} {number}" if line.side else f"{name} v{asked.version} {number}"
     # Decoded batches refer to the frame's buffer, which must not be shared: copy it.

@@ -58,7 +58,7 @@ def publish(count: Count) -> None:
         explained = [
             f"{n:,} `{entry}`" for (api, entry), n in count.explained.items() if api == name
         ]
-        apis[ApiKey[name.upper()].title] = {
+        apis[ApiKey[name.upper()].pascal_case_name] = {
             "versions": folded(versions),
             "requests": sum(versions.values()),
             "explained": ", ".join(explained),

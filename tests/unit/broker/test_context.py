@@ -30,7 +30,7 @@ class ReadsOnly:
         read = (ALICE, "10.0.0.1", Operation.READ, ResourceType.TOPIC)
         return (principal, host, operation, kind) == read
 
-    def allows_any(
+    def allows_any_resource_of_type(
         self, principal: Principal, host: str, operation: Operation, kind: ResourceType
     ) -> bool:
         """Return the same for any topic."""

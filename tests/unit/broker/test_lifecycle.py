@@ -79,11 +79,11 @@ class Host(BrokerStub):
         async def run() -> None:
             if self.refused:
                 self.refused -= 1
-                answer.fail(ChannelClosed("cut"))
+                answer.set_exception(ChannelClosed("cut"))
                 return
             value = await self.answer(api_key, version, request, from_broker=True)
             self.changed.wake()
-            answer.set(value)
+            answer.set_result(value)
 
         self.tasks.append(asyncio.get_running_loop().create_task(run()))
         return answer

@@ -229,10 +229,10 @@ def test_wait_returns_true_when_the_predicate_holds_and_false_on_timeout() -> No
 
 async def test_awaiting_a_deferred_returns_its_value_or_raises_its_error() -> None:
     ready: Deferred[int] = Deferred()
-    ready.set(1)
+    ready.set_result(1)
     assert await wait_for(ready) == 1
     later: Deferred[int] = Deferred()
-    asyncio.get_running_loop().call_soon(later.fail, ValueError("no"))
+    asyncio.get_running_loop().call_soon(later.set_exception, ValueError("no"))
     with pytest.raises(ValueError, match="no"):
         await wait_for(later)
 
@@ -244,4 +244,4 @@ async def test_deferred_can_be_completed_after_its_waiter_is_cancelled() -> None
     task.cancel()
     with pytest.raises(asyncio.CancelledError):
         await task
-    later.set(1)
+    later.set_result(1)

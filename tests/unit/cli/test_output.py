@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from minikafka.cli.output import show_lines, show_note, show_text
-from minikafka.core.base.words import printable
+from minikafka.core.base.words import escape_control_characters
 
 
 @pytest.mark.parametrize(
@@ -19,7 +19,7 @@ from minikafka.core.base.words import printable
 )
 def test_control_characters_are_escaped(text: str, shown: str) -> None:
     """Letters of any language and tabs stay."""
-    assert printable(text) == shown
+    assert escape_control_characters(text) == shown
 
 
 def test_a_line_break_in_a_name_adds_no_line(capsys: pytest.CaptureFixture[str]) -> None:

@@ -10,7 +10,7 @@ import pytest
 
 from minikafka.cli import main
 from minikafka.cli import trial_commands as commands
-from minikafka.core.base.extras import install_advice
+from minikafka.core.base.extras import install_instruction
 
 pytestmark = pytest.mark.realtime
 
@@ -202,7 +202,7 @@ def test_missing_client_library_error_has_the_install_command(
     assert main(command) == 1
     printed = capsys.readouterr()
     assert printed.out == ""
-    assert f"no_such_client is not installed; {install_advice('sim')}" in printed.err
+    assert f"no_such_client is not installed; {install_instruction('sim')}" in printed.err
 
 
 @pytest.mark.long

@@ -12,12 +12,12 @@ from multidict import CIMultiDict
 from yarl import URL
 
 from minikafka.broker.net.http.guard import Admission, Limits
-from minikafka.http.app import PAGE_HEADERS, App, console_files
+from minikafka.http.app import PAGE_HEADERS, App, web_console_files_by_path
 from minikafka.http.media import decode
 from tests.house.tree import ROOT
 
 FOLDER = ROOT / "minikafka" / "http" / "console"
-PAGES = console_files()
+PAGES = web_console_files_by_path()
 SHARED = ROOT / "minikafka" / "sim" / "picture"
 SCRIPTS = sorted([*FOLDER.glob("*.js"), *SHARED.glob("*.js")])
 LOAD_BYTES_MAX = 150_000

@@ -12,7 +12,7 @@ import pytest
 
 from minikafka.cluster.overview import BrokerState, Overview, TopicState
 from minikafka.cluster.views.partition_state import PartitionState, ReplicaState
-from minikafka.core.base.steps import run_all_steps
+from minikafka.core.base.steps import run_to_completion
 from minikafka.http.changes import build_changed_offsets_event, diff_overviews
 from tests.house.tree import ROOT
 
@@ -101,7 +101,7 @@ def test_console_model_applies_server_events() -> None:
     before = Overview("c", None, 1, brokers, {}, 0)
     now = Overview("c", 2, 2, brokers, {"orders": topic}, 0)
     told = [
-        *run_all_steps(diff_overviews(before, now)),
+        *run_to_completion(diff_overviews(before, now)),
         build_changed_offsets_event(before, now),
     ]
     events = [(each.kind, {"time_ms": 0, **each.data}) for each in told if each is not None]
@@ -112,7 +112,7 @@ def test_console_model_applies_server_events() -> None:
     assert after(events, "[model.controller, model.leads(1)]") == [2, 1]
     gone = [
         (each.kind, {"time_ms": 1, **each.data})
-        for each in run_all_steps(diff_overviews(now, before))
+        for each in run_to_completion(diff_overviews(now, before))
     ]
     assert after([*events, *gone], "model.topicNames()") == []
 

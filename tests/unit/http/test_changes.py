@@ -6,7 +6,7 @@ from dataclasses import replace
 
 from minikafka.cluster.overview import BrokerState, Overview, TopicState
 from minikafka.cluster.views.partition_state import PartitionState, ReplicaState
-from minikafka.core.base.steps import run_all_steps
+from minikafka.core.base.steps import run_to_completion
 from minikafka.http.changes import build_changed_offsets_event, diff_overviews
 
 PARTITION = PartitionState(
@@ -34,7 +34,7 @@ def with_partition(**changed: object) -> Overview:
 
 def told(before: Overview, after: Overview) -> list[tuple[str, dict[str, object]]]:
     """Return kind and data of the events."""
-    return [(each.kind, each.data) for each in run_all_steps(diff_overviews(before, after))]
+    return [(each.kind, each.data) for each in run_to_completion(diff_overviews(before, after))]
 
 
 def test_unchanged_cluster_emits_no_events() -> None:

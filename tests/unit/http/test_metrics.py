@@ -37,7 +37,7 @@ def text() -> str:
     metrics = Metrics(state, [group], {("topics", 200): 2})
     metrics.add_partition(partition, topic.log_bytes[0])
     for name in ("produce_byte_rate", "fetch_byte_rate", "request_time"):
-        metrics.add_rate(1, ClientRate(name, "ann", "", 12.3))
+        metrics.add_client_quota_rate(1, ClientRate(name, "ann", "", 12.3))
     return b"".join(metrics.render_chunks()).decode()
 
 

@@ -64,8 +64,8 @@ def test_each_schema_context_has_its_own_schema_ids(registry):
     """Subjects of other contexts are listed on request only."""
     assert registry.register("a") == (1, 1)
     assert registry.register(":.staging:a", '"int"') == (1, 1)
-    assert registry.state.subjects() == ["a"]
-    assert registry.state.subjects(":*:") == [":.staging:a", "a"]
+    assert registry.state.list_subjects() == ["a"]
+    assert registry.state.list_subjects(":*:") == [":.staging:a", "a"]
 
 
 def test_compatibility_level_decides_whether_a_schema_is_accepted(registry):
@@ -96,7 +96,7 @@ def test_subject_must_be_soft_deleted_before_permanent_deletion(registry):
     refused(40405, registry, "delete_subject", "a", permanent=True)
     assert registry.do("delete_subject", "a", permanent=False) == [1]
     refused(40404, registry, "delete_subject", "a", permanent=False)
-    assert registry.state.subjects() == []
+    assert registry.state.list_subjects() == []
     assert registry.state.find_by_id(".", 1), "data with this id can still be read"
     assert registry.do("delete_subject", "a", permanent=True) == [1]
     refused(40401, registry, "delete_subject", "a", permanent=True)
@@ -190,6 +190,6 @@ def test_records_written_by_confluent_are_replayed():
         if (record := decode_record(key, value, 5)) is not None:
             registry.state.replay(record)
     assert registry.commands.effective_config("u")["compatibilityLevel"] == "FULL"
-    assert registry.state.subjects() == []
-    (schema,) = registry.state.versions("u", include_deleted=True)
+    assert registry.state.list_subjects() == []
+    (schema,) = registry.state.list_versions("u", include_deleted=True)
     assert (schema.id, schema.schema, schema.deleted, schema.ts) == (7, '"int"', True, 5)

@@ -4,7 +4,7 @@ import json
 
 import pytest
 
-from minikafka.schema_registry.json_schema import forbidden_changes, parse_json_schema
+from minikafka.schema_registry.json_schema import find_incompatible_changes, parse_json_schema
 from minikafka.schema_registry.json_types import JsonDocuments
 from minikafka.schema_registry.parsed_schema import InvalidSchema
 
@@ -14,7 +14,7 @@ TEXT, NUMBER = {"type": "string"}, {"type": "number"}
 def kinds(old, new):
     """Return the names of the forbidden changes."""
     documents = (JsonDocuments(json.dumps(each), {}) for each in (old, new))
-    return [change.kind for change in forbidden_changes(*documents)]
+    return [change.kind for change in find_incompatible_changes(*documents)]
 
 
 def thing(properties=None, **more):
@@ -76,7 +76,7 @@ def test_backward_incompatible_changes_are_reported_by_kind(old, new, changes):
 def test_incompatible_change_reports_its_json_path():
     old, new = (thing({"a": thing({"b": each})}) for each in (TEXT, NUMBER))
     documents = (JsonDocuments(json.dumps(each), {}) for each in (old, new))
-    (change,) = forbidden_changes(*documents)
+    (change,) = find_incompatible_changes(*documents)
     assert change.path == "#/properties/a/properties/b"
 
 

@@ -7,8 +7,8 @@ from typing import Any
 
 import pytest
 
-from minikafka.schema_registry.record_encoding import Misfit, encoder_of
-from minikafka.schema_registry.whole_schema import WholeSchema
+from minikafka.schema_registry.record_encoding import SchemaMismatch, build_payload_encoder
+from minikafka.schema_registry.whole_schema import SchemaWithReferences
 
 DRAFT_7 = "http://json-schema.org/draft-07/schema#"
 MODERN = "https://json-schema.org/draft/2020-12/schema"
@@ -22,8 +22,8 @@ def written(schema: Any, text: str, *, is_bounded: bool = True) -> str:
     """Return the text in the record."""
     words = json.dumps({"$schema": DRAFT_7, "pattern": WORDS})
     references = (("words.json", words),) if "$ref" in schema else ()
-    whole = WholeSchema(1, "JSON", json.dumps(schema), references)
-    return encoder_of(whole, is_bounded=is_bounded)(text)[5:].decode()
+    whole = SchemaWithReferences(1, "JSON", json.dumps(schema), references)
+    return build_payload_encoder(whole, refuse_unbounded_patterns=is_bounded)(text)[5:].decode()
 
 
 @pytest.mark.parametrize(
@@ -52,7 +52,7 @@ def test_values_are_validated_with_the_registrys_json_schema_dialect(
     schema: Any, fits: str, misfits: str
 ) -> None:
     assert written(schema, fits) == fits
-    with pytest.raises(Misfit):
+    with pytest.raises(SchemaMismatch):
         written(schema, misfits)
 
 

@@ -12,7 +12,7 @@ from proto_schema_parser.parser import Parser
 from minikafka.schema_registry.parsed_schema import InvalidSchema
 from minikafka.schema_registry.protobuf_parser import parse_proto
 from minikafka.schema_registry.protobuf_schema import parse_protobuf_schema
-from minikafka.schema_registry.protobuf_text import protobuf_text
+from minikafka.schema_registry.protobuf_text import format_proto_file
 
 SCALARS = ("int32", "sint64", "bool", "string", "fixed32")
 
@@ -85,7 +85,7 @@ def test_parser_matches_proto_schema_parser_and_yields_a_valid_descriptor(seed):
         each + chance.choice((" ", "\r\n", "/* c */", "// c\n")) for each in tokens
     )
     schema = parse_protobuf_schema(spaced, {})
-    assert schema.text == protobuf_text(library_tree(" ".join(tokens)))
+    assert schema.text == format_proto_file(library_tree(" ".join(tokens)))
     DescriptorPool().Add(
         FileDescriptorProto.FromString(b64decode(schema.text_in_format("serialized")))
     )

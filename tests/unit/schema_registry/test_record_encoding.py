@@ -11,9 +11,13 @@ from typing import Any
 import fastavro
 import pytest
 
-from minikafka.schema_registry.record_decoding import decoder_of
-from minikafka.schema_registry.record_encoding import Misfit, NoJson, encoder_of
-from minikafka.schema_registry.whole_schema import WholeSchema
+from minikafka.schema_registry.record_decoding import build_payload_decoder
+from minikafka.schema_registry.record_encoding import (
+    NoJson,
+    SchemaMismatch,
+    build_payload_encoder,
+)
+from minikafka.schema_registry.whole_schema import SchemaWithReferences
 
 MONEY = {"type": "bytes", "logicalType": "decimal", "precision": 30, "scale": 2}
 SIZE = {"type": "enum", "name": "Size", "symbols": ["S", "L"]}
@@ -23,13 +27,15 @@ message Note { string id = 1; }
 message Order { map<string, int32> m = 1; message Line { google.protobuf.Timestamp at = 1; } }"""
 
 
-def avro(kind: Any, **more: Any) -> WholeSchema:
+def avro(kind: Any, **more: Any) -> SchemaWithReferences:
     """Return the schema of a record with the field `f`."""
     fields = [{"name": "f", "type": kind, **more}]
-    return WholeSchema(7, "AVRO", json.dumps({"type": "record", "name": "R", "fields": fields}))
+    return SchemaWithReferences(
+        7, "AVRO", json.dumps({"type": "record", "name": "R", "fields": fields})
+    )
 
 
-def written(schema: WholeSchema, value: Any) -> bytes:
+def written(schema: SchemaWithReferences, value: Any) -> bytes:
     """Return the bytes of fastavro for the field."""
     data = io.BytesIO()
     fastavro.schemaless_writer(data, json.loads(schema.text), {"f": value})
@@ -63,9 +69,9 @@ def test_avro_encoding_matches_fastavro_and_round_trips(
 ) -> None:
     """`produce` accepts the text that `consume` prints."""
     schema, whole = avro(kind), f'{{"f":{text}}}'
-    data = encoder_of(schema)(whole)
+    data = build_payload_encoder(schema)(whole)
     assert data == written(schema, value)
-    assert decoder_of(schema)(data[5:]) == whole
+    assert build_payload_decoder(schema)(data[5:]) == whole
 
 
 @pytest.mark.parametrize(
@@ -79,9 +85,9 @@ def test_avro_encoding_matches_fastavro_and_round_trips(
     ],
 )
 def test_avro_encoder_accepts_tagged_unions_defaults_and_logical_types(
-    schema: WholeSchema, text: str, value: Any
+    schema: SchemaWithReferences, text: str, value: Any
 ) -> None:
-    assert encoder_of(schema)(text) == written(schema, value)
+    assert build_payload_encoder(schema)(text) == written(schema, value)
 
 
 @pytest.mark.parametrize(
@@ -105,34 +111,34 @@ def test_value_that_violates_the_schema_is_rejected_with_the_reason(
     kind: Any, text: str, message: str
 ) -> None:
     """Nothing is rounded, cut or dropped."""
-    with pytest.raises(Misfit, match=message):
-        encoder_of(avro(kind))(f'{{"f": {text}}}')
+    with pytest.raises(SchemaMismatch, match=message):
+        build_payload_encoder(avro(kind))(f'{{"f": {text}}}')
 
 
 @pytest.mark.parametrize("text", ["", "{'f': 1}", "[" * 100_000, b"\xff"], ids=range(4))
 def test_invalid_json_input_is_rejected(text: str | bytes) -> None:
     with pytest.raises(NoJson):
-        encoder_of(avro("int"))(text)
+        build_payload_encoder(avro("int"))(text)
 
 
 def test_protobuf_message_is_chosen_by_its_name() -> None:
     """The entry of a map counts in the path, and is no choice."""
-    schema, text = WholeSchema(1, "PROTOBUF", PROTO), '{"at":"1970-01-01T00:00:01Z"}'
-    data = encoder_of(schema, "shop.Order.Line")(text)[5:]
+    schema, text = SchemaWithReferences(1, "PROTOBUF", PROTO), '{"at":"1970-01-01T00:00:01Z"}'
+    data = build_payload_encoder(schema, "shop.Order.Line")(text)[5:]
     assert data.endswith(b"\n\2\x08\1")
-    assert decoder_of(schema)(data) == text
+    assert build_payload_decoder(schema)(data) == text
     with pytest.raises(ValueError, match=r"its messages: Note, Order, Order\.Line$"):
-        encoder_of(schema, "Bill")
-    with pytest.raises(Misfit, match="JSON object"):
-        encoder_of(schema)("[]")
+        build_payload_encoder(schema, "Bill")
+    with pytest.raises(SchemaMismatch, match="JSON object"):
+        build_payload_encoder(schema)("[]")
 
 
 def test_json_schema_is_checked_with_its_references() -> None:
     """A reference that the registry lacks is an error."""
     root = '{"properties": {"n": {"$ref": "n.json"}}}'
-    schema = WholeSchema(1, "JSON", root, (("n.json", '{"type": "integer"}'),))
-    assert encoder_of(schema)('{"n":1}')[5:] == b'{"n": 1}'
-    with pytest.raises(Misfit, match=r"\$\.n: 'a' is not of type"):
-        encoder_of(schema)('{"n": "a"}')
-    with pytest.raises(Misfit, match=r"n\.json"):
-        encoder_of(schema._replace(references=()))('{"n": 1}')
+    schema = SchemaWithReferences(1, "JSON", root, (("n.json", '{"type": "integer"}'),))
+    assert build_payload_encoder(schema)('{"n":1}')[5:] == b'{"n": 1}'
+    with pytest.raises(SchemaMismatch, match=r"\$\.n: 'a' is not of type"):
+        build_payload_encoder(schema)('{"n": "a"}')
+    with pytest.raises(SchemaMismatch, match=r"n\.json"):
+        build_payload_encoder(schema._replace(references=()))('{"n": 1}')

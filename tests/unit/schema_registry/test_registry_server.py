@@ -16,7 +16,7 @@ from minikafka.schema_registry.registry_server import (
     PausingThread,
     SchemaRegistryServer,
 )
-from minikafka.schema_registry.schema_limits import count_steps, enforce_step_limit
+from minikafka.schema_registry.schema_limits import count_toward_work_limit, enforce_work_limit
 from tests.support.both_worlds import simulated
 
 pytestmark = pytest.mark.realtime
@@ -111,15 +111,15 @@ async def test_event_loop_can_cancel_long_work_in_the_worker_thread():
         for number in itertools.count():
             if number == 100:
                 loop.call_soon_threadsafe(started.set)
-            with enforce_step_limit():
-                count_steps()
+            with enforce_work_limit():
+                count_toward_work_limit()
 
     was_collecting = gc.isenabled()
-    task = loop.create_task(worker.run(endless))
+    task = loop.create_task(worker.run_yielding_to_event_loop(endless))
     await started.wait()
     assert not gc.isenabled()
     task.cancel()
-    assert await worker.run(lambda: "next") == "next"
+    assert await worker.run_yielding_to_event_loop(lambda: "next") == "next"
     assert task.cancelled()
     assert gc.isenabled() == was_collecting
     worker.close()

@@ -51,19 +51,19 @@ def test_injected_delay_ends_on_timeout_or_heal():
 
     async def scenario(s):
         registry = RegistryFaults()
-        registry.fail(503, delay=5)
+        registry.fail_or_delay_requests(503, delay=5)
         began = s.now
         with pytest.raises(RegistryError, match="Service Unavailable"):
-            await registry.apply_to_request()
+            await registry.delay_or_fail_current_request()
         assert s.now - began == pytest.approx(5)
-        waiting = asyncio.ensure_future(registry.apply_to_request())
+        waiting = asyncio.ensure_future(registry.delay_or_fail_current_request())
         await s.sleep(1)
-        registry.fail(401)
+        registry.fail_or_delay_requests(401)
         await s.sleep(1)
         assert not waiting.done()
-        registry.heal()
+        registry.clear_fault()
         await waiting
-        await registry.apply_to_request()
+        await registry.delay_or_fail_current_request()
         return s.now - began
 
     assert sim.run(scenario, seed=1, brokers=1).value == pytest.approx(7)
@@ -83,7 +83,7 @@ def test_injected_delay_ends_on_timeout_or_heal():
 )
 def test_invalid_fault_arguments_are_rejected(arguments, message):
     with pytest.raises(ValueError, match=message):
-        RegistryFaults().fail(**arguments)
+        RegistryFaults().fail_or_delay_requests(**arguments)
 
 
 @pytest.mark.parametrize("has_registry", [True, False])

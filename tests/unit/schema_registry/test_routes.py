@@ -36,7 +36,9 @@ class Api:
         """Return the body of the response to a request such as "GET /subjects"."""
         method, url = line.split()
         call = route_request(method, *url.partition("?")[::2])
-        decision = call._replace(body=json.dumps(body).encode()).decide(self._commands)
+        decision = call._replace(body=json.dumps(body).encode()).plan_records_and_response(
+            self._commands
+        )
         for record in decision.records:
             self.state.replay(decode_record(*encode_record(record), 0))
         return decision.result

@@ -11,7 +11,10 @@ from minikafka.schema_registry.avro_schema import parse_avro_schema as avro
 from minikafka.schema_registry.json_schema import parse_json_schema
 from minikafka.schema_registry.parsed_schema import InvalidSchema
 from minikafka.schema_registry.protobuf_schema import parse_protobuf_schema as protobuf
-from minikafka.schema_registry.schema_limits import enforce_step_limit, pause_between_steps
+from minikafka.schema_registry.schema_limits import (
+    enforce_work_limit,
+    pause_periodically_during_work,
+)
 
 NAMES = ("new", "old")
 
@@ -87,7 +90,7 @@ def test_compatibility_check_scales_linearly_with_schema_size(make):
 
     def pauses(count):
         found = []
-        with pause_between_steps(lambda: found.append(None)), enforce_step_limit():
+        with pause_periodically_during_work(lambda: found.append(None)), enforce_work_limit():
             old = make(count, "int")
             assert make(count, "long").find_read_incompatibilities(old, NAMES) == []
             assert 0 < len(make(count, "string").find_read_incompatibilities(old, NAMES)) <= 100
@@ -97,8 +100,8 @@ def test_compatibility_check_scales_linearly_with_schema_size(make):
 
 
 def test_parser_stops_at_the_step_limit():
-    with enforce_step_limit():
-        schema_limits.count_steps(schema_limits.STEPS_MAX - 1_000)
+    with enforce_work_limit():
+        schema_limits.count_toward_work_limit(schema_limits.STEPS_MAX - 1_000)
         with pytest.raises(InvalidSchema, match="more than 4,000,000 steps"):
             json_union(100, "int")
 
@@ -128,7 +131,7 @@ def test_deeply_nested_schema_is_rejected(parse, text):
 def check_any_text(parse, text):
     """Assert that a text is refused, or that the registry's own text is the same schema."""
     try:
-        with enforce_step_limit():
+        with enforce_work_limit():
             schema = parse(text, {}, is_new=True)
     except InvalidSchema:
         return

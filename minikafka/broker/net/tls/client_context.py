@@ -27,7 +27,7 @@ def client_context(configs: ListenerConfigs) -> ssl.SSLContext:
     """
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
     limit_tls_versions(context, configs)
-    algorithm = (configs.text(_ENDPOINT) or "").lower()
+    algorithm = (configs.get_text(_ENDPOINT) or "").lower()
     if algorithm not in ("", "https"):
         raise ConfigError(
             f"{_ENDPOINT} must be https, or empty to accept every host name, not {algorithm!r}"

@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING
 from msgspec import Struct
 
 from minikafka.core.base.config import ConfigError
-from minikafka.core.base.properties import decoded_text
+from minikafka.core.base.properties import decode_text_file
 from minikafka.core.security.extra import require_cryptography
 from minikafka.core.security.listener_configs import ListenerConfigs
 from minikafka.core.security.tls.pem_blocks import pem_blocks
@@ -37,9 +37,9 @@ def read_keystore(configs: ListenerConfigs) -> KeyStore | None:
     Raises:
         ConfigError: the store cannot be read.
     """
-    key = configs.text("ssl.keystore.key")
-    chain = configs.text("ssl.keystore.certificate.chain")
-    key_password = configs.text("ssl.key.password")
+    key = configs.get_text("ssl.keystore.key")
+    chain = configs.get_text("ssl.keystore.certificate.chain")
+    key_password = configs.get_text("ssl.key.password")
     if key and not chain:
         raise ConfigError(
             "SSL private key is specified, but certificate chain is not specified."
@@ -48,7 +48,7 @@ def read_keystore(configs: ListenerConfigs) -> KeyStore | None:
         raise ConfigError(
             "SSL certificate chain is specified, but private key is not specified"
         )
-    location = configs.text("ssl.keystore.location")
+    location = configs.get_text("ssl.keystore.location")
     if key and location:
         raise ConfigError("Both SSL key store location and separate private key are specified.")
     if key and chain:
@@ -66,7 +66,7 @@ def read_keystore(configs: ListenerConfigs) -> KeyStore | None:
     store = _load_pkcs12(location, data, configs, "ssl.keystore.password")
     if store.key is None or store.cert is None:
         raise ConfigError(f"{location} has no private key with a certificate")
-    if key_password and key_password != configs.text("ssl.keystore.password"):
+    if key_password and key_password != configs.get_text("ssl.keystore.password"):
         raise ConfigError(
             f"ssl.key.password does not decrypt the key in {location}, which has the password of "
             "the store; leave ssl.key.password out"
@@ -89,8 +89,8 @@ def read_truststore(configs: ListenerConfigs) -> str | None:
     Raises:
         ConfigError: the store cannot be read.
     """
-    text = configs.text("ssl.truststore.certificates")
-    location = configs.text("ssl.truststore.location")
+    text = configs.get_text("ssl.truststore.certificates")
+    location = configs.get_text("ssl.truststore.location")
     if text and location:
         raise ConfigError(
             "Both SSL trust store location and separate trust certificates are specified."
@@ -115,7 +115,7 @@ def read_truststore(configs: ListenerConfigs) -> str | None:
 def _pem_text(data: bytes) -> str | None:
     """Return the text of a file in the format PEM; None for other files."""
     try:
-        text = decoded_text(data)
+        text = decode_text_file(data)
     except ValueError:
         return None
     return text if "-BEGIN" in text or "-END" in text else None
@@ -164,7 +164,7 @@ def _load_pkcs12(
     require_cryptography(f"the PKCS#12 file {location}")
     from cryptography.hazmat.primitives.serialization.pkcs12 import load_pkcs12
 
-    password = configs.text(password_name)
+    password = configs.get_text(password_name)
     try:
         return load_pkcs12(data, None if password is None else password.encode())
     except ValueError as error:

@@ -41,7 +41,7 @@ def server_context(configs: ListenerConfigs, protocol: str) -> ssl.SSLContext:
     """
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     limit_tls_versions(context, configs)
-    _limit_cipher_suites(context, configs.items(_SUITES))
+    _limit_cipher_suites(context, configs.get_list(_SUITES))
     keystore = read_keystore(configs)
     if keystore is None:
         raise ConfigError(
@@ -49,7 +49,7 @@ def server_context(configs: ListenerConfigs, protocol: str) -> ssl.SSLContext:
             "`listeners` out and use security='ssl'"
         )
     load_key(context, keystore)
-    verify_mode = _CLIENT_AUTH[configs.client_auth(protocol)]
+    verify_mode = _CLIENT_AUTH[configs.ssl_client_auth(protocol)]
     trusted = read_truststore(configs)
     if verify_mode is not ssl.CERT_NONE or trusted is not None:
         load_trusted_certificates(context, trusted, ssl.Purpose.CLIENT_AUTH)
@@ -65,7 +65,7 @@ def has_expired(tls: ssl.SSLObject, wall_ms: int) -> bool:
 
 def suite_is_enabled(name: str, configs: ListenerConfigs) -> bool:
     """Return True if `ssl.cipher.suites` allows the suite that OpenSSL has this name for."""
-    suites = configs.items(_SUITES)
+    suites = configs.get_list(_SUITES)
     return not suites or name in map(_openssl_name, suites)
 
 
@@ -113,7 +113,7 @@ def limit_tls_versions(context: ssl.SSLContext, configs: ListenerConfigs) -> Non
     """
     enabled = [
         _VERSIONS[protocol]
-        for protocol in configs.items("ssl.enabled.protocols")
+        for protocol in configs.get_list("ssl.enabled.protocols")
         if protocol in _VERSIONS
     ]
     if not enabled:

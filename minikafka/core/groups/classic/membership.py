@@ -52,7 +52,7 @@ class _JoinInProgress:
 
     def refuse(self, error: ErrorCode, member_id: str) -> Decision[None]:
         """Respond with an error, and change nothing."""
-        self.answer.set(JoinAnswer(error, member_id))
+        self.answer.set_result(JoinAnswer(error, member_id))
         return NOTHING
 
     def add_member(self, member_id: str) -> Decision[None]:
@@ -104,14 +104,14 @@ def join_group(
     The first member creates the group, and with it the group's first record.
     """
     if command.group_id in table.shares:
-        answer.set(JoinAnswer(ErrorCode.INCONSISTENT_GROUP_PROTOCOL, command.member_id))
+        answer.set_result(JoinAnswer(ErrorCode.INCONSISTENT_GROUP_PROTOCOL, command.member_id))
         return NOTHING
     unknown = command.member_id == UNKNOWN_MEMBER
     group = table.groups.get(command.group_id)
     created = group is None
     if group is None:
         if not unknown:
-            answer.set(JoinAnswer(ErrorCode.UNKNOWN_MEMBER_ID, command.member_id))
+            answer.set_result(JoinAnswer(ErrorCode.UNKNOWN_MEMBER_ID, command.member_id))
             return NOTHING
         group = ClassicGroup(command.group_id, now.timestamp_ms)
         table.groups[command.group_id] = group
@@ -146,7 +146,7 @@ def _store_new_group(join: _JoinInProgress) -> Decision[None]:
             # A group with other members continues, because the record can still be committed.
             table.remove_classic_group(group.group_id)
         if not answer.done:
-            answer.set(JoinAnswer(error, UNKNOWN_MEMBER))
+            answer.set_result(JoinAnswer(error, UNKNOWN_MEMBER))
 
     return Decision((GroupMetadata(group.group_id, stored),), None, on_commit)
 
@@ -237,13 +237,13 @@ def _rejoin(join: _JoinInProgress, member: ClassicGroupMember) -> Decision[None]
         if not same:
             return join.update_and_rebalance(member)
         # The member may not have received the last response.
-        join.answer.set(build_join_answer(group, member.member_id))
+        join.answer.set_result(build_join_answer(group, member.member_id))
         return NOTHING
     if group.state is GroupState.STABLE:
         if leads or not same:
             # The leader joins again to assign new partitions.
             return join.update_and_rebalance(member)
-        join.answer.set(build_join_answer(group, member.member_id))
+        join.answer.set_result(build_join_answer(group, member.member_id))
         return NOTHING
     return join.refuse(ErrorCode.UNKNOWN_MEMBER_ID, member.member_id)
 
@@ -329,7 +329,7 @@ def _revert_static_replacement(
     restored.session_timeout_ms = old.session_timeout_ms
     schedule_heartbeat_timeout(join.table, group, restored, now)
     if waiting is not None and not waiting.done:
-        waiting.set(_copy_join_answer(generation, error=error))
+        waiting.set_result(_copy_join_answer(generation, error=error))
 
 
 def _copy_join_answer(

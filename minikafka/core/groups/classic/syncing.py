@@ -25,13 +25,13 @@ def sync_group(
     """Return a member's assignment, once the leader has sent it and the log has committed it."""
     group = table.groups.get(command.group_id)
     if group is None or group.state is GroupState.EMPTY:
-        answer.set(SyncAnswer(ErrorCode.UNKNOWN_MEMBER_ID))
+        answer.set_result(SyncAnswer(ErrorCode.UNKNOWN_MEMBER_ID))
         return NOTHING
     error = _sync_request_error(group, command)
     if error is ErrorCode.NONE and group.state is GroupState.PREPARING_REBALANCE:
         error = ErrorCode.REBALANCE_IN_PROGRESS
     if error is not ErrorCode.NONE:
-        answer.set(SyncAnswer(error))
+        answer.set_result(SyncAnswer(error))
         return NOTHING
     group.pending_syncs.pop(command.member_id, None)
     if not group.pending_syncs:
@@ -39,7 +39,7 @@ def sync_group(
     member = group.members[command.member_id]
     if group.state is GroupState.STABLE:
         # The leader's assignment was committed before this request arrived.
-        answer.set(
+        answer.set_result(
             SyncAnswer(
                 ErrorCode.NONE, group.protocol_type, group.protocol_name, member.assignment
             )

@@ -66,7 +66,7 @@ def join_classic_member(
     try:
         return _join(table, group, command, answer, now)
     except KafkaError as refusal:
-        answer.set(JoinAnswer(refusal.code, UNKNOWN_MEMBER))
+        answer.set_result(JoinAnswer(refusal.code, UNKNOWN_MEMBER))
         return NOTHING
 
 
@@ -82,7 +82,7 @@ def _join(
     instance_id = command.group_instance_id
     _check_can_join(table, group, command, member_id)
     if unknown and instance_id is None and command.requires_known_member_id:
-        answer.set(JoinAnswer(ErrorCode.MEMBER_ID_REQUIRED, member_id))
+        answer.set_result(JoinAnswer(ErrorCode.MEMBER_ID_REQUIRED, member_id))
         return NOTHING
     records: list[GroupRecord] = []
     holder = group.static_member(instance_id)
@@ -108,7 +108,7 @@ def _join(
 
     def on_commit(error: ErrorCode, committed_at: Moment) -> None:
         if error is not ErrorCode.NONE:
-            answer.set(JoinAnswer(error, UNKNOWN_MEMBER))
+            answer.set_result(JoinAnswer(error, UNKNOWN_MEMBER))
             return
         table.timers.cancel((_JOIN, group.group_id, updated.member_id))
         if downgrades:
@@ -117,7 +117,7 @@ def _join(
             schedule_session_timeout(table, group, updated, committed_at)
             deadline_ms = committed_at.ms + updated.rebalance_timeout_ms
             schedule_fencing(table, _SYNC, group.group_id, updated.member_id, deadline_ms)
-        answer.set(
+        answer.set_result(
             JoinAnswer(
                 ErrorCode.NONE,
                 updated.member_id,
@@ -222,12 +222,12 @@ def sync_classic_member(
     try:
         member = _validate_sync(table, group, command, now)
     except KafkaError as refusal:
-        answer.set(SyncAnswer(refusal.code))
+        answer.set_result(SyncAnswer(refusal.code))
         return NOTHING
 
     def on_commit(error: ErrorCode, committed_at: Moment) -> None:
         if error is not ErrorCode.NONE:
-            answer.set(SyncAnswer(error))
+            answer.set_result(SyncAnswer(error))
             return
         table.timers.cancel((_SYNC, group.group_id, member.member_id))
         schedule_session_timeout(table, group, member, committed_at)
@@ -237,7 +237,7 @@ def sync_classic_member(
         assignment = encode_assignment(
             version, partitions_by_topic_name(member.assigned, table.topics).items()
         )
-        answer.set(
+        answer.set_result(
             SyncAnswer(ErrorCode.NONE, command.protocol_type, command.protocol_name, assignment)
         )
 

@@ -12,7 +12,7 @@ from collections.abc import Sequence
 from msgspec.structs import replace
 
 from minikafka.core.base.decisions import Decision, Moment
-from minikafka.core.base.errors import ErrorCode, KafkaError, invalid_request
+from minikafka.core.base.errors import ErrorCode, KafkaError, invalid_request_error
 from minikafka.core.groups.assignable_topics import Partitions
 from minikafka.core.groups.consumer.consumer_change import MemberUpdate, join_static_member
 from minikafka.core.groups.fencing import (
@@ -90,9 +90,9 @@ def check_heartbeat(command: ConsumerHeartbeat, assignors: Sequence[str]) -> Non
     if epoch == JOIN_EPOCH:
         _check_join_request(command)
     elif epoch == LEAVE_STATIC_EPOCH and command.instance_id is None:
-        raise invalid_request("InstanceId can't be null.")
+        raise invalid_request_error("InstanceId can't be null.")
     elif epoch < LEAVE_STATIC_EPOCH:
-        raise invalid_request("MemberEpoch is invalid.")
+        raise invalid_request_error("MemberEpoch is invalid.")
     assignor = command.server_assignor
     if assignor is not None and assignor not in assignors:
         raise KafkaError(
@@ -104,11 +104,11 @@ def check_heartbeat(command: ConsumerHeartbeat, assignors: Sequence[str]) -> Non
 
 def _check_join_request(command: ConsumerHeartbeat) -> None:
     if command.rebalance_timeout_ms == -1:
-        raise invalid_request("RebalanceTimeoutMs must be provided in first request.")
+        raise invalid_request_error("RebalanceTimeoutMs must be provided in first request.")
     if command.owned is None or command.owned:
-        raise invalid_request("TopicPartitions must be empty when (re-)joining.")
+        raise invalid_request_error("TopicPartitions must be empty when (re-)joining.")
     if command.topic_names is None and command.regex is None:
-        raise invalid_request(
+        raise invalid_request_error(
             "Either SubscribedTopicNames or SubscribedTopicRegex must be non-null "
             "when (re-)joining."
         )

@@ -181,7 +181,7 @@ def _assignment_from_fields(fields: tuple[Any, ...]) -> StoredAssignment:
 
 _EPOCH = struct_of(StoredEpoch, epoch=INT, metadata_hash=TaggedField(0, LONG, omitted=0))
 # The record keeps its whole value, including the two bytes of the version.
-_UNREAD = FieldCodec(lambda value: value[2:], RecordReader.all_bytes)
+_UNREAD = FieldCodec(lambda value: value[2:], RecordReader.whole_buffer)
 _CLASSIC = struct_of(
     ClassicMemberMetadata, session_timeout_ms=INT, protocols=array_of(tuple_of(STRING, DATA))
 )

@@ -25,7 +25,7 @@ from minikafka.core.base.ids import (
     Offset,
     ProducerId,
     TopicId,
-    uuid_of,
+    uuid_from_bytes,
 )
 from minikafka.core.groups.records.consumer_group_records import (
     CONSUMER_FORMATS,
@@ -41,9 +41,9 @@ from minikafka.core.wire.primitives import (
     INT16,
     INT32,
     FrameError,
-    compact_bytes,
-    legacy_string,
-    uvarint,
+    encode_compact_bytes,
+    encode_legacy_string,
+    encode_uvarint,
 )
 from minikafka.core.wire.record_reader import INT64, RecordReader
 
@@ -56,7 +56,7 @@ _OFFSET_VALUE_EXPIRING = 1
 _OFFSET_VALUE_LEGACY = 3
 TOPIC_ID_RELEASE = "4.1"
 """The first release of Kafka that stores offsets in version 4, with the topic id."""
-_TOPIC_ID_TAG = uvarint(1) + uvarint(0) + uvarint(16)
+_TOPIC_ID_TAG = encode_uvarint(1) + encode_uvarint(0) + encode_uvarint(16)
 _GROUP_VALUE = 3
 _FORMATS = (*CONSUMER_FORMATS, *SHARE_FORMATS, *STREAMS_FORMATS)
 _FORMAT_BY_RECORD = {layout.record: layout for layout in _FORMATS}
@@ -152,14 +152,14 @@ def encode_record(
     if isinstance(record, PendingOffset):
         record = record.offset
     if isinstance(record, GroupMetadata):
-        key = INT16.pack(_GROUP_KEY) + legacy_string(record.group_id)
+        key = INT16.pack(_GROUP_KEY) + encode_legacy_string(record.group_id)
         return key, None if record.value is None else _encode_group_value(record.value)
     if not isinstance(record, OffsetCommitted):
         return _FORMAT_BY_RECORD[type(record)].encode(record)
     key = (
         INT16.pack(_OFFSET_KEY)
-        + legacy_string(record.group_id)
-        + legacy_string(record.topic)
+        + encode_legacy_string(record.group_id)
+        + encode_legacy_string(record.topic)
         + INT32.pack(record.partition)
     )
     return key, None if record.value is None else _encode_offset_value(record.value, release)
@@ -181,15 +181,15 @@ def decode_record(key: bytes | None, value: bytes | None) -> GroupRecord | None:
 
 def _decode(key: bytes, value: bytes | None) -> GroupRecord | None:
     reader = RecordReader(key)
-    kind = reader.int16()
+    kind = reader.read_int16()
     if kind in (_OLD_OFFSET_KEY, _OFFSET_KEY):
-        group_id = reader.string()
-        topic = reader.string()
-        partition = reader.int32()
+        group_id = reader.read_string()
+        topic = reader.read_string()
+        partition = reader.read_int32()
         stored = None if value is None else _read_offset(RecordReader(value))
         return OffsetCommitted(group_id, topic, partition, stored)
     if kind == _GROUP_KEY:
-        group_id = reader.string()
+        group_id = reader.read_string()
         return GroupMetadata(
             group_id, None if value is None else _read_group(RecordReader(value))
         )
@@ -201,7 +201,7 @@ def _encode_offset_value(value: CommittedOffset, release: str) -> bytes:
         parts = (
             INT16.pack(_OFFSET_VALUE_EXPIRING),
             INT64.pack(value.offset),
-            legacy_string(value.metadata),
+            encode_legacy_string(value.metadata),
             INT64.pack(value.commit_timestamp_ms),
             INT64.pack(value.expire_timestamp_ms),
         )
@@ -211,7 +211,7 @@ def _encode_offset_value(value: CommittedOffset, release: str) -> bytes:
             INT16.pack(_OFFSET_VALUE_LEGACY),
             INT64.pack(value.offset),
             INT32.pack(value.leader_epoch),
-            legacy_string(value.metadata),
+            encode_legacy_string(value.metadata),
             INT64.pack(value.commit_timestamp_ms),
         )
         return b"".join(parts)
@@ -220,7 +220,7 @@ def _encode_offset_value(value: CommittedOffset, release: str) -> bytes:
             INT16.pack(_OFFSET_VALUE),
             INT64.pack(value.offset),
             INT32.pack(value.leader_epoch),
-            compact_bytes(value.metadata),
+            encode_compact_bytes(value.metadata),
             INT64.pack(value.commit_timestamp_ms),
             NO_TAGS if value.topic_id == ZERO_ID else _TOPIC_ID_TAG + value.topic_id.bytes,
         )
@@ -228,39 +228,39 @@ def _encode_offset_value(value: CommittedOffset, release: str) -> bytes:
 
 
 def _read_offset(reader: RecordReader) -> CommittedOffset:
-    version = reader.version(_OFFSET_VALUE)
-    offset = reader.int64()
-    leader_epoch = reader.int32() if version >= 3 else NO_LEADER_EPOCH
-    metadata = reader.compact_string() if version >= 4 else reader.string()
-    committed_ms = reader.int64()
-    expire_ms = reader.int64() if version == 1 else NO_TIMESTAMP
-    topic_id = reader.tagged_fields().get(0) if version >= 4 else None
+    version = reader.read_version(_OFFSET_VALUE)
+    offset = reader.read_int64()
+    leader_epoch = reader.read_int32() if version >= 3 else NO_LEADER_EPOCH
+    metadata = reader.read_compact_string() if version >= 4 else reader.read_string()
+    committed_ms = reader.read_int64()
+    expire_ms = reader.read_int64() if version == 1 else NO_TIMESTAMP
+    topic_id = reader.read_tagged_fields().get(0) if version >= 4 else None
     return CommittedOffset(
         offset,
         leader_epoch,
         metadata,
         committed_ms,
         expire_ms,
-        ZERO_ID if topic_id is None else uuid_of(topic_id),
+        ZERO_ID if topic_id is None else uuid_from_bytes(topic_id),
     )
 
 
 def _encode_group_value(value: StoredGroup) -> bytes:
     parts = [
         INT16.pack(_GROUP_VALUE),
-        legacy_string(value.protocol_type),
+        encode_legacy_string(value.protocol_type),
         INT32.pack(value.generation_id),
-        legacy_string(value.protocol),
-        legacy_string(value.leader),
+        encode_legacy_string(value.protocol),
+        encode_legacy_string(value.leader),
         INT64.pack(value.state_timestamp_ms),
         INT32.pack(len(value.members)),
     ]
     for member in value.members:
         parts += [
-            legacy_string(member.member_id),
-            legacy_string(member.group_instance_id),
-            legacy_string(member.client_id),
-            legacy_string(member.client_host),
+            encode_legacy_string(member.member_id),
+            encode_legacy_string(member.group_instance_id),
+            encode_legacy_string(member.client_id),
+            encode_legacy_string(member.client_host),
             INT32.pack(member.rebalance_timeout_ms),
             INT32.pack(member.session_timeout_ms),
             INT32.pack(len(member.subscription)),
@@ -272,27 +272,27 @@ def _encode_group_value(value: StoredGroup) -> bytes:
 
 
 def _read_group(reader: RecordReader) -> StoredGroup:
-    version = reader.version(3)
+    version = reader.read_version(3)
     return StoredGroup(
-        protocol_type=reader.string(),
-        generation_id=reader.int32(),
-        protocol=reader.nullable(),
-        leader=reader.nullable(),
-        state_timestamp_ms=reader.int64() if version >= 2 else NO_TIMESTAMP,
+        protocol_type=reader.read_string(),
+        generation_id=reader.read_int32(),
+        protocol=reader.read_nullable_string(),
+        leader=reader.read_nullable_string(),
+        state_timestamp_ms=reader.read_int64() if version >= 2 else NO_TIMESTAMP,
         members=tuple(_read_members(reader, version)),
     )
 
 
 def _read_members(reader: RecordReader, version: int) -> Sequence[StoredMember]:
     members = []
-    for _ in range(reader.int32()):
-        member_id = reader.string()
-        instance_id = reader.nullable() if version >= 3 else None
-        client_id = reader.string()
-        client_host = reader.string()
-        rebalance_ms = reader.int32()
+    for _ in range(reader.read_int32()):
+        member_id = reader.read_string()
+        instance_id = reader.read_nullable_string() if version >= 3 else None
+        client_id = reader.read_string()
+        client_host = reader.read_string()
+        rebalance_ms = reader.read_int32()
         # Version 0 has one timeout for both.
-        session_ms = reader.int32() if version >= 1 else rebalance_ms
+        session_ms = reader.read_int32() if version >= 1 else rebalance_ms
         members.append(
             StoredMember(
                 member_id,
@@ -301,8 +301,8 @@ def _read_members(reader: RecordReader, version: int) -> Sequence[StoredMember]:
                 client_host,
                 rebalance_ms,
                 session_ms,
-                reader.data(),
-                reader.data(),
+                reader.read_length_prefixed_bytes(),
+                reader.read_length_prefixed_bytes(),
             )
         )
     return members

@@ -20,7 +20,7 @@ from minikafka.core.wire.field_codecs import (
     struct_of,
     tuple_of,
 )
-from minikafka.core.wire.primitives import INT16, legacy_string
+from minikafka.core.wire.primitives import INT16, encode_legacy_string
 from minikafka.core.wire.record_reader import RecordReader
 
 T = TypeVar("T")
@@ -72,16 +72,16 @@ class RecordLayout(NamedTuple):
     def encode(self, record: Any) -> tuple[bytes, bytes | None]:
         """Return the key and the value of `record`."""
         names = [getattr(record, name) for name in self.record.__match_args__[:-1]]
-        key = INT16.pack(self.kind) + b"".join(legacy_string(name) for name in names)
+        key = INT16.pack(self.kind) + b"".join(encode_legacy_string(name) for name in names)
         return key, None if record.value is None else VERSION_0 + self.codec.write(record.value)
 
     def decode(self, key: RecordReader, value: bytes | None) -> Any:
         """Return the record; `key` is read starting after the kind."""
-        names = [key.string() for _ in self.record.__match_args__[:-1]]
+        names = [key.read_string() for _ in self.record.__match_args__[:-1]]
         if value is None:
             return self.record(*names, None)
         reader = RecordReader(value)
-        reader.version(0)
+        reader.read_version(0)
         return self.record(*names, self.codec.read(reader))
 
 

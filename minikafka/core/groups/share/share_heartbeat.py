@@ -17,7 +17,7 @@ from collections.abc import Mapping
 from msgspec.structs import replace
 
 from minikafka.core.base.decisions import Decision, Moment
-from minikafka.core.base.errors import ErrorCode, KafkaError, invalid_request
+from minikafka.core.base.errors import ErrorCode, KafkaError, invalid_request_error
 from minikafka.core.groups.assignable_topics import (
     NO_PARTITIONS,
     Partitions,
@@ -94,9 +94,9 @@ def check_share_heartbeat(command: ShareHeartbeat) -> None:
     """Raise KafkaError INVALID_REQUEST if a field is invalid, independent of the group."""
     check_ids_not_empty(command.member_id, command.group_id, None, command.rack_id)
     if command.member_epoch == JOIN_EPOCH and not command.topic_names:
-        raise invalid_request("SubscribedTopicNames must be set in first request.")
+        raise invalid_request_error("SubscribedTopicNames must be set in first request.")
     if command.member_epoch < LEAVE_EPOCH:
-        raise invalid_request("MemberEpoch is invalid.")
+        raise invalid_request_error("MemberEpoch is invalid.")
 
 
 def _get_or_create_group(table: GroupTable, group_id: str, is_joining: bool) -> ShareGroup:

@@ -149,7 +149,7 @@ class ClassicGroupMember:
         waiting = self.awaiting_join
         self.awaiting_join = None
         if waiting is not None and not waiting.done:
-            waiting.set(answer)
+            waiting.set_result(answer)
 
     def complete_sync(self, answer: SyncAnswer) -> bool:
         """Set the response to a waiting SyncGroup, and return whether there was one."""
@@ -158,7 +158,7 @@ class ClassicGroupMember:
         if waiting is None:
             return False
         if not waiting.done:
-            waiting.set(answer)
+            waiting.set_result(answer)
         return True
 
     def to_joined_member(self, protocol_name: str | None) -> JoinedMember:

@@ -123,7 +123,7 @@ class ConsumerLimits(Struct, frozen=True):
         """Return the configs of a broker; raises ConfigError if they contradict each other."""
         _check_session_and_heartbeat(config, "group.consumer.")
         _check_min_max_bounds(config, "group.consumer.", "assignment.interval.ms")
-        policy = str(config.value("group.consumer.migration.policy")).lower()
+        policy = str(config.get_parsed("group.consumer.migration.policy")).lower()
         return cls(
             config.get_int("group.consumer.session.timeout.ms"),
             config.get_int("group.consumer.heartbeat.interval.ms"),
@@ -155,7 +155,7 @@ class ShareGroupLimits(Struct, frozen=True):
         _check_session_and_heartbeat(config, "group.share.")
         _check_min_max_bounds(config, "group.share.", "record.lock.duration.ms")
         _check_min_max_bounds(config, "group.share.", "assignment.interval.ms")
-        if config.value("group.share.assignors") not in (
+        if config.get_parsed("group.share.assignors") not in (
             ("simple",),
             (f"{_PACKAGE}SimpleAssignor",),
         ):
@@ -172,9 +172,9 @@ class ShareGroupLimits(Struct, frozen=True):
 def _streams_settings(config: BrokerConfig) -> StreamsSettings:
     _check_session_and_heartbeat(config, "group.streams.")
     _check_min_max_bounds(config, "group.streams.", "assignment.interval.ms")
-    if config.value("group.streams.assignors") != ("sticky",):
+    if config.get_parsed("group.streams.assignors") != ("sticky",):
         raise ConfigError("group.streams.assignors must be sticky, the only task assignor")
-    return StreamsSettings.of(lambda name: config.value(f"group.streams.{name}"))
+    return StreamsSettings.of(lambda name: config.get_parsed(f"group.streams.{name}"))
 
 
 class GroupLimits(Struct, frozen=True):
@@ -209,7 +209,7 @@ class GroupLimits(Struct, frozen=True):
 
 
 def _check_protocols(config: BrokerConfig) -> None:
-    protocols = config.value("group.coordinator.rebalance.protocols")
+    protocols = config.get_parsed("group.coordinator.rebalance.protocols")
     assert isinstance(protocols, tuple)
     if "classic" not in protocols:
         raise ConfigError(
@@ -218,7 +218,7 @@ def _check_protocols(config: BrokerConfig) -> None:
 
 
 def _parse_assignors(config: BrokerConfig) -> tuple[str, ...]:
-    value = config.value("group.consumer.assignors")
+    value = config.get_parsed("group.consumer.assignors")
     assert isinstance(value, tuple)
     names = tuple(_CLASSES.get(str(name), str(name)) for name in value)
     for name in names:

@@ -7,7 +7,7 @@ from functools import cached_property
 from typing import TypeAlias
 
 from minikafka.core.base.errors import ErrorCode, KafkaError
-from minikafka.core.base.ids import short_id
+from minikafka.core.base.ids import format_base64_uuid
 from minikafka.core.base.seeds import Generator, Seeds, random_id
 from minikafka.core.groups.assignable_topics import NO_TOPICS, Topics
 from minikafka.core.groups.state.classic_group import ClassicGroup
@@ -65,7 +65,7 @@ class GroupTable:
     @cached_property
     def _member_id_generator(self) -> Generator:
         # Made for the first member: a broker has many partitions without any.
-        return self._seeds.generator("member-ids")
+        return self._seeds.new_generator("member-ids")
 
     def new_member_id(self, name: str) -> str:
         """Return a new member id that begins with a client id or an instance id."""
@@ -73,7 +73,7 @@ class GroupTable:
 
     def new_uuid(self) -> str:
         """Return a new id for a member of a consumer group."""
-        return short_id(random_id(self._member_id_generator))
+        return format_base64_uuid(random_id(self._member_id_generator))
 
     def timeouts_of(self, group_id: str) -> GroupTimeouts:
         """Return the intervals of a consumer group: its own configs, or the broker's."""

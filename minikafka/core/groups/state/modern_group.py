@@ -12,7 +12,7 @@ from typing import Any, ClassVar, Generic, TypeVar
 
 from msgspec import Struct
 
-from minikafka.core.base.errors import BrokerBug, ErrorCode, KafkaError, invalid_request
+from minikafka.core.base.errors import BrokerBug, ErrorCode, KafkaError, invalid_request_error
 from minikafka.core.groups.group_commands import JOIN_EPOCH, LEAVE_EPOCH, LEAVE_STATIC_EPOCH
 from minikafka.core.groups.records.record_parts import (
     RecordOfGroup,
@@ -292,4 +292,4 @@ def check_ids_not_empty(
     names = ("MemberId", "GroupId", "InstanceId", "RackId")
     for name, text in zip(names, (member_id, group_id, instance_id, rack_id), strict=True):
         if text is not None and not text.strip():
-            raise invalid_request(f"{name} can't be empty.")
+            raise invalid_request_error(f"{name} can't be empty.")

@@ -10,7 +10,7 @@ from typing import NamedTuple, TypeAlias
 
 from msgspec import Struct
 
-from minikafka.core.base.errors import ErrorCode, KafkaError, invalid_request
+from minikafka.core.base.errors import ErrorCode, KafkaError, invalid_request_error
 from minikafka.core.groups.group_commands import JOIN_EPOCH, LEAVE_STATIC_EPOCH, Command
 from minikafka.core.groups.records.streams_group_records import (
     AssignedTasks,
@@ -102,7 +102,9 @@ def check_streams_heartbeat(command: StreamsHeartbeat) -> None:
     if topology and any(
         subtopology.source_topic_regex for subtopology in topology.subtopologies
     ):
-        raise invalid_request("Regular expressions for source topics are not supported yet.")
+        raise invalid_request_error(
+            "Regular expressions for source topics are not supported yet."
+        )
     check_ids_not_empty(
         command.member_id, command.group_id, command.instance_id, command.rack_id
     )
@@ -110,18 +112,18 @@ def check_streams_heartbeat(command: StreamsHeartbeat) -> None:
         _check_join_request(command)
         return
     if command.member_epoch == LEAVE_STATIC_EPOCH and command.instance_id is None:
-        raise invalid_request("InstanceId can't be null.")
+        raise invalid_request_error("InstanceId can't be null.")
     if command.member_epoch < LEAVE_STATIC_EPOCH:
-        raise invalid_request(
+        raise invalid_request_error(
             f"MemberEpoch is {command.member_epoch}, but must be greater than or equal to -2."
         )
     if topology is not None:
-        raise invalid_request("Topology can only be provided when (re-)joining.")
+        raise invalid_request_error("Topology can only be provided when (re-)joining.")
 
 
 def _check_join_request(command: StreamsHeartbeat) -> None:
     if command.rebalance_timeout_ms == -1:
-        raise invalid_request("RebalanceTimeoutMs must be provided in first request.")
+        raise invalid_request_error("RebalanceTimeoutMs must be provided in first request.")
     owned = command.owned
     for kind, tasks in (
         ("Active", None if owned is None else owned.active),
@@ -129,9 +131,9 @@ def _check_join_request(command: StreamsHeartbeat) -> None:
         ("Warmup", None if owned is None else owned.warmup),
     ):
         if tasks is None or tasks:
-            raise invalid_request(f"{kind}Tasks must be empty when (re-)joining.")
+            raise invalid_request_error(f"{kind}Tasks must be empty when (re-)joining.")
     if command.topology is None:
-        raise invalid_request("Topology must be non-null when (re-)joining.")
+        raise invalid_request_error("Topology must be non-null when (re-)joining.")
     _check_topology(command.topology)
 
 
@@ -154,11 +156,11 @@ def check_tasks(configured: ConfiguredTopology, owned: TargetTasks | None) -> No
         for subtopology_id, number in sorted(tasks):
             subtopology = configured.subtopologies.get(subtopology_id)
             if subtopology is None:
-                raise invalid_request(
+                raise invalid_request_error(
                     f"Subtopology {subtopology_id} does not exist in the topology."
                 )
             if not 0 <= number < subtopology.task_count:
-                raise invalid_request(
+                raise invalid_request_error(
                     f"Task {number} for subtopology {subtopology_id} is invalid. Number of "
                     f"tasks for this subtopology: {subtopology.task_count}"
                 )

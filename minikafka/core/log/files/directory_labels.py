@@ -5,13 +5,13 @@ Counterpart: PartitionMetadataFile. KIP-516.
 
 from __future__ import annotations
 
-from minikafka.core.base.ids import TopicId, parse_short_id, short_id
+from minikafka.core.base.ids import TopicId, format_base64_uuid, parse_base64_uuid
 from minikafka.core.log.files.unreadable_file import UnreadableFile
 
 
 def encode_partition_metadata(topic_id: TopicId) -> str:
     """Return the content of `partition.metadata`."""
-    return f"version: 0\ntopic_id: {short_id(topic_id)}"
+    return f"version: 0\ntopic_id: {format_base64_uuid(topic_id)}"
 
 
 def decode_partition_metadata(text: str, name: str) -> TopicId:
@@ -28,7 +28,7 @@ def decode_partition_metadata(text: str, name: str) -> TopicId:
     if version != "0":
         raise UnreadableFile(name, f"has version {version}, but only 0 is known")
     try:
-        return parse_short_id(fields["topic_id"])
+        return parse_base64_uuid(fields["topic_id"])
     except (KeyError, ValueError):
         reason = f"is damaged: topic_id must be an id, not {fields.get('topic_id')!r}"
         raise UnreadableFile(name, reason) from None

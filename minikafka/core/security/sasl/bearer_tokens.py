@@ -61,7 +61,7 @@ class TokenRules(Struct, frozen=True):
     issuer: str | None = None
 
 
-def unsecured_token(user: str, expires_ms: int) -> str:
+def build_unsecured_jwt(user: str, expires_ms: int) -> str:
     """Return a token without a signature."""
     claims = {"sub": user, "exp": expires_ms / 1000}
     parts = (json.dumps(part).encode() for part in ({"alg": "none"}, claims))
@@ -77,7 +77,9 @@ def verify_unsecured_token(token: str, rules: TokenRules, wall_ms: int) -> Beare
     header, claims, _, signature = _parse_token(token, dict)
     if header.get("alg") != "none" or signature:
         raise TokenRejected("Unsecured JWS must have 'none' for an algorithm")
-    user = BearerUser(_principal_name(claims, rules), _expires_ms(claims, rules, wall_ms))
+    user = BearerUser(
+        _principal_name(claims, rules), _validate_expiry_ms(claims, rules, wall_ms)
+    )
     issued_ms = _time_claim_ms(claims, "iat")
     if issued_ms is not None and issued_ms > wall_ms + rules.skew_ms:
         raise TokenRejected("the token is not valid yet")
@@ -104,7 +106,7 @@ def verify_signed_token(
     check_signature(header, signed, signature)
     _check_issuer_and_audience(claims, rules)
     # Signed tokens count whole seconds.
-    expires_ms = _expires_ms(claims, rules, wall_ms) // 1000 * 1000
+    expires_ms = _validate_expiry_ms(claims, rules, wall_ms) // 1000 * 1000
     issued_ms = _time_claim_ms(claims, "iat")
     starts_ms = _time_claim_ms(claims, "nbf")
     if issued_ms is None or issued_ms < 0:
@@ -187,7 +189,7 @@ def _principal_name(claims: dict[str, Any], rules: TokenRules) -> str:
     return user.encode(errors="replace").decode()
 
 
-def _expires_ms(claims: dict[str, Any], rules: TokenRules, wall_ms: int) -> int:
+def _validate_expiry_ms(claims: dict[str, Any], rules: TokenRules, wall_ms: int) -> int:
     expires_ms = _time_claim_ms(claims, "exp")
     if expires_ms is None:
         raise TokenRejected("No expiration time in JWT")

@@ -24,37 +24,37 @@ class BrokerWithoutPassword(Exception):
     """The broker did not prove that it has the user's credential."""
 
 
-def plain_tokens(user: str, password: str) -> ClientTokens:
+def plain_client_exchange(user: str, password: str) -> ClientTokens:
     r"""Send name and password.
 
-    >>> next(plain_tokens("app", "secret"))
+    >>> next(plain_client_exchange("app", "secret"))
     b'\x00app\x00secret'
     """
     yield f"\0{user}\0{password}".encode()
 
 
-def oauth_tokens(token: str) -> ClientTokens:
+def oauth_client_exchange(token: str) -> ClientTokens:
     """Send a token, and acknowledge it if the broker rejects the token (RFC 7628)."""
     if (yield f"n,,\x01auth=Bearer {token}\x01\x01".encode()):
         yield b"\x01"
 
 
-def scram_tokens(
-    mechanism: str, user: str, password: str, nonce: str, *, by_token: bool = False
+def scram_client_exchange(
+    mechanism: str, user: str, password: str, nonce: str, *, is_delegation_token: bool = False
 ) -> ClientTokens:
     """Prove the password, and check that the broker has its credential.
 
     Args:
         mechanism: a name in `SCRAM_MECHANISMS`.
         nonce: random printable characters without a comma.
-        by_token: `user` is the id of a delegation token, and `password` its HMAC.
+        is_delegation_token: `user` is the id of a delegation token, and `password` its HMAC.
 
     Raises:
         BrokerWithoutPassword: a token of the broker is malformed or wrong.
     """
     function = SCRAM_HASHES[mechanism]
     name = user.replace("=", "=3D").replace(",", "=2C")
-    first = f"n={name},r={nonce}" + (",tokenauth=true" if by_token else "")
+    first = f"n={name},r={nonce}" + (",tokenauth=true" if is_delegation_token else "")
     challenge = (yield f"n,,{first}".encode()).decode("utf-8", "replace")
     whole_nonce, salt, iterations = _parse_scram_challenge(challenge)
     if not whole_nonce.startswith(nonce) or iterations not in _ITERATIONS:

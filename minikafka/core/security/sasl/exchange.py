@@ -45,7 +45,7 @@ class SaslExchange:
     expires_ms: int | None = None
     by_token = False
 
-    def step(self, token: bytes, wall_ms: int) -> bytes:
+    def respond_to_token(self, token: bytes, wall_ms: int) -> bytes:
         """Return the response to a token of the client.
 
         Raises:
@@ -64,7 +64,7 @@ class PlainExchange(SaslExchange):
     def __init__(self, passwords: Mapping[str, str]) -> None:
         self._passwords = passwords
 
-    def step(self, token: bytes, wall_ms: int) -> bytes:
+    def respond_to_token(self, token: bytes, wall_ms: int) -> bytes:
         """Check the only token: authorization id, name and password."""
         parts = token.decode("utf-8", "replace").split("\0", _TOKENS)
         if len(parts) != _TOKENS:
@@ -98,7 +98,7 @@ class OauthExchange(SaslExchange):
         self._check = check
         self._problem: str | None = None
 
-    def step(self, token: bytes, wall_ms: int) -> bytes:
+    def respond_to_token(self, token: bytes, wall_ms: int) -> bytes:
         """Check the token. If it is rejected, the client first acknowledges the reason."""
         if token == _ACKNOWLEDGED and self._problem is not None:
             raise AuthenticationRefused(self._problem)

@@ -60,7 +60,7 @@ class LoginModule(Struct, frozen=True):
         return (user, password) if user and password else None
 
     @property
-    def text(self) -> str:
+    def jaas_config(self) -> str:
         """The value of `sasl.jaas.config`: one line, without placeholders of config providers."""
         options = "".join(
             f" {name if re.fullmatch(_WORD, name) else _quote(name)}={_quote(value)}"
@@ -69,7 +69,7 @@ class LoginModule(Struct, frozen=True):
         return f"{self.name} required{options};"
 
 
-def module_name(mechanism: str) -> str:
+def login_module_class_name(mechanism: str) -> str:
     """Return the class of Kafka's login module for a mechanism."""
     return {"PLAIN": PLAIN_MODULE, "OAUTHBEARER": OAUTH_MODULE}.get(mechanism, SCRAM_MODULE)
 
@@ -91,7 +91,9 @@ def parse_login_module(text: str, name: str = "sasl.jaas.config") -> LoginModule
     reader = _JaasReader(text, name, is_file=False)
     module = reader.read_module()
     if not reader.has_ended:
-        raise reader.error("has text after the semicolon; it must have one login module only")
+        raise reader.syntax_error(
+            "has text after the semicolon; it must have one login module only"
+        )
     return module
 
 
@@ -114,16 +116,18 @@ def parse_jaas_sections(
             return match[0]
         if match[1] not in properties:
             problem = f"uses the system property {match[1]}, which is not set"
-            raise reader.error(f"{problem}; add -D{match[1]}=VALUE to KAFKA_OPTS")
+            raise reader.syntax_error(f"{problem}; add -D{match[1]}=VALUE to KAFKA_OPTS")
         return properties[match[1]]
 
     sections: dict[str, list[LoginModule]] = {}
     while not reader.has_ended:
         section = reader.read_word_or_quoted()
         if section is None or not reader.skip_symbol("{"):
-            raise reader.error("must have sections like KafkaServer { MODULE required ...; };")
+            raise reader.syntax_error(
+                "must have sections like KafkaServer { MODULE required ...; };"
+            )
         if section in sections:
-            raise reader.error(f"has the section {section} twice; join the two")
+            raise reader.syntax_error(f"has the section {section} twice; join the two")
         sections[section] = []
         while not reader.skip_symbol("}"):
             module = reader.read_module()
@@ -133,7 +137,7 @@ def parse_jaas_sections(
             }
             sections[section].append(LoginModule(module.name, options))
         if not reader.skip_symbol(";"):
-            raise reader.error(f"must have a semicolon after the }} of {section}")
+            raise reader.syntax_error(f"must have a semicolon after the }} of {section}")
     return sections
 
 
@@ -152,7 +156,7 @@ class _JaasReader:
     def has_ended(self) -> bool:
         return self._position == len(self._text)
 
-    def error(self, problem: str) -> ConfigError:
+    def syntax_error(self, problem: str) -> ConfigError:
         line = self._text.count("\n", 0, self._position) + 1
         location = f"{self._name}, line {line}," if self._is_file else self._name
         if self._text.startswith("#", self._position):
@@ -176,7 +180,7 @@ class _JaasReader:
             return None
         quoted = _QUOTED.match(self._text, self._position)
         if quoted is None:
-            raise self.error("has a quotation mark without an end in the same line")
+            raise self.syntax_error("has a quotation mark without an end in the same line")
         self._move_to(quoted.end())
         return _ESCAPE.sub(_unescape, quoted[2])
 
@@ -184,7 +188,7 @@ class _JaasReader:
         name = self.read_word_or_quoted()
         flag = self.read_word_or_quoted()
         if name is None or flag is None or flag.lower() not in _FLAGS:
-            raise self.error("must look like MODULE required NAME=VALUE ... ;")
+            raise self.syntax_error("must look like MODULE required NAME=VALUE ... ;")
         options: dict[str, str] = {}
         while not self.skip_symbol(";"):
             if self.has_ended or self._text.startswith("}", self._position):
@@ -196,16 +200,20 @@ class _JaasReader:
                 else None
             )
             if key is None or value is None:
-                raise self.error(f"has an option that is not NAME=VALUE; {_IN_QUOTES}")
+                raise self.syntax_error(f"has an option that is not NAME=VALUE; {_IN_QUOTES}")
             options[key] = value
         return LoginModule(name, options)
 
     def _missing_semicolon_error(self) -> ConfigError:
         if self._is_file:
-            return self.error("must have a semicolon after the last option of a login module")
+            return self.syntax_error(
+                "must have a semicolon after the last option of a login module"
+            )
         if self._text.rstrip().endswith(";"):
-            return self.error(f"has its semicolon in a comment, which / begins; {_IN_QUOTES}")
-        return self.error(
+            return self.syntax_error(
+                f"has its semicolon in a comment, which / begins; {_IN_QUOTES}"
+            )
+        return self.syntax_error(
             "must end with a semicolon; in a file, each line before the last one must end with "
             "a backslash"
         )

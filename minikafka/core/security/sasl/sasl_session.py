@@ -37,15 +37,15 @@ class SaslRequest(Enum):
 class SaslService(Protocol):
     """The SASL mechanisms of a listener."""
 
-    def mechanisms(self) -> tuple[str, ...]:
+    def enabled_mechanisms(self) -> tuple[str, ...]:
         """Return the names of the enabled mechanisms."""
         ...
 
-    def exchange(self, mechanism: str) -> SaslExchange:
+    def create_exchange(self, mechanism: str) -> SaslExchange:
         """Return a new exchange."""
         ...
 
-    def session_ms_max(self, mechanism: str) -> int:
+    def max_reauth_ms(self, mechanism: str) -> int:
         """Return `connections.max.reauth.ms`; 0 if sessions do not expire."""
         ...
 
@@ -86,7 +86,7 @@ class SaslSession(Session):
     def __init__(self, service: SaslService, end: Callable[[], None]) -> None:
         super().__init__()
         self.end = end
-        self.mechanisms = service.mechanisms()
+        self.mechanisms = service.enabled_mechanisms()
         self.takes_raw_tokens = False
         self._service = service
         self._state = _State.NEW
@@ -107,12 +107,12 @@ class SaslSession(Session):
         return self.is_complete and self._ends_ms is not None and now_ms > self._ends_ms
 
     def admit_request(
-        self, request: SaslRequest, now_ms: int, *, is_served: bool = True
+        self, request: SaslRequest, now_ms: int, *, is_version_supported: bool = True
     ) -> bool:
         """Return True if the client can send this request now.
 
         Args:
-            is_served: False for a version of ApiVersions that the broker does not serve; the client
+            is_version_supported: False for a version of ApiVersions that the broker does not serve; the client
                 then asks again.
         """
         if self.is_complete:
@@ -122,7 +122,7 @@ class SaslSession(Session):
         if self._state is _State.AUTHENTICATING:
             return request is SaslRequest.AUTHENTICATE
         if request is SaslRequest.API_VERSIONS and self._state is _State.NEW:
-            if is_served:
+            if is_version_supported:
                 self._state = _State.VERSIONS_KNOWN
             return True
         return request is SaslRequest.HANDSHAKE and self._state is not _State.FAILED
@@ -153,7 +153,7 @@ class SaslSession(Session):
                 f"re-authentication of mechanism '{self._mechanism}'"
             )
         self._mechanism = mechanism
-        self._exchange = self._service.exchange(mechanism)
+        self._exchange = self._service.create_exchange(mechanism)
         self._state = _State.AUTHENTICATING
         self.takes_raw_tokens = raw_tokens
         return True
@@ -171,15 +171,15 @@ class SaslSession(Session):
         try:
             if self._problem is not None:
                 raise AuthenticationRefused(self._problem)
-            response = exchange.step(token, wall_ms)
+            response = exchange.respond_to_token(token, wall_ms)
             if exchange.user is None:
                 return response, 0
             self._check_same_principal(Principal(exchange.user))
         except AuthenticationRefused:
-            self._fail()
+            self._mark_failed()
             raise
         except InvalidCredentials as error:
-            self._fail()
+            self._mark_failed()
             attempt = "re-authentication" if self._again else "authentication"
             raise AuthenticationRefused(
                 f"Authentication failed during {attempt} due to invalid credentials with SASL "
@@ -192,7 +192,7 @@ class SaslSession(Session):
         self.takes_raw_tokens = False
         return response, self._start_session_lifetime(exchange.expires_ms, now_ms, wall_ms)
 
-    def _fail(self) -> None:
+    def _mark_failed(self) -> None:
         self._state = _State.FAILED
         self._exchange = None
 
@@ -205,7 +205,7 @@ class SaslSession(Session):
             )
 
     def _start_session_lifetime(self, expires_ms: int | None, now_ms: int, wall_ms: int) -> int:
-        limit_ms = self._service.session_ms_max(self._mechanism)
+        limit_ms = self._service.max_reauth_ms(self._mechanism)
         limits = [limit_ms] if limit_ms > 0 else []
         if expires_ms is not None:
             limits.append(expires_ms - wall_ms)

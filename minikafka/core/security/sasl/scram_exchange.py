@@ -74,7 +74,7 @@ class ScramExchange(SaslExchange):
         self._messages = ""
         self._nonce = ""
 
-    def step(self, token: bytes, wall_ms: int) -> bytes:
+    def respond_to_token(self, token: bytes, wall_ms: int) -> bytes:
         """Handle the first or the final message of the client."""
         text = token.decode("utf-8", "replace")
         return (

@@ -33,7 +33,7 @@ class CertificateAuthority:
 
     Args:
         now_s: seconds since 1970; the validity of certificates is relative to it.
-        stored: `secret_pem` of the same authority in another process; None makes a new one.
+        stored: `key_and_certificate_pem` of the same authority in another process; None makes a new one.
     """
 
     def __init__(self, now_s: float, stored: bytes | None = None) -> None:
@@ -69,16 +69,16 @@ class CertificateAuthority:
         )
 
     @property
-    def pem(self) -> bytes:
+    def certificate_pem(self) -> bytes:
         """The certificate of the authority."""
         return self._certificate.public_bytes(Encoding.PEM)
 
     @property
-    def secret_pem(self) -> bytes:
+    def key_and_certificate_pem(self) -> bytes:
         """The private key of the authority and its certificate."""
-        return _private_pem(self._key) + self.pem
+        return _private_key_pem(self._key) + self.certificate_pem
 
-    def issue(
+    def issue_key_and_certificate(
         self, name: str, hosts: Iterable[str] = (), *, valid_for: timedelta = 365 * _DAY
     ) -> bytes:
         """Return a new key with its certificate, as PEM.
@@ -93,7 +93,7 @@ class CertificateAuthority:
         builder = self._certificate_builder(
             subject, self._certificate.subject, key.public_key(), valid_for
         ).add_extension(x509.BasicConstraints(ca=False, path_length=None), critical=True)
-        alternatives = [_general_name(host) for host in dict.fromkeys(hosts)]
+        alternatives = [_subject_alternative_name(host) for host in dict.fromkeys(hosts)]
         purposes = [ExtendedKeyUsageOID.CLIENT_AUTH]
         if alternatives:
             builder = builder.add_extension(
@@ -104,7 +104,7 @@ class CertificateAuthority:
         certificate = builder.add_extension(
             x509.ExtendedKeyUsage(purposes), critical=False
         ).sign(self._key, hashes.SHA256())
-        return _private_pem(key) + certificate.public_bytes(Encoding.PEM)
+        return _private_key_pem(key) + certificate.public_bytes(Encoding.PEM)
 
     def _certificate_builder(
         self,
@@ -128,11 +128,11 @@ class CertificateAuthority:
         )
 
 
-def _private_pem(key: ec.EllipticCurvePrivateKey) -> bytes:
+def _private_key_pem(key: ec.EllipticCurvePrivateKey) -> bytes:
     return key.private_bytes(Encoding.PEM, PrivateFormat.PKCS8, NoEncryption())
 
 
-def _general_name(host: str) -> x509.GeneralName:
+def _subject_alternative_name(host: str) -> x509.GeneralName:
     try:
         return x509.IPAddress(ipaddress.ip_address(host))
     except ValueError:

@@ -46,7 +46,7 @@ class _PrincipalMappingRule(Struct, frozen=True):
     replacement: str = ""
     case: str = ""
 
-    def apply(self, name: str) -> str | None:
+    def map_distinguished_name(self, name: str) -> str | None:
         if self.pattern is None:
             return name
         if re.fullmatch(self.pattern, name) is None:
@@ -104,7 +104,7 @@ def _translate_java_regex(text: str) -> str:
         ) from error
 
 
-def check_rules(rules: str) -> None:
+def check_principal_mapping_rules(rules: str) -> None:
     """Raise ConfigError if the text of `ssl.principal.mapping.rules` is malformed."""
     _parse_rules(rules)
 
@@ -125,7 +125,7 @@ def apply_principal_mapping_rules(name: str, rules: str) -> str:
     'CN=alice,OU=dev'
     """
     for rule in _parse_rules(rules):
-        user = rule.apply(name)
+        user = rule.map_distinguished_name(name)
         if user is not None:
             return user
     raise NoMatchingRule(f"No rules apply to {name}")

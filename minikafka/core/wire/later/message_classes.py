@@ -23,7 +23,7 @@ class _Nullable(NamedTuple):
     type: FieldType
 
 
-def null(type_: FieldType) -> FieldType:
+def nullable_type(type_: FieldType) -> FieldType:
     """Return the type of a field that can be null, and is null by default."""
     return _Nullable(type_)
 
@@ -33,7 +33,7 @@ def fields_of(older: EntityClass) -> dict[str, FieldType]:
     return {item.name: item for item in fields(older)}
 
 
-class Message(NamedTuple):
+class MessageVersion(NamedTuple):
     """One version of a message, with compact types and tagged fields if `flexible` (KIP-482)."""
 
     api_key: int
@@ -41,15 +41,15 @@ class Message(NamedTuple):
     is_request: bool
     flexible: bool = True
 
-    def body(self, name: str, /, **fields: FieldType) -> EntityClass:
+    def define_body_class(self, name: str, /, **fields: FieldType) -> EntityClass:
         """Return the class of the whole body; the fields are in wire order."""
         return self._build_class(name, fields, is_body=True)
 
-    def struct(self, name: str, /, **fields: FieldType) -> EntityClass:
+    def define_struct_class(self, name: str, /, **fields: FieldType) -> EntityClass:
         """Return the class of a struct within the message; the fields are in wire order."""
         return self._build_class(name, fields, is_body=False)
 
-    def like(self, older: EntityClass, /, **changes: FieldType) -> EntityClass:
+    def derive_class_from(self, older: EntityClass, /, **changes: FieldType) -> EntityClass:
         """Return the body or struct `older` in this version; new fields come last."""
         is_body = older.__type__.name != "nested"
         return self._build_class(older.__name__, fields_of(older) | changes, is_body)
@@ -70,7 +70,7 @@ class Message(NamedTuple):
         body = EntityType.request if self.is_request else EntityType.response
         return make_dataclass(
             name,
-            [(key, *_declare_field(type_)) for key, type_ in fields.items()],
+            [(key, *_annotation_and_dataclass_field(type_)) for key, type_ in fields.items()],
             namespace={
                 "__type__": body if is_body else EntityType.nested,
                 "__version__": self.version,
@@ -84,7 +84,7 @@ class Message(NamedTuple):
         )
 
 
-def _declare_field(type_: FieldType) -> tuple[Any, Any]:
+def _annotation_and_dataclass_field(type_: FieldType) -> tuple[Any, Any]:
     """Return the annotation and the dataclass field for one field of a message."""
     options: dict[str, Any] = {}
     if isinstance(type_, Field):

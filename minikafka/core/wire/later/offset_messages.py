@@ -9,33 +9,37 @@ from kio.schema.delete_groups.v2 import response as deleted
 from kio.schema.txn_offset_commit.v5 import request as commit
 from kio.schema.txn_offset_commit.v5 import response as committed
 
-from minikafka.core.wire.later.message_classes import Message, null
+from minikafka.core.wire.later.message_classes import MessageVersion, nullable_type
 
-_COMMIT = Message(28, 6, is_request=True)
-_COMMITTED = Message(28, 6, is_request=False)
-_DELETE = Message(42, 3, is_request=True)
-_DELETED = Message(42, 3, is_request=False)
+_COMMIT = MessageVersion(28, 6, is_request=True)
+_COMMITTED = MessageVersion(28, 6, is_request=False)
+_DELETE = MessageVersion(42, 3, is_request=True)
+_DELETED = MessageVersion(42, 3, is_request=False)
 
-_COMMIT_TOPIC = _COMMIT.struct(
+_COMMIT_TOPIC = _COMMIT.define_struct_class(
     "TxnOffsetCommitRequestTopic",
     topic_id="uuid",
     partitions=[commit.TxnOffsetCommitRequestPartition],
 )
-_COMMITTED_TOPIC = _COMMITTED.struct(
+_COMMITTED_TOPIC = _COMMITTED.define_struct_class(
     "TxnOffsetCommitResponseTopic",
     topic_id="uuid",
     partitions=[committed.TxnOffsetCommitResponsePartition],
 )
-_DELETED_GROUP = _DELETED.like(deleted.DeletableGroupResult, error_message=null("string"))
+_DELETED_GROUP = _DELETED.derive_class_from(
+    deleted.DeletableGroupResult, error_message=nullable_type("string")
+)
 
 MESSAGES: dict[int, tuple[Any, Any]] = {
     28: (
-        _COMMIT.like(commit.TxnOffsetCommitRequest, topics=[_COMMIT_TOPIC]),
-        _COMMITTED.like(committed.TxnOffsetCommitResponse, topics=[_COMMITTED_TOPIC]),
+        _COMMIT.derive_class_from(commit.TxnOffsetCommitRequest, topics=[_COMMIT_TOPIC]),
+        _COMMITTED.derive_class_from(
+            committed.TxnOffsetCommitResponse, topics=[_COMMITTED_TOPIC]
+        ),
     ),
     42: (
-        _DELETE.like(delete.DeleteGroupsRequest),
-        _DELETED.like(deleted.DeleteGroupsResponse, results=[_DELETED_GROUP]),
+        _DELETE.derive_class_from(delete.DeleteGroupsRequest),
+        _DELETED.derive_class_from(deleted.DeleteGroupsResponse, results=[_DELETED_GROUP]),
     ),
 }
 """The classes of request and response by API key."""

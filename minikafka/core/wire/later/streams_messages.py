@@ -12,7 +12,7 @@ from kio.schema.streams_group_describe.v0.request import StreamsGroupDescribeReq
 from kio.schema.streams_group_heartbeat.v0.request import StreamsGroupHeartbeatRequest
 from kio.schema.streams_group_heartbeat.v0.response import StreamsGroupHeartbeatResponse
 
-from minikafka.core.wire.later.message_classes import Message, fields_of, null
+from minikafka.core.wire.later.message_classes import MessageVersion, fields_of, nullable_type
 
 
 def _heartbeat_response_class() -> Any:
@@ -25,66 +25,70 @@ def _heartbeat_response_class() -> Any:
     ordered: dict[str, Any] = {}
     for name, item in older.items():
         ordered |= {name: item, **added.get(name, {})}
-    return Message(88, 1, is_request=False).body("StreamsGroupHeartbeatResponse", **ordered)
+    return MessageVersion(88, 1, is_request=False).define_body_class(
+        "StreamsGroupHeartbeatResponse", **ordered
+    )
 
 
-def _topology_description_class(message: Message) -> Any:
-    node = message.struct(
+def _topology_description_class(message: MessageVersion) -> Any:
+    node = message.define_struct_class(
         "TopologyDescriptionNode",
         name="string",
         node_type="int8",
         source_topics=["string"],
-        sink_topic=null("string"),
+        sink_topic=nullable_type("string"),
         stores=["string"],
         successors=["string"],
     )
-    subtopology = message.struct(
+    subtopology = message.define_struct_class(
         "TopologyDescriptionSubtopology", subtopology_id="string", nodes=[node]
     )
-    store = message.struct("TopologyDescriptionGlobalStore", source=node, processor=node)
-    return message.struct(
+    store = message.define_struct_class(
+        "TopologyDescriptionGlobalStore", source=node, processor=node
+    )
+    return message.define_struct_class(
         "TopologyDescription", subtopologies=[subtopology], global_stores=[store]
     )
 
 
 def _describe_response_class() -> Any:
-    message = Message(89, 1, is_request=False)
-    group = message.like(
+    message = MessageVersion(89, 1, is_request=False)
+    group = message.derive_class_from(
         described.DescribedGroup,
-        topology_description=null(_topology_description_class(message)),
+        topology_description=nullable_type(_topology_description_class(message)),
         topology_description_status="int8",
-        assignor_name=null("string"),
+        assignor_name=nullable_type("string"),
     )
-    return message.like(described.StreamsGroupDescribeResponse, groups=[group])
+    return message.derive_class_from(described.StreamsGroupDescribeResponse, groups=[group])
 
 
 def _description_update_classes() -> tuple[Any, Any]:
-    request = Message(93, 0, is_request=True)
-    response = Message(93, 0, is_request=False)
+    request = MessageVersion(93, 0, is_request=True)
+    response = MessageVersion(93, 0, is_request=False)
     return (
-        request.body(
+        request.define_body_class(
             "StreamsGroupTopologyDescriptionUpdateRequest",
             group_id="string",
             member_id="string",
             topology_epoch="int32",
             topology_description=_topology_description_class(request),
         ),
-        response.body(
+        response.define_body_class(
             "StreamsGroupTopologyDescriptionUpdateResponse",
             throttle_time="timedelta_i32",
             error_code="error_code",
-            error_message=null("string"),
+            error_message=nullable_type("string"),
         ),
     )
 
 
 MESSAGES: dict[int, tuple[Any, Any]] = {
     88: (
-        Message(88, 1, is_request=True).like(StreamsGroupHeartbeatRequest),
+        MessageVersion(88, 1, is_request=True).derive_class_from(StreamsGroupHeartbeatRequest),
         _heartbeat_response_class(),
     ),
     89: (
-        Message(89, 1, is_request=True).like(
+        MessageVersion(89, 1, is_request=True).derive_class_from(
             StreamsGroupDescribeRequest, include_topology_description="bool"
         ),
         _describe_response_class(),

@@ -42,7 +42,7 @@ class Allowing:
         """Return True if the operation is listed."""
         return (operation, name) in self.allowed
 
-    def allows_any(
+    def allows_any_resource_of_type(
         self, principal: Principal, host: str, operation: Operation, resource_type: ResourceType
     ) -> bool:
         """Return True if the operation is listed for any resource."""

@@ -50,9 +50,9 @@ class Source:
 
         async def run() -> None:
             try:
-                answer.set(await coroutine)
+                answer.set_result(await coroutine)
             except KafkaError as error:
-                answer.fail(error)
+                answer.set_exception(error)
 
         self.tasks.append(asyncio.get_running_loop().create_task(run()))
         return answer
@@ -75,11 +75,13 @@ class Source:
         failure = self.failures.pop(0) if self.failures else ErrorCode.NONE
         loop = asyncio.get_running_loop()
         if isinstance(failure, KafkaError):
-            loop.call_soon(answer.fail, failure)
+            loop.call_soon(answer.set_exception, failure)
             return answer
         if failure:
             shape = {"error_code": failure}
-        loop.call_soon(answer.set, build_response(ApiKey.ALLOCATE_PRODUCER_IDS, version, shape))
+        loop.call_soon(
+            answer.set_result, build_response(ApiKey.ALLOCATE_PRODUCER_IDS, version, shape)
+        )
         return answer
 
 

@@ -262,7 +262,7 @@ async def test_batches_keep_their_order_during_verification() -> None:
 
         async def pass_on() -> None:
             await held.wait()
-            late.set(answer.result())
+            late.set_result(answer.result())
 
         stub.asked.append(asyncio.get_running_loop().create_task(pass_on()))
         return late

@@ -46,11 +46,11 @@ class Answerer:
         self.asked.append(request.max_wait_ms)
         self.clients.append(client_id)
         if request.max_wait_ms == self.closes_at:
-            answer.fail(RuntimeError("the only answer is a closed connection"))
+            answer.set_exception(RuntimeError("the only answer is a closed connection"))
         elif self.holding:
             self.held[request.max_wait_ms] = answer
         else:
-            answer.set(FetchResponse(session_id=request.max_wait_ms))
+            answer.set_result(FetchResponse(session_id=request.max_wait_ms))
         return answer
 
     def on_frame(self, frame: memoryview, connection: Connection, slot: Slot) -> None:
@@ -71,7 +71,7 @@ class Answerer:
 
     def release(self, number: int) -> None:
         """Give one answer that was kept back."""
-        self.held.pop(number).set(FetchResponse(session_id=number))
+        self.held.pop(number).set_result(FetchResponse(session_id=number))
 
 
 class Ends:

@@ -308,7 +308,7 @@ async def test_memory_channel_propagates_a_handlers_kafka_error() -> None:
         pair.answerer.holding = True
         answer = pair.ask(1)
         await pair.asked(1)
-        pair.answerer.held[1].fail(KafkaError(ErrorCode.NOT_CONTROLLER))
+        pair.answerer.held[1].set_exception(KafkaError(ErrorCode.NOT_CONTROLLER))
         await pair.until("KafkaError")
         with pytest.raises(KafkaError, match="NOT_CONTROLLER"):
             answer.result()

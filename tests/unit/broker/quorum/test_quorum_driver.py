@@ -238,7 +238,7 @@ async def test_observer_discovers_the_leader_by_fetch_and_rejects_controller_ope
     with pytest.raises(KafkaError) as refused:
         await host.driver.decide(writing("1"))
     assert refused.value.code == ErrorCode.NOT_CONTROLLER
-    answer.set(fetched(error_code=ErrorCode.FENCED_LEADER_EPOCH, current_leader=(1, 4)))
+    answer.set_result(fetched(error_code=ErrorCode.FENCED_LEADER_EPOCH, current_leader=(1, 4)))
     assert host.metadata.controller_id == 1
     assert [sent[:2] for sent in host.sent[1:]] == [(1, ApiKey.FETCH)]
     host.close()
@@ -258,7 +258,7 @@ async def test_metadata_fetch_response_from_before_a_leader_change_is_ignored() 
     await voter.driver.decide(writing("1"))
     late = host.sent[0][3]
     host.driver.on_leader(1, 4)
-    late.set(fetched(high_watermark=9, batches=list(voter.partition.log.batches())))
+    late.set_result(fetched(high_watermark=9, batches=list(voter.partition.log.batches())))
     assert host.partition.log.log_end_offset == 0
     voter.close()
     host.close()
@@ -269,7 +269,7 @@ async def test_deposed_controller_fails_pending_operations_with_not_controller()
     host = Host(voters=(1, 2, 3))
     for epoch in (0, 1):
         asked = [sent for sent in host.sent if sent[:2] == (2, ApiKey.VOTE)]
-        asked[-1][3].set(vote_granted(epoch))
+        asked[-1][3].set_result(vote_granted(epoch))
     assert host.driver.controller is not None
     waiting = asyncio.ensure_future(host.driver.decide(writing("1")))
     await asyncio.sleep(0)

@@ -175,7 +175,7 @@ class Controller:
         told = {"partition_index": 0, "error_code": code}
         topics = [{"topic_id": topic_id(0), "partitions": [told]}]
         shape = {"error_code": ErrorCode.NONE, "topics": topics}
-        self.answers[-1].set(build_response(ApiKey.ALTER_PARTITION, 3, shape))
+        self.answers[-1].set_result(build_response(ApiKey.ALTER_PARTITION, 3, shape))
 
 
 def test_isr_change_is_sent_once_with_leader_partition_and_broker_epochs() -> None:
@@ -237,7 +237,7 @@ def test_isr_change_with_a_lost_response_stays_pending_and_is_resent() -> None:
     """It may have been accepted, so the high watermark must use the maximal ISR (KIP-497)."""
     controller = Controller()
     controller.changes.maybe_request_change(controller.partition)
-    controller.answers[-1].fail(ChannelClosed("cut"))
+    controller.answers[-1].set_exception(ChannelClosed("cut"))
     leader = controller.partition.leader
     assert leader is not None
     assert leader.maximal_isr == (1, 2, 3)
@@ -246,13 +246,15 @@ def test_isr_change_with_a_lost_response_stays_pending_and_is_resent() -> None:
     controller.reachable = True
     controller.cell.loop.advance(1_000)
     assert len(controller.asked) == 2
-    assert controller.asked[1].entity() == controller.asked[0].entity()
+    assert (
+        controller.asked[1].to_encodable_message() == controller.asked[0].to_encodable_message()
+    )
 
 
 def test_isr_change_confirmed_by_metadata_is_not_resent() -> None:
     controller = Controller()
     controller.changes.maybe_request_change(controller.partition)
-    controller.answers[-1].fail(ChannelClosed("cut"))
+    controller.answers[-1].set_exception(ChannelClosed("cut"))
     controller.cell.change(leader=1, leader_epoch=0, isr=(1, 2, 3), partition_epoch=2)
     controller.cell.loop.advance(1_000)
     assert len(controller.asked) == 1
@@ -261,7 +263,7 @@ def test_isr_change_confirmed_by_metadata_is_not_resent() -> None:
 def test_isr_change_is_not_resent_after_close() -> None:
     controller = Controller()
     controller.changes.maybe_request_change(controller.partition)
-    controller.answers[-1].fail(ChannelClosed("cut"))
+    controller.answers[-1].set_exception(ChannelClosed("cut"))
     controller.changes.close()
     controller.cell.loop.advance(1_000)
     assert len(controller.asked) == 1

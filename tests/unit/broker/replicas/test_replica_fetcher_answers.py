@@ -92,7 +92,7 @@ class Following:
             told = FetchPartitionResponse(0, **fields)
             topics = [FetchTopicResponse(None, topic_id(0), [told])]
         response = FetchResponse(error_code=code, session_id=session_id, topics=topics)
-        self.channel.answers[number].set(response)
+        self.channel.answers[number].set_result(response)
         self.loop.run()
 
     def offsets(self) -> list[int]:
@@ -144,7 +144,7 @@ def test_lost_connection_is_tried_again_after_the_backoff() -> None:
     """The fetcher waits for the backoff and then opens a new fetch session."""
     following = Following()
     following.answer(0)
-    following.channel.answers[1].fail(ChannelClosed("cut"))
+    following.channel.answers[1].set_exception(ChannelClosed("cut"))
     following.loop.advance(BACKOFF_MS - 1)
     assert len(following.channel.asked) == 2
     following.loop.advance(1)

@@ -8,7 +8,7 @@ import pytest
 
 from minikafka.broker.replicas.record_deletion import delete_records
 from minikafka.core.base.errors import ErrorCode, KafkaError
-from minikafka.core.base.steps import run_all_steps
+from minikafka.core.base.steps import run_to_completion
 from minikafka.core.metadata.metadata_records import BrokerFenced, BrokerUnfenced, ConfigChanged
 from minikafka.core.wire.fetch import FetchPartition, FetchRequest, FetchTopic
 from minikafka.core.wire.produce import ProduceResponse
@@ -197,8 +197,8 @@ def test_unfencing_a_follower_triggers_isr_expansion(cell: Cell) -> None:
 def test_periodic_isr_check_covers_only_leader_partitions(cell: Cell) -> None:
     cell[1].wishes.clear()
     cell[2].wishes.clear()
-    run_all_steps(cell[1].replicas.check_isr())
-    run_all_steps(cell[2].replicas.check_isr())
+    run_to_completion(cell[1].replicas.check_isr())
+    run_to_completion(cell[2].replicas.check_isr())
     assert (cell[1].wishes, cell[2].wishes) == ([cell[1].partition()], [])
 
 

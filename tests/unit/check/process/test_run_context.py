@@ -9,7 +9,7 @@ import pytest
 from minikafka.check.check_impossible import CheckImpossible
 from minikafka.check.check_options import CheckOptions
 from minikafka.check.process.run_context import run_context
-from minikafka.core.base.placeholders import expand
+from minikafka.core.base.placeholders import expand_placeholders
 from minikafka.system import command_line
 
 pytestmark = pytest.mark.realtime
@@ -31,7 +31,10 @@ async def test_via_placeholders_for_the_same_server_share_one_relay() -> None:
     async with run_context(CheckOptions(program=program), "1") as context:
         (relay,) = set(context.relays.values())
         second, command = context.placeholder_values(1), context.placeholder_values(None)
-    assert [expand(word, second, foreign=True) for word in (*program[1:], "{instance}")] == [
+    assert [
+        expand_placeholders(word, second, has_own_braces=True)
+        for word in (*program[1:], "{instance}")
+    ] == [
         f"127.0.0.1:{relay.port}",
         str(relay.port),
         "{via:6379}",

@@ -6,7 +6,7 @@ import pytest
 
 from minikafka import AsyncCluster
 from minikafka.cluster.client.connection import ClientConnection, ClientLogin
-from minikafka.core.security.sasl.client_tokens import ClientTokens, plain_tokens
+from minikafka.core.security.sasl.client_tokens import ClientTokens, plain_client_exchange
 from minikafka.core.wire.versions import ApiKey
 from tests.support.both_worlds import simulated
 
@@ -18,7 +18,7 @@ def test_client_logs_in_again_before_its_session_ends() -> None:
 
     def tokens() -> ClientTokens:
         logins.append(1)
-        return plain_tokens("app", "secret")
+        return plain_client_exchange("app", "secret")
 
     async def body(cluster: AsyncCluster) -> list[int]:
         host, port = cluster.bootstrap_servers.split(":")

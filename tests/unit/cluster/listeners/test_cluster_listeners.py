@@ -19,7 +19,7 @@ def told(config: dict[str, str], *arguments: object, brokers: int = 1) -> list[l
     found = listeners_of(BrokerConfig.parse(1, config), brokers, *arguments)  # type: ignore[arg-type]
     return [
         [
-            f"{each.host}:{each.port} {each.advertised.host}:{each.advertised.port}"
+            f"{each.host}:{each.port} {each.advertised_listener.host}:{each.advertised_listener.port}"
             for each in found.for_broker(broker)
         ]
         for broker in range(1, brokers + 1)

@@ -12,7 +12,7 @@ from pathlib import Path
 import pytest
 
 from minikafka import Cluster, ConfigError
-from minikafka.core.security.sasl.bearer_tokens import unsecured_token
+from minikafka.core.security.sasl.bearer_tokens import build_unsecured_jwt
 from minikafka.core.security.sasl.login_modules import OAUTH_MODULE
 from tests.support.patience import until
 from tests.support.signed_tokens import EXPECTED, Provider, accepts_password, accepts_token
@@ -60,7 +60,7 @@ def test_jwks_url_under_any_config_prefix_requires_signed_tokens(
         assert accepts_token(servers, provider.token())
         assert not accepts_token(servers, provider.token(aud="other"))
         assert not accepts_token(servers, provider.token(iss="other"))
-        assert not accepts_token(servers, unsecured_token("shop", 2**42))
+        assert not accepts_token(servers, build_unsecured_jwt("shop", 2**42))
         assert not accepts_password(servers, "app", "secret")
 
 

@@ -13,7 +13,7 @@ import pytest
 
 from minikafka import AsyncCluster, Cluster, ConfigError, ConfigWarning, KafkaError
 from minikafka.cluster.client.client_security import ClientSecurity
-from minikafka.core.security.sasl.bearer_tokens import unsecured_token
+from minikafka.core.security.sasl.bearer_tokens import build_unsecured_jwt
 from minikafka.core.security.sasl.login_modules import OAUTH_MODULE, PLAIN_MODULE, SCRAM_MODULE
 from minikafka.core.wire.versions import ApiKey
 from tests.conformance.raw_client import RawClient
@@ -75,7 +75,9 @@ def test_configured_users_replace_the_default_ones(config: Any, users: Any) -> N
         app = f'{SCRAM_MODULE} required username="app" password="secret";'
         for mechanism in ("PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512"):
             assert not works(settings | {"sasl.mechanism": mechanism, "sasl.jaas.config": app})
-        assert not accepts_token(servers, unsecured_token("shop", int(time.time() + 99) * 1000))
+        assert not accepts_token(
+            servers, build_unsecured_jwt("shop", int(time.time() + 99) * 1000)
+        )
 
 
 def test_jaas_file_has_a_section_for_each_listener(tmp_path: Path) -> None:
@@ -238,7 +240,7 @@ def test_oauth_tokens_expire_by_the_cluster_clock() -> None:
         assert works(cluster.client_settings("java", mechanism="OAUTHBEARER"))
         servers = cluster.bootstrap_servers
         assert accepts_token(servers, provider["sasl_oauth_token_provider"].token())
-        assert accepts_token(servers, unsecured_token("app", 10**33))
+        assert accepts_token(servers, build_unsecured_jwt("app", 10**33))
 
 
 def test_oversized_sasl_authentication_request_is_rejected() -> None:

@@ -11,7 +11,7 @@ import pytest
 
 from minikafka import AsyncCluster, Client, Cluster
 from minikafka.cluster.sync import parts_of
-from minikafka.core.base.arguments import checks_arguments
+from minikafka.core.base.arguments import with_argument_type_checks
 
 TYPES = ("int", "float", "str", "Sequence[int]", "Callable[[], object]")
 
@@ -50,7 +50,7 @@ async def test_type_error_names_the_wrong_argument_in_every_public_method(cls: t
             assert re.match(rf"{argument} must be an? .*, not <obj", error), name
 
 
-@checks_arguments
+@with_argument_type_checks
 class Sample:
     """Has one method of each kind."""
 

@@ -18,8 +18,8 @@ _DAY_MS = 24 * 60 * 60 * 1000
 
 
 def test_config_attributes_are_kafka_names_with_underscores() -> None:
-    broker_names = {key.attribute for key in (*BROKER_KEYS.values(), *OWN_KEYS.values())}
-    topic_names = {key.attribute for key in TOPIC_KEYS.values() if not key.internal}
+    broker_names = {key.attribute_name for key in (*BROKER_KEYS.values(), *OWN_KEYS.values())}
+    topic_names = {key.attribute_name for key in TOPIC_KEYS.values() if not key.internal}
     attributes = set(BrokerConfig.__struct_fields__) - {"explicit", "release", "first_release"}
     assert attributes <= broker_names
     assert set(LogConfig.__struct_fields__) == topic_names
@@ -101,15 +101,15 @@ def test_replica_fetch_wait_must_not_exceed_replica_lag_time() -> None:
 
 def test_config_without_an_attribute_is_readable_by_name() -> None:
     config = BrokerConfig.parse(1, {"num.io.threads": 3})
-    assert config.value("num.io.threads") == 3
-    assert config.value("log.cleaner.min.cleanable.ratio") == 0.5
-    assert config.text("log.dirs") is None
+    assert config.get_parsed("num.io.threads") == 3
+    assert config.get_parsed("log.cleaner.min.cleanable.ratio") == 0.5
+    assert config.get_text("log.dirs") is None
 
 
 def test_with_overrides_does_not_modify_the_original_config() -> None:
     old = BrokerConfig.parse(1, {"num.partitions": 3})
     new = old.with_overrides({"log.retention.ms": 5})
-    assert (old.value("log.retention.ms"), new.value("log.retention.ms")) == (None, 5)
+    assert (old.get_parsed("log.retention.ms"), new.get_parsed("log.retention.ms")) == (None, 5)
     assert new.num_partitions == 3
 
 
@@ -139,7 +139,11 @@ def test_topic_config_beats_broker_config() -> None:
         broker, {"min.insync.replicas": "3", "cleanup.policy": "compact"}
     )
     assert config.min_insync_replicas == 3
-    assert (config.compacted, config.deleted, config.log_append_time) == (True, False, True)
+    assert (
+        config.has_compact_policy,
+        config.has_delete_policy,
+        config.uses_log_append_time,
+    ) == (True, False, True)
 
 
 def test_internal_segment_bytes_allows_segments_below_the_minimum() -> None:
@@ -158,4 +162,4 @@ def test_synonyms_have_the_default_of_their_topic_config() -> None:
     """A topic's default does not depend on whether one asks the broker or the topic."""
     broker = BrokerConfig.parse(1)
     for name in TOPIC_SYNONYMS:
-        assert broker.topic_default(name) == TOPIC_KEYS[name].default, name
+        assert broker.topic_config_default(name) == TOPIC_KEYS[name].default, name

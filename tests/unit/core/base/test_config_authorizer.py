@@ -6,7 +6,7 @@ import pytest
 
 from minikafka.core.base.config import BrokerConfig, ConfigError
 from minikafka.core.base.config_authorizer import AuthorizerConfig, authorizer_config
-from minikafka.core.base.config_names import unknown_configs
+from minikafka.core.base.config_names import unknown_configs_with_suggestions
 
 NAME = "authorizer.class.name"
 STANDARD = "org.apache.kafka.metadata.authorizer.StandardAuthorizer"
@@ -58,4 +58,7 @@ def test_invalid_config_is_refused_before_the_start(
 
 def test_authorizer_configs_are_not_reported_as_unknown() -> None:
     """Kafka's brokers do not define them, but a warning would be wrong."""
-    assert unknown_configs(["super.users", "allow.everyone.if.no.acl.found"]) == []
+    assert (
+        unknown_configs_with_suggestions(["super.users", "allow.everyone.if.no.acl.found"])
+        == []
+    )

@@ -6,16 +6,20 @@ import pytest
 
 from minikafka.core.base.config_client_metrics import (
     ClientMetricsError,
-    check_client_metrics,
+    check_client_metrics_config,
     parse_match_patterns,
-    resolve_client_metrics,
+    resolve_client_metrics_config,
 )
 from minikafka.core.base.config_keys import ConfigError
 
 
 def test_subscription_has_the_defaults_of_kafka() -> None:
     """Without configs it asks for no metrics, every five minutes."""
-    assert resolve_client_metrics({}) == {"metrics": (), "interval.ms": 300_000, "match": ()}
+    assert resolve_client_metrics_config({}) == {
+        "metrics": (),
+        "interval.ms": 300_000,
+        "match": (),
+    }
 
 
 @pytest.mark.parametrize(
@@ -35,14 +39,14 @@ def test_invalid_subscription_raises_client_metrics_error(
 ) -> None:
     """Kafka uses a different error code for these than for an invalid config."""
     with pytest.raises(ClientMetricsError) as raised:
-        check_client_metrics(name, overrides)
+        check_client_metrics_config(name, overrides)
     assert str(raised.value) == message
 
 
 @pytest.mark.parametrize("item", ["client_id", "nope=1", "client_id=[", "client_id=a=b"])
 def test_malformed_client_match_pattern_is_rejected(item: str) -> None:
     with pytest.raises(ConfigError, match="Illegal client matching pattern"):
-        check_client_metrics("s", {"match": item})
+        check_client_metrics_config("s", {"match": item})
 
 
 def test_match_patterns_are_keyed_by_client_attribute() -> None:

@@ -40,7 +40,7 @@ def test_each_listener_gets_its_protocol_and_advertised_address() -> None:
         ClientListener("::1", 29092, None, 9092, "INTERNAL"),
         ClientListener("0.0.0.0", 9092, "kafka.example", 19092, "EXTERNAL", "SSL"),
     )
-    assert [each.advertised.host for each in found] == ["::1", "kafka.example"]
+    assert [each.advertised_listener.host for each in found] == ["::1", "kafka.example"]
 
 
 def test_listener_that_is_not_advertised_is_served() -> None:

@@ -7,7 +7,7 @@ import pytest
 from minikafka.core.base.config_names import (
     nearest_broker_config,
     nearest_topic_config,
-    unknown_configs,
+    unknown_configs_with_suggestions,
 )
 
 
@@ -54,6 +54,6 @@ def test_listener_prefixed_configs_are_recognized() -> None:
         "listener.name.external.plain.sasl.jaas.config",
         "num.partitions",
     ]
-    assert unknown_configs([*known, "listener.name.external.nope"]) == [
+    assert unknown_configs_with_suggestions([*known, "listener.name.external.nope"]) == [
         "listener.name.external.nope"
     ]

@@ -8,7 +8,7 @@ from pathlib import Path
 import minikafka
 from minikafka.core.base.config_brokers import BROKER_KEYS
 from minikafka.core.base.config_topics import TOPIC_KEYS, TOPIC_SYNONYMS
-from minikafka.core.base.config_unused import unused_configs
+from minikafka.core.base.config_unused import configs_without_effect
 
 # Definitions, rules and descriptions, not uses: `core/metadata/` and `broker/` read configs by attribute or
 # by name.
@@ -47,11 +47,11 @@ def test_no_module_reads_an_unused_config() -> None:
     assert {"num.partitions", "cluster_id"} <= named | attributes
     read = [
         name
-        for name in unused_configs(BROKER_KEYS)
-        if name in named or BROKER_KEYS[name].attribute in attributes
+        for name in configs_without_effect(BROKER_KEYS)
+        if name in named or BROKER_KEYS[name].attribute_name in attributes
     ]
     assert read == []
-    assert len(unused_configs(BROKER_KEYS)) > 100
+    assert len(configs_without_effect(BROKER_KEYS)) > 100
 
 
 def test_every_config_not_listed_as_unused_is_read() -> None:
@@ -66,19 +66,19 @@ def test_every_config_not_listed_as_unused_is_read() -> None:
     through_topics = {
         synonym.name
         for name, key in TOPIC_KEYS.items()
-        if name in ends or key.attribute in attributes
+        if name in ends or key.attribute_name in attributes
         for synonym in TOPIC_SYNONYMS.get(name, ())
     }
 
     def is_read(name: str) -> bool:
         parts = name.split(".")
         return (
-            BROKER_KEYS[name].attribute in attributes
+            BROKER_KEYS[name].attribute_name in attributes
             or name in through_topics
             or any(".".join(parts[at:]) in ends for at in range(len(parts) - 1))
         )
 
-    unused = set(unused_configs(BROKER_KEYS))
+    unused = set(configs_without_effect(BROKER_KEYS))
     bounds = re.compile(r"group\.(?:consumer|share|streams)\.(?:min|max)\.(?!size)")
     assert not is_read("num.io.threads")
     assert [
@@ -96,4 +96,4 @@ def test_unused_configs_are_detected_behind_a_listener_prefix() -> None:
         "listener.name.x.plain.sasl.login.class",
         "ssl.nope",
     ]
-    assert unused_configs(names) == [names[0], names[3]]
+    assert configs_without_effect(names) == [names[0], names[3]]

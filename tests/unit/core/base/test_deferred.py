@@ -13,13 +13,13 @@ def test_callback_runs_before_set_returns() -> None:
     heard: list[int] = []
     deferred.on_done(lambda done: heard.append(done.result()))
     assert (deferred.done, heard) == (False, [])
-    deferred.set(7)
+    deferred.set_result(7)
     assert (deferred.done, heard, deferred.result()) == (True, [7], 7)
 
 
 def test_callback_added_after_completion_runs_immediately() -> None:
     deferred: Deferred[int] = Deferred()
-    deferred.set(7)
+    deferred.set_result(7)
     heard: list[int] = []
     deferred.on_done(lambda done: heard.append(done.result()))
     assert heard == [7]
@@ -28,7 +28,7 @@ def test_callback_added_after_completion_runs_immediately() -> None:
 def test_result_raises_the_stored_error_every_time() -> None:
     deferred: Deferred[int] = Deferred()
     error = ValueError("no")
-    deferred.fail(error)
+    deferred.set_exception(error)
     for _ in range(2):
         with pytest.raises(ValueError, match="no") as raised:
             deferred.result()
@@ -37,7 +37,7 @@ def test_result_raises_the_stored_error_every_time() -> None:
 
 def test_none_is_a_valid_result() -> None:
     deferred: Deferred[None] = Deferred()
-    deferred.set(None)
+    deferred.set_result(None)
     assert deferred.done
     assert deferred.result() is None  # type: ignore[func-returns-value]
 
@@ -49,11 +49,11 @@ def test_early_result_second_callback_and_second_set_raise_broker_bug() -> None:
     deferred.on_done(lambda done: None)
     with pytest.raises(BrokerBug, match="one listener"):
         deferred.on_done(lambda done: None)
-    deferred.set(1)
+    deferred.set_result(1)
     with pytest.raises(BrokerBug, match="set only once"):
-        deferred.set(2)
+        deferred.set_result(2)
     with pytest.raises(BrokerBug, match="set only once"):
-        deferred.fail(ValueError())
+        deferred.set_exception(ValueError())
     assert deferred.result() == 1
 
 
@@ -61,7 +61,7 @@ def test_mapped_deferred_completes_with_its_source() -> None:
     first: Deferred[int] = Deferred()
     later = map_deferred(first, lambda value: value + 1)
     assert not later.done
-    first.set(1)
+    first.set_result(1)
     assert later.result() == 2
     assert map_deferred(settled_with(3), str).result() == "3"
 
@@ -69,11 +69,11 @@ def test_mapped_deferred_completes_with_its_source() -> None:
 def test_mapped_deferred_converts_only_kafka_errors() -> None:
     refusal = KafkaError(ErrorCode.NOT_COORDINATOR)
     first: Deferred[int] = Deferred()
-    first.fail(refusal)
+    first.set_exception(refusal)
     second: Deferred[int] = Deferred()
-    second.fail(refusal)
+    second.set_exception(refusal)
     third: Deferred[int] = Deferred()
-    third.fail(LookupError())
+    third.set_exception(LookupError())
     with pytest.raises(KafkaError):
         map_deferred(first, str).result()
     assert (
@@ -86,5 +86,5 @@ def test_mapped_deferred_converts_only_kafka_errors() -> None:
 def settled_with(value: int) -> Deferred[int]:
     """Return a completed Deferred."""
     deferred: Deferred[int] = Deferred()
-    deferred.set(value)
+    deferred.set_result(value)
     return deferred

@@ -31,7 +31,7 @@ def test_install_hint_names_the_package_installer_of_the_environment(
     marker.touch()
     monkeypatch.setattr(sys, "prefix", str(marker.parent))
     monkeypatch.setattr(extras, "find_spec", lambda _: has_pip or None)
-    assert re.search(f"{advice}$", extras.install_advice("sim"))
+    assert re.search(f"{advice}$", extras.install_instruction("sim"))
 
 
 def test_packages_of_each_extra_match_pyproject() -> None:

@@ -5,35 +5,38 @@ from __future__ import annotations
 import pytest
 
 from minikafka.core.base.placeholders import (
-    check_placeholders,
-    expand,
-    is_used,
+    expand_placeholders,
+    is_placeholder_used,
     placeholder_warnings,
+    reject_unknown_placeholders,
 )
 
 
 def test_expansion_leaves_shell_curl_and_json_braces_unchanged() -> None:
     text = '${port} %{port} {"a": 1}'
-    check_placeholders(text, "--before")
+    reject_unknown_placeholders(text, "--before")
     assert (
-        expand(text + " {dir} {{dir}}", {"port": "1", "dir": "{port}"})
+        expand_placeholders(text + " {dir} {{dir}}", {"port": "1", "dir": "{port}"})
         == text + " {port} {dir}"
     )
-    assert expand("{{name}} {{port}}", {"port": "1"}, foreign=True) == "{{name}} {port}"
+    assert (
+        expand_placeholders("{{name}} {{port}}", {"port": "1"}, has_own_braces=True)
+        == "{{name}} {port}"
+    )
 
 
 def test_unknown_placeholder_is_refused() -> None:
-    check_placeholders("print(f'{order}')", "here", foreign=True)
+    reject_unknown_placeholders("print(f'{order}')", "here", has_own_braces=True)
     with pytest.raises(ValueError, match=r"\{adress\}: use \{address\}, or write"):
-        check_placeholders("connect('{adress}')", "here", foreign=True)
+        reject_unknown_placeholders("connect('{adress}')", "here", has_own_braces=True)
     with pytest.raises(ValueError, match=r"unknown placeholder \{broker\}"):
-        check_placeholders("--to={broker}", "here", foreign=True)
+        reject_unknown_placeholders("--to={broker}", "here", has_own_braces=True)
 
 
 def test_escaped_placeholder_does_not_count_as_used() -> None:
     """Doubled braces and variables of the shell must not start a registry or a receiver."""
-    assert is_used("http", [None, "--to={http}/orders"])
-    assert not is_used("http", ["{{http}}", "${http}", "{https}"])
+    assert is_placeholder_used("http", [None, "--to={http}/orders"])
+    assert not is_placeholder_used("http", ["{{http}}", "${http}", "{https}"])
 
 
 @pytest.mark.parametrize(

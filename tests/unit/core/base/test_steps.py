@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from minikafka.core.base.steps import Steps, run_all_steps
+from minikafka.core.base.steps import Steps, run_to_completion
 
 
 def test_run_all_steps_finishes_the_generator_and_returns_its_result() -> None:
@@ -14,5 +14,5 @@ def test_run_all_steps_finishes_the_generator_and_returns_its_result() -> None:
             yield
         return 7
 
-    assert run_all_steps(counted()) == 7
+    assert run_to_completion(counted()) == 7
     assert seen == [0, 1, 2]

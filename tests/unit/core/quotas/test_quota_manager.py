@@ -14,46 +14,49 @@ ANN = QuotaEntity("ann")
 def make(**values: float) -> QuotaManager:
     """Return the quotas of a broker on which ann has these limits."""
     manager = QuotaManager(BrokerConfig.parse(1))
-    manager.apply({ANN: values})
+    manager.set_quotas({ANN: values})
     return manager
 
 
 def test_produce_quota_throttles_neither_fetches_nor_other_users() -> None:
     manager = make(producer_byte_rate=1_000.0)
-    assert manager.produced.record("ann", "a", 12_000, 0) == 2_000
-    assert manager.fetched.record("ann", "a", 12_000, 0) == 0
+    assert manager.produced.record_and_get_throttle_ms("ann", "a", 12_000, 0) == 2_000
+    assert manager.fetched.record_and_get_throttle_ms("ann", "a", 12_000, 0) == 0
     assert manager.has_limit("ann", "a")
     assert not manager.has_limit("bob", "a")
 
 
 def test_changed_quota_applies_to_usage_already_recorded() -> None:
     manager = make(producer_byte_rate=1_000.0)
-    assert manager.produced.record("ann", "a", 10_000, 0) == 0
-    manager.apply({ANN: {"producer_byte_rate": 500.0}})
-    assert manager.produced.record("ann", "a", 0, 0) == 10_000
-    manager.apply({})
-    assert manager.produced.record("ann", "a", 10_000, 0) == 0
+    assert manager.produced.record_and_get_throttle_ms("ann", "a", 10_000, 0) == 0
+    manager.set_quotas({ANN: {"producer_byte_rate": 500.0}})
+    assert manager.produced.record_and_get_throttle_ms("ann", "a", 0, 0) == 10_000
+    manager.set_quotas({})
+    assert manager.produced.record_and_get_throttle_ms("ann", "a", 10_000, 0) == 0
 
 
 def test_rates_are_reported_only_for_clients_with_a_quota() -> None:
     manager = make(producer_byte_rate=1_000.0)
-    manager.produced.record("ann", "a", 5_000, 0)
-    manager.produced.record("bob", "a", 5_000, 0)
-    assert list(manager.rates(0)) == [ClientRate("produce_byte_rate", "ann", "", 500.0)]
+    manager.produced.record_and_get_throttle_ms("ann", "a", 5_000, 0)
+    manager.produced.record_and_get_throttle_ms("bob", "a", 5_000, 0)
+    assert list(manager.client_rates(0)) == [ClientRate("produce_byte_rate", "ann", "", 500.0)]
 
 
 def test_request_quota_throttle_time_is_capped_at_one_sample_window() -> None:
     """As in Kafka: a slow request is no reason to stop a client for long."""
-    assert make(request_percentage=1.0).busy.record("ann", "a", 500, 0) == 1_000
+    assert (
+        make(request_percentage=1.0).busy.record_and_get_throttle_ms("ann", "a", 500, 0)
+        == 1_000
+    )
 
 
 def test_strict_mutation_quota_rejects_requests_while_tokens_are_negative() -> None:
     """Requests of older versions are carried out, and throttled."""
     changed = make(controller_mutation_rate=1.0).changed
-    assert changed.take("ann", "a", 13, 0, strict=True) == (True, 0)
-    assert changed.take("ann", "a", 1, 0, strict=True) == (False, 2_000)
-    assert changed.take("ann", "a", 1, 0, strict=False) == (True, 3_000)
-    assert changed.take("bob", "a", 1, 0, strict=True) == (True, 0)
+    assert changed.try_take_tokens("ann", "a", 13, 0, strict=True) == (True, 0)
+    assert changed.try_take_tokens("ann", "a", 1, 0, strict=True) == (False, 2_000)
+    assert changed.try_take_tokens("ann", "a", 1, 0, strict=False) == (True, 3_000)
+    assert changed.try_take_tokens("bob", "a", 1, 0, strict=True) == (True, 0)
 
 
 def test_idle_client_meters_are_evicted() -> None:
@@ -61,5 +64,5 @@ def test_idle_client_meters_are_evicted() -> None:
     quota = RateQuota(QuotaWindow())
     quota.set_limits({QuotaEntity(None, ""): 1.0})
     for number in range(5 * METERS_MIN):
-        quota.record("ann", str(number), 1, now_ms=100 * number)
+        quota.record_and_get_throttle_ms("ann", str(number), 1, now_ms=100 * number)
     assert len(quota._meters) <= METERS_MIN

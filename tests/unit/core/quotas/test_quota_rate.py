@@ -15,7 +15,7 @@ LIMIT = 1_000.0
 def test_first_value_is_averaged_over_ten_samples() -> None:
     rate = QuotaRate(WINDOW)
     rate.record(10_000, now_ms=5_000)
-    assert rate.rate(5_000) == LIMIT
+    assert rate.rate_per_second(5_000) == LIMIT
     assert rate.throttle_time_ms(LIMIT, 5_000) == 0
 
 
@@ -30,7 +30,7 @@ def test_negative_value_cancels_recorded_usage() -> None:
     rate = QuotaRate(WINDOW)
     rate.record(50_000, now_ms=0)
     rate.record(-50_000, now_ms=0)
-    assert rate.rate(0) == 0
+    assert rate.rate_per_second(0) == 0
 
 
 @pytest.mark.parametrize(("now_ms", "want"), [(10_999, False), (11_000, True)])
@@ -57,7 +57,7 @@ def test_client_that_honors_throttle_times_stays_within_its_quota(
     for pause_ms, size in arrivals:
         then_ms, now_ms = now_ms, max(now_ms + pause_ms, free_ms)
         ahead = max(0.0, ahead - LIMIT * (now_ms - then_ms) / 1000)
-        assert ahead <= LIMIT * WINDOW.burst_s
+        assert ahead <= LIMIT * WINDOW.max_burst_seconds
         rate.record(size, now_ms)
         ahead += size
         free_ms = now_ms + rate.throttle_time_ms(LIMIT, now_ms)
@@ -65,13 +65,13 @@ def test_client_that_honors_throttle_times_stays_within_its_quota(
 
 def test_token_bucket_goes_negative_and_refills_at_the_quota_rate() -> None:
     bucket = TokenBucket(WINDOW)
-    bucket.take(15, limit=1.0, now_ms=0)
-    assert bucket.tokens(1.0, 0) == -4
+    bucket.take_tokens(15, limit=1.0, now_ms=0)
+    assert bucket.refill_and_count_tokens(1.0, 0) == -4
     assert bucket.throttle_time_ms(1.0, 1_000) == 3_000
     assert bucket.throttle_time_ms(1.0, 4_000) == 0
 
 
 def test_token_bucket_is_capped_at_one_window() -> None:
     bucket = TokenBucket(WINDOW)
-    bucket.take(1, limit=2.0, now_ms=0)
-    assert bucket.tokens(2.0, 1_000_000) == 22
+    bucket.take_tokens(1, limit=2.0, now_ms=0)
+    assert bucket.refill_and_count_tokens(2.0, 1_000_000) == 22

@@ -11,9 +11,9 @@ from minikafka.core.records.batch import (
     HEADER_BYTES,
     SMALL_BYTES_MAX,
     Batch,
+    assign_offset_and_epoch,
     check_crc,
     split_batches,
-    stamp,
 )
 from minikafka.core.records.batch_builder import build_batch
 from minikafka.core.records.record_parser import DecodedRecord, decode_records
@@ -69,7 +69,7 @@ def test_assigning_offsets_and_leader_epoch_keeps_the_batch_crc_valid() -> None:
     """Base offset and leader epoch lie outside the CRC."""
     batch = batch_of(5, 6, 7)
     crc = batch.crc
-    stamp(batch, 40, 9)
+    assign_offset_and_epoch(batch, 40, 9)
     check_crc(batch)
     again = Batch(batch.view)
     assert (again.base_offset, again.last_offset, again.leader_epoch) == (40, 42, 9)
@@ -80,7 +80,7 @@ def test_assigning_offsets_and_leader_epoch_keeps_the_batch_crc_valid() -> None:
 def test_log_append_time_replaces_all_times_and_renews_the_crc() -> None:
     """With LogAppendTime every record has the broker's time (KIP-32)."""
     batch = batch_of(5, 6)
-    stamp(batch, 0, 0, 99)
+    assign_offset_and_epoch(batch, 0, 0, 99)
     check_crc(batch)
     assert batch.uses_log_append_time
     assert Batch(batch.view).max_timestamp_ms == 99
@@ -123,6 +123,6 @@ def test_only_a_small_batch_is_copied_out_of_its_request_buffer(size: int) -> No
     """A large batch keeps the memory of its request."""
     batch = build_batch([DecodedRecord(0, 0, None, bytes(size))])
     before = batch.view
-    batch.seal()
+    batch.detach_from_request_if_small()
     assert batch.view == before
     assert (batch.view is before) == (size == SMALL_BYTES_MAX)

@@ -14,7 +14,7 @@ from minikafka.core.records.batch import Batch, check_crc, split_batches
 from minikafka.core.records.batch_builder import build_batch, recompress
 from minikafka.core.records.compressors import Codec
 from minikafka.core.records.record_parser import DecodedRecord, decode_records
-from minikafka.core.records.validate import validate_produced
+from minikafka.core.records.validate import validate_produced_batch
 
 with warnings.catch_warnings():
     # Its import leans on a deprecated function of the standard library.
@@ -88,7 +88,7 @@ def test_batches_built_by_client_libraries_are_accepted_and_decoded(
     made = builder(2, int(codec), False, -1, -1, -1, 1 << 20)
     for offset in range(5):
         made.append(offset, 1_000 + offset, b"key", b"value" * 50, [("h", b"1")])
-    batch = validate_produced(
+    batch = validate_produced_batch(
         memoryview(bytearray(made.build())),
         api_version=9,
         max_message_bytes=1 << 20,

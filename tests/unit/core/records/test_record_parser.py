@@ -12,9 +12,9 @@ from minikafka.core.records.batch_builder import build_batch
 from minikafka.core.records.compressors import Codec
 from minikafka.core.records.record_parser import (
     DecodedRecord,
+    decode_record_keys,
     decode_records,
-    records_at,
-    scan_keys,
+    decode_records_at,
 )
 from tests.support.builders import batch_of, record
 
@@ -46,11 +46,11 @@ def test_key_only_scan_finds_the_same_keys_and_offsets_as_full_decoding(
     """It finds the same keys, offsets and tombstones, and the position of each record."""
     batch = build_batch(records * 8, base_offset=5, codec=codec, log_append_time_ms=append_ms)
     decoded = decode_records(batch)
-    keys = scan_keys(batch)
+    keys = decode_record_keys(batch)
     assert [key[:3] for key in keys] == [
         (item.key, item.offset, item.value is None) for item in decoded
     ]
-    assert records_at(batch, [key[3] for key in keys[::3]]) == decoded[::3]
+    assert decode_records_at(batch, [key[3] for key in keys[::3]]) == decoded[::3]
 
 
 def test_null_and_empty_keys_and_values_stay_distinct() -> None:
@@ -65,7 +65,7 @@ def test_null_and_empty_keys_and_values_stay_distinct() -> None:
 def test_wrong_record_count_is_corrupt(count: int) -> None:
     data = bytearray(batch_of(1).view)
     data[57:61] = count.to_bytes(4, signed=True)
-    for read in (decode_records, scan_keys):
+    for read in (decode_records, decode_record_keys):
         with pytest.raises(KafkaError) as refused:
             read(Batch(memoryview(data)))
         assert refused.value.code is ErrorCode.CORRUPT_MESSAGE

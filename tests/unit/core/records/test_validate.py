@@ -12,7 +12,7 @@ from minikafka.core.records.batch import Batch, check_crc
 from minikafka.core.records.batch_builder import build_batch
 from minikafka.core.records.compressors import Codec
 from minikafka.core.records.record_parser import decode_records
-from minikafka.core.records.validate import RecordsRefused, validate_produced
+from minikafka.core.records.validate import RecordsRefused, validate_produced_batch
 from tests.support.builders import PARTITION, batch_of, record
 
 NOW = 1_000_000
@@ -29,7 +29,7 @@ def _validate(records: memoryview | bytes | None, **changes: Any) -> Batch:
         "compacted": False,
     }
     view = None if records is None else memoryview(records)
-    return validate_produced(view, **(limits | changes))
+    return validate_produced_batch(view, **(limits | changes))
 
 
 def _refusal(records: memoryview | bytes | None, **changes: Any) -> KafkaError:

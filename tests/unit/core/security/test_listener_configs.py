@@ -35,4 +35,4 @@ def test_sasl_ssl_needs_a_listener_prefix_for_ssl_client_auth(
     given: dict[str, str], protocol: str, expected: str
 ) -> None:
     """As in Kafka (KIP-684)."""
-    assert ListenerConfigs("A", (given,)).client_auth(protocol) == expected
+    assert ListenerConfigs("A", (given,)).ssl_client_auth(protocol) == expected

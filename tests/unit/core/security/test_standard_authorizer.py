@@ -72,7 +72,10 @@ def test_any_topic_authorization_needs_an_allowed_topic_that_is_not_denied(
     authorizer = configured_authorizer(CONFIG, lambda: index)
     assert authorizer is not None
     kind = ResourceType.TOPIC
-    assert authorizer.allows_any(ALICE, "10.0.0.1", Operation.WRITE, kind) is expected
+    assert (
+        authorizer.allows_any_resource_of_type(ALICE, "10.0.0.1", Operation.WRITE, kind)
+        is expected
+    )
 
 
 def test_lookup_does_not_walk_over_all_acls() -> None:
@@ -80,7 +83,7 @@ def test_lookup_does_not_walk_over_all_acls() -> None:
     index = AclIndex().with_changes(
         {acl(f"topic-{n}", PatternType(3 + n % 2), Permission.ALLOW): True for n in range(1000)}
     )
-    found = index.of_resource(ResourceType.TOPIC, "topic-77")
+    found = index.acls_for_resource(ResourceType.TOPIC, "topic-77")
     assert [list(users["User:alice"]) for users in found] == [
         [acl("topic-7", PatternType.PREFIXED, Permission.ALLOW)],
         [acl("topic-77", PatternType.PREFIXED, Permission.ALLOW)],

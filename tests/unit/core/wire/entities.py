@@ -129,7 +129,7 @@ def entity_of(chance: random.Random, struct: EntityClass) -> Any:
 def written(entity: Any) -> bytes:
     """Return the bytes of an entity by the schema library's own writer."""
     if isinstance(entity, BrokerMessage):
-        entity = entity.entity()
+        entity = entity.to_encodable_message()
     with io.BytesIO() as out:
         entity_writer(type(entity))(out, entity)
         return out.getvalue()

@@ -9,8 +9,9 @@ from hypothesis import strategies as st
 from minikafka.core.base.ids import ZERO_ID
 from minikafka.core.wire.primitives import (
     FrameError,
-    compact_bytes,
-    legacy_string,
+    encode_compact_bytes,
+    encode_legacy_string,
+    encode_uvarint,
     read_compact_string,
     read_legacy_string,
     read_nullable_compact_string,
@@ -18,7 +19,6 @@ from minikafka.core.wire.primitives import (
     read_uuid,
     read_uvarint,
     skip_tagged_fields,
-    uvarint,
 )
 from tests.unit.core.wire.entities import frame_of
 
@@ -35,13 +35,13 @@ from tests.unit.core.wire.entities import frame_of
 )
 def test_varint_is_seven_bits_a_byte_lowest_first(value: int, encoded: bytes) -> None:
     """The examples fix the encoding in both directions."""
-    assert uvarint(value) == encoded
+    assert encode_uvarint(value) == encoded
     assert read_uvarint(frame_of(b"x" + encoded), 1) == (value, 1 + len(encoded))
 
 
 @given(st.integers(0, 2**31 - 1))
 def test_varint_round_trips(value: int) -> None:
-    assert read_uvarint(frame_of(uvarint(value)), 0)[0] == value
+    assert read_uvarint(frame_of(encode_uvarint(value)), 0)[0] == value
 
 
 @pytest.mark.parametrize("encoded", [b"\xff\xff\xff\xff\x08", b"\x80" * 5 + b"\1", b"\xff" * 9])
@@ -52,7 +52,7 @@ def test_varint_above_31_bits_is_refused(encoded: bytes) -> None:
 
 @pytest.mark.parametrize("text", ["", "topic", "é" * 100, None])
 def test_nullable_strings_round_trip(text: str | None) -> None:
-    compact, legacy = compact_bytes(text), legacy_string(text)
+    compact, legacy = encode_compact_bytes(text), encode_legacy_string(text)
     assert read_nullable_compact_string(frame_of(compact), 0) == (text, len(compact))
     assert read_nullable_legacy_string(frame_of(legacy), 0) == (text, len(legacy))
 

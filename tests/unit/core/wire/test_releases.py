@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from minikafka.core.base.config import NEWEST_RELEASE
-from minikafka.core.wire.releases import RELEASES, get_release, release_name
+from minikafka.core.wire.releases import RELEASES, get_release, normalize_kafka_version
 from minikafka.core.wire.versions import SERVED, ApiKey
 
 EVERY_RELEASE = pytest.mark.parametrize("name", RELEASES)
@@ -24,7 +24,7 @@ EVERY_RELEASE = pytest.mark.parametrize("name", RELEASES)
 )
 def test_release_name_is_normalized(given: str | float, name: str) -> None:
     """Patch releases have the same APIs."""
-    assert release_name(given) == name
+    assert normalize_kafka_version(given) == name
 
 
 @pytest.mark.parametrize(
@@ -34,7 +34,7 @@ def test_unsupported_release_error_lists_the_supported_ones(given: str | float) 
     with pytest.raises(
         ValueError, match=r"^version must be 2\.8, 3\.0, .* or 4\.4, not "
     ) as raised:
-        release_name(given)
+        normalize_kafka_version(given)
     assert str(raised.value).endswith(repr(given))
 
 

@@ -46,7 +46,7 @@ def test_schema_field_describes_a_nullable_array_of_structs() -> None:
 DURING_THE_IMPORT_OF_KIO = """
 import datetime, sys
 from concurrent.futures import ThreadPoolExecutor
-from minikafka.core.wire.schemas import error_codes
+from minikafka.core.wire.schemas import error_codes_by_number
 
 class Frozen(datetime.datetime): ...
 
@@ -60,7 +60,7 @@ def interrupt(event, arguments):
         ThreadPoolExecutor().submit(test_in_its_thread).result()
 
 sys.addaudithook(interrupt)
-error_codes()
+error_codes_by_number()
 assert sys.modules["kio.static._phantom"].hypothesis is None
 assert datetime.datetime is Frozen
 """

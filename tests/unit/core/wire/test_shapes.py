@@ -23,7 +23,7 @@ from minikafka.core.wire.shapes import (
     REMOVED_NAMES,
     build_request,
     build_response,
-    optional,
+    field_or_default,
     to_ms,
 )
 from minikafka.core.wire.versions import SERVED, ApiKey
@@ -87,7 +87,7 @@ def test_message_with_all_fields_builds_at_every_version(api_key: int) -> None:
         for version in versions:
             entity = build(api_key, version, shape)
             if isinstance(entity, BrokerMessage):
-                entity = entity.entity()
+                entity = entity.to_encodable_message()
             assert read(load(api_key, version), written(entity)) == entity
 
 
@@ -182,8 +182,8 @@ def test_null_and_empty_arrays_stay_distinct() -> None:
 
 def test_field_missing_in_a_version_reads_as_the_given_default() -> None:
     old, new = (build_request(ApiKey.METADATA, version, {}) for version in (3, 4))
-    assert optional(old, "allow_auto_topic_creation", "absent") == "absent"
-    assert optional(new, "allow_auto_topic_creation", "absent") is True
+    assert field_or_default(old, "allow_auto_topic_creation", "absent") == "absent"
+    assert field_or_default(new, "allow_auto_topic_creation", "absent") is True
 
 
 def test_nested_struct_may_be_null() -> None:

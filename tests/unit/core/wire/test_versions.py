@@ -31,7 +31,7 @@ def test_flexible_versions_equal_the_schemas(api_key: int) -> None:
 def test_version_table_covers_every_api_key() -> None:
     assert sorted(SERVED) == sorted(ApiKey)
     assert SERVED[10] is ApiKey.FIND_COORDINATOR
-    assert SERVED[10].title == "FindCoordinator"
+    assert SERVED[10].pascal_case_name == "FindCoordinator"
 
 
 def test_document_of_apis_is_up_to_date() -> None:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from minikafka.core.log.storage import MemoryStorage
-from minikafka.core.records.batch import Batch, stamp
+from minikafka.core.records.batch import Batch, assign_offset_and_epoch
 from minikafka.core.records.batch_builder import build_batch
 from minikafka.core.records.record_parser import DecodedRecord
 from minikafka.sim.model.log_chains import intact_end_offsets
@@ -12,7 +12,7 @@ from minikafka.sim.model.log_chains import intact_end_offsets
 def batch(base_offset: int) -> Batch:
     """Return a stamped batch of one record."""
     made = build_batch([DecodedRecord(0, 0, None, b"v", ())])
-    stamp(made, base_offset, 0)
+    assign_offset_and_epoch(made, base_offset, 0)
     return made
 
 

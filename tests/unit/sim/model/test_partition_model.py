@@ -6,7 +6,7 @@ from typing import Any, cast
 
 import pytest
 
-from minikafka.core.records.batch import Batch, stamp
+from minikafka.core.records.batch import Batch, assign_offset_and_epoch
 from minikafka.core.records.batch_builder import build_batch
 from minikafka.core.records.record_parser import DecodedRecord
 from minikafka.sim.model.log_chains import Chain
@@ -17,7 +17,7 @@ def batch(base_offset: int, count: int = 1, epoch: int = 0, value: bytes = b"v")
     """Return a stamped batch."""
     records = [DecodedRecord(n, 0, None, value, ()) for n in range(count)]
     made = build_batch(records)
-    stamp(made, base_offset, epoch)
+    assign_offset_and_epoch(made, base_offset, epoch)
     return made
 
 

@@ -8,7 +8,7 @@ from typing import Any, cast
 import pytest
 
 from minikafka.core.log.epoch_cache import EpochCache
-from minikafka.core.records.batch import Batch, stamp
+from minikafka.core.records.batch import Batch, assign_offset_and_epoch
 from minikafka.core.records.batch_builder import build_batch
 from minikafka.core.records.record_parser import DecodedRecord
 from minikafka.sim.model.log_chains import Chain
@@ -27,7 +27,7 @@ from minikafka.sim.simulation import Simulation
 def batch(base_offset: int, epoch: int = 0, value: bytes = b"v") -> Batch:
     """Return a stamped batch of one record."""
     made = build_batch([DecodedRecord(0, 0, None, value, ())])
-    stamp(made, base_offset, epoch)
+    assign_offset_and_epoch(made, base_offset, epoch)
     return made
 
 

@@ -128,9 +128,9 @@ def test_success_response_before_the_record_is_committed_is_reported_as_violatio
     cell = GroupCell()
     answer: Deferred[None] = Deferred()
     if broken:
-        answer.set(None)
+        answer.set_result(None)
     else:
-        answer.fail(KafkaError(ErrorCode.NOT_COORDINATOR))
+        answer.set_exception(KafkaError(ErrorCode.NOT_COORDINATOR))
     cell.log.log_end_offset = 1
     cell.look(Decision((), None), answer)
     assert cell.wrong == ["G4"] * broken

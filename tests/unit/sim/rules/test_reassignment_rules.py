@@ -12,7 +12,7 @@ from minikafka.core.base.config import BrokerConfig
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.metadata.image import MetadataImage
 from minikafka.core.metadata.image_parts import MetadataDelta, PartitionImage, TopicImage
-from minikafka.core.records.batch import stamp
+from minikafka.core.records.batch import assign_offset_and_epoch
 from minikafka.core.records.batch_builder import build_batch
 from minikafka.core.records.record_parser import DecodedRecord
 from minikafka.sim.model.log_chains import Chain
@@ -48,7 +48,7 @@ def model(*holders: int, lost: tuple[int, ...] = ()) -> ClusterModel:
     model = ClusterModel()
     partition = model.partitions[TOPIC_ID, 0] = PartitionModel("t-0", internal=False)
     batch = build_batch([DecodedRecord(0, 0, None, b"v", ())])
-    stamp(batch, 0, 0)
+    assign_offset_and_epoch(batch, 0, 0)
     for broker in (1, 2, 3, 4):
         chain = partition.chains[broker] = Chain(cast("Any", SimpleNamespace()))
         if broker in holders:

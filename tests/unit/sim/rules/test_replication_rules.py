@@ -8,7 +8,7 @@ from typing import Any, cast
 
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.metadata.image_parts import MetadataDelta, PartitionImage
-from minikafka.core.records.batch import Batch, stamp
+from minikafka.core.records.batch import Batch, assign_offset_and_epoch
 from minikafka.core.records.batch_builder import build_batch
 from minikafka.core.records.record_parser import DecodedRecord
 from minikafka.core.replication.leader import IsrRequest
@@ -32,7 +32,7 @@ LAG_MAX_MS = 1_000
 def batch(base_offset: int, value: bytes = b"v", epoch: int = 0) -> Batch:
     """Return a stamped batch of one record."""
     made = build_batch([DecodedRecord(0, 0, None, value, ())])
-    stamp(made, base_offset, epoch)
+    assign_offset_and_epoch(made, base_offset, epoch)
     return made
 
 

@@ -8,8 +8,8 @@ import pytest
 
 from minikafka.core.security.sasl.client_tokens import (
     BrokerWithoutPassword,
-    plain_tokens,
-    scram_tokens,
+    plain_client_exchange,
+    scram_client_exchange,
 )
 from minikafka.core.security.sasl.exchange import PlainExchange
 from minikafka.core.security.sasl.scram_exchange import ScramAccount, ScramExchange
@@ -25,7 +25,7 @@ NONCE = "rOprNGfwEbeRWgbNEkqO"
 
 
 def test_scram_client_matches_the_rfc_7677_example() -> None:
-    client = scram_tokens("SCRAM-SHA-256", "user", "pencil", NONCE)
+    client = scram_client_exchange("SCRAM-SHA-256", "user", "pencil", NONCE)
     assert next(client) == FIRST
     assert client.send(SERVER_FIRST) == f"{BARE_FINAL},p={PROOF}".encode()
     with pytest.raises(StopIteration):
@@ -43,10 +43,12 @@ def test_scram_client_authenticates_with_the_broker(
     account = ScramAccount("owner", keys("pässword", name))
     accounts = {("a,b=", by_token): account}
     server = ScramExchange(mechanism, lambda *key: accounts.get(key), random.Random(1))
-    client = scram_tokens(mechanism, "a,b=", "pässword", NONCE, by_token=by_token)
-    final = client.send(server.step(next(client), 0))
+    client = scram_client_exchange(
+        mechanism, "a,b=", "pässword", NONCE, is_delegation_token=by_token
+    )
+    final = client.send(server.respond_to_token(next(client), 0))
     with pytest.raises(StopIteration):
-        client.send(server.step(final, 0))
+        client.send(server.respond_to_token(final, 0))
     assert (server.user, server.by_token) == ("owner", by_token)
 
 
@@ -62,14 +64,14 @@ def test_scram_client_authenticates_with_the_broker(
 )
 def test_scram_client_rejects_an_invalid_server_challenge(challenge: bytes) -> None:
     """A weak hash would reveal the password, and a long one would take hours."""
-    client = scram_tokens("SCRAM-SHA-256", "user", "pencil", NONCE)
+    client = scram_client_exchange("SCRAM-SHA-256", "user", "pencil", NONCE)
     next(client)
     with pytest.raises(BrokerWithoutPassword, match=r"^the broker sent an invalid challenge"):
         client.send(challenge)
 
 
 def test_scram_client_rejects_a_wrong_server_signature() -> None:
-    client = scram_tokens("SCRAM-SHA-256", "user", "pencil", NONCE)
+    client = scram_client_exchange("SCRAM-SHA-256", "user", "pencil", NONCE)
     next(client)
     client.send(SERVER_FIRST)
     with pytest.raises(BrokerWithoutPassword, match="does not have the credential"):
@@ -78,5 +80,5 @@ def test_scram_client_rejects_a_wrong_server_signature() -> None:
 
 def test_plain_client_is_accepted() -> None:
     server = PlainExchange({"app": "pässword"})
-    assert server.step(next(plain_tokens("app", "pässword")), 0) == b""
+    assert server.respond_to_token(next(plain_client_exchange("app", "pässword")), 0) == b""
     assert server.user == "app"

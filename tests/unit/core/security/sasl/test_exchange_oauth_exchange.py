@@ -83,7 +83,7 @@ def first(text: str, acts_as: str = "") -> bytes:
 
 def test_valid_token_sets_the_user_and_session_expiry() -> None:
     server = exchange()
-    assert server.step(first(token(GOOD), "a=bob"), NOW_MS) == b""
+    assert server.respond_to_token(first(token(GOOD), "a=bob"), NOW_MS) == b""
     assert (server.user, server.expires_ms) == ("bob", NOW_MS + 60_000)
 
 
@@ -108,17 +108,19 @@ def test_invalid_token_fails_after_the_client_acknowledges_the_error(
 ) -> None:
     """RFC 7628."""
     server = exchange(rules)
-    assert server.step(first(token(claims)), NOW_MS) == answer.encode()
+    assert server.respond_to_token(first(token(claims)), NOW_MS) == answer.encode()
     assert server.user is None
     with pytest.raises(AuthenticationRefused) as raised:
-        server.step(b"\x01", NOW_MS)
+        server.respond_to_token(b"\x01", NOW_MS)
     assert str(raised.value) == answer
 
 
 def test_validator_honors_clock_skew_scope_and_principal_claim_options() -> None:
     rules = TokenRules("name", scope=("a",), skew_ms=2_000)
     server = exchange(rules)
-    server.step(first(token({"name": "eve", "exp": NOW_S - 1, "scope": "a"})), NOW_MS)
+    server.respond_to_token(
+        first(token({"name": "eve", "exp": NOW_S - 1, "scope": "a"})), NOW_MS
+    )
     assert server.user == "eve"
 
 
@@ -127,12 +129,12 @@ def test_validator_honors_clock_skew_scope_and_principal_claim_options() -> None
 )
 def test_malformed_first_message_is_rejected(message: bytes) -> None:
     with pytest.raises(InvalidCredentials):
-        exchange().step(message, NOW_MS)
+        exchange().respond_to_token(message, NOW_MS)
 
 
 def test_client_cannot_act_for_another_user() -> None:
     with pytest.raises(AuthenticationRefused, match=r"\(eve\) that is different .* \(bob\)"):
-        exchange().step(first(token(GOOD), "a=eve"), NOW_MS)
+        exchange().respond_to_token(first(token(GOOD), "a=eve"), NOW_MS)
 
 
 @pytest.mark.parametrize(("algorithm", "kid"), [("RS256", "r"), ("ES256", "e")])
@@ -239,5 +241,5 @@ def test_corrupted_message_raises_only_authentication_errors(
 ) -> None:
     message, server = first(token(GOOD)), exchange()
     with suppress(InvalidCredentials, AuthenticationRefused):
-        answer = server.step(message[:position] + data + message[position:], NOW_MS)
+        answer = server.respond_to_token(message[:position] + data + message[position:], NOW_MS)
         assert (answer == b"") == (server.user is not None)

@@ -10,7 +10,7 @@ from minikafka.core.security.sasl.exchange import AuthenticationRefused, PlainEx
 def test_correct_password_authenticates_the_user() -> None:
     for token in (b"\0bob\0secret", b"bob\0bob\0secret"):
         server = PlainExchange({"bob": "secret"})
-        assert server.step(token, 0) == b""
+        assert server.respond_to_token(token, 0) == b""
         assert server.user == "bob"
 
 
@@ -30,4 +30,4 @@ def test_invalid_plain_token_is_rejected_with_kafkas_message(
     token: bytes, message: str
 ) -> None:
     with pytest.raises(AuthenticationRefused, match=message):
-        PlainExchange({"bob": "secret"}).step(token, 0)
+        PlainExchange({"bob": "secret"}).respond_to_token(token, 0)

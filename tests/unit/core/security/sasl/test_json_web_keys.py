@@ -13,7 +13,7 @@ from cryptography.hazmat.primitives.asymmetric import ec, ed448, ed25519, rsa
 from jwt.utils import base64url_encode
 
 from minikafka.core.base.config import ConfigError
-from minikafka.core.base.extras import install_advice
+from minikafka.core.base.extras import install_instruction
 from minikafka.core.security.sasl.bearer_tokens import (
     TokenRejected,
     UnknownKey,
@@ -96,10 +96,10 @@ def test_only_signed_tokens_need_the_security_extra(module: str, package: str) -
     program = (
         f"import sys; sys.modules[{module!r}] = None\n"
         "from minikafka.core.security.sasl.bearer_tokens import *\n"
-        "print(verify_unsecured_token(unsecured_token('bob', 9), TokenRules(), 0).name)\n"
+        "print(verify_unsecured_token(build_unsecured_jwt('bob', 9), TokenRules(), 0).name)\n"
         "import minikafka.core.security.sasl.json_web_keys"
     )
     command = [sys.executable, "-c", program]
     result = subprocess.run(command, capture_output=True, text=True, check=False)
     assert result.stdout == "bob\n"
-    assert result.stderr.endswith(f"package {package}; {install_advice('security')}\n")
+    assert result.stderr.endswith(f"package {package}; {install_instruction('security')}\n")

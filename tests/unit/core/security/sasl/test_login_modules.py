@@ -98,7 +98,7 @@ def test_malformed_jaas_file_is_rejected_with_the_reason(text: str, message: str
 @pytest.mark.long
 def test_login_module_options_round_trip(options: dict[str, str]) -> None:
     """The text is one line, and a config provider finds no placeholder in it."""
-    text = LoginModule("M", options).text
+    text = LoginModule("M", options).jaas_config
     assert parse_login_module(text).options == options
     assert "\n" not in text
     assert "${" not in text

@@ -24,7 +24,7 @@ class Name:
         self.expires_ms = expires_ms
         self.by_token = False
 
-    def step(self, token: bytes, wall_ms: int) -> bytes:
+    def respond_to_token(self, token: bytes, wall_ms: int) -> bytes:
         if token == b"wrong":
             raise InvalidCredentials
         self.user = None if token == b"+" else token.decode()
@@ -34,22 +34,22 @@ class Name:
 class Names:
     """A listener with two mechanisms."""
 
-    def __init__(self, session_ms_max: int = 0, expires_ms: int | None = None) -> None:
-        self._session_ms_max, self._expires_ms = session_ms_max, expires_ms
+    def __init__(self, max_reauth_ms: int = 0, expires_ms: int | None = None) -> None:
+        self._session_ms_max, self._expires_ms = max_reauth_ms, expires_ms
 
-    def mechanisms(self) -> tuple[str, ...]:
+    def enabled_mechanisms(self) -> tuple[str, ...]:
         return ("PLAIN", "OAUTHBEARER")
 
-    def exchange(self, mechanism: str) -> SaslExchange:
+    def create_exchange(self, mechanism: str) -> SaslExchange:
         return Name(self._expires_ms)
 
-    def session_ms_max(self, mechanism: str) -> int:
+    def max_reauth_ms(self, mechanism: str) -> int:
         return self._session_ms_max
 
 
-def new_session(session_ms_max: int = 0, expires_ms: int | None = None) -> SaslSession:
+def new_session(max_reauth_ms: int = 0, expires_ms: int | None = None) -> SaslSession:
     """Return the session of a new connection."""
-    return SaslSession(Names(session_ms_max, expires_ms), lambda: None)
+    return SaslSession(Names(max_reauth_ms, expires_ms), lambda: None)
 
 
 def log_in(session: SaslSession, user: bytes = b"bob", now_ms: int = 0) -> int:
@@ -63,7 +63,7 @@ def log_in(session: SaslSession, user: bytes = b"bob", now_ms: int = 0) -> int:
 def test_sasl_session_enforces_the_request_order() -> None:
     session = new_session()
     assert [session.admit_request(each, 0) for each in (OTHER, AUTHENTICATE)] == [False, False]
-    assert session.admit_request(VERSIONS, 0, is_served=False)
+    assert session.admit_request(VERSIONS, 0, is_version_supported=False)
     assert session.admit_request(VERSIONS, 0)
     assert not session.admit_request(VERSIONS, 0)
     assert session.admit_request(HANDSHAKE, 0)
@@ -100,13 +100,13 @@ def test_wrong_credentials_get_a_generic_error() -> None:
 
 
 @pytest.mark.parametrize(
-    ("session_ms_max", "expires_ms", "lifetime_ms"),
+    ("max_reauth_ms", "expires_ms", "lifetime_ms"),
     [(0, None, 0), (500, None, 500), (0, 1_000_300, 300), (200, 1_000_300, 200), (200, 5, 0)],
 )
 def test_session_lifetime_is_the_lower_of_max_reauth_and_credential_expiry(
-    session_ms_max: int, expires_ms: int | None, lifetime_ms: int
+    max_reauth_ms: int, expires_ms: int | None, lifetime_ms: int
 ) -> None:
-    session = new_session(session_ms_max, expires_ms)
+    session = new_session(max_reauth_ms, expires_ms)
     assert log_in(session) == lifetime_ms
     assert session.admit_request(OTHER, lifetime_ms)
     assert session.admit_request(OTHER, lifetime_ms + 1) is (

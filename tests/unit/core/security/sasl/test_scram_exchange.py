@@ -59,21 +59,21 @@ def exchange(password: str = "pencil") -> ScramExchange:
 
 def test_scram_server_matches_the_rfc_7677_example() -> None:
     server = exchange()
-    assert server.step(FIRST, 0) == SERVER_FIRST
+    assert server.respond_to_token(FIRST, 0) == SERVER_FIRST
     assert server.user is None
-    final = server.step(f"{BARE_FINAL},p={PROOF}".encode(), 0)
+    final = server.respond_to_token(f"{BARE_FINAL},p={PROOF}".encode(), 0)
     assert final == b"v=6rriTRBi23WpRR/wtup+mMhUZUn/dB5nLTJRsjl95G4="
     assert (server.user, server.by_token, server.expires_ms) == ("user", False, None)
 
 
 def test_names_are_unescaped_and_extensions_are_allowed() -> None:
     """Commas and equals signs have codes."""
-    assert exchange().step(b"n,,n=a=2Cb=3D,r=x,unknown=1", 0).startswith(b"r=x")
+    assert exchange().respond_to_token(b"n,,n=a=2Cb=3D,r=x,unknown=1", 0).startswith(b"r=x")
 
 
 def test_delegation_token_authenticates_as_its_owner() -> None:
     server = exchange()
-    server.step(FIRST + b",tokenauth=true", 0)
+    server.respond_to_token(FIRST + b",tokenauth=true", 0)
     messages = (
         f"n=user,r=rOprNGfwEbeRWgbNEkqO,tokenauth=true,{SERVER_FIRST.decode()},{BARE_FINAL}"
     )
@@ -81,7 +81,7 @@ def test_delegation_token_authenticates_as_its_owner() -> None:
     client_key = hmac.digest(salted, b"Client Key", "sha256")
     signature = hmac.digest(keys().stored_key, messages.encode(), "sha256")
     proof = bytes(a ^ b for a, b in zip(client_key, signature, strict=True))
-    server.step(f"{BARE_FINAL},p={b64encode(proof).decode()}".encode(), 0)
+    server.respond_to_token(f"{BARE_FINAL},p={b64encode(proof).decode()}".encode(), 0)
     assert (server.user, server.by_token, server.expires_ms) == ("owner", True, 5)
 
 
@@ -102,24 +102,24 @@ def test_delegation_token_authenticates_as_its_owner() -> None:
 def test_invalid_scram_message_is_rejected(first: bytes, final: bytes | None) -> None:
     server = exchange()
     if final is not None:
-        server.step(first, 0)
+        server.respond_to_token(first, 0)
     with pytest.raises(InvalidCredentials):
-        server.step(first if final is None else final, 0)
+        server.respond_to_token(first if final is None else final, 0)
     assert server.user is None
 
 
 def test_client_cannot_act_for_another_user() -> None:
     """The only authorization id is the user's own."""
-    assert exchange().step(b"n,a=user,n=user,r=x", 0)
+    assert exchange().respond_to_token(b"n,a=user,n=user,r=x", 0)
     with pytest.raises(AuthenticationRefused, match="an authorization id that is different"):
-        exchange().step(b"n,a=other,n=user,r=x", 0)
+        exchange().respond_to_token(b"n,a=other,n=user,r=x", 0)
 
 
 def test_wrong_password_is_rejected() -> None:
     server = exchange("pen")
-    server.step(FIRST, 0)
+    server.respond_to_token(FIRST, 0)
     with pytest.raises(InvalidCredentials):
-        server.step(f"{BARE_FINAL},p={PROOF}".encode(), 0)
+        server.respond_to_token(f"{BARE_FINAL},p={PROOF}".encode(), 0)
 
 
 @pytest.mark.parametrize(
@@ -136,10 +136,10 @@ def test_nonce_check_follows_the_emulated_kafka_release(release: str, accepted: 
             "SCRAM-SHA-256", lambda name, _: ScramAccount(name, credential), Nonce(), release
         )
         final = f"c=biws,r={nonce}".encode()
-        signed = b",".join([FIRST[3:], server.step(FIRST, 0), final])
+        signed = b",".join([FIRST[3:], server.respond_to_token(FIRST, 0), final])
         mask = hmac.digest(credential.stored_key, signed, "sha256")
         proof = bytes(a ^ b for a, b in zip(client_key, mask, strict=True))
         with suppress(InvalidCredentials):
-            server.step(final + b",p=" + b64encode(proof), 0)
+            server.respond_to_token(final + b",p=" + b64encode(proof), 0)
         users.append(server.user)
     assert users == ["user"] * accepted + [None] * (3 - accepted)
