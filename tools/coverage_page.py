@@ -41,7 +41,7 @@ _TEXTS = {
     "fails to bootstrap with bad credentials": "reports a wrong certificate or password",
     "clients continue after a leader crash": "continues to read after a crash of the leader",
     # producers
-    "client retries or raises an injected error": "retries after errors that pass, and reports the others",
+    "client retries retriable produce errors and reports the others": "retries after errors that pass, and reports the others",
     "idempotent producer is read back exactly": "writes with idempotence",
     "lost produce response causes no duplicate with idempotence": (
         "with idempotence, a lost response does not repeat a record"
@@ -62,7 +62,7 @@ _TEXTS = {
         "if the application is killed, a commit before processing loses records, and one after it "
         "repeats them"
     ),
-    "automatic commit repeats what was read since the last one": (
+    "records read since the last auto commit are redelivered after a kill": (
         "if the application is killed, records since the last automatic commit are repeated"
     ),
     "members share the partitions and read every record": (
@@ -92,15 +92,15 @@ _TEXTS = {
     "loses no acknowledged record under faults injected over http": (
         "loses no acknowledged record while its script crashes brokers over HTTP"
     ),
-    "correct program on node loses nothing": (
+    "check reports no loss for a correct node program": (
         "`minikafka check` finds no loss in a correct program"
     ),
     "three tests sharing an application see only their own records": "keeps working in an application that outlives the fixtures' resets",
     "twenty tests sharing an application see only their own records": "keeps working in an application that outlives the fixtures' resets",
     "shared application survives a late start and broker crashes": "keeps working in an application that outlives the fixtures' resets",
-    "other clients write and read through a crash": "runs in an experiment with a broker's crash",
+    "benchmark loses no record in a leader crash with each client library": "runs in an experiment with a broker's crash",
     "transactions and keys work with each library": "runs in an experiment with transactions",
-    "keys go where the partitioner of the library puts them": (
+    "benchmark predicts the partition that each client library picks for a key": (
         "chooses the partitions of keys in an experiment"
     ),
     "check names the cause of each kafkajs bug": "`minikafka check` names the mistake in a wrong program",

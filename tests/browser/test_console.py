@@ -134,7 +134,9 @@ def test_page_load_is_small_and_uses_no_other_host(page: Any, up: Up) -> None:
     assert sum(sizes.values()) < 150_000
 
 
-def test_everything_can_be_done_with_the_keyboard(page: Any, up: Up) -> None:
+def test_console_navigation_dialogs_and_buttons_work_with_the_keyboard(
+    page: Any, up: Up
+) -> None:
     """Tab reaches all, focus is seen, dialogs open, close, and give the focus back."""
     opened(page, up)
     page.keyboard.press("Tab")
@@ -226,7 +228,7 @@ def test_console_can_purge_a_topic_add_partitions_and_delete_a_group(
     page.wait_for_selector('[data-group="a/.."]', state="detached")
 
 
-def test_records_are_produced_read_and_followed(
+def test_console_produces_records_and_shows_new_ones_in_the_live_tail(
     page: Any, up: Up, shot: Callable[[str], None]
 ) -> None:
     """A produced record appears with its headers, and following shows new records."""

@@ -210,7 +210,7 @@ def test_burst_of_records_leaves_no_gap_in_a_live_tail(
     assert offsets == [str(each) for each in reversed(range(73))]
 
 
-def test_records_are_written_with_each_type_of_schema(
+def test_console_produces_records_with_avro_protobuf_and_json_schemas(
     page: Any,
     kafka: Cluster,
     up: Up,

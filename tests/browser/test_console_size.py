@@ -85,7 +85,7 @@ def test_thousand_partitions_render_and_update_without_blocking(
     assert too_long == {}
 
 
-def test_laptop_shows_ten_of_a_hundred_topics_without_scrolling(
+def test_at_least_ten_topics_fit_on_a_laptop_screen_without_scrolling(
     page: Any, shot: Callable[[str], None]
 ) -> None:
     page.set_viewport_size({"width": 1366, "height": 768})

@@ -38,7 +38,7 @@ def file(tmp_path_factory: pytest.TempPathFactory) -> Path:
     return path
 
 
-def test_run_picture_traces_a_record_and_supports_search_zoom_and_download(
+def test_simulation_diagram_traces_a_record_and_supports_search_zoom_and_download(
     page: Any, file: Path
 ) -> None:
     page.goto(file.as_uri())

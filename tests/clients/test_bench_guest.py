@@ -195,7 +195,7 @@ def test_failed_fault_cleanup_reports_its_command_without_passwords(host):
 
 
 @pytest.mark.long
-def test_custom_network_fault_command_is_exempt_from_built_in_limits(host):
+def test_custom_link_fault_command_accepts_arguments_that_the_built_in_fault_rejects(host):
     (host.folder / "a.toml").write_text(LINK_FILE.format(host.cluster.bootstrap_servers))
     command = [sys.executable, "-m", "minikafka", "bench", "run", "a.toml"]
     done = subprocess.run(command, cwd=host.folder, capture_output=True, text=True, check=False)

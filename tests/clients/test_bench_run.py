@@ -132,7 +132,7 @@ def test_lag_includes_records_whose_acknowledgement_is_late(run):
 
 
 @pytest.mark.long
-def test_records_are_counted_before_retention_deletes_them(run):
+def test_records_deleted_by_retention_during_a_benchmark_are_not_counted_as_lost(run):
     """The run reads behind the writes."""
     retention = (
         "--set=topics.config.retention.ms=20000",
@@ -150,7 +150,9 @@ def test_records_are_counted_before_retention_deletes_them(run):
     [("confluent-kafka", "SASL_SSL"), ("kafka-python", "PLAINTEXT")],
 )
 @pytest.mark.long
-def test_other_clients_write_and_read_through_a_crash(run, client, security):
+def test_benchmark_loses_no_record_in_a_leader_crash_with_each_client_library(
+    run, client, security
+):
     """Each library works as producer and as consumer."""
     pytest.importorskip({"kafka-python": "kafka"}.get(client, "confluent_kafka"))
     fault = 'do = "crash"\nbroker = "leader of orders-0"\nuntil = "failover"\nafter = 0.5\n'
@@ -311,7 +313,7 @@ def test_transactions_and_keys_work_with_each_library(run, client):
 
 
 @pytest.mark.parametrize("client", ["confluent-kafka", "kafka-python"])
-def test_keys_go_where_the_partitioner_of_the_library_puts_them(client):
+def test_benchmark_predicts_the_partition_that_each_client_library_picks_for_a_key(client):
     """The run has to know each record's partition in advance. aiokafka uses murmur2, too."""
     library = pytest.importorskip({"kafka-python": "kafka"}.get(client, "confluent_kafka"))
     keys = [b"key-%d" % number for number in range(30)]
@@ -331,7 +333,9 @@ def test_keys_go_where_the_partitioner_of_the_library_puts_them(client):
 
 
 @pytest.mark.long
-def test_terminal_shows_the_figures_of_groups_and_titles_as_text(run, capsys, monkeypatch):
+def test_terminal_report_shows_group_metrics_and_keeps_brackets_in_titles(
+    run, capsys, monkeypatch
+):
     """The terminal's library would read square brackets as markup."""
     monkeypatch.setattr(bench, "on_terminal", lambda: True)
     monkeypatch.setenv("COLUMNS", "200")

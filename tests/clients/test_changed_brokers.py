@@ -85,7 +85,7 @@ def test_rolling_upgrade_keeps_records_and_feature_levels(run):
 
 
 @pytest.mark.long
-def test_librdkafka_uses_the_versions_of_each_broker():
+def test_librdkafka_uses_a_newer_produce_version_with_the_upgraded_broker():
     """The upgraded broker gets a newer Produce request than the old one."""
     with Cluster(2, version="3.0") as cluster:
         cluster.create_topic("orders", partitions=2)
@@ -122,7 +122,7 @@ def test_invalid_restart_option_leaves_the_broker_unchanged():
         assert cluster.bootstrap_servers == before
 
 
-def test_restart_fault_applies_its_changes_in_a_simulation():
+def test_simulated_restart_fault_moves_the_broker_to_its_new_port():
     fault = faults.Restart(2, 9500, "4.4", {"num.partitions": 7})
     seen = []
 

@@ -72,7 +72,7 @@ def test_check_finds_a_rare_commit_before_processing() -> None:
 
 
 @pytest.mark.long
-def test_correct_program_loses_nothing() -> None:
+def test_check_reports_no_loss_for_a_correct_program() -> None:
     """A kill between the result and the commit repeats a record, as it does for all consumers."""
     options = {"program": [*PYTHON, "none"], "topic": "orders", "repeats": "unavoidable"}
     verdict = execute_check(read_options(None, options))
@@ -261,7 +261,7 @@ for _ in range(offset, end):
 
 
 @pytest.mark.long
-def test_crash_loop_behind_a_wrapper_ends_the_run() -> None:
+def test_check_reports_a_stuck_record_if_a_shell_wrapper_hides_a_crash_loop() -> None:
     """The wrapper hides the exit code of a program that fails at a record."""
     program = ["sh", "-c", '"$@"; true', "sh", sys.executable, "-c", SINK, "{dir}/db"]
     assert found(program, **SERVICE, fault="bad-record") == {
@@ -325,6 +325,6 @@ def test_check_names_the_cause_of_each_kafkajs_bug(
 
 
 @pytest.mark.long
-def test_correct_program_on_node_loses_nothing(node_program: list[str]) -> None:
+def test_check_reports_no_loss_for_a_correct_node_program(node_program: list[str]) -> None:
     """It repeats at most the record that it worked on."""
     assert found([*node_program, "none"], runs=5) == LATE

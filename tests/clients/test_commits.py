@@ -85,7 +85,7 @@ def test_committing_before_processing_loses_records_and_committing_after_repeats
 
 @each_client(by_day="confluent_kafka")
 @pytest.mark.parametrize(("interval_ms", "repeated"), [(60_000, RECORDS), (100, 0)])
-def test_automatic_commit_repeats_what_was_read_since_the_last_one(
+def test_records_read_since_the_last_auto_commit_are_redelivered_after_a_kill(
     client: str, interval_ms: int, repeated: int, kafka: Cluster, join: Callable[..., Member]
 ) -> None:
     pytest.importorskip(client)

@@ -207,7 +207,7 @@ def test_group_migrates_from_the_classic_to_the_consumer_protocol_online(
     assert group(kafka).classic_member_count == 0
 
 
-def test_group_goes_back_to_the_classic_protocol(
+def test_group_reverts_to_classic_when_its_last_consumer_protocol_member_leaves(
     kafka: Cluster, join: Callable[..., Member]
 ) -> None:
     """The last member of the new protocol leaves; the classic one goes on."""

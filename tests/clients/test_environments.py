@@ -91,7 +91,9 @@ def test_failover_works_with_patched_time_event_loops_and_fork(
 
 @pytest.mark.long
 @pytest.mark.parametrize("security", ["plaintext", "sasl_ssl"])
-def test_django_reads_the_address_in_its_settings(security: str, tmp_path: Path) -> None:
+def test_kafka_env_exports_the_cluster_address_before_django_loads_its_settings(
+    security: str, tmp_path: Path
+) -> None:
     """pytest-django imports the settings first, and one producer serves all tests."""
     variables, options = ["KAFKA_SERVERS={addresses}"], ['topics=["orders"]']
     if security == "sasl_ssl":

@@ -57,7 +57,7 @@ def without_open_transactions(found: Any) -> Any:
     # The last of three voters that stops waits for a session timeout.
     [(1, RUNNING), pytest.param(3, CLEAN, marks=pytest.mark.long)],
 )
-async def test_brokers_with_files_start_with_imported_topics(
+async def test_disk_backed_brokers_keep_imported_topics_across_restarts(
     tmp_path: Path, count: int, copy: str
 ) -> None:
     """They keep them after a restart, also if the option is given again."""

@@ -27,7 +27,7 @@ async def reached(cluster):
 
 
 @in_both
-def test_connections_reach_the_running_brokers_in_turn(run):
+def test_load_balancer_distributes_connections_round_robin_over_running_brokers(run):
     """New brokers and new ports count, and without a broker the connection ends."""
 
     async def body(cluster):

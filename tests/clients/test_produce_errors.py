@@ -161,7 +161,7 @@ def kafka_broker() -> Iterator[Cluster]:
 @pytest.mark.parametrize(
     "produce", [confluent, kafka_python, aiokafka], ids=lambda client: client.__name__
 )
-def test_client_retries_or_raises_an_injected_error(
+def test_client_retries_retriable_produce_errors_and_reports_the_others(
     kafka_broker: Cluster,
     produce: Callable[[str, Callable[[ErrorCode], str]], tuple[Outcomes, set[ErrorCode]]],
 ) -> None:

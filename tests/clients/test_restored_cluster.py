@@ -227,7 +227,9 @@ def test_new_consumer_does_not_wait_for_stale_group_members_after_a_restore(
 
 
 @pytest.mark.long
-def test_consumer_that_a_test_has_left_open_blocks_no_other(kafka: Cluster) -> None:
+def test_abandoned_consumer_does_not_block_a_new_group_member_after_a_restore(
+    kafka: Cluster,
+) -> None:
     """It does not poll, so the next rebalance would wait five minutes for it."""
     snapshot = kafka.snapshot()
     with closing(Confluent(kafka.bootstrap_servers)) as left:

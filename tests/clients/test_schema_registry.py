@@ -128,7 +128,7 @@ def test_name_with_a_slash_is_one_subject(cluster):
     assert "a/b c" in answer(f"{cluster.schema_registry_url}/subjects")[1]
 
 
-def test_registry_that_stops_keeps_its_address_and_schemas(cluster, client):
+def test_restarted_registry_keeps_its_address_and_schemas(cluster, client):
     """A client works again after the pause."""
     schema = registry.Schema('"string"', "AVRO")
     number = client.register_schema("kept-value", schema)
@@ -239,7 +239,7 @@ def test_registry_client_retries_after_429_and_503_but_not_after_401(
 
 
 @pytest.mark.long
-def test_slow_registry_times_the_client_out_and_still_stops():
+def test_delayed_registry_request_times_out_and_does_not_block_cluster_shutdown():
     """A request that waits does not keep the cluster from closing."""
     with Cluster(1, schema_registry=True) as kafka:
         kafka.fail_schema_registry(delay=3_600)

@@ -58,7 +58,7 @@ def test_replication_throttle_determines_how_long_a_reassignment_takes(tmp_path)
 
 
 @pytest.mark.parametrize("name", sorted(built_in_experiment_files().keys() - ON_SOCKETS))
-def test_built_in_command_runs_in_virtual_time(tmp_path, name):
+def test_built_in_benchmark_runs_in_virtual_time(tmp_path, name):
     assert len(run(tmp_path, name, "--virtual", "--rate=10")) > 1
 
 

@@ -226,7 +226,7 @@ async def test_same_seed_gives_the_same_replica_placement() -> None:
     assert drawn[0] == drawn[1]
 
 
-def test_bad_arguments_are_refused_before_anything_starts() -> None:
+def test_constructor_rejects_invalid_configs_broker_counts_racks_and_ports() -> None:
     """Wrong configs, no brokers, too few racks and ports out of range are errors at once."""
     with pytest.raises(ConfigError, match=r"min\.insync\.replicas"):
         AsyncCluster(config={"min.insync.replicas": 0})

@@ -87,7 +87,9 @@ def test_no_combination_of_fault_target_and_client_loses_records_with_acks_all(
 @pytest.mark.parametrize("client", CLIENTS)
 @pytest.mark.parametrize("target", TARGETS)
 @pytest.mark.parametrize("fault", ["kill", "pause"])
-def test_killed_and_stopped_processes_lose_nothing(failover, fault, target, client):
+def test_sigkill_or_sigstop_of_a_broker_process_loses_no_records(
+    failover, fault, target, client
+):
     """SIGKILL and SIGSTOP."""
     check(failover, fault, target, client, "--processes")
 

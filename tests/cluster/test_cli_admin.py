@@ -98,7 +98,7 @@ def test_emptied_topic_keeps_its_id_and_configs(
     cluster.wait_until(lambda: topic() == (topic_id, policy))
 
 
-def test_invalid_alteration_changes_nothing(cli: Cli) -> None:
+def test_failed_topics_alter_command_leaves_the_topic_unchanged(cli: Cli) -> None:
     before = cli("topics describe orders")
     assert "INVALID_PARTITIONS" in cli("topics alter orders -p 2 --config retention.ms=5", 1)
     assert "INVALID_CONFIG" in cli("topics alter orders -p 4 --config retention.ms=soon", 1)

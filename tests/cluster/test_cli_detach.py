@@ -37,7 +37,9 @@ def exits(process: psutil.Process) -> bool:
 
 
 @pytest.mark.long
-def test_cluster_is_started_once_and_keeps_its_data(shop: Project) -> None:
+def test_concurrent_detached_starts_share_one_cluster_whose_data_survives_a_restart(
+    shop: Project,
+) -> None:
     options = "--data data --topic orders:3"
     starts = [shop.start(f"up -d --port 0 {options}") for _ in range(2)]
     first, second = (start.communicate()[0] for start in starts)

@@ -94,7 +94,7 @@ def test_options_override_the_environment_which_overrides_the_project(
     assert subjects(default.schema_registry_url) == ["environment-value"]
 
 
-def test_wait_repeats_its_request_until_the_cluster_has_started(
+def test_wait_command_retries_until_the_http_api_is_reachable(
     default: Cluster, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     with ExitStack() as stack:
@@ -114,7 +114,7 @@ def test_wait_repeats_its_request_until_the_cluster_has_started(
         assert main([*command, "--timeout", "60"]) == 0
 
 
-def test_cli_falls_back_to_the_next_port_only_if_broker_2_listens_there(
+def test_cli_bootstraps_from_the_next_port_only_if_broker_2_listens_there(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     with consecutive_ports(3) as port:

@@ -147,7 +147,7 @@ def test_container_properties_advertise_internal_and_external_listeners(
 
 
 @pytest.mark.long
-def test_options_replace_settings_of_the_file(tmp_path: Path) -> None:
+def test_command_line_options_override_the_properties_file(tmp_path: Path) -> None:
     """--port replaces both kinds of listeners, and --set is --config."""
     port, quorum = free_ports(2)
     file = written(tmp_path / "server.properties", SERVER, port=port, quorum=quorum)
@@ -169,7 +169,9 @@ def test_combined_node_starts_from_properties_alone(tmp_path: Path) -> None:
 
 
 @pytest.mark.long
-def test_broker_finds_a_separate_controller(tmp_path: Path) -> None:
+def test_broker_discovers_a_separate_controller_through_quorum_bootstrap_servers(
+    tmp_path: Path,
+) -> None:
     """controller.quorum.bootstrap.servers has no ids, so the broker asks for them."""
     port, quorum = free_ports(2)
     controller = written(tmp_path / "controller.properties", CONTROLLER, quorum=quorum)

@@ -113,7 +113,7 @@ def test_preloaded_input_can_be_consumed_with_the_exported_sasl_settings(
 
 
 @pytest.mark.long
-def test_run_from_env_gives_the_command_the_host_listener() -> None:
+def test_run_with_from_env_gives_the_command_a_listener_reachable_from_the_host() -> None:
     """One node with the id 0, whose first listener is for other containers."""
     inside, outside = free_ports(2)
     done = subprocess.run(

@@ -99,7 +99,7 @@ def test_produced_lines_are_consumed_unchanged_with_each_codec(
     assert cli("consume", topic, "--from-beginning", "--exit-at-end") == (0, lines, "")
 
 
-def test_keys_and_headers_arrive_and_a_key_has_one_partition(
+def test_produce_command_writes_headers_and_sends_equal_keys_to_one_partition(
     cluster: Cluster,
     cli: Callable[..., tuple[int, str, str]],
     stdin: Callable[[bytes], None],
@@ -204,7 +204,7 @@ def contents(cluster: Cluster, topic: str) -> list[tuple[object, ...]]:
 
 
 @pytest.mark.parametrize("layout", ["lines", "utf-16", "array", "pretty"])
-def test_consumed_json_is_produced_unchanged(
+def test_json_output_of_consume_round_trips_through_produce(
     cluster: Cluster, cli: Cli, stdin: Callable[[bytes], None], layout: str
 ) -> None:
     source = f"dead-{layout}"
@@ -253,7 +253,7 @@ def test_dumped_partition_number_is_reused_only_when_producing_to_the_same_topic
         ("value", b'{"key": 1, "value": 2}\n', 0, "add --format json"),
     ],
 )
-def test_suspicious_produce_input_gives_a_warning_or_an_error(
+def test_produce_warns_or_fails_on_input_in_the_wrong_format_or_past_retention(
     cli: Cli, stdin: Callable[[bytes], None], form: str, data: bytes, code: int, message: str
 ) -> None:
     stdin(data)

@@ -54,7 +54,7 @@ def test_each_of_kafkas_default_values_is_accepted() -> None:
 
 @pytest.mark.parametrize("kind", ["consumer", "share", "streams"])
 @pytest.mark.parametrize(("rest", "kafkas"), [("heartbeat", 5000), ("assignment", 1000)])
-def test_raised_minimum_interval_restores_kafkas_default_interval(
+def test_setting_a_minimum_group_interval_resets_that_interval_to_kafkas_default(
     kind: str, rest: str, kafkas: int
 ) -> None:
     """A cluster starts with each bound that Kafka accepts."""

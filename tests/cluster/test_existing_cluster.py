@@ -203,7 +203,9 @@ OLDEST_LAYOUTS = ("2.8", "3.0")
         for release in RELEASES
     ],
 )
-def test_same_tests_pass_on_each_release(pytester: pytest.Pytester, release: str) -> None:
+def test_kafka_fixture_works_on_an_existing_cluster_of_each_emulated_kafka_release(
+    pytester: pytest.Pytester, release: str
+) -> None:
     pytester.makepyfile(PORTABLE)
     with Cluster(brokers=1, version=release) as cluster:
         address = f"--kafka-bootstrap={cluster.bootstrap_server}"

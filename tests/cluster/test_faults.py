@@ -265,7 +265,7 @@ def test_synchronous_cluster_has_the_same_faults() -> None:
 
 
 @pytest.mark.parametrize("transport", ["memory", "tcp"])
-async def test_paused_follower_stores_the_response_of_a_leader_that_has_died(
+async def test_resumed_follower_appends_a_fetch_response_sent_before_its_leader_crashed(
     transport: Transport,
 ) -> None:
     """On Kafka the response waits in the follower's socket, in front of the connection's end."""

@@ -266,7 +266,7 @@ async def test_topic_request_without_a_quorum_names_the_voters_that_are_down() -
             )
 
 
-async def test_cluster_without_a_running_broker_is_still_shown() -> None:
+async def test_only_routes_that_need_a_broker_return_503_while_all_brokers_are_down() -> None:
     """Routes that need a broker return 503, and the other routes still respond."""
     async with serving(1) as api:
         await api.post("/v1/brokers/1/crash")
@@ -348,7 +348,7 @@ async def test_openapi_document_is_served_with_all_routes() -> None:
         assert json.loads(answer.body)["openapi"] == "3.1.0"
 
 
-async def test_two_servers_may_serve_one_cluster() -> None:
+async def test_two_http_servers_can_serve_the_same_cluster() -> None:
     async with AsyncCluster(1) as cluster, api_of(cluster) as one:
         async with api_of(cluster) as two:
             assert one.server.port != two.server.port

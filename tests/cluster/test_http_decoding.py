@@ -70,7 +70,7 @@ def test_avro_of_each_type_is_decoded(served):
     assert record["decoded_key"]["json"] == "[1]"
 
 
-def test_protobuf_is_decoded_with_its_imports_and_its_path(served):
+def test_protobuf_records_with_imported_or_nested_message_types_are_decoded(served):
     """One message has imports, and the other one is nested."""
     from google.protobuf.api_pb2 import Api
     from google.protobuf.descriptor_pb2 import DescriptorProto

@@ -55,7 +55,7 @@ async def write(api: Api, draws: Random, count: int) -> list[tuple[int, int, int
 
 
 @pytest.mark.long
-async def test_each_search_finds_each_of_its_records_once_and_in_order(
+async def test_paginated_search_returns_each_matching_record_once_and_in_order(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     """Small limits put the ends of pages, slices and fetches inside of batches."""

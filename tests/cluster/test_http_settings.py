@@ -29,7 +29,7 @@ async def write(api: Api) -> None:
     await api.cluster.produce("orders", records, partition=0)
 
 
-async def test_offsets_are_reset_as_by_kafkas_tool() -> None:
+async def test_group_offset_reset_supports_each_strategy_and_clamps_to_the_log_range() -> None:
     """An offset outside of the log becomes its start or its end, as does a time after the end."""
     async with serving() as api:
         await write(api)
@@ -105,7 +105,9 @@ def test_lag_history_drops_old_samples_and_skips_unknown_lag() -> None:
         ("brokers/2", "message.max.bytes", "DYNAMIC_BROKER_CONFIG"),
     ],
 )
-async def test_config_is_changed_and_restored(owner: str, name: str, source: str) -> None:
+async def test_config_can_be_set_and_reset_to_its_default_over_http(
+    owner: str, name: str, source: str
+) -> None:
     """The response has the change; a wrong value gets Kafka's error."""
 
     def shown(answer: Any) -> tuple[str, str]:
@@ -123,7 +125,7 @@ async def test_config_is_changed_and_restored(owner: str, name: str, source: str
 
 
 @pytest.mark.filterwarnings("ignore:these settings protect nothing")
-async def test_password_is_not_shown() -> None:
+async def test_broker_configs_route_hides_password_values() -> None:
     """The broker hides sensitive configs."""
     async with serving(1, {"ssl.key.password": "s3cret"}) as api:
         answer = await api.get("/v1/brokers/1/configs")

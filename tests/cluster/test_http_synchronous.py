@@ -58,7 +58,7 @@ def test_closing_the_cluster_closes_its_http_server() -> None:
         ask(server.url)
 
 
-def test_http_server_rejects_the_wrong_kind_of_cluster() -> None:
+def test_http_server_raises_type_error_for_a_non_cluster_or_sync_use_of_async_cluster() -> None:
     with pytest.raises(
         TypeError, match=r"^HttpServer needs an AsyncCluster or a Cluster, not 'h"
     ):

@@ -76,7 +76,9 @@ async def test_imported_records_and_offsets_do_not_expire(data: Path) -> None:
 
 
 @pytest.mark.long
-async def test_clients_continue_after_the_imported_records(data: Path) -> None:
+async def test_new_records_are_appended_after_imported_ones_and_survive_a_failover(
+    data: Path,
+) -> None:
     """New records follow, with producer ids of their own, and they survive failovers."""
     async with AsyncCluster(import_from=data / RUNNING) as cluster:
         client = cluster.client()
@@ -101,7 +103,7 @@ async def test_clients_continue_after_the_imported_records(data: Path) -> None:
         ]
 
 
-async def test_coordinator_ends_an_imported_transaction(data: Path) -> None:
+async def test_imported_open_transaction_is_aborted_after_its_timeout(data: Path) -> None:
     """As after a restart of Kafka, it aborts the transaction when its timeout has passed."""
     async with AsyncCluster(import_from=data / CLEAN) as cluster:
         await cluster.clock.advance(minutes=2)
@@ -170,7 +172,9 @@ async def test_import_accepts_trailing_zeros_of_a_preallocated_segment(
 
 
 @pytest.mark.parametrize("name", ["orders-0/partition.metadata", "log-start-offset-checkpoint"])
-async def test_advice_to_delete_a_damaged_file_loses_no_record(data: Path, name: str) -> None:
+async def test_import_keeps_all_records_after_a_damaged_file_is_deleted_as_advised(
+    data: Path, name: str
+) -> None:
     """The message names the file."""
     (file := data / RUNNING / name).write_text("junk")
     with pytest.raises(ImportRefused, match=f"{file.name}.*Delete the file"):

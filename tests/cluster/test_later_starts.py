@@ -251,7 +251,7 @@ def test_up_fails_when_its_folder_is_deleted(tmp_path, capfd):
 
 @posix
 @pytest.mark.long
-def test_five_brokers_leave_room_for_clients_within_256_descriptors(tmp_path):
+def test_five_brokers_and_a_producer_work_within_256_file_descriptors(tmp_path):
     """The limit is also the hard one, so the process cannot raise it."""
     program = """
 import resource, sys

@@ -35,7 +35,7 @@ async def told(host: str, port: int) -> list[tuple[str, int]]:
     return [(broker.host, broker.port) for broker in answer.brokers]
 
 
-async def test_clients_get_the_advertised_listener() -> None:
+async def test_clients_get_the_advertised_address_instead_of_the_bound_one() -> None:
     """Clients get the address of the proxy, not the one on which the broker listens."""
     port = free_ports(1)[0]
     config = {

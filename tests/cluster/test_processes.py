@@ -157,7 +157,7 @@ def in_sync(admin: AdminClient) -> list[set[int]]:
 
 @pytest.mark.client
 @pytest.mark.long
-def test_killed_controller_loses_nothing_and_comes_back(
+def test_killed_controller_process_rejoins_the_isr_and_no_acknowledged_record_is_lost(
     brokers: dict[int, BrokerProcess],
 ) -> None:
     bootstrap = ",".join([broker.bootstrap() for broker in brokers.values()])

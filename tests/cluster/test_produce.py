@@ -48,7 +48,7 @@ def test_produce_uses_the_given_partition_or_that_of_the_key(cluster: Any) -> No
     assert [each.partition for each in cluster.produce("orders", ["a", "b"])] == [0, 0]
 
 
-def test_many_values_need_not_fit_into_one_batch(cluster: Any) -> None:
+def test_produce_splits_values_into_batches_within_max_message_bytes(cluster: Any) -> None:
     """Only a single record can be too large."""
     cluster.create_topic("small", config={"max.message.bytes": 20_000})
     written = cluster.produce("small", [bytes(1_000)] * 50 + [bytes(19_000)])

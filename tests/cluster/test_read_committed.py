@@ -20,7 +20,7 @@ def values(records: Sequence[Record]) -> list[bytes]:
     return [record.value or b"" for record in records]
 
 
-async def test_readers_of_committed_records_see_no_aborted_and_no_open_ones() -> None:
+async def test_read_committed_hides_records_of_aborted_and_open_transactions() -> None:
     async with AsyncCluster(brokers=1, config=CONFIG) as cluster:
         # A client gets the records of one segment, and this producer's are from 1970.
         await cluster.create_topic("t", partitions=1, config={"segment.ms": 2**62})

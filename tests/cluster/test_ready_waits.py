@@ -45,7 +45,7 @@ async def commit(cluster: AsyncCluster, group: str, offsets: Mapping[int, int]) 
 
 
 @pytest.mark.long
-def test_wait_continues_while_the_leader_is_down() -> None:
+def test_wait_until_keeps_polling_through_errors_during_a_leader_election() -> None:
     """`records` and `leader` fail during an election, and the wait sees it through."""
     with Cluster(brokers=3, config=QUICK) as cluster:
         cluster.create_topic("orders")

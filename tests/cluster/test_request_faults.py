@@ -57,7 +57,7 @@ def written(cluster: AsyncCluster) -> list[int]:
     return [record.partition for record in cluster.records("orders")]
 
 
-async def test_error_for_one_partition_leaves_the_other_alone() -> None:
+async def test_produce_error_injected_for_one_partition_does_not_fail_the_other() -> None:
     """The other record is written and acknowledged; a request without that partition is fine."""
     async with one_broker() as (cluster, client):
         fault = cluster.fail_next("Produce", WRONG, topic="orders", partition=1)
@@ -95,7 +95,7 @@ async def test_dropped_request_is_written_only_if_the_drop_comes_after_the_appen
         assert len(written(cluster)) == records
 
 
-async def test_rejected_batch_without_acks_closes_the_connection() -> None:
+async def test_error_injected_into_an_acks_0_produce_closes_the_connection() -> None:
     """A request with acks=0 has no response that could have an error."""
     async with one_broker() as (cluster, client):
         cluster.fail_next("Produce", WRONG, partition=1)
@@ -290,7 +290,7 @@ async def test_throttled_client_gets_its_response_before_its_next_request_is_del
         assert loop.time() - began >= 0.3
 
 
-async def test_delayed_request_takes_effect_late() -> None:
+async def test_delay_rule_postpones_the_produce_response() -> None:
     async with one_broker() as (cluster, client):
         loop = asyncio.get_running_loop()
         began = loop.time()

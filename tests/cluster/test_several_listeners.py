@@ -66,7 +66,7 @@ def addresses_in(response: Any) -> Iterator[tuple[str, int]]:
         yield from addresses_in([getattr(response, each.name) for each in fields(response)])
 
 
-async def test_every_response_has_the_addresses_of_its_listener() -> None:
+async def test_responses_contain_only_addresses_of_the_listener_that_the_client_used() -> None:
     """Clients of one listener never get an address of the other one."""
     async with AsyncCluster(2, {**CONFIG, "group.share.enable": True}) as cluster:
         assert cluster.listeners == ("PLAINTEXT", "EXTERNAL")

@@ -48,7 +48,7 @@ def test_a_wait_does_not_time_out_while_a_c_call_holds_the_gil() -> None:
         cluster.wait_until(second_look, timeout=0.5)
 
 
-def test_a_wait_times_out_while_its_condition_blocks_and_no_broker_runs() -> None:
+def test_wait_until_times_out_even_with_a_blocking_predicate_and_no_running_broker() -> None:
     """The clock of the cluster ticks for the wait alone."""
     with Cluster(brokers=1) as cluster:
         cluster.crash(1)

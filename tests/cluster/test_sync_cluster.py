@@ -48,7 +48,7 @@ def test_synchronous_cluster_works_end_to_end_and_leaks_no_thread() -> None:
     assert threading.active_count() == before
 
 
-def test_predicate_may_use_the_cluster_and_run_in_the_callers_thread() -> None:
+def test_wait_until_predicate_runs_in_the_callers_thread_and_may_call_the_cluster() -> None:
     """A wait asks in the caller's thread, so it may call whatever the test calls."""
     asked_on = []
     with Cluster(brokers=1) as cluster:

@@ -80,7 +80,7 @@ async def test_wait_until_decodes_each_batch_once_and_then_releases_it(
     assert cluster.records("orders")[0] is not seen[0]
 
 
-def test_predicate_sees_records_that_replace_others_at_the_same_offset(kafka):
+def test_wait_until_predicate_sees_the_new_records_of_a_recreated_topic(kafka):
     seen = []
 
     def recreate_topic():
@@ -95,7 +95,7 @@ def test_predicate_sees_records_that_replace_others_at_the_same_offset(kafka):
 
 
 @pytest.mark.kafka(topics=["orders"])
-def test_wait_consumed_reads_once_from_the_committed_offset(
+def test_wait_consumed_reads_only_unconsumed_records_and_each_only_once(
     kafka, observer, reads, monkeypatch
 ):
     for number in range(20):

@@ -38,7 +38,7 @@ def test_comparing_equal_responses_reports_no_difference() -> None:
         (KAFKA | {"more": 1}, "more:", (ABSENT, 1)),
     ],
 )  # fmt: skip
-def test_planted_difference_is_found_at_its_path(
+def test_response_comparison_reports_the_field_path_of_a_difference(
     ours: dict[str, object], path: str, values: tuple[object, object]
 ) -> None:
     """A difference is reported once, at the highest place where one side has nothing."""

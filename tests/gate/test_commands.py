@@ -13,7 +13,7 @@ TARGETS = ["setup", "check", "quick", "test", "long"]
 
 
 @pytest.mark.parametrize("failing", [None, *TARGETS])
-def test_ci_runs_and_reports_every_target(failing, tmp_path):
+def test_ci_script_runs_and_reports_every_make_target_even_after_a_failure(failing, tmp_path):
     """A failure decides the exit code, and does not hide the targets after it."""
     for name in ("make", "kcat", "curl"):
         (tmp_path / name).write_text(f'#!/bin/sh\ntest "$1" != "{failing}"\n')

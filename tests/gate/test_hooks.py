@@ -38,7 +38,7 @@ def test_a_task_left_behind_is_an_error_of_its_test(project: pytest.Pytester) ->
     result.stdout.fnmatch_lines(["*teardown of test_task*", "*tasks left behind*sleep*"])
 
 
-def test_order_is_shuffled_by_its_seed(project: pytest.Pytester) -> None:
+def test_order_seed_option_shuffles_tests_reproducibly(project: pytest.Pytester) -> None:
     """The same seed gives the same order, another seed another."""
     project.makepyfile("".join(f"def test_{i}(): pass\n" for i in range(9)))
 

@@ -51,7 +51,7 @@ def test_files_of_other_tiers_are_not_imported(project):
     project.runpytest_inprocess("tests", "--tier", "test").assert_outcomes(passed=1)
 
 
-def test_marker_from_another_file_does_not_hide_a_test(project):
+def test_indirectly_applied_tier_marker_is_an_error_instead_of_hiding_its_test(project):
     """The run of the test's own tier skips the file, so another run has to complain."""
     text = "import pytest\n@getattr(pytest.mark, 'long')\ndef test_hidden(): pass"
     plant(project.path, "tests/unit/test_hidden.py", text)

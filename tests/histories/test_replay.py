@@ -32,7 +32,7 @@ def test_replayed_cluster_state_matches_kafka_except_at_known_differing_steps(se
     assert {difference.step for difference in states} == listed, "\n".join(map(str, states))
 
 
-def test_slow_follower_limits_the_default_producer_as_on_kafka():
+def test_producer_with_a_slow_follower_is_no_faster_than_on_apache_kafka():
     """Only the upper bound is checked, because a busy machine acknowledges fewer records."""
     pytest.importorskip("confluent_kafka")
     history = read_history(10)

@@ -13,7 +13,7 @@ ONE, OTHER = "python -m benchmarks.bench_one", "python -m benchmarks.bench_other
 AROUND = {"commit": "abc", "cores": 2, "cpu": "X", "python": "3.11", "confluent_kafka": "2"}
 
 
-def test_each_table_has_a_command_that_exists() -> None:
+def test_each_benchmark_table_names_an_existing_benchmark_script() -> None:
     """No marker is left without its end, which would keep its table from being written."""
     page = PAGE.read_text("utf-8")
     found = commands(page)

@@ -52,7 +52,7 @@ struct test tests[] = {
         ("librdkafka", ["tests/test.c"], "build it as README.md"),
     ],
 )
-def test_incomplete_checkout_is_named_with_the_fix(
+def test_incomplete_client_checkout_exits_with_2_and_suggests_a_fix(
     suite: str,
     files: list[str],
     advice: str,

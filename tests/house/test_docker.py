@@ -90,7 +90,9 @@ def test_dockerfile_copies_only_existing_files_that_are_not_ignored(
     assert [s for s in copied if not (ROOT / s).exists() or f"!{s}" not in allowed] == []
 
 
-def test_exposed_ports_are_those_listened_on(dockerfile: Instructions) -> None:
+def test_dockerfile_exposes_exactly_the_ports_that_its_command_listens_on(
+    dockerfile: Instructions,
+) -> None:
     """Image and command agree about the ports."""
     command = exec_form(last(dockerfile, "CMD"))
     assert last(dockerfile, "EXPOSE").split() == listens_on(command)
@@ -169,7 +171,9 @@ def healthy(check: list[str]) -> bool:
 
 
 @pytest.mark.long
-def test_entry_command_starts_is_healthy_and_stops(dockerfile: Instructions) -> None:
+def test_docker_entrypoint_passes_its_health_check_and_exits_on_sigterm(
+    dockerfile: Instructions,
+) -> None:
     """The command prints three brokers, the health check finds them, SIGTERM ends it with 0."""
     entry = exec_form(last(dockerfile, "ENTRYPOINT"))
     arguments = exec_form(last(dockerfile, "CMD"))
@@ -190,7 +194,7 @@ def test_entry_command_starts_is_healthy_and_stops(dockerfile: Instructions) -> 
 
 
 @pytest.mark.long
-def test_compose_command_starts_is_healthy_and_stops(
+def test_compose_broker_passes_its_health_check_and_exits_on_sigterm(
     services: dict[str, Service], tmp_path: Path
 ) -> None:
     """A broker as compose starts it, here the only voter, with addresses of this machine."""

@@ -152,7 +152,7 @@ def test_changelog_has_an_unreleased_section() -> None:
     assert "[Unreleased]" in headings((ROOT / "CHANGELOG.md").read_text("utf-8"), 2)
 
 
-def test_design_notes_are_found() -> None:
+def test_documentation_checks_discover_the_documents_and_design_notes() -> None:
     """The checks above find the design notes."""
     assert len(design_notes(ROOT)) >= 8
     assert len(documents(ROOT)) >= 15

@@ -70,12 +70,14 @@ def test_page_missing_from_the_index_is_reported(tmp_path: Path) -> None:
     assert missing_pages(tmp_path) == ["b.md"]
 
 
-def test_make_commands_exist() -> None:
+def test_make_targets_mentioned_in_the_documentation_exist() -> None:
     assert unknown_targets(ROOT) == []
 
 
 @pytest.mark.parametrize("verb", verbs_in_documents())
-def test_cli_verb_in_documents_exists(verb: str, capsys: pytest.CaptureFixture[str]) -> None:
+def test_cli_commands_mentioned_in_the_documentation_exist(
+    verb: str, capsys: pytest.CaptureFixture[str]
+) -> None:
     """Every `minikafka` command in the documents has a help page."""
     assert main([verb, "--help"]) == 0
     assert capsys.readouterr().err == ""

@@ -23,7 +23,9 @@ def pages(root: Path) -> list[str]:
 
 @pytest.mark.slow
 @pytest.mark.parametrize("page", pages(ROOT))
-def test_code_blocks_run(page: str, tmp_path: Path) -> None:
+def test_code_blocks_in_the_manual_produce_the_documented_output(
+    page: str, tmp_path: Path
+) -> None:
     """Each command and each program of a page does what the page shows."""
     complaints = broken_blocks(ROOT / page, tmp_path)
     assert not complaints, "\n\n".join(complaints)

@@ -34,7 +34,7 @@ def test_examples_of_a_release_still_work(version: str, tmp_path: Path) -> None:
     assert outcomes == {each.place: each.outcome for each in chosen}, report
 
 
-def test_broken_examples_are_found(tmp_path: Path) -> None:
+def test_example_runner_detects_failing_scripts_tests_and_imports(tmp_path: Path) -> None:
     """A failing script, a failing test and a missing import each change the outcome."""
     codes = [
         "x = 1\n",

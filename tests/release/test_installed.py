@@ -133,7 +133,7 @@ def test_documented_commands_work_after_a_fresh_install(
         assert " 1 passed" in run("pytest", folder, variables)
 
 
-def test_make_sets_up_a_clone(repository: Path, tmp_path: Path) -> None:
+def test_make_up_and_make_test_work_in_a_fresh_clone(repository: Path, tmp_path: Path) -> None:
     """`make up` has free ports here, and `make test` runs one file of the gate."""
     run(f"git clone -q {shlex.quote(repository.as_uri())} .", tmp_path, environment())
     (up, shown), (test, _) = (

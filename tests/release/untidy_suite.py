@@ -43,13 +43,15 @@ _session, _package, _module, _class, _function = map(prices_fixture, SCOPES)
 
 @pytest.mark.parametrize("scope", SCOPES)
 class TestFixturesByName:
-    def test_data_of_the_fixture_stays(self, request, scope):
+    def test_records_produced_by_a_shared_fixture_are_kept_between_tests(self, request, scope):
         cluster = request.getfixturevalue(f"{scope}_prices")
         cluster.produce(scope, b"own")
         assert values(cluster, scope) == [b"price", b"own"]
 
     @pytest.mark.kafka(topics=["marked"])
-    def test_earlier_data_of_the_test_does_not_stay(self, request, kafka_session, scope):
+    def test_records_produced_before_requesting_a_fixture_last_only_for_that_test(
+        self, request, kafka_session, scope
+    ):
         kafka_session.produce("scratch", b"own")
         kafka_session.produce("marked", b"own")
         request.getfixturevalue(f"{scope}_prices")
@@ -58,7 +60,9 @@ class TestFixturesByName:
 
 
 @pytest.mark.parametrize("order", [b"tea", b"milk", b"rum", b"gin"])
-def test_unclosed_kafka_python_consumer(kafka_session, order):
+def test_kafka_python_consumer_works_despite_those_left_open_by_earlier_tests(
+    kafka_session, order
+):
     kafka_session.produce("orders", order)
     consumer = KafkaConsumer(
         "orders",
@@ -72,7 +76,9 @@ def test_unclosed_kafka_python_consumer(kafka_session, order):
 
 
 @pytest.mark.parametrize("payment", [b"cash", b"card", b"gold"])
-def test_unclosed_confluent_clients(kafka_session, payment):
+def test_confluent_clients_work_despite_those_left_open_by_earlier_tests(
+    kafka_session, payment
+):
     servers = {"bootstrap.servers": kafka_session.bootstrap_servers, "log_level": 0}
     producer = Producer(servers)
     producer.produce("payments", payment)
@@ -100,13 +106,15 @@ def received(kafka_session):
 
 
 @pytest.mark.parametrize("ping", [b"1", b"2", b"3"])
-def test_running_application(kafka_session, request, ping):
+def test_application_shared_between_tests_receives_the_record_of_each_test(
+    kafka_session, request, ping
+):
     pings = request.getfixturevalue("received")
     kafka_session.produce("pings", ping)
     assert pings.get(timeout=PATIENCE_S) == ping
 
 
-def test_thread_that_keeps_writing(kafka_session):
+def test_producer_thread_may_keep_writing_after_its_test_ends(kafka_session):
     producer = Producer({"bootstrap.servers": kafka_session.bootstrap_servers, "log_level": 0})
 
     def write():
@@ -117,10 +125,10 @@ def test_thread_that_keeps_writing(kafka_session):
     assert kafka_session.wait_for_records("noise", 1, timeout=PATIENCE_S)
 
 
-def test_fault_that_is_not_removed(kafka_session):
+def test_fault_rule_left_by_an_earlier_test_is_removed(kafka_session):
     kafka_session.fail_next("Produce", "INVALID_RECORD", topic="scratch", times=100)
     assert len(kafka_session.faults) == 1
 
 
-def test_own_cluster_beside_the_shared_one(kafka):
+def test_per_test_cluster_has_no_topics_of_the_session_cluster(kafka):
     assert not kafka.overview().topics

@@ -162,7 +162,7 @@ def test_moving_a_damaged_metadata_log_away_keeps_all_records():
     assert outcome(scenario, check_invariants=False) == VALUES
 
 
-def test_only_voter_is_restored_from_a_backup():
+def test_sole_voter_with_a_damaged_metadata_log_recovers_from_a_backup_as_advised():
     """No other broker has the metadata."""
 
     async def scenario(s):

@@ -101,7 +101,7 @@ def test_check_blames_unsafe_output_topic_settings_for_lost_records() -> None:
     ("application", "transactions", "ignores_copies"),
     [("reads_uncommitted", True, False), ("deduplicates_in_memory", False, True)],
 )
-def test_fault_free_run_detects_transactions_and_deduplication(
+def test_check_detects_whether_an_application_uses_transactions_or_deduplicates(
     application: str, transactions: bool, ignores_copies: bool
 ) -> None:
     options = CheckOptions(application=f"{FAULTY}:{application}", records=10)
@@ -149,7 +149,7 @@ async def app(scope, receive, send):
 
 @pytest.mark.long
 @pytest.mark.parametrize("name", ["main", "app"])
-def test_check_finds_a_loss_in_an_unmodified_service(
+def test_check_finds_record_loss_in_a_service_with_a_hard_coded_broker_address(
     name: str,
     tmp_path: Path,
     monkeypatch: pytest.MonkeyPatch,

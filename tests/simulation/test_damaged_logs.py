@@ -80,7 +80,9 @@ def test_damaged_last_isr_member_is_repaired_from_its_followers(
 
 @pytest.mark.long
 @SMALL_AND_LARGE
-def test_damage_to_one_log_costs_no_record_of_another(memory: int | None) -> None:
+def test_damage_to_one_partition_log_loses_no_record_of_another_partition(
+    memory: int | None,
+) -> None:
     """The damaged broker stays in the ELR, and leads after the last in-sync replica lost power."""
 
     async def scenario(s: Simulation) -> list[bytes | None]:
@@ -123,7 +125,9 @@ def test_replicas_that_are_all_damaged_repair_each_other(memory: int | None) -> 
 
 @SMALL_AND_LARGE
 @pytest.mark.parametrize("position", [7, 15, 70])
-def test_compacted_log_is_repaired(position: int, memory: int | None) -> None:
+def test_corrupt_compacted_log_is_repaired_from_another_replica(
+    position: int, memory: int | None
+) -> None:
     """The copy has gaps, and a gap can hide a changed offset."""
 
     async def scenario(s: Simulation) -> list[bytes | None]:
@@ -211,7 +215,7 @@ def test_follower_with_a_damaged_range_and_missing_records_rejoins_the_isr() -> 
 
 
 @pytest.mark.long
-def test_follower_reports_the_committed_records_that_it_removes(
+def test_follower_logs_the_committed_offsets_that_it_truncates(
     said: pytest.LogCaptureFixture,
 ) -> None:
     """The last replica in sync has lost its disk, which loses records in Kafka, too."""

@@ -285,7 +285,7 @@ def test_consumer_group_simulation_is_deterministic(monkeypatch: pytest.MonkeyPa
     assert once == again
 
 
-def test_commit_in_an_older_release_breaks_no_invariant() -> None:
+def test_offset_commit_under_kafka_3_9_emulation_violates_no_invariant() -> None:
     """Its record has no topic id, although the coordinator knows the id."""
 
     async def scenario(s: Simulation) -> None:

@@ -32,7 +32,7 @@ def letters(settings: str, fault: str, seed: int = 0) -> str:
         ("acks=all,enable.idempotence=true", "response-lost", ""),
     ],
 )
-def test_outcome_of_a_fault_depends_on_the_settings(
+def test_fault_matrix_gives_the_expected_outcome_for_selected_settings_and_faults(
     settings: str, fault: str, expected: str
 ) -> None:
     assert letters(settings, fault) == expected

@@ -78,7 +78,7 @@ def test_follower_refetches_missing_segments_after_a_second_restart() -> None:
     assert outcome(scenario) == VALUES
 
 
-def test_killed_broker_notices_that_its_first_file_is_missing() -> None:
+def test_killed_broker_refetches_its_missing_first_segment_on_restart() -> None:
     """It has no record of a clean shutdown, but the stored log start offset."""
 
     async def scenario(s: Simulation) -> list[bytes]:
@@ -89,7 +89,7 @@ def test_killed_broker_notices_that_its_first_file_is_missing() -> None:
     assert outcome(scenario) == VALUES
 
 
-def test_sole_replica_keeps_its_remaining_segments() -> None:
+def test_sole_replica_that_loses_its_first_segment_keeps_the_later_ones() -> None:
 
     async def scenario(s: Simulation) -> list[bytes]:
         broker = await stopped_without(s, [0], "delete", replicas=1)
@@ -100,7 +100,7 @@ def test_sole_replica_keeps_its_remaining_segments() -> None:
 
 
 @pytest.mark.long
-def test_follower_copies_uncommitted_records_after_a_lost_file() -> None:
+def test_follower_replicates_uncommitted_records_after_the_leader_loses_a_segment() -> None:
     """The committed log has no hash for the offset at which the leader's log now starts."""
 
     async def scenario(s: Simulation) -> list[bytes]:

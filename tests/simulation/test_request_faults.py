@@ -46,7 +46,7 @@ async def by_chance(s: sim.Simulation) -> list[Any]:
 
 
 @pytest.mark.long
-def test_seed_decides_which_requests_fail() -> None:
+def test_probabilistic_fault_fails_the_same_requests_for_the_same_seed() -> None:
     """The same seed fails the same requests, and another seed fails others."""
     first, again, other = (
         sim.run(by_chance, seed=seed, topics={"orders": 1}, keep_trace=False)

@@ -42,7 +42,7 @@ def test_broker_is_fenced_only_if_a_round_trip_exceeds_two_seconds(
 
 
 @pytest.mark.parametrize("cut_s", [0, 4, 16])
-def test_lag_on_a_quiet_partition_counts_from_the_last_fetch(cut_s: int) -> None:
+def test_follower_lag_time_on_an_idle_partition_counts_from_its_last_fetch(cut_s: int) -> None:
     """The follower leaves the ISR at the first check that is a lag time after the cut."""
 
     async def scenario(sim: Simulation) -> float:

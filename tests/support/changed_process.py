@@ -111,7 +111,9 @@ def work(settings: dict[str, Any], pipe: Connection) -> None:
 
 
 @each_security
-def test_failover(kafka: minikafka.Cluster) -> None:
+def test_records_produced_before_and_after_a_leader_crash_are_consumed(
+    kafka: minikafka.Cluster,
+) -> None:
     """The dead broker refuses connections, another one leads, and a group reads all orders."""
     settings = kafka.client_settings("confluent-kafka")
     with ExitStack() as stack:
@@ -151,7 +153,7 @@ def test_failover(kafka: minikafka.Cluster) -> None:
 
 
 @only(MOVES_TIME)
-def test_brokers_keep_the_time_of_the_machine(kafka: minikafka.Cluster) -> None:
+def test_brokers_use_the_real_clock_while_time_is_patched(kafka: minikafka.Cluster) -> None:
     """Timestamps are those of today, and a wait ends at its timeout."""
     kafka.client().produce("orders", 0, [b"tea"])
     assert kafka.records("orders")[0].timestamp_ms >= BEGAN_MS
@@ -160,7 +162,7 @@ def test_brokers_keep_the_time_of_the_machine(kafka: minikafka.Cluster) -> None:
 
 
 @only(MOVES_TIME)
-def test_brokers_in_a_loop_with_another_time() -> None:
+def test_async_cluster_elects_leaders_and_times_out_waits_while_time_is_patched() -> None:
     """`AsyncCluster` elects a leader, ends a wait and advances its clock."""
 
     async def run() -> None:
@@ -178,7 +180,7 @@ def test_brokers_in_a_loop_with_another_time() -> None:
 
 @only(ENVIRONMENT == "uvloop")
 @pytest.mark.parametrize("security", [None, "sasl_ssl"])
-def test_failover_in_the_loop_of_the_test(security: str | None) -> None:
+def test_async_cluster_survives_a_leader_crash_on_uvloop(security: str | None) -> None:
     """uvloop runs the brokers, their links over TCP, and the client."""
 
     async def run() -> None:
@@ -201,7 +203,7 @@ def test_failover_in_the_loop_of_the_test(security: str | None) -> None:
 
 @only(HAS_GREENLETS)
 @pytest.mark.kafka(host="localhost", transport="tcp", schema_registry=True)
-def test_greenlets_run_during_a_wait(kafka: minikafka.Cluster) -> None:
+def test_waiting_for_records_does_not_block_other_greenlets(kafka: minikafka.Cluster) -> None:
     """The application is a greenlet. Host names and schemas need further threads."""
 
     def application() -> None:
@@ -222,7 +224,9 @@ def test_greenlets_run_during_a_wait(kafka: minikafka.Cluster) -> None:
 
 @only(ENVIRONMENT == "fork")
 @pytest.mark.kafka(brokers=1, schema_registry=True)
-def test_forked_process_has_no_part_of_the_cluster(kafka: minikafka.Cluster) -> None:
+def test_forked_child_cannot_use_the_cluster_or_keep_its_sockets_open(
+    kafka: minikafka.Cluster,
+) -> None:
     """It keeps no connection and no port open, and it can neither call nor close the cluster."""
     host, port = kafka.bootstrap_servers.split(":")
     ours, theirs = multiprocessing.Pipe()

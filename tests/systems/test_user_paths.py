@@ -79,13 +79,15 @@ def printed(process: subprocess.Popen[str], name: str) -> str:
 @pytest.mark.parametrize(
     ("page", "word"), [("README.md", "kafka.crash("), ("docs/simulation.md", "@sim.test")]
 )
-def test_first_example_passes(page: str, word: str, tmp_path: Path) -> None:
+def test_introductory_example_from_the_documentation_passes_under_pytest(
+    page: str, word: str, tmp_path: Path
+) -> None:
     """As a file of another project, in which warnings and errors of threads fail the test."""
     (tmp_path / "test_first.py").write_text(example(page, word), "utf-8")
     assert "1 passed" in run(sys.executable, "-m", "pytest", *ALONE, folder=tmp_path)
 
 
-def test_failed_seed_is_replayed(tmp_path: Path) -> None:
+def test_failing_simulation_seed_replays_identically(tmp_path: Path) -> None:
     """The second process has the same run."""
     text = example("docs/simulation.md", "test_new_leader_within_5_seconds")
     (tmp_path / "test_fails.py").write_text(text, "utf-8")
@@ -135,7 +137,7 @@ def test_broker_has_its_records_after_a_kill(
             assert capfd.readouterr().out.replace("\r\n", "\n") == f"{topic}{WORDS}\n"
 
 
-def test_brokers_share_their_certificates() -> None:
+def test_tls_broker_processes_share_one_generated_truststore() -> None:
     """Two processes form a cluster over TLS, with a folder that both hold."""
     voters = ",".join(f"{n}@127.0.0.1:{port}" for n, port in enumerate(free_ports(2), 1))
     options = ("--voters", voters, "--listen", "127.0.0.1:0", "--security", "ssl")
@@ -190,14 +192,16 @@ def test_fault_unsupported_on_this_operating_system_is_refused(
     assert "SIGTERM" in text
 
 
-def test_check_simulates_an_application() -> None:
+def test_check_command_finds_record_loss_in_a_simulated_application() -> None:
     """Its runs need workers."""
     application = ("tests.support.faulty_apps:commits_first", "--topic", "orders")
     text = run(*MINIKAFKA, "check", *application, "--fault", "kill", "--runs", "3", code=1)
     assert "Lost: " in text
 
 
-def test_bench_kills_and_pauses_processes(tmp_path: Path) -> None:
+def test_failover_benchmark_loses_no_record_when_brokers_are_killed_or_paused(
+    tmp_path: Path,
+) -> None:
     """Another broker takes over, and no record is lost."""
     file = tmp_path / "rows.json"
     setting = ("--acks=all", "--min-insync-replicas=2", "--unclean=off", "--target=leader")

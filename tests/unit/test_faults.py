@@ -53,7 +53,7 @@ KINDS = [
         (faults.Reassign("orders", 0, (1, 2)), "orders-0 was reassigned to brokers 1 and 2"),
     ],
 )
-def test_fault_describes_itself(fault, words):
+def test_str_of_a_fault_describes_it_in_words(fault, words):
     """Brokers have their ids, and a cut in one direction keeps its direction."""
     assert str(fault) == words
 
@@ -198,7 +198,7 @@ def check_link_calls(network, on_fault, released=()):
     assert faults.Disconnect("shop", 1, "reset") in seen
 
 
-def test_each_link_fault_has_invalid_argument_cases():
+def test_invalid_argument_test_cases_cover_every_link_fault():
     """A new fault takes part in the next two tests."""
     kinds = [kind for kind in faults.cluster_faults() if issubclass(kind, faults.LinkFault)]
     assert {kind.name for kind in kinds} == WRONG_CALLS.keys()
@@ -241,7 +241,7 @@ def test_simulation_accepts_legacy_network_fault_calls_and_logs_ineffective_ones
     assert caplog.text.count("has no effect") == 4
 
 
-def test_simulation_can_cut_off_a_future_host_and_lift_a_bandwidth_limit():
+def test_simulation_can_partition_a_host_not_yet_created_and_lift_a_bandwidth_limit():
 
     async def scenario(s):
         s.network.partition("later", 1)

@@ -371,7 +371,9 @@ def test_failure_report_includes_the_cluster_state(project: pytest.Pytester) -> 
     )
 
 
-def test_marker_lists_the_options_of_a_cluster(project: pytest.Pytester) -> None:
+def test_kafka_marker_help_lists_the_cluster_arguments_with_their_defaults(
+    project: pytest.Pytester,
+) -> None:
     """`pytest --markers` has each argument of `Cluster`, except addresses, with its default."""
     shown = project.runpytest_inprocess("--markers").stdout.str()
     (line,) = (each for each in shown.splitlines() if each.startswith("@pytest.mark.kafka("))
@@ -400,7 +402,9 @@ def test_misspelled_marker_option_suggests_the_closest_match(project: pytest.Pyt
 # --- topic configs, the exported address, and other projects' fixtures -------------------------
 
 
-def test_topics_of_the_marker_have_configs(project: pytest.Pytester) -> None:
+def test_kafka_marker_creates_topics_with_the_given_partitions_and_configs(
+    project: pytest.Pytester,
+) -> None:
     """Configs stand beside the partitions, or under `config` as in `create_topic`."""
     project.makepyfile(
         """
@@ -549,7 +553,7 @@ def test_marker_can_select_apache_kafka_defaults(project: pytest.Pytester) -> No
     project.runpytest_inprocess().assert_outcomes(passed=1)
 
 
-def test_address_exported_to_the_environment_can_point_to_an_external_cluster(
+def test_kafka_env_exports_the_address_given_by_the_kafka_bootstrap_option(
     project: pytest.Pytester,
 ) -> None:
     """`--kafka-bootstrap` takes effect although pytest has not parsed all options yet."""

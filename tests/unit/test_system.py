@@ -25,7 +25,7 @@ WORDS = ["plain", "two words", "a&b", 'say "no"', r"C:\new folder\x", "test[a|b]
 
 @pytest.mark.parametrize("parent_s", ["0", "600"])
 @pytest.mark.realtime
-def test_closing_a_process_family_kills_all_descendants(parent_s: str) -> None:
+def test_closing_a_process_tree_kills_all_descendants(parent_s: str) -> None:
     family = system.ProcessFamily()
     command = [sys.executable, "-c", STARTS, parent_s]
     with family.start(command, os.environ, stdout=subprocess.PIPE) as first:
@@ -61,7 +61,7 @@ def test_permission_error_from_killing_a_process_group_is_ignored(
 
 @pytest.mark.skipif(not system.HAS_SIGTERM, reason="the console of Windows sends the signals")
 @pytest.mark.realtime
-def test_signal_to_a_process_family_reaches_its_root_process() -> None:
+def test_signal_to_a_process_tree_reaches_its_root_process() -> None:
     """Its exit code names the signal."""
     family = system.ProcessFamily()
     with family.start([sys.executable, "-c", WAITS], os.environ) as first:
@@ -157,7 +157,7 @@ def test_write_to_a_closed_pipe_is_recognized(tmp_path: Path) -> None:
 
 @pytest.mark.skipif(not system.IS_LINUX, reason="only Linux has the resource limit")
 @pytest.mark.realtime
-def test_detached_process_is_tracked_only_by_the_family_that_started_it() -> None:
+def test_daemonized_process_is_tracked_only_by_the_process_tree_that_started_it() -> None:
     """Its parent has ended, it has a session of its own, and its variables are gone."""
     family, other = system.ProcessFamily(), system.ProcessFamily()
     command = ["sh", "-c", "env -i TITLE=server setsid sh -c 'echo $$; exec sleep 600' &"]

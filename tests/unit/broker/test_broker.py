@@ -74,7 +74,7 @@ async def test_every_broker_applies_the_same_metadata_log(transport: Transport) 
         assert [each.metadata.controller_id for each in brokers] == [1, 1, 1]
 
 
-async def test_metadata_change_is_applied_before_the_response() -> None:
+async def test_controller_operation_returns_only_after_the_metadata_image_is_updated() -> None:
     async with AsyncCluster(brokers=1, config=SHORT) as cluster:
         controller = broker(cluster, 1)
         offset = controller.image.offset

@@ -72,7 +72,7 @@ async def test_observer_sees_log_opening_start_and_metadata_in_order() -> None:
     assert offsets[-1] == broker.image.offset
 
 
-async def test_observer_is_notified_once_per_leader_epoch() -> None:
+async def test_observer_is_notified_once_when_its_broker_becomes_a_partition_leader() -> None:
     hosting = Watched()
     async with AsyncCluster(2, hosting=hosting) as cluster:
         await cluster.create_topic("orders", partitions=4)

@@ -135,7 +135,7 @@ async def test_inter_broker_and_client_listeners_are_both_registered() -> None:
     assert (registered.broker_host, registered.broker_port) == ("inside", 9_194)
 
 
-async def test_reason_for_a_failed_registration_is_kept() -> None:
+async def test_lifecycle_remembers_the_last_broker_registration_error() -> None:
     host = Host()
     host.refused = 1
     assert host.lifecycle.refusal == ""

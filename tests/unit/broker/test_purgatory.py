@@ -59,7 +59,7 @@ def test_request_completed_before_its_deadline_responds_once() -> None:
     assert room.ended == ["a done"]
 
 
-def test_wake_that_changes_nothing_leaves_the_request_waiting() -> None:
+def test_spurious_wakeup_leaves_a_delayed_request_waiting_until_it_expires() -> None:
     """A condition says that something may have changed, not that it is enough."""
     room = Room()
     room.enter("a", 100)

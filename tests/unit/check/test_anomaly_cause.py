@@ -149,7 +149,7 @@ def test_loss_without_a_process_exit_is_not_blamed_on_an_early_commit() -> None:
     ("results", "expected"),
     [([RESULT], AnomalyCause.HIGHEST_OFFSET), ([], AnomalyCause.COMMITTED_BY_TIMER)],
 )
-def test_loss_behind_a_finished_later_record_is_blamed_on_committing_the_highest_offset(
+def test_lost_record_is_blamed_on_committing_the_offset_of_a_later_finished_record(
     results: list[Position], expected: AnomalyCause
 ) -> None:
     later = ORDER._replace(offset=1)

@@ -34,7 +34,7 @@ def baseline(*runs: ObservedRun, **options: Any) -> Baseline:
     return derive_baseline(CheckOptions(program=("worker",), **options), ["orders"], runs)
 
 
-def test_aggregate_rows_without_an_id_are_compared_unless_reported_as_ignored() -> None:
+def test_results_without_a_record_id_are_either_compared_or_reported_as_ignored() -> None:
     """A header that the command prints from the start is no result."""
     rows = run(["id|count", *INPUTS, "north|20", "south|30"], COMMAND)
     rows.before = rows.results[:1]

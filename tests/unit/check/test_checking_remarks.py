@@ -20,7 +20,7 @@ def test_braces_that_are_not_placeholders_are_accepted() -> None:
     assert list(read_options(None, {"program": program}).program) == program
 
 
-def test_verdict_remarks_on_a_placeholder_replaced_in_inline_code() -> None:
+def test_check_report_warns_that_a_placeholder_was_expanded_inside_inline_code() -> None:
     options = read_options(None, {"program": [sys.executable, "-c", CODE]})
 
     def drive(work):

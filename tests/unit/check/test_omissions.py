@@ -121,9 +121,7 @@ def test_corrupted_result_field_is_named_in_a_finding_or_a_remark(
         (NUMBERS, {"amount": "sequence", "serial": "sequence"}),
     ],
 )
-def test_consecutive_amounts_are_compared_if_reordering_shows_they_are_no_counter(
-    order, ignored
-):
+def test_sequential_result_field_is_ignored_only_if_it_follows_processing_order(order, ignored):
     baseline = baseline_for(["amount", "serial", "price", "tries"], order=order)
     assert baseline.ignored == ignored
     assert baseline.remarks[0].endswith(f"[{ignored['serial']}]")

@@ -44,7 +44,7 @@ def test_finding_reports_the_time_of_the_event_that_caused_it(
     assert kind in kinds if kind else finding.fatal_s is None
 
 
-def test_record_counts_as_retried_only_if_other_records_bypass_the_retry_topic() -> None:
+def test_topic_counts_as_a_retry_topic_only_if_some_records_bypass_it() -> None:
     """If all records go through a second topic, every fault meets the consumer of that topic."""
     calm, _ = recorded_runs("retry-topic")
     assert not derive_baseline(options_of("retry-topic"), ["orders"], [calm]).detours
@@ -165,7 +165,7 @@ def test_aggregate_result_may_differ_if_the_run_has_extra_input() -> None:
         ("fault", AnomalyCause.SENT_AGAIN, True),  # the producer is idempotent
     ],
 )
-def test_duplicate_is_classified_as_avoidable_by_the_kind_of_fault_that_occurred(
+def test_kind_of_fault_determines_whether_a_duplicate_counts_as_avoidable(
     kind, cause, is_avoidable
 ):
     calm, faulty = recorded_runs("commit-last")

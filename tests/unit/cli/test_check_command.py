@@ -167,7 +167,7 @@ def test_interrupted_check_shows_its_runs_and_never_passes(
     assert 'errors="1"' in junit.read_text()
 
 
-def test_log_shows_progress(
+def test_check_logs_its_progress_at_most_every_two_seconds(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
     """Runs that end within two seconds of the last line get no line of their own."""

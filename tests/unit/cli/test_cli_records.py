@@ -28,12 +28,12 @@ def test_line_without_separator_has_no_key() -> None:
     assert parse_line_as_record(b":value", b":", ()) == Outgoing(b"", b"value")
 
 
-def test_every_record_gets_the_headers() -> None:
+def test_given_headers_are_attached_to_the_record_parsed_from_a_line() -> None:
     headers = (("source", b"test"),)
     assert parse_line_as_record(b"v", None, headers).headers == headers
 
 
-def test_batches_keep_order_and_stay_small() -> None:
+def test_records_are_split_in_order_into_batches_of_bounded_size() -> None:
     """Batches stay below half a megabyte; a larger record gets its own batch."""
     sizes = [300_000, 300_000, 100_000, 2_000_000, 1]
     records = [Outgoing(None, bytes(size)) for size in sizes]

@@ -185,7 +185,7 @@ def test_help_shows_no_type_for_flags(capsys: pytest.CaptureFixture[str]) -> Non
     assert "bool" not in printed.lower()
 
 
-def test_help_names_every_profile(capsys: pytest.CaptureFixture[str]) -> None:
+def test_trial_help_lists_every_simulation_profile(capsys: pytest.CaptureFixture[str]) -> None:
     """The command line imports no simulator, so the names are written twice."""
     assert main(["trial", "--help"]) == 0
     words = set(re.findall(r"\w+", capsys.readouterr().out))

@@ -41,7 +41,9 @@ def test_piped_output_has_one_sentence_per_matrix_cell(
     assert first.endswith("is killed: records are lost (in 2 of 2 runs).")
 
 
-def test_json_has_the_settings_and_the_seeds(capsys: pytest.CaptureFixture[str]) -> None:
+def test_matrix_json_lists_each_cells_settings_and_first_seed_per_outcome(
+    capsys: pytest.CaptureFixture[str],
+) -> None:
     """Programs get Kafka's names of the settings."""
     assert run(["matrix", "--row", "acks=1", "--fault", "last-replica-lost", "--json"]) == 0
     cell = json.loads(capsys.readouterr().out)["cells"][0]
@@ -97,7 +99,7 @@ def test_write_option_saves_the_matrix_page_and_its_results(tmp_path: Path) -> N
         (["--write", "page.md", "--row", "acks=0"], "leave out --row and --fault"),
     ],
 )
-def test_wrong_options_are_refused(arguments: list[str], message: str) -> None:
+def test_invalid_matrix_options_are_usage_errors(arguments: list[str], message: str) -> None:
     """The error names the fix."""
     with pytest.raises(UsageFailed, match=message):
         run(["matrix", *arguments])

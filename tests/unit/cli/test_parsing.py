@@ -61,7 +61,9 @@ def test_invalid_choice_error_lists_the_choices() -> None:
         ("a.b:65535", ("a.b", 65_535)),
     ],
 )
-def test_address_is_host_and_port(text: str, expected: tuple[str, int]) -> None:
+def test_address_option_is_parsed_into_host_and_port(
+    text: str, expected: tuple[str, int]
+) -> None:
     """An IPv6 address is in brackets, as in a URL."""
     assert parse_address("--listen", text) == expected
 

@@ -29,7 +29,7 @@ async def lingering(more: int) -> int:
     return 1
 
 
-def test_signal_lets_the_command_clean_up() -> None:
+def test_command_that_shuts_down_cleanly_on_a_signal_exits_with_0() -> None:
     """A clean end by a signal gives exit code 0."""
     assert run_until_signal(lingering(0)) == 0
     assert run_until_signal(lingering(0), exit_on_second_signal=True) == 0

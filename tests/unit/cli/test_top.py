@@ -65,7 +65,7 @@ def test_top_shows_a_cluster_summary_and_each_broker() -> None:
     assert line_of(lines, "2")[:3] == ["2", "down,", "fenced"]
 
 
-def test_rate_is_computed_between_two_snapshots() -> None:
+def test_top_computes_records_per_second_from_two_consecutive_snapshots() -> None:
     before, now = snapshot(10, partition(0, 5)), snapshot(12, partition(0, 15))
     assert line_of(drawn(None, now), "orders-0")[-1] == "15"
     assert line_of(drawn(before, now), "orders-0")[-2:] == ["15", "5"]

@@ -114,7 +114,7 @@ def test_json_option_prints_the_whole_trial_report(
     assert report["violations"] == ["R1"]
 
 
-def test_trial_in_this_process_needs_no_worker(
+def test_in_process_option_runs_the_simulation_without_a_worker_or_a_replay(
     quick: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
     """`--in-process` runs in this process, and replays nothing."""

@@ -14,7 +14,7 @@ from minikafka.cli.up_options import UpOptions
 from minikafka.core.wire.versions import SERVED, ApiKey
 
 
-async def test_schema_preloading_yields_to_the_loop_after_each_schema(
+async def test_preloading_yields_to_the_event_loop_after_each_request_schema(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     """Each costs some milliseconds, and requests may come in between."""
@@ -29,7 +29,7 @@ async def test_schema_preloading_yields_to_the_loop_after_each_schema(
     assert all("turn" in pair for pair in pairwise(steps))
 
 
-def test_schemas_are_preloaded_only_for_supported_api_versions() -> None:
+def test_request_schemas_are_preloaded_only_for_supported_api_versions() -> None:
     """A version that is not served has no schema here; Produce and Fetch have codecs."""
     for key, versions in up._PRELOADED_VERSIONS.items():
         assert key not in (ApiKey.PRODUCE, ApiKey.FETCH)
@@ -48,7 +48,7 @@ def test_schemas_are_preloaded_only_for_supported_api_versions() -> None:
         ApiKey.OFFSET_COMMIT,
     ],
 )
-def test_consumer_group_schemas_are_preloaded(key: ApiKey) -> None:
+def test_up_preloads_the_request_schemas_of_the_consumer_group_apis(key: ApiKey) -> None:
     """These are the requests of a consumer until it commits its first record."""
     assert up._PRELOADED_VERSIONS.get(key)
 

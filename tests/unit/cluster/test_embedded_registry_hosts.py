@@ -32,7 +32,9 @@ def test_registry_serves_only_the_allowed_host_names(kafka: Cluster) -> None:
         ("registry", True, TypeError, "hosts must be a list of strings"),
     ],
 )
-def test_ineffective_hosts_argument_is_rejected(hosts, has_registry, error, message) -> None:
+def test_hosts_argument_is_rejected_if_invalid_or_without_a_schema_registry(
+    hosts, has_registry, error, message
+) -> None:
     """The message names the fix."""
     with pytest.raises(error, match=message):
         Cluster(schema_registry=has_registry, hosts=hosts)

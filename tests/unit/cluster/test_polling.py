@@ -137,6 +137,6 @@ def test_expensive_wait_conditions_are_polled_less_often() -> None:
     assert sum(rests) / 10 > 100 * 0.01
 
 
-def test_one_slow_check_does_not_delay_a_wait() -> None:
+def test_single_slow_condition_check_does_not_lengthen_the_polling_interval() -> None:
     pace = Pace()
     assert [pace.rest_s(cost) for cost in (0.5, 0.0, 0.5, 0.0)] == [0, 0, 0, 0]

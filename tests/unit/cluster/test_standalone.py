@@ -134,7 +134,7 @@ async def test_static_quorum_rejects_voter_changes(
     )
 
 
-async def test_registration_error_is_reported() -> None:
+async def test_broker_with_a_wrong_cluster_id_reports_why_it_cannot_register() -> None:
     voter = StandaloneBroker(alone(cluster_id="one"))
     await voter.start()
     await voter.ready()
@@ -154,7 +154,7 @@ async def test_registration_error_is_reported() -> None:
     await voter.stop()
 
 
-async def test_disk_failure_is_reported(
+async def test_disk_write_error_is_raised_by_the_brokers_failed_future(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     broker = StandaloneBroker(alone(data=tmp_path))

@@ -27,7 +27,7 @@ async def test_child_output_not_sent_to_the_callback_appears_in_the_error_messag
     assert process.failure == "exit code 1; its last output: b | c | d"
 
 
-async def test_error_of_the_callback_is_raised() -> None:
+async def test_exception_in_the_output_callback_is_raised_when_waiting_for_the_child() -> None:
     """An experiment must not go on with events that it could not count."""
     process = ChildProcess("echo word", {}, ".", lambda _, line: int(line), (1,))
     await process.start()

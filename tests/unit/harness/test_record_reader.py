@@ -17,7 +17,7 @@ DUMPED = (
 HAND_WRITTEN = '{"key": "k", "value": {"price": 1.10}, "headers": {"try": 3}}'
 
 
-def test_hand_written_record_goes_to_the_partition_of_its_key() -> None:
+def test_json_input_record_without_a_partition_is_partitioned_by_its_key() -> None:
     _, entry = parse_records_or_values(f"{DUMPED}\n{HAND_WRITTEN}", "in", "--input")
     record = RecordMaker({"t": 50}).build_from_line("t", entry)
     assert (record.key, record.value) == (b"k", b'{"price": 1.10}')
@@ -58,7 +58,7 @@ def test_damaged_record_is_refused_with_its_line_number(damaged: str) -> None:
         parse_records_or_values(f"{damaged}\n{DUMPED}\n", "in", "--input")
 
 
-def test_data_file_without_at_sign_is_refused(tmp_path: Path) -> None:
+def test_input_option_rejects_a_file_name_that_lacks_the_at_sign_prefix(tmp_path: Path) -> None:
     (tmp_path / "orders.jsonl").write_text("tea")
     with pytest.raises(InvalidInput, match="write --input orders=@orders"):
         read_sources("orders=orders.jsonl", {}, tmp_path)
@@ -81,7 +81,7 @@ def test_value_that_may_be_a_file_name_is_kept_with_a_warning(tmp_path, caplog, 
         ("a.txt", '{"a": 1, "b": 2}\n{"a": 1, "b": 2}', False),
     ],
 )
-def test_csv_file_is_loaded_with_a_warning(
+def test_csv_input_is_read_as_plain_lines_with_a_warning(
     tmp_path: Path, caplog: pytest.LogCaptureFixture, name: str, text: str, is_csv: bool
 ) -> None:
     (tmp_path / name).write_text(text)

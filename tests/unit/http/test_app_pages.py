@@ -99,7 +99,7 @@ def test_a_page_load_is_small() -> None:
     assert sum(len(page.body) for page in PAGES.values()) < LOAD_BYTES_MAX
 
 
-def test_every_file_that_is_referred_to_is_there() -> None:
+def test_console_serves_exactly_the_files_that_its_page_and_scripts_reference() -> None:
     """The page and its modules refer to every file, and to no others."""
     page = PAGES["/"].body.decode()
     wanted = {f"/{name}" for name in re.findall(r'(?:href|src)="(console/[^"]+)"', page)}

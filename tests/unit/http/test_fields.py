@@ -59,7 +59,9 @@ def test_bytes_field_accepts_binary_text_or_base64(value: object, read: object) 
 @pytest.mark.parametrize(
     "value", [1, {"base64": "!"}, {"base64": "é"}, {"base64": "", "a": 1}, {"base64": None}]
 )
-def test_other_forms_of_bytes_are_refused(value: object) -> None:
+def test_invalid_bytes_field_is_rejected_with_a_list_of_the_accepted_forms(
+    value: object,
+) -> None:
     """The error names the forms."""
     assert 'it must be a string, null or {"base64": "..."}, not' in refusal(value, Blob | None)
 

@@ -43,7 +43,7 @@ def test_unsupported_accept_header_gets_406(accept: str) -> None:
 @pytest.mark.parametrize(
     "content_type", ["", "text/plain", "application/x-www-form-urlencoded"]
 )
-def test_body_in_another_type_gets_415(content_type: str) -> None:
+def test_unsupported_content_type_gets_415(content_type: str) -> None:
     """Any web page can send a form with these types."""
     with pytest.raises(HttpError) as caught:
         parse_content_type(content_type)
@@ -85,7 +85,9 @@ def test_arbitrary_request_body_is_parsed_or_rejected_cleanly(
         (b"\xdd\xff\xff\xff\xff", "msgpack"),
     ],
 )
-def test_hostile_body_is_refused(body: bytes, media: Media) -> None:
+def test_malformed_or_deeply_nested_body_gets_400_with_a_short_message(
+    body: bytes, media: Media
+) -> None:
     """Deep nesting, huge numbers, invalid keys and false lengths give a 400."""
     with pytest.raises(HttpError) as caught:
         decode(body, media)

@@ -41,7 +41,7 @@ def text() -> str:
     return b"".join(metrics.render_chunks()).decode()
 
 
-def test_every_line_is_a_sample_or_a_comment() -> None:
+def test_every_metrics_line_is_a_valid_prometheus_sample_or_comment() -> None:
     """A group id cannot add a line."""
     for line in text().splitlines():
         assert line.startswith("# ") or LINE.fullmatch(line), line

@@ -22,7 +22,7 @@ NAMES = ("", "ab", "A_1", "x-é", "{")
         (r"\Q{\E|\u00e9", ["x-é", "{"]),
     ],
 )
-def test_pattern_is_searched_as_in_java(pattern, found):
+def test_regex_search_matches_the_same_strings_as_in_java(pattern, found):
     """A match can be anywhere in the name."""
     assert list(filter(JavaPattern(pattern).is_found_in, NAMES)) == found
 

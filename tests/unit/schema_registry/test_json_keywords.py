@@ -59,7 +59,7 @@ def is_accepted(check, error, *arguments):
 
 @pytest.mark.parametrize("draft", DRAFTS)
 @pytest.mark.long
-def test_json_keywords_follow_the_meta_schema(draft):
+def test_json_schema_keyword_values_are_validated_against_the_drafts_meta_schema(draft):
     """Each keyword that validates has each value, at a place that the seed chooses."""
     validator, chance = DRAFTS[draft], Random(draft)
     others = {"then", "else", "minContains", "maxContains", "exclusiveMinimum"}

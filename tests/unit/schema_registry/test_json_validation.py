@@ -64,7 +64,7 @@ def test_values_are_validated_with_the_registrys_json_schema_dialect(
         ({"$schema": MODERN, "patternProperties": {"a": True}, "unevaluatedProperties": False}, "{}"),
     ],
 )  # fmt: skip
-def test_schema_that_needs_backtracking_validates_only_in_unbounded_mode(
+def test_schema_with_a_backtracking_regex_is_refused_if_validation_time_is_bounded(
     schema: Any, text: str
 ) -> None:
     """In the broker process, the error suggests `minikafka produce --schema` instead."""

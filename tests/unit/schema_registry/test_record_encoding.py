@@ -133,7 +133,7 @@ def test_protobuf_message_is_chosen_by_its_name() -> None:
         build_payload_encoder(schema)("[]")
 
 
-def test_json_schema_is_checked_with_its_references() -> None:
+def test_json_encoder_validates_values_against_referenced_schemas() -> None:
     """A reference that the registry lacks is an error."""
     root = '{"properties": {"n": {"$ref": "n.json"}}}'
     schema = SchemaWithReferences(1, "JSON", root, (("n.json", '{"type": "integer"}'),))

@@ -135,7 +135,9 @@ async def raw(url, data):
     return head[9:12], json.loads(body or "null")
 
 
-async def test_connections_have_the_limits_of_the_http_api(monkeypatch):
+async def test_registry_enforces_connection_count_body_size_and_request_time_limits(
+    monkeypatch,
+):
     """The errors have the registry's shape."""
     place = "minikafka.schema_registry.registry_server._LIMITS"
     monkeypatch.setattr(place, Limits(connections=1, body_bytes=100))

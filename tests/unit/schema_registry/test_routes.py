@@ -167,7 +167,7 @@ def test_compatibility_check_and_registration_agree(api):
         assert api("POST /subjects/a/versions", body) == registered
 
 
-def test_stored_schema_can_be_registered_again(api):
+def test_reregistering_a_stored_schema_returns_its_id_even_in_read_only_mode(api):
     """A stored schema is found even in read-only mode, or if it is invalid as a new one."""
     text = 'syntax = "proto3";\n\noption (a) = { b: 1 };\n\nmessage A {\n  required int32 a = 1;\n}\n'
     body = {"schemaType": "PROTOBUF", "schema": text}
@@ -241,7 +241,7 @@ CHANGES = ("POST /subjects/a/versions", "POST /subjects/a", "PUT /config/a", "PU
         st.tuples(st.sampled_from(CHANGES), st.sampled_from(NAMES.split()), BODIES), max_size=5
     )
 )
-def test_no_request_breaks_another_subject(requests):
+def test_arbitrary_requests_leave_the_schemas_of_an_unrelated_subject_unchanged(requests):
     """Each request gets a response, and the list of all schemas stays readable."""
     api = Api()
     api("POST /subjects/a.b/versions", LONG)

@@ -38,7 +38,7 @@ def test_planted_bug_overrides_the_random_config_and_faults() -> None:
     assert draw_fault_kinds(PROFILES["default"], draws, mutation) == (chaos.kill,)
 
 
-def test_adding_random_groups_does_not_change_the_cluster_shape() -> None:
+def test_adding_random_consumer_groups_keeps_the_generated_brokers_topics_and_acks() -> None:
     found = []
     for seed in range(100):
         shape = draw_trial_setup(PROFILES["swarm"], Random(seed), None)

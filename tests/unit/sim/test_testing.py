@@ -96,7 +96,7 @@ def test_nondeterminism_is_reported_with_the_first_differing_event(
     assert message.count("note process ") >= 2
 
 
-def test_run_in_this_process_raises_what_the_scenario_raised() -> None:
+def test_in_process_simulation_reraises_the_scenarios_exception_with_a_replay_note() -> None:
     """A debugger ends up in the scenario; the message is a note of the exception."""
     checked = simulation(sim_scenarios.evens_only)
     checked.check_in_process(seed=2)
@@ -124,7 +124,7 @@ def test_pytest_does_not_collect_the_decorator_as_a_test() -> None:
 
 
 @pytest.mark.realtime
-def test_sometimes_condition_that_no_run_reaches_fails_the_test() -> None:
+def test_sim_test_fails_if_a_sometimes_assertion_holds_in_none_of_its_runs() -> None:
     """A call that no run executes counts, too; a single seed is a replay and need not reach it."""
     assert failure(sim_scenarios.reaches_some) == (
         "none of 2 runs reached: a high seed, a late minute. "

@@ -123,7 +123,7 @@ def test_error_in_an_override_names_the_set_option():
     assert refusal(changes={"producers.rate": "x"}).startswith("--set producers.rate: ")
 
 
-def test_error_in_a_choices_table_names_its_line():
+def test_unknown_key_in_a_toml_choices_table_is_reported_with_its_line():
     text = f'{FILE}mode = ["a"]\n[choices.mode]\nb.seconds = 1\na.secnds = 9\n'
     assert refusal(text).startswith("a.toml, line 39: there is no key 'secnds'")
 
@@ -142,7 +142,7 @@ def test_confluent_kafka_settings_are_validated_and_virtual_time_is_refused():
     assert "producers.client=aiokafka" in refusal(changes=confluent, is_virtual=True)
 
 
-def test_running_cluster_needs_a_command_for_each_fault_and_its_repair():
+def test_experiment_on_an_external_cluster_needs_commands_to_inject_and_undo_faults():
     """A command must use each argument of its fault."""
     changes = {"cluster.bootstrap_servers": "127.0.0.1:1", "faults.do": "crash"}
     assert "crash needs a command" in refusal(changes=changes)
@@ -192,7 +192,7 @@ def test_built_in_experiments_are_valid(name):
 
 
 @pytest.mark.parametrize("name", FAULT_KINDS)
-def test_file_can_give_every_argument_of_a_fault(name):
+def test_fault_arguments_do_not_collide_unexpectedly_with_experiment_file_keys(name):
     """A key of the entry itself must not hide an argument."""
     hidden = set(FAULT_KINDS[name].__struct_fields__) & set(FaultStep.__struct_fields__)
     assert hidden == {"pause": {"seconds"}, "drop_idle": {"after"}}.get(name, set())

@@ -49,7 +49,7 @@ def test_missing_or_forbidden_outcomes_and_failed_runs_are_reported(
     )
 
 
-def test_cell_shows_the_first_seed_of_each_outcome() -> None:
+def test_matrix_cell_shows_the_first_seed_that_produced_each_outcome() -> None:
     assert (
         format_outcomes_with_first_seed(result("acks=1", "leader-killed", ["", "R", "LR"]))
         == "L₂ R₁"

@@ -131,7 +131,9 @@ def test_markup_in_user_text_is_escaped() -> None:
         [ExperimentRow(seconds=1, faults=[FaultSpan("crash", "", 5.0)] * 9), paused_row(1)],
     ],
 )
-def test_results_without_measurements_are_drawn(rows: list[ExperimentRow]) -> None:
+def test_chart_and_report_include_result_rows_without_measurements(
+    rows: list[ExperimentRow],
+) -> None:
     """Each row has a time axis, whatever it lacks."""
     results = results_of(*rows)
     assert len(of_class(fromstring(render_timeline_chart(results)), "pauses")) == len(rows)

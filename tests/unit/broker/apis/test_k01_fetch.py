@@ -98,7 +98,9 @@ async def test_unknown_partitions_come_last_in_the_response() -> None:
 
 
 @pytest.mark.parametrize("isolation_level", [0, 1])
-async def test_unknown_partition_has_no_aborted_transactions(isolation_level: int) -> None:
+async def test_fetch_of_an_unknown_partition_returns_an_empty_aborted_transactions_list(
+    isolation_level: int,
+) -> None:
     """The list is empty and not null, for read_uncommitted, too, as in Kafka."""
     stub = await FetchStub.with_records()
     response = send(stub, topic_of("t", part(0, 9)), isolation_level=isolation_level)
@@ -227,7 +229,9 @@ async def test_forgetting_the_last_partition_ends_the_session() -> None:
     assert gone.error_code == ErrorCode.FETCH_SESSION_ID_NOT_FOUND
 
 
-async def test_followers_session_outlives_its_last_partition() -> None:
+async def test_follower_fetch_session_stays_open_after_its_last_partition_is_forgotten() -> (
+    None
+):
     """A follower forgets what was refused and asks again later, in the same session."""
     stub = await FetchStub.with_records()
     more: dict[str, Any] = {"replica_id": 2}

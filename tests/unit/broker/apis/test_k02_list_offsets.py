@@ -82,7 +82,7 @@ async def test_replica_lookup_sees_offsets_up_to_the_log_end(
     ("version", "timestamp"),
     [(6, MAX_TIMESTAMP), (7, EARLIEST_LOCAL), (8, TIERED), (10, FUTURE), (10, -99)],
 )
-async def test_special_timestamp_of_a_later_version_is_unsupported(
+async def test_sentinel_timestamp_too_new_for_the_request_version_gets_unsupported_version(
     version: int, timestamp: int
 ) -> None:
     (found,) = await look_up(await stub_with_records(), timestamp, version=version)
@@ -121,7 +121,7 @@ async def test_list_offsets_fails_for_unknown_partitions_and_on_followers() -> N
     ]
 
 
-async def test_follower_answers_the_debugging_replica_id() -> None:
+async def test_follower_serves_list_offsets_for_the_debugging_replica_id() -> None:
     """Replica id -2 may look into a follower's log."""
     stub = BrokerStub()
     await stub.create("t", [[2, 1]])

@@ -43,7 +43,7 @@ async def test_api_versions_reports_the_default_feature_levels(version: int) -> 
     assert answer.finalized_features_epoch == stub.image.offset - 1
 
 
-async def test_old_release_has_no_features() -> None:
+async def test_api_versions_reports_no_feature_levels_when_emulating_kafka_2_8() -> None:
     """Kafka 2.8 with ZooKeeper has no epoch either."""
     stub = BrokerStub(release="2.8")
     answer = await stub.ask(

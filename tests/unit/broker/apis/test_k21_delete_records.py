@@ -73,7 +73,7 @@ async def test_offset_out_of_range_deletes_no_records(offset: int) -> None:
     stub.close()
 
 
-async def test_duplicate_partition_uses_its_last_offset() -> None:
+async def test_partition_listed_twice_in_delete_records_uses_the_last_offset_given() -> None:
     stub = await stub_with_records()
     assert await delete(stub, 3, 9) == [(ErrorCode.OFFSET_OUT_OF_RANGE, -1)]
     stub.close()

@@ -62,7 +62,7 @@ async def test_each_resource_gets_its_own_result_in_request_order(controller_id:
     assert stub.image.broker_overrides(1)["log.retention.ms"] == "5"
 
 
-async def test_changed_config_reaches_the_log() -> None:
+async def test_altered_topic_config_is_applied_to_the_partition_log() -> None:
     """A leader goes by the new config as soon as it is applied."""
     stub = BrokerStub()
     await stub.create("t", [[1]])
@@ -119,7 +119,9 @@ async def test_controller_accepts_a_forwarded_broker_config_change() -> None:
     assert stub.image.broker_overrides(2)["log.retention.ms"] == "5"
 
 
-async def test_locally_handled_resources_are_not_forwarded_to_the_controller() -> None:
+async def test_logger_and_unknown_resource_changes_are_not_forwarded_to_the_controller() -> (
+    None
+):
     stub = BrokerStub(controller_id=2)
     await alter(stub, (99, "m", []), (LOGGER, "1", []))
     assert stub.forwarded == []

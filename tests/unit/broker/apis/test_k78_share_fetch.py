@@ -186,7 +186,7 @@ async def test_a_lost_connection_ends_the_session() -> None:
     stub.close()
 
 
-async def test_records_of_a_lost_connection_count_as_delivered() -> None:
+async def test_delivery_count_grows_when_records_are_redelivered_after_a_disconnect() -> None:
     """Even a sole member's deliveries count, so a record that crashes readers is archived."""
     stub = await reading()
     stub.append("t", 1)

@@ -361,7 +361,7 @@ def in_version(api_key: int, version: int, fields: dict[str, Any]) -> dict[str, 
     return {name: value for name, value in fields.items() if name not in drop}
 
 
-def test_each_served_api_has_one_handler_in_a_file_of_its_name() -> None:
+def test_each_supported_api_has_one_handler_in_a_module_named_after_it() -> None:
     assert [REGISTERED[key].key for key in SERVED] == list(ApiKey)
     folder = Path(registry.__file__).parent
     files = sorted(path.stem for path in folder.glob("k[0-9]*.py"))

@@ -101,7 +101,9 @@ async def test_empty_group_id_or_partition_list_returns_no_results() -> None:
     stub.close()
 
 
-async def test_the_share_coordinator_is_found_by_its_key() -> None:
+async def test_find_coordinator_returns_the_share_coordinator_for_a_share_partition_key() -> (
+    None
+):
     """The leader of the key's partition of the state topic."""
     stub = await persisting()
     key = "g:AAAAAAAAAAAAAAAAAAAAAQ:0"

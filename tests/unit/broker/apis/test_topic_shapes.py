@@ -101,6 +101,8 @@ def test_missing_topic_error_distinguishes_unknown_from_invalid_names(
 @pytest.mark.parametrize(
     ("name", "want"), [("__consumer_offsets", True), ("t", False), (None, False)]
 )
-def test_internal_topics_are_marked(name: str | None, want: bool) -> None:
+def test_topic_metadata_sets_is_internal_only_for_internal_topics(
+    name: str | None, want: bool
+) -> None:
     """Consumers exclude internal topics from pattern subscriptions."""
     assert build_topic_metadata(name, None, ErrorCode.NONE)["is_internal"] is want

@@ -74,7 +74,7 @@ async def test_offsets_of_one_commit_are_written_in_one_batch() -> None:
     assert {each.timestamp_ms for each in records} == {stub.clock.wall_ms()}
 
 
-async def test_responses_complete_in_log_order() -> None:
+async def test_coordinator_answers_commits_and_reads_in_offsets_log_order() -> None:
     """Reads are answered in log order too, because they may have seen uncommitted state."""
     stub = await coordinating(replicas=(1, 2))
     order: list[str] = []
@@ -89,7 +89,7 @@ async def test_responses_complete_in_log_order() -> None:
     assert order == ["first", "reader", "second"]
 
 
-async def test_stable_read_waits_for_unreplicated_commits() -> None:
+async def test_require_stable_offset_read_waits_until_pending_commits_are_replicated() -> None:
     """This implements `require_stable` (KIP-447)."""
     stub = await coordinating(replicas=(1, 2))
     commit(stub, 5)

@@ -130,7 +130,7 @@ async def test_later_batches_are_rejected_until_a_rejected_batch_is_retried() ->
     stub.close()
 
 
-async def test_the_next_transaction_begins_while_the_last_one_is_completing() -> None:
+async def test_produce_succeeds_while_the_previous_transaction_is_still_completing() -> None:
     """The broker asks the coordinator again, and the marker of the last one changes nothing."""
     stub = await transacting()
     _, producer_id, epoch = await init(stub)

@@ -81,7 +81,9 @@ def test_reaching_partition_max_bytes_satisfies_min_bytes(cell: Cell) -> None:
     assert sizes(answer.result()) == [(0, 2)]
 
 
-def test_fetch_with_max_bytes_below_min_bytes_counts_the_available_bytes(cell: Cell) -> None:
+def test_fetch_completes_once_min_bytes_are_available_even_if_max_bytes_is_smaller(
+    cell: Cell,
+) -> None:
     for index in (0, 1):
         cell[1].produce(b"a", index=index)
     size = next(cell[1].partition().log.batches()).size

@@ -173,7 +173,9 @@ def test_incremental_fetch_reads_only_changed_partitions(
     assert len(reads) <= 300
 
 
-def test_idle_session_reads_nothing(cell: Cell, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_idle_fetch_session_reads_no_partition_log(
+    cell: Cell, monkeypatch: pytest.MonkeyPatch
+) -> None:
     """Long polls over idle partitions look at no log."""
     fetcher = Fetcher(cell)
     fetcher.go_on()

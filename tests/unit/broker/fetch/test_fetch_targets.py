@@ -139,7 +139,9 @@ def test_consumer_reads_to_the_watermark_and_a_follower_to_the_end(cell: Cell) -
     assert follower.size == len(follower.batches[0].view)
 
 
-def test_consumer_between_watermark_and_end_waits_without_an_error(cell: Cell) -> None:
+def test_consumer_fetch_between_high_watermark_and_log_end_is_not_out_of_range(
+    cell: Cell,
+) -> None:
     written(cell, 2)
     assert read(cell, target(1)).error_code == 0
     assert read(cell, target(3)).error_code == ErrorCode.OFFSET_OUT_OF_RANGE

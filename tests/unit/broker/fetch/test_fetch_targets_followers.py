@@ -65,7 +65,9 @@ def test_follower_serves_up_to_the_watermark_it_knows(cell: Cell) -> None:
     assert beyond.error_code == ErrorCode.OFFSET_OUT_OF_RANGE
 
 
-def test_follower_checks_the_leader_epoch(cell: Cell) -> None:
+def test_follower_rejects_a_consumer_fetch_with_an_older_or_newer_leader_epoch(
+    cell: Cell,
+) -> None:
     """A consumer must not go back in time on a replica that has not heard of the new leader."""
     ahead = told(fetch(cell, 2, asked(0, current_leader_epoch=1)))
     assert ahead.error_code == ErrorCode.UNKNOWN_LEADER_EPOCH

@@ -309,7 +309,7 @@ def test_responses_on_a_closing_connection_are_dropped() -> None:
 # --- requests that wait or lose their response ---
 
 
-def test_muted_connection_handles_the_next_requests_later() -> None:
+def test_muted_connection_buffers_requests_until_it_is_unmuted() -> None:
     """They stay in the read buffer, and the transport continues to read: it may see an end."""
     peer = Peer()
     peer.connection.mute()

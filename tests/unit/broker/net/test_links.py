@@ -77,7 +77,7 @@ def test_one_way_partition_leaves_the_reverse_direction_open() -> None:
     assert (wire.numbers(1, 2), wire.numbers(2, 1)) == ([], [2])
 
 
-def test_latency_delays_each_way() -> None:
+def test_link_latency_delays_messages_in_both_directions() -> None:
     """A message arrives after exactly the link's latency, in both directions."""
     wire = Wire()
     wire.links.set_link(SetLink((1,), (2,), latency=0.05))

@@ -68,7 +68,7 @@ async def test_network_links_can_be_partitioned_and_healed() -> None:
 
 
 @pytest.mark.realtime
-async def test_latency_delays_both_ways() -> None:
+async def test_link_latency_delays_request_and_response_until_healed() -> None:
     """A request takes the link twice; healed, it takes no time."""
     async with ends("memory") as pair:
         loop = asyncio.get_running_loop()

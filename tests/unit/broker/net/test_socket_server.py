@@ -158,7 +158,7 @@ async def test_stop_is_safe_after_binding_to_a_taken_port_fails() -> None:
     await server.stop()
 
 
-async def test_paused_server_accepts_connections_and_responds_after_release() -> None:
+async def test_paused_server_accepts_connections_but_responds_only_after_resuming() -> None:
     server = await listening(Echo())
     reader, writer = await asyncio.open_connection(HOST, server.port)
     writer.write(b"\0\0\0\x01a")
@@ -293,7 +293,7 @@ async def test_stop_works_if_remove_reader_and_setsockopt_fail(
 
 
 @pytest.mark.long
-async def test_stop_ends_although_a_connection_was_never_set_up(
+async def test_stop_does_not_hang_on_a_half_initialized_connection(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     """The loop reports no end of a connection for which it has made no transport."""

@@ -8,7 +8,7 @@ from minikafka.broker.net.turns import STEPS_MAX
 from tests.support.manual_loop import ManualLoop
 
 
-def test_scheduled_steps_run_in_fifo_order() -> None:
+def test_scheduled_callbacks_run_in_fifo_order() -> None:
     """A step that is scheduled by a running step runs after those already queued."""
     loop, seen = ManualLoop(), []
 
@@ -23,7 +23,7 @@ def test_scheduled_steps_run_in_fifo_order() -> None:
     assert seen == ["first", "second", "third"]
 
 
-def test_outermost_step_runs_the_steps_it_schedules_before_returning() -> None:
+def test_run_and_drain_runs_newly_scheduled_callbacks_before_returning() -> None:
     loop, seen = ManualLoop(), []
 
     def step() -> None:
@@ -34,7 +34,7 @@ def test_outermost_step_runs_the_steps_it_schedules_before_returning() -> None:
     assert seen == ["read", "caused"]
 
 
-def test_nested_step_does_not_run_queued_steps() -> None:
+def test_nested_run_and_drain_leaves_queued_callbacks_to_the_outer_call() -> None:
     loop, seen = ManualLoop(), []
 
     def outer() -> None:
@@ -46,7 +46,7 @@ def test_nested_step_does_not_run_queued_steps() -> None:
     assert seen == ["inner", "outer", "due"]
 
 
-def test_steps_yield_to_the_event_loop_after_a_bounded_count() -> None:
+def test_callback_queue_yields_to_the_event_loop_after_a_bounded_number_of_calls() -> None:
     loop = ManualLoop()
     ran = 0
 
@@ -62,7 +62,7 @@ def test_steps_yield_to_the_event_loop_after_a_bounded_count() -> None:
     assert ran == 3 * STEPS_MAX
 
 
-def test_failed_step_does_not_stop_the_others() -> None:
+def test_exception_in_a_scheduled_callback_does_not_stop_later_callbacks() -> None:
     """Its error goes to the loop's handler, and the next step runs in the same turn."""
     loop, seen = ManualLoop(), []
 
@@ -76,7 +76,7 @@ def test_failed_step_does_not_stop_the_others() -> None:
     assert seen == ["next"]
 
 
-def test_exception_of_an_outermost_step_propagates_and_queued_steps_still_run() -> None:
+def test_run_and_drain_propagates_an_exception_and_queued_callbacks_still_run() -> None:
     loop, seen = ManualLoop(), []
 
     def fail() -> None:

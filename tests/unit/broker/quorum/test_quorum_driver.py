@@ -180,7 +180,9 @@ async def test_metadata_records_of_a_large_topic_are_applied_in_several_steps() 
     host.close()
 
 
-async def test_unregistered_broker_applies_a_large_topic_in_one_step() -> None:
+async def test_unregistered_broker_applies_all_metadata_records_of_a_large_topic_at_once() -> (
+    None
+):
     """It gets all roles together, when the image has its registration."""
     host = Host(request_timeout_ms=60_000)
     host.takes_roles = False

@@ -47,7 +47,7 @@ def test_retention_advances_the_log_start_offset_of_idle_followers() -> None:
     cell.close()
 
 
-async def test_compaction_applies_the_retention_of_compacted_topics() -> None:
+async def test_retention_of_a_compact_and_delete_topic_is_applied_by_the_log_cleaner() -> None:
     """The check of retention leaves a topic with compact,delete to the log cleaner."""
     cell = Cell()
     cell.create()
@@ -146,7 +146,7 @@ def test_expiry_of_producers_follows_the_dynamic_config() -> None:
     cell.close()
 
 
-def test_cleaner_starts_with_the_first_compacted_topic() -> None:
+def test_log_cleaner_starts_only_once_a_topic_has_the_compact_policy() -> None:
     cell = Cell()
     cell.create()
     started: list[Coroutine[Any, Any, None]] = []

@@ -151,7 +151,7 @@ def test_new_leader_records_the_offsets_of_follower_fetches_that_arrived_early(
     assert [p.log_end_offset for p in leader.progress.values()] == [0, 0]
 
 
-def test_new_leader_is_followed_at_once(cell: Cell) -> None:
+def test_followers_fetch_from_a_new_leader_without_delay(cell: Cell) -> None:
     cell.create()
     cell[1].produce(b"a")
     cell.loop.run()

@@ -71,7 +71,7 @@ def test_leader_epoch_bump_adds_the_partition_to_the_same_fetcher_again() -> Non
     assert manager.follow(1, 1) == ["1 add orders-0"]
 
 
-def test_unchanged_role_does_not_touch_the_fetcher() -> None:
+def test_fetcher_is_not_reset_if_the_partition_leader_is_unchanged() -> None:
     """A new ISR alone must not make the follower start over."""
     manager = Manager()
     manager.follow(1)

@@ -105,7 +105,7 @@ def test_non_replica_broker_returns_not_leader_or_follower() -> None:
         (("t", -1), ErrorCode.UNKNOWN_TOPIC_OR_PARTITION),
     ],
 )
-def test_unknown_partition_is_refused(
+def test_lookup_of_an_unknown_topic_or_partition_raises_the_matching_error(
     cell: Cell, arguments: tuple[str, int], code: ErrorCode
 ) -> None:
     assert refused(cell[1], *arguments) == code
@@ -153,7 +153,9 @@ def test_leadership_loss_fails_a_delayed_produce(cell: Cell) -> None:
     assert produced(produce.result()) == ErrorCode.NOT_LEADER_OR_FOLLOWER
 
 
-def test_config_change_reaches_the_logs(cell: Cell) -> None:
+def test_topic_and_broker_config_changes_are_applied_to_existing_partition_logs(
+    cell: Cell,
+) -> None:
     """A topic's own concerns its logs; a broker's default concerns all of them."""
     cell.create("other", number=1)
     cell.write(ConfigChanged(TOPIC, "t", "max.message.bytes", "777"))

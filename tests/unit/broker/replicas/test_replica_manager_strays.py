@@ -32,7 +32,7 @@ def test_stray_cleanup_deletes_only_log_files_of_unassigned_partitions() -> None
     assert before - set(storage.list("")) == {f"t-0/{SEGMENT}", "t-0/partition.metadata"}
 
 
-def test_partition_that_has_left_a_stopped_broker_can_return() -> None:
+def test_partition_reassigned_away_from_a_down_broker_can_be_reassigned_back() -> None:
     """The broker has read the log at its start, before it deleted the files."""
 
     async def scenario(simulation: Simulation) -> None:

@@ -57,7 +57,7 @@ def test_each_fault_scenario_can_be_selected_by_its_name():
         faults.episode_named("error-middle+rebalanse")
 
 
-def test_default_check_injects_errors_at_each_batch_position_with_each_second_fault():
+def test_default_scenarios_vary_the_failing_write_and_combine_it_with_other_faults():
     default = {episode.name for episode in choice(RECEIVER).default_episodes()}
     assert default >= {"http-503", "error-start", "error-middle", "error-last"}
     assert default >= {
@@ -72,7 +72,7 @@ def test_generated_fault_scenarios_contain_only_the_chosen_faults():
     }
 
 
-def test_error_reply_fault_is_listed_as_untested_for_an_unknown_store_protocol():
+def test_error_injection_is_listed_as_untested_if_the_database_protocol_is_unknown():
     faults = choice(COMMAND, stores=[SERVER])
     assert all("error" not in episode.name for episode in faults.generated)
     assert "without TLS" in faults.left_out[f"an error from {SERVER}"]
@@ -80,7 +80,9 @@ def test_error_reply_fault_is_listed_as_untested_for_an_unknown_store_protocol()
 
 @pytest.mark.parametrize("capacity", [1, 2, 16])
 @pytest.mark.parametrize("jobs", [1, 8])
-def test_each_fault_scenario_is_scheduled_once_in_a_compatible_run(capacity, jobs):
+def test_each_fault_scenario_is_assigned_to_one_run_within_size_and_order_limits(
+    capacity, jobs
+):
     episodes = choice("invoices", RECEIVER).default_episodes()
     runs = schedule_runs(episodes, capacity, jobs, start_s=1)
     assert sorted(e.name for run in runs for e in run) == sorted(e.name for e in episodes)
@@ -98,7 +100,7 @@ def test_longest_fault_scenario_gets_its_own_run_if_there_are_enough_jobs():
     assert [episode.name for episode in runs[0]] == ["stop"]
 
 
-def test_refuse_fault_is_an_error_for_the_first_seed_and_an_outage_for_the_second():
+def test_refused_write_fault_injects_an_error_for_seed_0_and_an_outage_for_seed_1():
     faults = choice("invoices", fault=("refuse",))
     assert [faults.episode_for_seed(seed).fate for seed in (0, 1)] == ["error", "outage"]
 
@@ -119,7 +121,7 @@ def test_faults_that_cannot_affect_the_program_are_left_out() -> None:
     assert "did not commit" in faults.left_out["a kill after a commit"]
 
 
-def test_consecutive_seeds_rotate_through_the_output_topics() -> None:
+def test_consecutive_seeds_inject_the_fault_into_each_output_topic_in_turn() -> None:
     """A topic that the program reads back is a sink, too."""
     faults = choice("paid", "failed", fault=("refuse",), written=["retry"], fetched=["retry"])
     plans = [faults.episode_for_seed(seed) for seed in range(4)]
@@ -131,7 +133,7 @@ def test_consecutive_seeds_rotate_through_the_output_topics() -> None:
     ]
 
 
-def test_store_faults_are_scheduled_if_the_check_controls_the_result_store() -> None:
+def test_database_faults_are_scheduled_for_a_proxied_server_and_for_sqlite() -> None:
     """The lock of SQLite cannot lose a response."""
     relayed = choice(
         COMMAND, stores=[SERVER], known_protocols=[SERVER], env=("URL={via:db:5432}",)

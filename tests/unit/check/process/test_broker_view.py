@@ -121,7 +121,7 @@ def test_transactional_offsets_count_as_committed_once_the_transaction_commits()
     assert steps.committed == {("orders", 0): 1}
 
 
-def test_redelivery_counts_as_activity_only_while_retries_are_awaited() -> None:
+def test_repeated_redelivery_resets_the_idle_timer_only_while_retries_are_expected() -> None:
     """It may wait for a lock. A record that cannot be parsed is not awaited."""
     steps, view = fresh()
     for _ in range(DELIVERIES_MAX + 1):

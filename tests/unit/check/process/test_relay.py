@@ -84,7 +84,9 @@ async def test_relay_delays_one_write_while_forwarding_later_ones(
     assert (await slow, store.rows) == (b"" if discards else b"OK", rows)
 
 
-async def test_injected_store_outage_affects_only_the_checked_program(store: Store) -> None:
+async def test_injected_database_outage_affects_the_checked_program_but_not_user_commands(
+    store: Store,
+) -> None:
     """The commands of the user have a port of their own."""
     with store.gated(repeat("down")) as gate:
         gate.skip = 1
@@ -111,7 +113,7 @@ async def test_relay_drops_the_response_after_the_server_has_stored_the_write(
     assert store.rows == [b"begin", b"commit", b"next"]
 
 
-async def test_fault_starts_at_the_first_write_that_contains_a_record(store: Store) -> None:
+async def test_relay_fault_skips_traffic_that_contains_no_record_id(store: Store) -> None:
     """A health check does not use it up, if the ids of records can be seen in the data."""
     store.relay.names_record = lambda data: b"order" in data
     await store.write(b"order-1")
@@ -130,7 +132,7 @@ async def test_server_that_cannot_be_reached_is_reported(store: Store) -> None:
     assert f"cannot connect to {relay.name}" in str(relay.error)
 
 
-async def test_http_request_gets_an_error_and_never_reaches_the_server(store):
+async def test_relay_answers_an_http_request_with_an_injected_503_without_forwarding_it(store):
     with store.gated(["error"]):
         assert await store.write(b"another protocol") == b"OK"
         assert not store.relay.knows_protocol

@@ -25,7 +25,7 @@ async def test_results_command_with_endless_output_aborts_the_check(line: str) -
             await context.run_command("results", endless)
 
 
-async def test_via_placeholders_for_the_same_server_share_one_relay() -> None:
+async def test_proxy_address_placeholders_for_the_same_server_expand_to_the_same_port() -> None:
     """The user's commands reach the server at a port that no fault disturbs."""
     program = ("worker", "{via:5432}", "{via_port:localhost:5432}", "{{via:6379}}")
     async with run_context(CheckOptions(program=program), "1") as context:

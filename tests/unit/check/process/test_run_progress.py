@@ -55,7 +55,7 @@ def test_record_of_an_aborted_transaction_is_not_awaited() -> None:
     assert run.records_lacking_results() == []
 
 
-def test_wait_for_a_missing_result_is_shortened_once_the_next_process_commits_past_it() -> None:
+def test_idle_timeout_shrinks_once_offsets_are_committed_past_a_missing_result() -> None:
     """Until the next process reads on behind it, the result may still come."""
     steps, view, run = progress("order-2")
     run.canaries = ["order-2"]
@@ -74,7 +74,7 @@ def test_run_waits_longer_for_a_late_result_only_until_it_arrives() -> None:
     assert progress(*INPUTS, late_s=45)[2].idle_timeout_s() == SHORT_S
 
 
-def test_record_in_a_retry_topic_is_awaited_until_its_commit() -> None:
+def test_idle_timeout_is_extended_while_a_retry_topic_has_an_uncommitted_record() -> None:
     """A group of the program reads the topic `audit`, and may wait there before it tries again."""
     _, view, run = progress("order-2")
     view.group_offsets |= {PLACE: 2, ("audit", 0): -1}

@@ -24,7 +24,7 @@ def test_durability_settings_omit_unrelated_topic_configs() -> None:
     }
 
 
-def test_durability_settings_are_read_from_a_new_topic() -> None:
+def test_replication_factor_and_unclean_election_are_extracted_from_a_new_topic() -> None:
     assert new_topic_durability_settings(NewTopic("a", 1, 3)) == {"replication.factor": "3"}
     assert new_topic_durability_settings(NewTopic("a", -1, -1, {0: [1, 2]})) == {
         "replication.factor": "2"
@@ -36,7 +36,7 @@ def test_durability_settings_are_read_from_a_new_topic() -> None:
     }
 
 
-def test_replicated_topic_is_scaled_down_to_a_single_broker() -> None:
+def test_topic_replication_factor_is_capped_at_the_simulated_broker_count() -> None:
     """Most simulated clusters have only one, which could never have two replicas in sync."""
     topic = NewTopic("a", -1, -1, {0: [1, 2, 3], 1: [2, 3, 1]}, {"min.insync.replicas": "2"})
     fitted = limit_replicas_to_broker_count(topic, 1)

@@ -40,7 +40,7 @@ def test_first_acl_enables_the_authorizer_until_an_earlier_snapshot_is_restored(
         assert sent(cluster, "audit", "other") is None
 
 
-def test_acl_without_an_effect_is_refused():
+def test_acl_with_an_operation_invalid_for_its_resource_type_is_rejected():
     """The error lists the operations of the resource, and the authorizer stays off."""
     with Cluster(1) as cluster:
         with pytest.raises(

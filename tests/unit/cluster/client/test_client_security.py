@@ -142,7 +142,7 @@ def test_unusable_tls_settings_are_refused_with_the_fix(
         opened("SSL", **{f"ssl_{name}": value for name, value in settings.items()})
 
 
-def test_java_settings_are_translated_for_other_clients(
+def test_java_security_properties_are_translated_to_confluent_kafka_settings(
     folder: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """Paths become absolute, because the client may run in another directory."""
@@ -171,7 +171,7 @@ def test_java_settings_are_translated_for_other_clients(
         {"ssl_truststore_certificates": "ca.pem"},
     ],
 )
-def test_java_only_stores_are_refused_for_other_clients(
+def test_java_specific_keystore_settings_are_rejected_for_non_java_clients(
     settings: dict[str, str], folder: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.chdir(folder)

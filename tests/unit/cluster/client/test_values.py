@@ -86,7 +86,9 @@ class Model:
         (UUID(int=1), b"00000000-0000-0000-0000-000000000001"),
     ],
 )
-def test_values_keys_and_headers_are_encoded_alike(given: object, encoded: bytes) -> None:
+def test_object_encodes_to_the_same_bytes_as_a_value_key_or_header(
+    given: object, encoded: bytes
+) -> None:
     """Each of these is one value, alone and in a list."""
     expected = [Outgoing(encoded, encoded, (("h", encoded),))]
     assert outgoing_records("values", given, given, {"h": given}) == expected

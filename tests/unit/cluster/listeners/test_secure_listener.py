@@ -81,7 +81,7 @@ async def test_client_certificate_is_mapped_to_the_principal(tmp_path: Path) -> 
         await writer.wait_closed()
 
 
-async def test_new_certificate_needs_no_restart(
+async def test_keystore_config_change_replaces_the_certificate_without_a_restart(
     tmp_path: Path, caplog: pytest.LogCaptureFixture
 ) -> None:
     """`kafka-configs` changes it; one that cannot be read leaves the present one."""

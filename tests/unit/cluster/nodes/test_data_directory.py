@@ -36,7 +36,7 @@ def test_new_data_directory_gets_meta_properties(tmp_path: Path) -> None:
     ]
 
 
-def test_cluster_id_is_remembered(tmp_path: Path) -> None:
+def test_reopened_data_directory_keeps_its_cluster_id(tmp_path: Path) -> None:
     """Without a given cluster id, a directory keeps its stored id or gets the default."""
     claim(tmp_path / "a", cluster_id="orders").close()
     with claim(tmp_path / "a") as found, claim(tmp_path / "b") as made:

@@ -53,7 +53,9 @@ def test_storage_file_names_cannot_escape_the_root_directory(
         storage.append(name, b"x")
 
 
-def test_another_process_finds_what_was_written(storage: FileStorage, tmp_path: Path) -> None:
+def test_reopened_storage_has_the_same_files_and_contents(
+    storage: FileStorage, tmp_path: Path
+) -> None:
     """Names, sizes and content are those of the files."""
     storage.append("a-0/1", b"abcdef")
     storage.truncate("a-0/1", 4)

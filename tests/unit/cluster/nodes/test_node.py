@@ -75,7 +75,7 @@ async def test_client_listener_rejects_inter_broker_requests(transport: Transpor
     await broker.stop()
 
 
-async def test_ready_times_out_after_its_deadline() -> None:
+async def test_wait_until_ready_raises_timeout_error_after_its_deadline() -> None:
     broker = node()
     await broker.start()
     with pytest.raises(TimeoutError, match="broker 1"):

@@ -10,7 +10,7 @@ from minikafka.cluster.remote.existing_cluster import ExistingCluster
 pytestmark = pytest.mark.realtime
 
 
-def test_client_of_an_external_cluster_reconnects() -> None:
+def test_external_cluster_client_reconnects_after_a_lost_connection() -> None:
     """A lost connection fails one request, and is not used for the next one."""
     with Cluster(2) as own, ExistingCluster(own.bootstrap_servers, pytest.fail) as existing:
         existing.create_topic("orders", replication_factor=1)

@@ -156,7 +156,9 @@ def test_close_times_out_if_the_loop_is_blocked() -> None:
     assert resource.closed_on is running
 
 
-def test_interrupted_start_closes_what_it_opens(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_keyboard_interrupt_during_start_closes_the_resource_and_leaks_no_thread(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     """Ctrl-C comes before the loop runs."""
     resource = Resource()
     thread = LoopThread(resource.open, resource.close)

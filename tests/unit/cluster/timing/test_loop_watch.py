@@ -61,7 +61,7 @@ def test_event_loop_stall_in_a_library_callback_is_not_blamed_on_the_test() -> N
     assert "run_forever" not in (made[0].describe_longest_block() or "")
 
 
-def test_timers_run_while_the_time_is_frozen_and_afterwards() -> None:
+def test_cluster_timers_fire_while_time_monotonic_is_mocked_and_afterwards() -> None:
     """The time of the loop jumps ahead, stands still, and jumps back."""
 
     async def run() -> float:

@@ -59,7 +59,7 @@ def test_batch_cut_short_at_the_end_of_a_fetch_is_left_for_the_next_one() -> Non
     assert [each.base_offset for each in whole_batches(memoryview(bytearray(whole)))] == [0, 1]
 
 
-def test_first_batch_cut_short_yields_nothing() -> None:
+def test_fetch_with_only_a_partial_batch_yields_no_batches() -> None:
     """Less than one batch is no batch, not an error."""
     span = memoryview(bytearray(bytes(batch(0, b"a").view)[:-1]))
     assert whole_batches(span) == []

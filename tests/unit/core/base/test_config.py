@@ -43,7 +43,7 @@ def test_broker_defaults_match_kafka(attribute: str, value: object) -> None:
     assert getattr(BrokerConfig.parse(1), attribute) == value
 
 
-def test_overrides_are_typed_and_kept_as_text() -> None:
+def test_config_overrides_are_available_both_as_typed_values_and_as_strings() -> None:
     """Numbers and booleans may come as they are; what was given is known by its text."""
     config = BrokerConfig.parse(
         2, {"min.insync.replicas": 2, "auto.create.topics.enable": False, "broker.rack": "a"}
@@ -158,7 +158,7 @@ def test_unknown_topic_config_is_refused() -> None:
         LogConfig.resolve(BrokerConfig.parse(1), {"log.retention.ms": "5"})
 
 
-def test_synonyms_have_the_default_of_their_topic_config() -> None:
+def test_topic_config_and_its_broker_synonym_have_the_same_default() -> None:
     """A topic's default does not depend on whether one asks the broker or the topic."""
     broker = BrokerConfig.parse(1)
     for name in TOPIC_SYNONYMS:

@@ -48,7 +48,7 @@ def test_authorizer_configs_are_parsed_as_in_kafka(
         ),
     ],
 )
-def test_invalid_config_is_refused_before_the_start(
+def test_invalid_authorizer_config_raises_config_error(
     given: dict[str, str], message: str
 ) -> None:
     """Otherwise every client would have every permission, or none."""

@@ -101,7 +101,7 @@ def test_throttled_replica_entry_needs_partition_and_broker_id() -> None:
         _key("LIST ~ R replicas").parse("0:1,x")
 
 
-def test_passwords_are_sensitive() -> None:
+def test_only_password_configs_are_marked_sensitive() -> None:
     """Of all types only passwords are never shown."""
     assert [
         kind.name for kind in list(ConfigType)[1:] if _key(f"{kind.name} ~ R").sensitive

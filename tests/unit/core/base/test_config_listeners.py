@@ -43,7 +43,7 @@ def test_each_listener_gets_its_protocol_and_advertised_address() -> None:
     assert [each.advertised_listener.host for each in found] == ["::1", "kafka.example"]
 
 
-def test_listener_that_is_not_advertised_is_served() -> None:
+def test_listener_missing_from_advertised_listeners_is_still_a_client_listener() -> None:
     """Clients can connect to it, but its name has no addresses."""
     given = {
         "listeners": "PLAINTEXT://:9092,EXTERNAL://:19092",

@@ -91,7 +91,7 @@ def test_uniform_balances_heterogeneous_subscriptions() -> None:
     assert found["b"][U] == (0, 1)
 
 
-def test_heterogeneous_uniform_takes_from_the_most_loaded_member() -> None:
+def test_uniform_assignor_unloads_the_busiest_member_when_subscriptions_differ() -> None:
     had = {"a": {T: (0, 1, 2, 3), U: (0,)}}
     found = assign_uniformly(spec({T: 4, U: 1}, {"a": (T, U), "b": (T,)}, had=had))
     assert found["a"][U] == (0,)
@@ -169,7 +169,7 @@ def test_uniform_member_never_both_gains_and_loses_partitions(group: GroupSpec) 
 
 
 @given(groups(same=False))
-def test_heterogeneous_uniform_keeps_subscribers_within_two_partitions(
+def test_uniform_assignment_sizes_of_a_topics_subscribers_differ_by_at_most_two(
     group: GroupSpec,
 ) -> None:
     found = assign_uniformly(group)

@@ -84,7 +84,7 @@ def _delete_group(desk: Desk) -> None:
 
 @pytest.mark.parametrize("delete", [_delete_offsets, _delete_topic, _delete_group])
 @pytest.mark.parametrize("has_offset", [True, False])
-def test_offsets_of_open_transactions_are_deleted_too(
+def test_deleting_offsets_topics_or_groups_also_drops_pending_transactional_offsets(
     delete: Callable[[Desk], None], has_offset: bool
 ) -> None:
     """OffsetDelete, DeleteTopics and DeleteGroups; also after a failover."""

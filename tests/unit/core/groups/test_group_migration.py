@@ -38,7 +38,7 @@ def classic_group(desk: ConsumerDesk, *shares: tuple[int, ...]) -> list[ClassicR
     return readers
 
 
-def test_classic_group_is_upgraded_by_the_first_heartbeat() -> None:
+def test_classic_group_is_upgraded_by_the_first_consumer_group_heartbeat() -> None:
     desk = ConsumerDesk()
     first, second = classic_group(desk, (0, 1), (2, 3))
     newcomer = desk.join_new("n")

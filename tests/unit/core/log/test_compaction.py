@@ -115,7 +115,7 @@ def test_compacted_offsets_count_as_committed_after_a_restart() -> None:
     assert compacted_log(storage).high_watermark == log.gaps_below == 3
 
 
-def test_follower_treats_only_offsets_up_to_its_last_gap_as_committed() -> None:
+def test_restarted_follower_restores_its_high_watermark_to_its_last_compaction_gap() -> None:
     """Records that a follower copies after the gaps stay uncommitted after a restart."""
     leader = compacted_log()
     for number in range(3):
@@ -303,7 +303,7 @@ def test_compacted_log_keeps_its_gaps_and_epochs_after_a_restart() -> None:
     assert (again.log_end_offset, again.gaps_below) == (4, 4)
 
 
-def test_epoch_keeps_its_start_if_compaction_passes_the_recovery_point() -> None:
+def test_epoch_start_offset_survives_a_crash_after_compaction_past_the_recovery_point() -> None:
     """With a later start, a follower would keep records of the previous leader."""
     storage = MemoryStorage()
 
@@ -408,7 +408,7 @@ def test_compaction_does_not_restore_concurrently_truncated_records() -> None:
     assert log.compacted_to <= 2
 
 
-def test_truncation_below_a_gap_drops_later_gaps_and_epochs() -> None:
+def test_truncating_a_compacted_log_drops_later_offset_gaps_and_leader_epochs() -> None:
     storage = MemoryStorage()
     log = compacted_log(storage)
     put(log, ("a", "1"), epoch=1)

@@ -60,7 +60,7 @@ def test_batches_cannot_overtake_the_first_one_awaiting_verification(
     assert not states.verifications
 
 
-def test_a_transaction_with_its_own_epoch_begins_with_sequence_0() -> None:
+def test_first_batch_of_a_transaction_must_have_sequence_0_under_kip_890() -> None:
     """A transaction with its own epoch must begin at sequence 0; older clients need not."""
     batch = producer_batch(5, epoch=1, transactional=True)
     for known in ((), (marker(0, epoch=1),)):
@@ -132,7 +132,7 @@ def test_retry_of_the_sixth_last_batch_is_out_of_order() -> None:
     assert refusal(states, again) == ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER
 
 
-def test_a_duplicate_has_the_same_first_and_last_sequence() -> None:
+def test_batch_that_repeats_only_the_base_sequence_is_out_of_order_not_a_duplicate() -> None:
     states = ProducerStates([producer_batch(0, 3)])
     longer = producer_batch(0, 4, offset=3)
     assert refusal(states, longer) == ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER

@@ -101,7 +101,9 @@ class Writer:
 
 
 @pytest.mark.parametrize("seed", range(10))
-def test_log_is_the_same_after_each_crash(seed: int) -> None:
+def test_recovery_restores_the_log_state_after_random_appends_and_truncations(
+    seed: int,
+) -> None:
     """Recovery restores the log after truncations and deletions, from any recovery point."""
     draws, storage = Random(seed), Disk()
     # The batches alone do not tell where a transaction began whose first records are deleted.

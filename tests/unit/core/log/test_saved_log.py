@@ -19,7 +19,7 @@ def append(log: PartitionLog, sequence: int, *, transactional: bool = False) -> 
     return log.append_as_leader(batch, 0, now_timestamp_ms=0).duplicate
 
 
-def test_producers_continue_from_the_saved_state() -> None:
+def test_restoring_a_log_snapshot_rolls_back_producer_and_transaction_state() -> None:
     """Batches after the snapshot are unknown again, and open transactions are open again."""
     storage = MemoryStorage()
     log = open_log(storage)

@@ -53,7 +53,7 @@ def test_read_ends_below_the_end_offset(end: int, bases: list[int]) -> None:
     assert _read(10, ALL, end) == bases
 
 
-def test_read_stops_before_it_exceeds_the_limit() -> None:
+def test_segment_read_stays_within_max_bytes_except_for_the_first_batch() -> None:
     """The limit may be met exactly; only a first batch may pass it, and only if asked to."""
     first, second = (batch.size for batch in _segment().batches[:2])
     assert _read(10, first + second, 18) == [10, 12]

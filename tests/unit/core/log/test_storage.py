@@ -109,7 +109,7 @@ def test_power_loss_drops_bytes_that_were_not_fsynced() -> None:
     assert storage.list("a/") == ["a/1"]
 
 
-def test_torn_write_leaves_a_part_of_the_tail() -> None:
+def test_power_loss_can_keep_a_prefix_of_the_unflushed_bytes() -> None:
     """A power loss in the middle of a write can leave some of it."""
     storage = MemoryStorage()
     storage.append("a/1", b"abc")

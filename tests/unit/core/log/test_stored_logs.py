@@ -137,7 +137,7 @@ def test_recorded_log_end_offset_survives_a_broker_run_that_never_opens_the_log(
     assert (segments.active.next_offset, stored.unopened) == (6, {})
 
 
-def test_swapped_files_make_the_shutdown_unclean() -> None:
+def test_last_batch_checksum_mismatch_at_startup_marks_the_shutdown_unclean() -> None:
     """Two logs of equal length differ in the checksum of their last batch."""
     storage = _stopped()
     extent = LogExtent(4, 6, sum(map(storage.size, _segments(storage))), 1)

@@ -88,7 +88,9 @@ def test_replaying_a_duplicate_or_missing_acl_raises_broker_bug(
         (AclFilter(permission=Permission.ALLOW), ALL),
     ],
 )
-def test_filter_selects_acls(wanted: AclFilter, expected: list[Acl]) -> None:
+def test_describe_and_delete_acls_select_exactly_the_acls_that_match_the_filter(
+    wanted: AclFilter, expected: list[Acl]
+) -> None:
     """DescribeAcls returns those that DeleteAcls would delete."""
     image = image_with(*ALL)
     assert describe_acls(image, wanted) == tuple(sorted(expected))
@@ -138,7 +140,9 @@ def test_acl_is_deleted_once_for_several_filters() -> None:
         ),
     ],
 )
-def test_invalid_acl_has_kafkas_message(changes: dict[str, object], message: str) -> None:
+def test_invalid_acl_is_rejected_with_kafkas_message_while_valid_ones_are_created(
+    changes: dict[str, object], message: str
+) -> None:
     """The others of the request are created."""
     invalid = READER._replace(**changes)  # type: ignore[arg-type]
     decision = create_acls(image_with(), (invalid, READER))

@@ -228,7 +228,7 @@ def test_min_isr_cannot_be_set_per_broker_or_deleted_cluster_wide(
     assert cluster.image.configs == Cluster(0).image.configs
 
 
-def test_min_isr_of_the_cluster_can_be_changed() -> None:
+def test_changed_cluster_wide_min_isr_applies_to_topics_without_an_override() -> None:
     """Topics without a value of their own follow."""
     cluster = _cluster()
     [result] = _alter(cluster, _broker(_set("min.insync.replicas", "2"), name=""))

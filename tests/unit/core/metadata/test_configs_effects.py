@@ -65,7 +65,9 @@ def test_partition_stays_offline_if_min_isr_changed_while_its_isr_was_empty() ->
 
 
 @pytest.mark.parametrize("resource", [TOPIC, EVERY_BROKER])
-def test_allowing_unclean_elections_elects_at_once(resource: tuple[int, str]) -> None:
+def test_enabling_unclean_election_immediately_gives_an_offline_partition_a_leader(
+    resource: tuple[int, str],
+) -> None:
     """A partition without a leader does not wait for the timer."""
     cluster = Cluster(2)
     cluster.create_assigned("t", (1, 2))

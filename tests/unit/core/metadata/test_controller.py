@@ -321,7 +321,7 @@ def test_unclean_election_check_repeats_at_its_interval() -> None:
     assert cluster.controller.election_counts.unclean == 0
 
 
-def test_new_controller_counts_its_own_elections_only() -> None:
+def test_unclean_election_count_excludes_elections_replayed_from_the_metadata_log() -> None:
     """Elections that a controller replays from the log are not counted."""
     cluster = Cluster(2, {"unclean.leader.election.enable": True})
     cluster.create_assigned("t", (1, 2))

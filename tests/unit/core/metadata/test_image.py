@@ -84,7 +84,7 @@ def test_applying_records_does_not_modify_the_old_image(
 
 
 @given(st.integers(0, 10_000), st.integers(0, 40), st.data())
-def test_delta_names_everything_that_differs(
+def test_metadata_delta_lists_every_changed_topic_partition_broker_and_config(
     seed: int, steps: int, data: st.DataObject
 ) -> None:
     """Everything that the delta does not name is equal in both images."""

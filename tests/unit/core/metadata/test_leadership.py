@@ -192,7 +192,7 @@ def test_last_isr_member_moves_to_the_elr() -> None:
     assert record.last_known_elr == (1,)
 
 
-def test_leader_from_the_elr_is_the_new_isr() -> None:
+def test_leader_elected_from_the_elr_becomes_the_only_isr_member() -> None:
     """KIP-966: it moves from the ELR to the ISR; the others stay eligible, and nothing is lost."""
     record = _change(_partition(NO_LEADER, (), (1, 2), (1,)), (), (2, 3))
     assert (record.leader, record.isr, record.elr) == (2, (2,), (1,))
@@ -256,7 +256,7 @@ def test_only_an_elr_member_is_elected_after_all_brokers_were_fenced() -> None:
     assert (state.leader, state.isr, state.elr, state.last_known_elr) == (2, (2,), (3,), ())
 
 
-def test_topic_that_allows_it_gets_an_unclean_leader() -> None:
+def test_out_of_sync_replica_is_elected_if_unclean_election_is_enabled() -> None:
     """unclean.leader.election.enable trades records for a leader."""
     cluster = Cluster(2, {"unclean.leader.election.enable": True})
     cluster.create_assigned("t", (1, 2))

@@ -107,6 +107,8 @@ def test_arbitrary_bytes_decode_or_raise_broker_bug(data: bytes) -> None:
 @pytest.mark.parametrize(
     "array", [[1, 1, 1, 12], [99, 0, 1, 12], [1, 0, 1], 5, [5, 0, "t", "x"]]
 )
-def test_unknown_version_type_or_shape_is_refused(array: object) -> None:
+def test_metadata_record_with_an_unknown_version_type_or_layout_fails_to_decode(
+    array: object,
+) -> None:
     with pytest.raises(BrokerBug):
         decode_record(msgpack.packb(array))

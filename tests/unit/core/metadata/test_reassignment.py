@@ -151,7 +151,7 @@ def test_cancellation_that_loses_records_needs_unclean_election_enabled(unclean:
 
 
 @pytest.mark.parametrize(("fenced", "isr"), [((1,), (2,)), ((1, 2), (3,)), ((1, 2, 3), None)])
-def test_cancelled_reassignment_elects_first_live_replica(
+def test_unclean_reassignment_cancellation_elects_the_first_live_original_replica(
     fenced: tuple[int, ...], isr: tuple[int, ...] | None
 ) -> None:
     cluster = _cluster({"unclean.leader.election.enable": True})

@@ -39,7 +39,7 @@ def test_partition_count_and_replication_factor_default_to_controller_configs() 
     assert (result.num_partitions, result.replication_factor) == (5, 3)
 
 
-def test_result_lists_all_configs_by_name_with_their_source() -> None:
+def test_create_topics_result_lists_all_configs_sorted_and_with_their_source() -> None:
     """Java's admin client reads the effective configs from the answer (KIP-525)."""
     cluster = Cluster(1, {"log.retention.hours": 1})
     [result] = cluster.create(NewTopic("t", configs=(("cleanup.policy", "compact"),)))
@@ -199,7 +199,7 @@ def test_manual_assignment_is_kept_even_with_fenced_brokers() -> None:
         ),
     ],
 )
-def test_bad_assignment_is_refused(
+def test_invalid_manual_assignment_gets_invalid_replica_assignment(
     assignments: tuple[tuple[int, tuple[int, ...]], ...], message: str
 ) -> None:
     """INVALID_REPLICA_ASSIGNMENT says which rule the assignment breaks."""
@@ -212,7 +212,7 @@ def test_bad_assignment_is_refused(
 @pytest.mark.parametrize(
     ("counts", "what"), [((1, -1), "numPartitions"), ((-1, 1), "replication factor")]
 )
-def test_manual_assignment_excludes_partition_count_and_replication_factor(
+def test_manual_assignment_with_a_partition_count_or_replication_factor_is_rejected(
     counts: tuple[int, int], what: str
 ) -> None:
     [result] = Cluster(1).create(NewTopic("t", *counts, assignments=((0, (1,)),)))

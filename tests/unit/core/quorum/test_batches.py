@@ -37,7 +37,7 @@ def _log() -> PartitionLog:
         (5, 5, []),
     ],
 )
-def test_committed_payloads_have_offsets_and_skip_control_batches(
+def test_committed_metadata_records_are_read_with_offsets_and_without_control_batches(
     start: int, end: int, payloads: list[tuple[int, bytes]]
 ) -> None:
     assert list(committed_payloads(_log(), start, end)) == payloads

@@ -215,7 +215,7 @@ def test_isolated_follower_does_not_bump_the_epoch() -> None:
     assert net.machines[3].role is Role.FOLLOWER
 
 
-def test_resigning_leader_is_followed_by_the_voter_with_the_longest_log() -> None:
+def test_voter_with_the_longest_log_succeeds_a_resigning_leader() -> None:
     """It names its successors; the first of them need not wait for a timeout."""
     net = _settled()
     net.cut |= {(1, 2), (2, 1)}

@@ -8,7 +8,7 @@ from minikafka.core.log.storage import MemoryStorage
 from minikafka.core.quorum.state_store import ElectionState, QuorumStateStore
 
 
-def test_new_disk_is_in_epoch_0_without_a_vote() -> None:
+def test_missing_quorum_state_file_reads_as_epoch_0_without_a_vote() -> None:
     store = QuorumStateStore(MemoryStorage(), "m-0")
     assert store.read() == ElectionState(epoch=0, voted_id=-1, leader_id=-1)
 

@@ -12,7 +12,7 @@ WINDOW = QuotaWindow(sample_count=11, sample_ms=1_000)
 LIMIT = 1_000.0
 
 
-def test_first_value_is_averaged_over_ten_samples() -> None:
+def test_first_recorded_usage_is_averaged_over_ten_quota_windows() -> None:
     rate = QuotaRate(WINDOW)
     rate.record(10_000, now_ms=5_000)
     assert rate.rate_per_second(5_000) == LIMIT

@@ -67,7 +67,7 @@ def test_kafka_python_decodes_our_batches(codec: Codec) -> None:
     assert [_seen(record) for record in theirs] == WANT
 
 
-def test_kio_reads_the_same_header() -> None:
+def test_kio_library_decodes_the_header_and_records_of_our_batches() -> None:
     batch = _built()
     theirs, size = kio_read_batch(bytes(batch.view), 0)
     assert size == batch.size

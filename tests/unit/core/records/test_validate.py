@@ -100,7 +100,7 @@ def test_zstd_requires_produce_version_7() -> None:
     assert _validate(sent, api_version=7).codec == Codec.ZSTD
 
 
-def test_unknown_codec_is_rejected_before_log_validation_below_produce_v7() -> None:
+def test_unknown_compression_codec_gets_unknown_server_error_below_produce_v7() -> None:
     error = _refusal(_patched(21, (5).to_bytes(2)), api_version=6)
     assert error.code is ErrorCode.UNKNOWN_SERVER_ERROR
     assert not isinstance(error, RecordsRefused)

@@ -84,7 +84,7 @@ def test_compaction_gaps_are_accepted_only_below_the_leaders_high_watermark() ->
     assert follower.log.log_end_offset == 8
 
 
-def test_log_start_follows_the_leaders_up_to_the_watermark() -> None:
+def test_follower_adopts_the_leaders_log_start_offset_only_up_to_its_high_watermark() -> None:
     """DeleteRecords reaches the followers; never beyond what they know to be committed."""
     follower = follower_with(0, 0, 0, 0)
     follower.on_records([], 3, 2)
@@ -161,7 +161,7 @@ def test_follower_behind_the_leaders_log_start_resets_its_log() -> None:
 
 
 @pytest.mark.parametrize("leader_log_start", [-1, 0, 2])
-def test_follower_that_reaches_the_leaders_log_start_keeps_its_log(
+def test_out_of_range_follower_keeps_its_log_unless_behind_the_leaders_log_start(
     leader_log_start: int,
 ) -> None:
     follower = follower_with(0, 0)

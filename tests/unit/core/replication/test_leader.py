@@ -339,7 +339,7 @@ def test_proposed_isr_is_in_replica_assignment_order() -> None:
     assert wish.isr == (1, 2, 3)
 
 
-def test_older_partition_epoch_changes_nothing() -> None:
+def test_leader_ignores_an_isr_update_with_an_older_partition_epoch() -> None:
     """An outdated partition state is ignored, and the pending ISR change is kept."""
     leader = leader_of()
     leader.pending_isr = (1, 2)

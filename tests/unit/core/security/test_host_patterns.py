@@ -63,7 +63,7 @@ def test_host_pattern_matches_wildcard_address_or_cidr_range(
         ("::ffff:1.2.3.4/8", "Could not parse [::ffff:1.2.3.4] - not an IPv6 address"),
     ],
 )
-def test_invalid_range_has_kafkas_message(pattern: str, message: str) -> None:
+def test_invalid_cidr_range_is_rejected_with_kafkas_message(pattern: str, message: str) -> None:
     """Admin clients show it."""
     with pytest.raises(ValueError) as raised:  # noqa: PT011 - the message follows
         check_cidr_range(pattern)

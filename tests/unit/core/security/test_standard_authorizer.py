@@ -64,7 +64,7 @@ def acl(name: str, pattern: PatternType, permission: Permission) -> Acl:
         ),
     ],
 )
-def test_any_topic_authorization_needs_an_allowed_topic_that_is_not_denied(
+def test_write_to_any_topic_is_authorized_only_if_one_is_allowed_and_not_denied(
     acls: list[Acl], expected: bool
 ) -> None:
     """Idempotent producers need it (KIP-679)."""

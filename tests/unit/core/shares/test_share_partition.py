@@ -115,7 +115,7 @@ def test_start_offset_advances_past_contiguous_acknowledged_records() -> None:
     assert (share.start_offset, share.end_offset) == (10, 10)
 
 
-def test_released_records_are_delivered_again_and_counted() -> None:
+def test_released_records_are_redelivered_with_a_higher_delivery_count() -> None:
     """A released part of a batch is delivered again, with a higher count."""
     share = SharePartition(0, limits=LIMITS)
     acquire(share, "a", (0, 3))

@@ -37,7 +37,7 @@ def test_commit_goes_through_prepare_markers_and_complete() -> None:
     assert desk.known.state is S.ONGOING
 
 
-def test_a_description_omits_partitions_that_have_their_marker() -> None:
+def test_described_transaction_omits_partitions_whose_marker_is_already_written() -> None:
     """A new coordinator writes all markers again, so it describes all partitions."""
     desk = Desk()
     producer = desk.producer()
@@ -66,7 +66,7 @@ def test_end_txn_bumps_the_epoch_under_kip_890() -> None:
     desk.add(after)
 
 
-def test_observer_sees_only_the_first_accepted_end_txn() -> None:
+def test_observer_is_not_notified_of_retried_or_rejected_end_txn_requests() -> None:
     heard: list[bool] = []
     desk = Desk(version=2)
     desk.machine.on_command = lambda command: heard.append(command.committed)
@@ -104,7 +104,7 @@ def test_epoch_exhaustion_rotates_the_producer_id_across_failovers() -> None:
     desk.add(after)
 
 
-def test_an_ongoing_transaction_of_the_former_producer_is_aborted_first() -> None:
+def test_init_producer_id_aborts_the_previous_producers_ongoing_transaction() -> None:
     """InitProducerId gets CONCURRENT_TRANSACTIONS until the markers are written."""
     desk = Desk()
     zombie = desk.producer()
@@ -336,7 +336,7 @@ def test_many_transactional_ids_expire_in_several_batches() -> None:
     assert desk.tick(100) == 0
 
 
-def test_repeated_completion_writes_no_record() -> None:
+def test_completing_a_transaction_again_writes_no_record() -> None:
     desk = Desk()
     producer = desk.producer()
     desk.add(producer)

@@ -73,7 +73,7 @@ def test_record_with_several_topics_round_trips() -> None:
         assert decode_transaction(*encode_transaction(record, version)) == record
 
 
-def test_the_previous_producer_id_is_stored_even_if_it_is_the_same() -> None:
+def test_previous_producer_id_is_encoded_even_if_it_equals_the_current_one() -> None:
     """Apache Kafka 4.4 does so, for example when a producer calls `init_transactions`."""
     value = "0001" + HEAD + "000000000000000003e8ffffffffffffffff" + "0100080000000000000007"
     record = TransactionRecord("my-id", replace(EMPTY, previous_producer_id=7))

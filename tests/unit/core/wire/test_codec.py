@@ -102,7 +102,7 @@ def test_api_versions_response_has_header_v0() -> None:
     assert bytes(frame[:7]) == b"\0\0\0\x09" + b"\0\0" + b"\1"
 
 
-def test_header_of_an_unserved_version_is_still_read() -> None:
+def test_request_header_is_decoded_even_for_an_unsupported_api_version() -> None:
     """The error response to a newer ApiVersions request needs the correlation id."""
     header = decode_header(frame_of(b"\0\x12\0\x7f\0\0\0\x05\0\2me\0rest"))
     assert astuple(header) == (18, 127, 5, "me", 13)

@@ -54,7 +54,9 @@ def test_produce_response_codec_matches_kio(version: int) -> None:
 
 
 @pytest.mark.parametrize("version", VERSIONS)
-def test_produced_records_are_a_writable_span_of_the_frame(version: int) -> None:
+def test_decoded_produce_records_are_a_writable_view_of_the_request_buffer(
+    version: int,
+) -> None:
     """Patching a batch in place patches the frame: nothing was copied."""
     partitions = [ProducePartition(0, memoryview(b"one batch"))]
     topics = [ProduceTopic("topic", ZERO_ID, partitions)]
@@ -83,7 +85,9 @@ def test_unknown_tagged_fields_of_a_produce_request_are_skipped(version: int) ->
 
 
 @pytest.mark.parametrize("version", range(10, 14))
-def test_unknown_leader_of_a_produce_result_is_not_sent(version: int) -> None:
+def test_produce_response_omits_the_current_leader_tag_if_the_leader_is_unknown(
+    version: int,
+) -> None:
     """A tagged field at its default is left out (KIP-482)."""
 
     def encoded(leader: tuple[int, int] | None) -> bytes:

@@ -70,7 +70,7 @@ def test_later_releases_reject_the_oldest_produce_versions() -> None:
     assert 3 in get_release("4.0").served[ApiKey.PRODUCE]
 
 
-def test_release_does_not_serve_later_versions() -> None:
+def test_emulated_release_supports_no_api_versions_added_in_later_kafka_releases() -> None:
     """A client that ignores ApiVersions loses its connection, as with the real broker."""
     old, new = get_release("3.9").served, get_release("4.4").served
     assert (

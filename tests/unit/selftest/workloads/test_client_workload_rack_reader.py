@@ -12,7 +12,7 @@ from minikafka.sim.scenario import run
 from minikafka.sim.simulation import Simulation
 
 
-def test_reader_is_served_by_the_broker_of_its_rack() -> None:
+def test_rack_aware_consumer_fetches_from_the_broker_in_its_rack() -> None:
     """The reader eventually gets records from its rack's broker, whichever broker leads."""
     served: list[int] = []
 

@@ -33,7 +33,9 @@ async def produce(simulation: Simulation) -> None:
 
 @pytest.mark.parametrize("static", [False, True])
 @pytest.mark.slow
-def test_threads_share_all_tasks_and_commit_what_they_read(static: bool) -> None:
+def test_streams_threads_process_every_record_despite_a_kill_and_report_their_tasks(
+    static: bool,
+) -> None:
     """Threads recover from a kill, and their heartbeats report tasks and offsets."""
     reported: dict[str, None] = {}
     plan = GroupPlan("g0", 3, "", True, static, 3_000, "streams")

@@ -62,7 +62,7 @@ def test_localhost_resolves_to_the_loopback_address(run: Run) -> None:
 # --- both ends ----------------------------------------------------------------------------
 
 
-def test_both_ends_agree_on_their_addresses(run: Run) -> None:
+def test_sockname_of_each_connection_end_is_the_peername_of_the_other(run: Run) -> None:
     async def main() -> None:
         near, far = Recorder(), Recorder()
         async with connected(near, far):

@@ -225,7 +225,7 @@ def test_nondeterministic_call_fails_the_run_and_names_its_line(
         lambda: secrets.token_hex(),
     ],
 )
-def test_real_clock_or_randomness_in_a_forbidden_package_fails_the_run(
+def test_real_clock_or_randomness_in_a_package_declared_deterministic_fails_the_run(
     what: Callable[[], Any],
 ) -> None:
     """Broker code must use the clock and the random generator that it is given."""
@@ -251,5 +251,5 @@ def test_nondeterministic_call_fails_the_run_even_if_the_error_is_caught() -> No
     assert reached == ["caught"]
 
 
-def test_packages_that_are_not_forbidden_may_read_clocks() -> None:
+def test_packages_not_declared_deterministic_may_call_time_functions() -> None:
     assert run(lambda: time.time(), forbidden=("minikafka",)).error is None

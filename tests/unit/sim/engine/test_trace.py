@@ -38,7 +38,7 @@ def test_first_differing_event_of_two_traces_is_found() -> None:
     assert first_difference(one, other) == (1, one[1], other[1])
 
 
-def test_shorter_trace_differs_where_it_ends() -> None:
+def test_first_difference_from_a_truncated_trace_is_its_first_missing_event() -> None:
     one = [TraceEvent(1, "tx", "a")]
     assert first_difference(one, []) == (0, one[0], None)
 

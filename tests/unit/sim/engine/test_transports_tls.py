@@ -106,7 +106,9 @@ def test_start_tls_upgrades_a_plaintext_connection(run: Run, tmp_path: Path) -> 
     run(main)
 
 
-def test_plain_bytes_do_not_reach_a_tls_protocol(run: Run, tmp_path: Path) -> None:
+def test_tls_server_disconnects_a_plaintext_client_without_calling_the_protocol(
+    run: Run, tmp_path: Path
+) -> None:
     """A plaintext client of a TLS server is disconnected, and the protocol is never called."""
     _, theirs = contexts(tmp_path)
 

@@ -55,7 +55,7 @@ def test_truncation_does_not_report_batches_already_removed_by_compaction() -> N
     assert [entry.base_offset for entry in log.truncate(0)] == [1]
 
 
-def test_reopened_compacted_log_is_matched_to_its_history_before_the_crash() -> None:
+def test_model_of_a_reopened_log_restores_the_entries_removed_by_compaction() -> None:
     expected = PartitionModel("t-0", internal=False, compacted_below=2)
     old, found = chain(batch(0), batch(1), batch(2)), chain()
     assert [entry.base_offset for entry in expected.append_to_chain(found, batch(1), old)] == [
@@ -108,7 +108,7 @@ def test_tolerated_data_loss_removes_committed_and_consumed_offsets_from_the_mod
     assert expected.generation == 7
 
 
-def test_deposed_leaders_commits_count_as_lost_unless_the_current_log_has_them() -> None:
+def test_records_committed_only_by_a_deposed_leader_count_as_a_tolerated_loss() -> None:
     """The old leader has not yet learned of the unclean election that replaced it."""
     one, other = chain(batch(0), batch(1)), chain(batch(0), batch(1, epoch=2, value=b"w"))
     expected = PartitionModel("t-0", internal=False)

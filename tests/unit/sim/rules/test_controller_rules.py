@@ -314,7 +314,7 @@ def test_leader_in_another_topics_directory_is_reported_as_violation_c11() -> No
     assert broken == ["C11"]
 
 
-def test_partition_change_reports_its_name_and_old_and_new_state() -> None:
+def test_recorded_partition_change_gives_the_partition_name_and_old_and_new_state() -> None:
     recorded = change(state(1, (1, 2, 3)), 1, (1, 2))
     found = recorded.change()
     assert found is not None

@@ -18,7 +18,7 @@ def answer(api_key: int) -> Answer:
     return Answer(nothing, ClusterModel(), api_key, 0, nothing, nothing, from_broker=False)
 
 
-def test_api_specific_and_generic_invariants_check_a_response_in_order() -> None:
+def test_response_is_checked_by_the_invariants_for_its_api_in_registration_order() -> None:
     seen: list[tuple[str, int]] = []
     invariants = Invariants(lambda name, text: seen.append((name, 0)))
     invariants.hooks["answered"] = []

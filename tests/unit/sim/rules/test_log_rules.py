@@ -354,7 +354,7 @@ def test_recovery_dropping_intact_batches_is_reported_as_violation_s3() -> None:
     assert wrong("opened", opened(world, 1, old)) == []
 
 
-def test_truncating_surviving_committed_records_is_reported_as_violation_r13() -> None:
+def test_truncating_more_than_the_tolerated_data_loss_is_reported_as_violation_r13() -> None:
     world = World()
     chain = world.log(1, batch(0), batch(1), batch(2))
     world.expected.committed = list(chain.entries)

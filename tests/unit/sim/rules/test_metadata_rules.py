@@ -96,6 +96,6 @@ def test_fenced_or_leaving_member_of_an_isr_is_reported_as_violation_c3() -> Non
     assert wrong(1, (1,), (2,), fenced=2) == []
 
 
-def test_fencing_a_broker_checks_every_isr_for_it() -> None:
+def test_newly_fenced_broker_that_stays_in_an_isr_violates_an_invariant() -> None:
     fence = MetadataDelta(brokers_changed=(2,))
     assert wrong(1, (1, 2), fenced=2, delta=fence) == ["C3"]

@@ -187,14 +187,14 @@ def test_watermark_that_moves_under_min_isr_is_reported_as_violation_r6() -> Non
     assert world.moved() == ["R6"]
 
 
-def test_counting_a_fetch_offset_from_an_old_broker_epoch_is_reported_as_violation_r6() -> None:
+def test_watermark_advance_based_on_a_stale_broker_epoch_is_reported_as_violation_r6() -> None:
     world = World()
     world.expected.losses[3] = Loss(3, 2)
     world.leader.progress[3].broker_epoch = 5
     assert world.moved() == ["R6"]
 
 
-def test_counting_records_lost_by_a_follower_is_reported_as_violations_r6_and_r9() -> None:
+def test_treating_lost_records_as_replicated_is_reported_as_violations_r6_and_r9() -> None:
     """The running process has fetched, so its leader could know what it lacks."""
     world = World()
     world.log(3, batch(0), batch(1))

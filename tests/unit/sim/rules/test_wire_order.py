@@ -173,7 +173,7 @@ def test_acks_are_parsed_after_unknown_tagged_header_fields(cuts: tuple[int, ...
     assert violations(requests, produced(2), cuts) == []
 
 
-def test_partial_produce_request_never_yields_wrong_acks() -> None:
+def test_acks_parsed_from_a_truncated_produce_request_are_correct_or_none() -> None:
     for version in PRODUCE_VERSIONS:
         frame = produce(1, 0, version, transactional_id="t" * 200)
         said = [parse_produce_acks(frame[:end], 12, version) for end in range(len(frame))]

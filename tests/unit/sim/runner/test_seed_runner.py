@@ -97,7 +97,7 @@ def processes_of(session: int) -> list[str]:
     return listed.stdout.splitlines()
 
 
-def test_stopping_early_leaves_no_process(fifo: str) -> None:
+def test_closing_the_report_iterator_early_ends_all_worker_processes(fifo: str) -> None:
     """When the reports are closed, every process of the call has ended and was waited for."""
     reports = run_seeds(Job(f"{TARGETS}:waits", {"fifo": fifo}), range(9), jobs=2)
     assert next(reports).seed == 0

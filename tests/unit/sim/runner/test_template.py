@@ -30,7 +30,7 @@ assert current_template() is not ours
 """
 
 
-def test_template_process_is_shared_after_fork_and_replaced_if_it_dies() -> None:
+def test_fork_server_is_shared_by_forked_callers_and_replaced_if_it_dies() -> None:
     """A session that forks its tests imports the simulator once; a dead template is replaced."""
     subprocess.run([sys.executable, "-c", FORKS], check=True)
 

@@ -145,7 +145,7 @@ async def test_client_that_does_not_trust_the_broker_is_reported(
     assert "the client must trust the authority of the broker's certificate" in caplog.text
 
 
-async def test_plaintext_client_is_reported(
+async def test_plaintext_connection_to_a_tls_listener_logs_a_warning(
     tmp_path: Path, caplog: pytest.LogCaptureFixture
 ) -> None:
     """The log has the setting that the client lacks."""

@@ -62,7 +62,7 @@ def test_leaving_a_missing_group_gets_unknown_member_id() -> None:
     assert got == (ErrorCode.UNKNOWN_MEMBER_ID, ErrorCode.UNKNOWN_MEMBER_ID)
 
 
-def test_initial_delay_continues_after_the_last_member_leaves() -> None:
+def test_initial_rebalance_delay_continues_after_the_last_member_leaves() -> None:
     desk = Desk()
     desk.join(instance_id="i")
     desk.leave(LeavingMember("", "i"))

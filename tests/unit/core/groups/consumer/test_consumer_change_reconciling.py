@@ -86,7 +86,7 @@ def test_acknowledged_revocation_advances_the_member_epoch(owned: Partitions) ->
     assert (done.assigned, done.pending_revocation) == ({T: (0,), U: (0,)}, {})
 
 
-def test_second_revocation_keeps_the_member_epoch() -> None:
+def test_member_epoch_does_not_advance_while_more_partitions_must_be_revoked() -> None:
     told = member({T: (0, 2)}, UNREVOKED, {T: (1,)})
     again = step(told, {T: (0,)}, owned={T: (0, 2)})
     assert (again.state, again.epoch, again.previous_epoch) == (UNREVOKED, 3, 3)

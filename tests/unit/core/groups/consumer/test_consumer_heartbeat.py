@@ -47,7 +47,7 @@ def test_heartbeat_that_changes_nothing_writes_nothing() -> None:
     assert member.beat().assignment is None
 
 
-def test_full_heartbeat_is_answered_with_the_assignment() -> None:
+def test_heartbeat_with_all_fields_set_gets_the_current_assignment_again() -> None:
     """A member that sends all fields, for example after an error, gets its assignment."""
     desk = ConsumerDesk()
     member = desk.join_new("a")
@@ -219,7 +219,7 @@ def test_topic_created_after_subscribing_is_assigned() -> None:
     assert (member.epoch, member.has) == (3, {"later": (0,)})
 
 
-def test_deleted_topic_is_revoked() -> None:
+def test_partitions_of_a_deleted_topic_are_revoked() -> None:
     desk = ConsumerDesk()
     desk.topics(t=1, u=1)
     member = desk.join_new("a", topics=("t", "u"))

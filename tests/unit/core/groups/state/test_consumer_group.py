@@ -79,7 +79,7 @@ def test_partition_assigned_twice_belongs_to_the_later_member() -> None:
     assert group.owners == {}
 
 
-def test_member_metadata_record_does_not_reclaim_partitions() -> None:
+def test_replaying_a_member_metadata_record_does_not_change_partition_owners() -> None:
     """A metadata record claims no partitions, because its old assignment may be stale."""
     group = folded(
         GroupEpoch("g", StoredEpoch(2)),

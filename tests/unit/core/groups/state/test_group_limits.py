@@ -43,7 +43,7 @@ def test_migration_policy_is_case_insensitive(policy: str, want: tuple[bool, boo
     assert (found.upgrades, found.downgrades) == want
 
 
-def test_assignors_keep_their_order() -> None:
+def test_assignors_config_accepts_class_names_and_preserves_their_order() -> None:
     """The first is the default; classes go by Kafka's names."""
     path = "org.apache.kafka.coordinator.group.assignor.RangeAssignor"
     assert limits(assignors=f"{path},uniform").assignors == ("range", "uniform")

@@ -150,7 +150,7 @@ def test_the_last_member_leaves_an_empty_group() -> None:
     assert desk.coordinator.list_groups() == ()
 
 
-def test_a_static_member_keeps_its_tasks() -> None:
+def test_static_member_keeps_its_tasks_when_it_rejoins_after_a_temporary_leave() -> None:
     """It can leave with epoch -2 and return with another member id."""
     desk = StreamsDesk()
     first = desk.thread("a", "p", instance_id="i")
@@ -188,7 +188,7 @@ def test_one_member_can_request_shutdown_of_the_streams_application() -> None:
     assert desk.streams().shutdown_member_id is None
 
 
-def test_endpoints_show_the_partitions_of_each_member() -> None:
+def test_heartbeat_response_lists_partitions_by_endpoint_if_the_members_copy_is_stale() -> None:
     desk = StreamsDesk()
     thread = desk.thread("a", endpoint=("host", 80))
     answer = thread.beat(endpoint_epoch=-1)
@@ -249,7 +249,7 @@ def test_old_epoch_commit_is_accepted_only_for_tasks_owned_since_then() -> None:
     assert desk.commit_as("", -1, 4) is ErrorCode.UNKNOWN_MEMBER_ID
 
 
-def test_the_first_member_decides_the_type_of_an_empty_group() -> None:
+def test_classic_member_can_join_a_streams_group_only_once_it_is_empty() -> None:
     """A group with members keeps its type."""
     desk = StreamsDesk()
 
@@ -271,7 +271,9 @@ def test_the_first_member_decides_the_type_of_an_empty_group() -> None:
 
 
 @pytest.mark.parametrize("seed", range(20))
-def test_every_task_is_assigned_in_the_end(seed: int) -> None:
+def test_every_task_is_eventually_assigned_after_random_joins_leaves_and_failovers(
+    seed: int,
+) -> None:
     """All tasks get assigned despite joins, leaves, expired sessions and failovers.
 
     No task is active at two members; `check_invariants` verifies that after each heartbeat.

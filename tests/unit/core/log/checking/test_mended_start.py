@@ -263,7 +263,7 @@ def test_corrupt_epoch_at_a_segment_end_does_not_invalidate_the_next_segment(
 
 @pytest.mark.parametrize("is_clean", [False, True])
 @pytest.mark.parametrize("position", [13, 15])
-def test_corrupt_epoch_is_detected_before_a_segment_that_startup_skips(
+def test_startup_detects_a_corrupt_leader_epoch_without_scanning_the_next_segment(
     is_clean: bool, position: int
 ) -> None:
     """A file of one batch has an empty index, so the start reads it; it skips the next file."""
@@ -336,7 +336,7 @@ def test_abort_marker_in_a_damaged_range_exposes_no_aborted_record() -> None:
 
 
 @pytest.mark.parametrize("offset", [6, 9, 12, 15])
-def test_truncation_near_damage_ends_at_the_requested_offset(offset: int) -> None:
+def test_damaged_log_is_truncated_exactly_to_the_requested_offset(offset: int) -> None:
     """A follower in the ISR must not lose the offsets before the divergence."""
     for position in range(0, 900, 37):
         disk = Disk(is_large=True)

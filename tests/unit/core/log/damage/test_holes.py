@@ -32,7 +32,7 @@ def test_damaged_offset_ranges_are_updated_on_overlap_repair_and_truncation() ->
     assert storage.size_bytes == 2
 
 
-def test_placeholder_batches_keep_the_leader_epochs() -> None:
+def test_placeholder_batches_for_a_damaged_range_preserve_its_leader_epochs() -> None:
     """Followers need the epochs to detect divergence."""
     found = list(placeholders(3, 12, EpochCache([(0, 0), (2, 5), (3, 12)])))
     assert [(each.base_offset, each.next_offset, each.leader_epoch) for each in found] == [

@@ -72,7 +72,7 @@ CODECS: dict[str, Callable[[bytes, str], bytes]] = {
 
 @pytest.mark.parametrize("ending", CODECS)
 @pytest.mark.parametrize("copy", [RUNNING, CLEAN])
-def test_files_are_read_and_written_as_kafka_does(copy: str, ending: str) -> None:
+def test_files_written_by_apache_kafka_round_trip_byte_for_byte(copy: str, ending: str) -> None:
     """Only the zeros at the end of an active segment's indexes are left out."""
     found = {
         name: data

@@ -78,7 +78,7 @@ def test_scram_client_rejects_a_wrong_server_signature() -> None:
         client.send(b"v=AAAA")
 
 
-def test_plain_client_is_accepted() -> None:
+def test_sasl_plain_client_authenticates_with_the_broker() -> None:
     server = PlainExchange({"app": "pässword"})
     assert server.respond_to_token(next(plain_client_exchange("app", "pässword")), 0) == b""
     assert server.user == "app"

@@ -78,7 +78,7 @@ def test_ec_coordinates_and_signatures_may_have_variable_length(zeros: int) -> N
     verify(fields, "ES512", full[1:66] + full[67:])
 
 
-def test_short_or_mislabelled_key_is_left_out() -> None:
+def test_jwks_key_that_is_too_short_or_has_a_mismatched_type_is_ignored() -> None:
     """RSA needs 2,048 bits, and the type of a key must fit its curve."""
     short = fields_of(rsa.generate_private_key(65537, 1024).public_key(), "RS256")
     on_curve = fields_of(dict(KEYS)["ES256"].public_key(), "ES256")

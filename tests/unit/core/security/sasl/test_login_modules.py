@@ -41,7 +41,7 @@ def test_malformed_jaas_config_is_rejected(text: str) -> None:
         ("a=b-1.ü_$;", "b-1.ü_$"),
     ],
 )
-def test_comments_and_escapes_are_those_of_java(options: str, value: str) -> None:
+def test_jaas_comments_and_escapes_are_parsed_as_in_java(options: str, value: str) -> None:
     """Kafka 4.4 reads the same values."""
     assert parse_login_module(f"M required {options}").options == {"a": value}
 

@@ -66,7 +66,7 @@ def test_scram_server_matches_the_rfc_7677_example() -> None:
     assert (server.user, server.by_token, server.expires_ms) == ("user", False, None)
 
 
-def test_names_are_unescaped_and_extensions_are_allowed() -> None:
+def test_scram_server_accepts_escaped_user_names_and_unknown_extensions() -> None:
     """Commas and equals signs have codes."""
     assert exchange().respond_to_token(b"n,,n=a=2Cb=3D,r=x,unknown=1", 0).startswith(b"r=x")
 
