@@ -17,7 +17,7 @@ pytestmark = pytest.mark.conformance
 
 @pytest.fixture(scope="session", autouse=True)
 def _expected(tally: Tally, request: pytest.FixtureRequest) -> None:
-    chosen = (item for item in request.session.items if "case_answers" in item.name)
+    chosen = (item for item in request.session.items if "each_conformance_case" in item.name)
     tally.expected = sum(1 for _ in chosen)
 
 
