@@ -89,7 +89,7 @@ def measure_trials(seeds: int, jobs: int) -> dict[str, Any]:
     reports = list(run_seeds(job, range(seeds), jobs=jobs))
     elapsed = time.perf_counter() - began
     return {
-        "violations": [report.line() for report in reports if not report.ok],
+        "violations": [report.summary_line() for report in reports if not report.ok],
         "median_s": statistics.median(report.wall_s for report in reports),
         "mean_s": statistics.mean(report.wall_s for report in reports),
         "ops": statistics.median(report.ops for report in reports),

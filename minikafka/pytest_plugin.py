@@ -285,11 +285,11 @@ def _check_output_file(text: str) -> str:
 def pytest_pyfunc_call(pyfuncitem: pytest.Function) -> bool | None:
     """Run a test made by `minikafka.sim.test` with the command line's options."""
     simulation: Any = getattr(pyfuncitem.obj, "simulation", None)
-    if not hasattr(simulation, "check_in_process"):
+    if not hasattr(simulation, "assert_seed_passes_in_process"):
         return None
     option = partial(_option, pyfuncitem.config)
     if option("--sim-in-process"):
-        simulation.check_in_process(
+        simulation.assert_seed_passes_in_process(
             seed=option("--sim-seed"),
             test_id=pyfuncitem.nodeid,
             timeline_lines=option("--sim-timeline") or 0,
@@ -298,7 +298,7 @@ def pytest_pyfunc_call(pyfuncitem: pytest.Function) -> bool | None:
     problem = None
     shrinks = option("--sim-shrink") or option("--sim-write")
     try:
-        simulation.check(
+        simulation.assert_seeds_pass(
             seed=option("--sim-seed"),
             seeds=option("--sim-seeds"),
             jobs=option("--sim-jobs"),

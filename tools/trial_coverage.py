@@ -60,7 +60,7 @@ def record(profiles: list[str], seeds: range, seconds: float) -> tuple[set[str],
             report = run_trial(seed, seconds=seconds, profile=profile)
             if not report.ok:
                 failed += 1
-                sys.stderr.write(f"{profile}: {report.line()}\n")
+                sys.stderr.write(f"{profile}: {report.summary_line()}\n")
     monitoring.set_events(monitoring.COVERAGE_ID, 0)
     prefix = f"{PACKAGE}/"
     own = (each for each in executed if each[0].startswith(prefix))

@@ -85,13 +85,16 @@ def run_rows_on_dask(
     Raises:
         ExperimentFailed: a row failed, or the Dask cluster.
     """
-    from minikafka.sim.runner.dask_seeds import dask_cluster
+    from minikafka.sim.runner.dask_seeds import connect_to_dask
     from minikafka.sim.runner.seed_runner import WorkerFailed
 
     task = partial(_run_row_on_dask_worker, is_virtual=is_virtual)
     texts = list(map(json.encode, experiments))
     try:
-        with dask_cluster(scheduler) as cluster, closing(cluster.map(task, texts)) as rows:
+        with (
+            connect_to_dask(scheduler) as cluster,
+            closing(cluster.map_unordered(task, texts)) as rows,
+        ):
             yield from ((index, _decode_row(json.decode(text))) for index, text in rows)
     except WorkerFailed as error:
         raise ExperimentFailed(str(error)) from error

@@ -14,7 +14,12 @@ from minikafka.cli.output import show_note, show_text, suppress_interrupt, with_
 from minikafka.cli.parsing import check_output_path
 from minikafka.core.base.extras import install_instruction
 from minikafka.sim.runner.job import Job, JobRefused, Report
-from minikafka.sim.runner.replay import Replay, hash_seed_warning, replay, run_in_process
+from minikafka.sim.runner.replay import (
+    Replay,
+    hash_seed_warning,
+    replay_failed_seed,
+    run_in_process,
+)
 from minikafka.sim.runner.seed_runner import WorkerFailed, run_seeds
 from minikafka.system import command_line
 
@@ -52,7 +57,7 @@ def trial(
     with translate_simulation_errors("minikafka trial"):
         again = None
         if in_process:
-            job.prepare()
+            job.import_modules_and_check_options()
             if why := hash_seed_warning():
                 show_note(f"note: {why}")
             # The only run keeps its trace, for the story of a violation.
@@ -61,12 +66,14 @@ def trial(
             (report,) = run_seeds(job, [seed], jobs=1)
         if not report.ok and not as_json:
             _explain_violation(
-                job, report, again or replay(job, report, timeline_lines=timeline_lines)
+                job,
+                report,
+                again or replay_failed_seed(job, report, timeline_lines=timeline_lines),
             )
             _shrink_faults(job, report, shrink_s, write_to)
         if picture_file is not None:
             _write_timeline_page(job, seed, picture_file)
-    show_text(json.dumps(report.as_dict()) if as_json else report.line())
+    show_text(json.dumps(report.as_dict()) if as_json else report.summary_line())
     return 0 if report.ok else 1
 
 
@@ -107,7 +114,11 @@ def trials(
             virtual_s += report.virtual_s
             if not report.ok:
                 violated += 1
-                lines = (report.line(), report.sentence, _replay_command(job, report.seed))
+                lines = (
+                    report.summary_line(),
+                    report.sentence,
+                    _replay_command(job, report.seed),
+                )
                 show_text("\n    ".join(filter(None, lines)))
                 if stop_at_first:
                     break
@@ -137,9 +148,9 @@ def _replay_command(job: Job, seed: int) -> str:
 def _explain_violation(job: Job, report: Report, replay_result: Replay) -> None:
     """Show the violation, whether a replay gave the same, and the command to replay it."""
     lines = [
-        replay_result.line(),
+        replay_result.describe_outcome(),
         f"replay with: {_replay_command(job, report.seed)}",
-        f"versions: {report.versions_line()}",
+        f"versions: {report.format_versions()}",
     ]
     hint = f"For the last requests and faults, add --timeline {TIMELINE_LINES}."
     parts = [replay_result.report.text, replay_result.timeline or hint, "\n".join(lines)]
@@ -161,10 +172,10 @@ def _shrink_faults(
 
 
 def _write_timeline_page(job: Job, seed: int, file: str) -> None:
-    from minikafka.sim.picture.drawn_seed import draw_seed
+    from minikafka.sim.picture.drawn_seed import run_seed_and_write_picture
 
     try:
-        show_note(draw_seed(job, seed, file))
+        show_note(run_seed_and_write_picture(job, seed, file))
     except OSError as error:
         message = f"cannot write {file}: {error.strerror}"
         raise CommandFailed("minikafka trial", message) from error

@@ -52,7 +52,7 @@ from minikafka.selftest.workloads.upkeep_workload import (
 )
 from minikafka.sim.checks import no_acked_lost, offsets_monotonic
 from minikafka.sim.engine.sim_network import Link
-from minikafka.sim.model.log_chains import Chain, Entry
+from minikafka.sim.model.log_chains import BatchHashChain, Entry
 from minikafka.sim.model.partition_model import ClusterModel
 from minikafka.sim.rules.convergence import (
     check_disks_repaired,
@@ -62,7 +62,7 @@ from minikafka.sim.rules.convergence import (
 from minikafka.sim.rules.invariants import Violation
 from minikafka.sim.rules.subjects import Subject
 from minikafka.sim.runner.job import Report
-from minikafka.sim.scenario import prepare, run_scenario
+from minikafka.sim.scenario import run_scenario, warm_up_simulator
 from minikafka.sim.simulation import BrokerHost, Simulation
 
 CONVERGE_S = 240.0
@@ -102,10 +102,10 @@ async def delete_unrecoverable_log_files(simulation: Simulation) -> None:
             continue
         await broker.stop()
         for log in logs:
-            expected = model.partition(log)
+            expected = model.get_or_create_partition(log)
             for hole in _unrecoverable_offset_gaps(model, broker.id, log):
                 simulation.note(f"a user gives up the {hole} of {log.name}")
-                expected.record_abandoned_range(
+                expected.record_range_discarded_by_user(
                     expected.chains[broker.id], hole.start, hole.end
                 )
                 for name in hole.files:
@@ -117,8 +117,8 @@ def _unrecoverable_offset_gaps(
     model: ClusterModel, broker: int, log: PartitionLog
 ) -> list[Hole]:
     """Return the holes of which no other replica has any batch."""
-    chains = model.partition(log).chains
-    state = model.state(log.topic_id, log.partition.partition)
+    chains = model.get_or_create_partition(log).chains
+    state = model.committed_partition_state(log.topic_id, log.partition.partition)
     if state is None or broker not in chains:
         return []
     others = [
@@ -129,17 +129,17 @@ def _unrecoverable_offset_gaps(
         for hole in log.holes
         if not any(
             _replica_has_batch(other, entry)
-            for entry in chains[broker].between(hole.start, hole.end)
+            for entry in chains[broker].entries_between(hole.start, hole.end)
             for other in others
         )
     ]
 
 
-def _replica_has_batch(chain: Chain, entry: Entry) -> bool:
+def _replica_has_batch(chain: BatchHashChain, entry: Entry) -> bool:
     log = chain.log
     offset = entry.base_offset
     return (
-        chain.at(offset) == entry
+        chain.entry_at(offset) == entry
         and log.log_start_offset < entry.next_offset
         and not any(hole.start <= offset < hole.end for hole in log.holes)
     )
@@ -280,7 +280,7 @@ def _import_client_libraries() -> None:
     # Import before the run, which replaces clocks and random numbers only in loaded modules.
     import aiokafka  # noqa: F401
 
-    prepare()
+    warm_up_simulator()
 
 
 class Trial:

@@ -12,7 +12,7 @@ from minikafka.selftest.trial import draw_trial
 from minikafka.selftest.trial_clients import run_clients
 from minikafka.sim.reduction.recorded_faults import FaultFunctionCall, RecordedFaultRun
 from minikafka.sim.reduction.shrinking import shrink_and_report
-from minikafka.sim.reduction.written_test import Edit, WrittenTest
+from minikafka.sim.reduction.written_test import Edit, GeneratedTest
 from minikafka.sim.runner.job import Job, Report
 
 _BROKERS_MIN = 3
@@ -36,7 +36,7 @@ def shrink_trial(
 
 def build_test_from_trial(
     seed: int, *, seconds: float, profile: str = "default", mutate: str | None = None
-) -> WrittenTest:
+) -> GeneratedTest:
     """Return the test with the cluster and the clients of a trial, without faults."""
     drawn = draw_trial(seed, profile=profile, mutate=mutate)
     shape = drawn.shape
@@ -61,12 +61,12 @@ def build_test_from_trial(
         "changes_voters": drawn.changes_voters,
         "patience_s": drawn.patience_s,
     }
-    return _with_cluster_and_client_options(WrittenTest(seed, {}, ()), cluster, clients)
+    return _with_cluster_and_client_options(GeneratedTest(seed, {}, ()), cluster, clients)
 
 
 def _with_cluster_and_client_options(
-    test: WrittenTest, cluster: Mapping[str, Any], clients: Mapping[str, Any]
-) -> WrittenTest:
+    test: GeneratedTest, cluster: Mapping[str, Any], clients: Mapping[str, Any]
+) -> GeneratedTest:
     """Return the test with other arguments; those with the default value are left out."""
     defaults = {
         name: parameter.default for name, parameter in signature(run_clients).parameters.items()
@@ -92,7 +92,7 @@ def _make_edit_that_sets_client_options(**changes: Any) -> Edit:
     return lambda test: _with_cluster_and_client_options(test, {}, changes)
 
 
-def _without_transactions(test: WrittenTest) -> WrittenTest:
+def _without_transactions(test: GeneratedTest) -> GeneratedTest:
     topics = {
         name: count
         for name, count in test.cluster["topics"].items()
@@ -101,14 +101,14 @@ def _without_transactions(test: WrittenTest) -> WrittenTest:
     return _with_cluster_and_client_options(test, {"topics": topics}, {"transactions": None})
 
 
-def _with_one_group(test: WrittenTest) -> WrittenTest:
+def _with_one_group(test: GeneratedTest) -> GeneratedTest:
     return _with_cluster_and_client_options(
         test, {}, {"groups": test.clients.get("groups", [])[-1:]}
     )
 
 
 def _make_edit_that_limits_consumers(count: int) -> Edit:
-    def limit_consumers(test: WrittenTest) -> WrittenTest | None:
+    def limit_consumers(test: GeneratedTest) -> GeneratedTest | None:
         has_more = test.clients.get("consumers", 0) > count
         return (
             _with_cluster_and_client_options(test, {}, {"consumers": count})
@@ -125,7 +125,7 @@ def _make_edit_that_keeps_producer_range(start: int, end: int) -> Edit:
     )
 
 
-def _without_last_broker(test: WrittenTest) -> WrittenTest | None:
+def _without_last_broker(test: GeneratedTest) -> GeneratedTest | None:
     """Remove the last broker, with the faults that name it."""
     count = test.cluster["brokers"]
     if count <= _BROKERS_MIN:
@@ -147,13 +147,13 @@ def _involves_broker(kind: RecordedFaultRun, broker: int) -> bool:
     )
 
 
-def _with_one_topic(test: WrittenTest) -> WrittenTest:
+def _with_one_topic(test: GeneratedTest) -> GeneratedTest:
     topics = dict(test.cluster["topics"])
     topics.pop("events", None)
     return _with_cluster_and_client_options(test, {"topics": topics}, {})
 
 
-def _with_one_partition(test: WrittenTest) -> WrittenTest:
+def _with_one_partition(test: GeneratedTest) -> GeneratedTest:
     return _with_cluster_and_client_options(
         test, {"topics": dict.fromkeys(test.cluster["topics"], 1)}, {}
     )

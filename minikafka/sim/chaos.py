@@ -18,7 +18,7 @@ if TYPE_CHECKING:
     from minikafka.sim.simulation import BrokerHost, Simulation
 
 
-def _pick_running_broker(simulation: Simulation, draws: Random) -> BrokerHost | None:
+def _pick_broker_and_count_fault(simulation: Simulation, draws: Random) -> BrokerHost | None:
     """Return a random broker that is up and count its fault, or return None if all are down."""
     up = [broker for broker in simulation.brokers if broker.up]
     if not up:
@@ -54,7 +54,7 @@ def _pick_other_host(simulation: Simulation, draws: Random, name: str) -> str:
 
 async def partition(simulation: Simulation, draws: Random) -> None:
     """Cut the link between a broker and another host, one way or both, for 0.5-10 seconds."""
-    broker = _pick_running_broker(simulation, draws)
+    broker = _pick_broker_and_count_fault(simulation, draws)
     if broker is None:
         return
     name = broker.host.name
@@ -67,7 +67,7 @@ async def partition(simulation: Simulation, draws: Random) -> None:
 
 async def isolate(simulation: Simulation, draws: Random) -> None:
     """Cut a broker off from all other brokers; clients still reach it."""
-    broker = _pick_running_broker(simulation, draws)
+    broker = _pick_broker_and_count_fault(simulation, draws)
     if broker is None:
         return
     others = [other.host.name for other in simulation.brokers if other is not broker]
@@ -82,7 +82,7 @@ async def isolate(simulation: Simulation, draws: Random) -> None:
 
 async def reset(simulation: Simulation, draws: Random) -> None:
     """Reset all connections between a broker and one other host."""
-    broker = _pick_running_broker(simulation, draws)
+    broker = _pick_broker_and_count_fault(simulation, draws)
     if broker is not None:
         simulation.network.reset(
             broker.host, _pick_other_host(simulation, draws, broker.host.name)
@@ -96,7 +96,7 @@ async def restart_after(broker: BrokerHost, delay_s: float) -> None:
         broker.restart()
 
 
-async def crash_for_a_while(
+async def crash_and_restart(
     simulation: Simulation, draws: Random, broker: BrokerHost | None, mode: CrashMode = "kill"
 ) -> None:
     """Crash a broker, if there is one, and restart it within 5 seconds."""
@@ -109,7 +109,7 @@ async def crash_for_a_while(
 
 async def kill(simulation: Simulation, draws: Random) -> None:
     """Kill a broker's process and restart it within 5 seconds. Written data survives."""
-    await crash_for_a_while(simulation, draws, pick_broker_to_take_down(simulation, draws))
+    await crash_and_restart(simulation, draws, pick_broker_to_take_down(simulation, draws))
 
 
 async def controlled_restart(simulation: Simulation, draws: Random) -> None:
@@ -124,7 +124,7 @@ async def controlled_restart(simulation: Simulation, draws: Random) -> None:
 
 async def power_loss(simulation: Simulation, draws: Random) -> None:
     """Cut a broker's power: it loses unflushed data, and its peers receive no TCP reset."""
-    await crash_for_a_while(
+    await crash_and_restart(
         simulation, draws, pick_broker_to_take_down(simulation, draws), "power"
     )
 
@@ -145,7 +145,7 @@ async def pause(simulation: Simulation, draws: Random) -> None:
 
 async def slow_link(simulation: Simulation, draws: Random) -> None:
     """Make the link between a broker and another host slow, and in half of the cases lossy."""
-    broker = _pick_running_broker(simulation, draws)
+    broker = _pick_broker_and_count_fault(simulation, draws)
     if broker is None:
         return
     name = broker.host.name
@@ -160,7 +160,7 @@ async def slow_link(simulation: Simulation, draws: Random) -> None:
 
 async def refuse(simulation: Simulation, draws: Random) -> None:
     """Refuse new connections to a broker for a while."""
-    broker = _pick_running_broker(simulation, draws)
+    broker = _pick_broker_and_count_fault(simulation, draws)
     if broker is not None:
         simulation.network.refuse(broker.host.name)
         await asyncio.sleep(draws.uniform(0.5, 8))
@@ -169,7 +169,7 @@ async def refuse(simulation: Simulation, draws: Random) -> None:
 
 async def clock_skew(simulation: Simulation, draws: Random) -> None:
     """Set a broker's wall clock ahead or back by a minute or by a year."""
-    broker = _pick_running_broker(simulation, draws)
+    broker = _pick_broker_and_count_fault(simulation, draws)
     if broker is not None:
         broker.clock_skew(draws.choice((-1, 1)) * draws.choice((60.0, 31_536_000.0)))
         await asyncio.sleep(draws.uniform(1, 10))
@@ -178,7 +178,7 @@ async def clock_skew(simulation: Simulation, draws: Random) -> None:
 
 async def slow_disk(simulation: Simulation, draws: Random) -> None:
     """Make each fsync of a broker take up to half a second."""
-    broker = _pick_running_broker(simulation, draws)
+    broker = _pick_broker_and_count_fault(simulation, draws)
     if broker is not None:
         broker.disk.slow_fsync(0.001, draws.uniform(0.01, 0.5))
         await asyncio.sleep(draws.uniform(1, 10))

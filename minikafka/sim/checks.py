@@ -35,13 +35,15 @@ def no_acked_lost(simulation: Simulation) -> str | None:
             for r in simulation.records(topic, isolation="read_uncommitted")
         }
         models = _partition_models(simulation, topic)
-        starts = _log_starts(simulation, topic)
+        starts = _log_start_offsets(simulation, topic)
         for record in simulation.acked(topic):
             position = (record.partition, record.offset)
             if record.offset < starts[record.partition]:
                 continue  # retention, or DeleteRecords
             partition = models.get(record.partition)
-            may_have_lost = partition is not None and partition.may_have_lost_at(record.offset)
+            may_have_lost = partition is not None and partition.may_have_lost_record_at(
+                record.offset
+            )
             if stored_values.get(position) != record.value and not may_have_lost:
                 there = "another record" if position in stored_values else "no record"
                 return Problem(
@@ -91,7 +93,9 @@ def offsets_monotonic(simulation: Simulation) -> str | None:
         for record in simulation.acked(topic):
             position = (record.partition, record.offset)
             partition = models.get(record.partition)
-            may_have_lost = partition is not None and partition.may_have_lost_at(record.offset)
+            may_have_lost = partition is not None and partition.may_have_lost_record_at(
+                record.offset
+            )
             identity = (record.key, record.value, record.timestamp_ms)
             known = promised.setdefault(position, identity)
             if known != identity and not may_have_lost:
@@ -147,7 +151,7 @@ def _partition_models(simulation: Simulation, topic: str) -> dict[int, Partition
     }
 
 
-def _log_starts(simulation: Simulation, topic: str) -> list[int]:
+def _log_start_offsets(simulation: Simulation, topic: str) -> list[int]:
     """Return the first offset of each partition's log."""
     return [
         max((replica.log_start_offset for replica in state.replica_states.values()), default=0)

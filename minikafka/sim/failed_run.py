@@ -11,14 +11,14 @@ from minikafka.core.base.ids import BrokerId, Offset, TopicPartition
 from minikafka.core.log.partition_log import PartitionLog
 from minikafka.core.records.record_parser import decode_records
 from minikafka.sim.engine.sim_errors import SimError
-from minikafka.sim.engine.trace import printable
+from minikafka.sim.engine.trace import escape_unprintable
 from minikafka.sim.rules.invariants import Violation
 from minikafka.sim.rules.subjects import Subject
 from minikafka.sim.simulation import Simulation
 from minikafka.sim.stories.cluster_recorder import ClusterRecorder
 from minikafka.sim.stories.standstill import NONE_WORKS, WORKS
-from minikafka.sim.stories.story import find_ack_of_lost_record, story
-from minikafka.sim.stories.verdict_sentences import verdict_sentence
+from minikafka.sim.stories.story import describe_relevant_steps, find_ack_of_lost_record
+from minikafka.sim.stories.verdict_sentences import summarize_violation
 
 _STANDSTILLS = ("L1", "L2", "L3", "L4", "L5", "L6", "L7", "L8", "L10")
 """Rules that are violated if something does not happen in time."""
@@ -45,7 +45,7 @@ class FailedRun:
         self._standstill: list[str] = []
         self._down: list[BrokerId] = []
 
-    def capture(self) -> None:
+    def capture_cluster_state(self) -> None:
         """Store the state of the cluster. Call this before the simulated machines stop."""
         simulation = self.simulation
         self._standstill = simulation.standstill()
@@ -54,35 +54,41 @@ class FailedRun:
             status = simulation.cluster.status()
         except Exception as error:  # noqa: BLE001 - the failure itself must be shown anyway
             status = f"the state of the cluster is unknown: {error!r}"
-        self.details = printable(
+        self.details = escape_unprintable(
             f"{status}\ntasks that wait:\n{simulation.loop.format_pending_tasks()}"
         )
 
-    def sentence(self, error: BaseException) -> str:
+    def summarize_error(self, error: BaseException) -> str:
         """Return what went wrong, in one line."""
-        sentence = error_sentence(error)
+        sentence = one_line_error_summary(error)
         if isinstance(error, Violation) and NONE_WORKS in self._standstill:
             rule = f" ({error.name})"
             return f"{sentence.removesuffix(rule)}, because {NONE_WORKS}{rule}"
         return sentence
 
-    def text(self, error: BaseException) -> str:
+    def format_failure_report(self, error: BaseException) -> str:
         """Return the sentence of an error, or its traceback, and then the story."""
-        heading = self.sentence(error) if isinstance(error, Violation) else _format_error(error)
-        return printable("\n".join([heading, "", *self.story(error)]).rstrip())
-
-    def story(self, error: BaseException) -> list[str]:
-        """Return what led to an error, oldest line first."""
-        if not isinstance(error, Violation):
-            return self._story_of_scenario(error)
-        ending = [printable(f"{error.name}: {error.text}").partition("\n")[0]]
-        if error.name not in _STANDSTILLS:
-            return self._build_story(error.subject, ending)
-        return self._build_story(
-            error.subject, [*self._reasons_for_no_progress(), *ending], stands_still=True
+        heading = (
+            self.summarize_error(error)
+            if isinstance(error, Violation)
+            else _format_error(error)
+        )
+        return escape_unprintable(
+            "\n".join([heading, "", *self.describe_events_leading_to(error)]).rstrip()
         )
 
-    def _story_of_scenario(self, error: BaseException) -> list[str]:
+    def describe_events_leading_to(self, error: BaseException) -> list[str]:
+        """Return what led to an error, oldest line first."""
+        if not isinstance(error, Violation):
+            return self._describe_events_before_scenario_error(error)
+        ending = [escape_unprintable(f"{error.name}: {error.text}").partition("\n")[0]]
+        if error.name not in _STANDSTILLS:
+            return self._describe_events_about(error.subject, ending)
+        return self._describe_events_about(
+            error.subject, [*self._reasons_for_no_progress(), *ending], is_cluster_stuck=True
+        )
+
+    def _describe_events_before_scenario_error(self, error: BaseException) -> list[str]:
         """Return the story of a lost record, or of the cluster if no record was lost."""
         steps = () if self.recorder is None else self.recorder.steps
         lost = (
@@ -92,9 +98,9 @@ class FailedRun:
         )
         if lost is not None:
             text = f"{lost.partition}@{lost.start} was acknowledged (acks={lost.text}), and is gone"
-            return self._build_story(Subject(lost.partition, lost.start), [text])
+            return self._describe_events_about(Subject(lost.partition, lost.start), [text])
         is_explained = any(line in str(error) for line in self._standstill)
-        return self._build_story(
+        return self._describe_events_about(
             Subject(), [] if is_explained else self._reasons_for_no_progress()
         )
 
@@ -108,27 +114,33 @@ class FailedRun:
         ]
         return reasons[:_REASONS_MAX]
 
-    def _build_story(
-        self, subject: Subject, ending: list[str], *, stands_still: bool = False
+    def _describe_events_about(
+        self, subject: Subject, closing_lines: list[str], *, is_cluster_stuck: bool = False
     ) -> list[str]:
         steps = () if self.recorder is None else self.recorder.steps
-        down = self._down if stands_still else ()
-        return story(steps, subject, ending, down=down, names=dict(self._record_names(subject)))
+        down = self._down if is_cluster_stuck else ()
+        return describe_relevant_steps(
+            steps,
+            subject,
+            closing_lines,
+            down=down,
+            names=dict(self._record_display_names(subject)),
+        )
 
-    def _record_names(
+    def _record_display_names(
         self, subject: Subject
     ) -> Iterator[tuple[tuple[TopicPartition, Offset], str]]:
         """Yield the value of the subject's record as its name, if the value is short text."""
         partition = subject.partition
         if partition is None or subject.offset < 0:
             return
-        for value in self._values_at(partition, subject.offset):
+        for value in self._record_values_at(partition, subject.offset):
             name = value.decode(errors="replace")
             if name.isprintable() and 0 < len(name) <= _NAME_MAX:
                 yield (partition, subject.offset), name
                 return
 
-    def _values_at(self, partition: TopicPartition, offset: Offset) -> Iterator[bytes]:
+    def _record_values_at(self, partition: TopicPartition, offset: Offset) -> Iterator[bytes]:
         """Yield the values at an offset: first acknowledged ones, then those in broker logs."""
         for record in self.simulation.acked(partition.topic, acks=1):
             if (record.partition, record.offset) == (partition.partition, offset):
@@ -157,11 +169,11 @@ def _read_value_at(log: PartitionLog, offset: Offset) -> list[bytes]:
     return [bytes(record.value or b"") for record in records if record.offset == offset]
 
 
-def error_sentence(error: BaseException) -> str:
+def one_line_error_summary(error: BaseException) -> str:
     """Return what went wrong, in one line."""
     if isinstance(error, Violation):
-        return printable(verdict_sentence(error.name, error.text, error.subject))
-    first = printable(str(error)).partition("\n")[0]
+        return escape_unprintable(summarize_violation(error.name, error.text, error.subject))
+    first = escape_unprintable(str(error)).partition("\n")[0]
     return f"{type(error).__name__}: {first}" if first else type(error).__name__
 
 

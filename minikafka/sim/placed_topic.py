@@ -9,7 +9,7 @@ from minikafka.core.base.ids import BrokerId
 from minikafka.sim.simulation import Simulation
 
 
-async def create_placed_topic(
+async def create_topic_on_brokers(
     simulation: Simulation,
     name: str,
     brokers: Sequence[BrokerId],

@@ -25,10 +25,10 @@ from minikafka.moved_modules import ABOVE_SIM
 from minikafka.sim.engine.loop import SimLoop
 from minikafka.sim.engine.trace import TraceEvent
 from minikafka.sim.engine.virtual_run import Outcome, simulate
-from minikafka.sim.failed_run import FailedRun, error_sentence
+from minikafka.sim.failed_run import FailedRun, one_line_error_summary
 from minikafka.sim.rules.invariants import Violation
 from minikafka.sim.runner.job import Report, write_trace
-from minikafka.sim.runner.timeline import timeline
+from minikafka.sim.runner.timeline import format_timeline
 from minikafka.sim.simulation import Simulation
 from minikafka.sim.stories.cluster_recorder import ClusterRecorder
 
@@ -115,7 +115,7 @@ class Result:
             last: number of lines. The text is empty if the run had `keep_trace=False`.
         """
         events: list[TraceEvent] = self.outcome.events or []
-        return timeline(events, last=last)
+        return format_timeline(events, last=last)
 
     def picture(self, title: str = "") -> str:
         """Return an HTML page that shows the run: brokers over time, and each record's path.
@@ -127,14 +127,14 @@ class Result:
         """
         if self.recorder is None:
             raise ValueError("a run with keep_trace=False has no picture")
-        from minikafka.sim.picture.run_picture import render_run_picture
+        from minikafka.sim.picture.run_picture import render_run_as_html
 
         heading = title or f"Seed {self.outcome.seed}"
         record = None
         if isinstance(self.error, Violation) and self.error.subject.offset >= 0:
             subject = self.error.subject
             record = None if subject.partition is None else (subject.partition, subject.offset)
-        return render_run_picture(
+        return render_run_as_html(
             self.recorder.steps, heading, text=self.sentence, record=record
         )
 
@@ -144,20 +144,24 @@ class Result:
         if self.error is None:
             return ""
         return (
-            error_sentence(self.error) if self._run is None else self._run.sentence(self.error)
+            one_line_error_summary(self.error)
+            if self._run is None
+            else self._run.summarize_error(self.error)
         )
 
     def text(self) -> str:
         """Return the error, and what led to it in at most 15 lines; empty if the run passed."""
         if self.error is None:
             return ""
-        return self.sentence if self._run is None else self._run.text(self.error)
+        return (
+            self.sentence if self._run is None else self._run.format_failure_report(self.error)
+        )
 
     def story(self) -> str:
         """Return what led to the error, in at most 15 lines; empty if the run passed."""
         if self.error is None or self._run is None:
             return ""
-        return "\n".join(self._run.story(self.error))
+        return "\n".join(self._run.describe_events_leading_to(self.error))
 
 
 def import_brokers() -> None:
@@ -178,7 +182,7 @@ def import_brokers() -> None:
 
 
 @lru_cache(maxsize=1)
-def prepare() -> None:
+def warm_up_simulator() -> None:
     """Import every module of a broker, and load the codecs that most runs use.
 
     Otherwise each of many runs would spend time on the same imports.
@@ -238,20 +242,23 @@ def run(
             `Simulation.acked` then have no records.
     """
     if scenario is not _empty_scenario:
-        prepare()
+        warm_up_simulator()
     new = partial(Simulation, brokers=brokers, config=config, racks=racks, voters=voters)
     new = partial(new, defaults=defaults, version=version, check_invariants=check_invariants)
 
-    async def main(made: list[FailedRun]) -> Any:
+    async def start_cluster_and_run_scenario(runs: list[FailedRun]) -> Any:
         simulation = new(cast("SimLoop", asyncio.get_running_loop()))
         simulation.random_faults = random_faults
-        made.append(FailedRun(simulation, _create_recorder(simulation) if keep_trace else None))
+        runs.append(FailedRun(simulation, _create_recorder(simulation) if keep_trace else None))
         await _start_cluster(simulation, topics or {}, replication_factor)
         return await _run_and_shut_down(scenario, simulation)
 
     with _planted_bug_context(mutate):
         return _simulate_to_result(
-            main, seed=seed, keep_trace=keep_trace, time_limit_s=time_limit_s
+            start_cluster_and_run_scenario,
+            seed=seed,
+            keep_trace=keep_trace,
+            time_limit_s=time_limit_s,
         )
 
 
@@ -263,7 +270,7 @@ def _simulate_to_result(
     outcome = simulate(
         partial(main, made),
         forbidden=FORBIDDEN,
-        on_error=lambda: made[0].capture() if made else None,
+        on_error=lambda: made[0].capture_cluster_state() if made else None,
         **options,
     )
     return Result(outcome, made[0].simulation, made[0]) if made else Result(outcome, None)

@@ -165,7 +165,7 @@ class SimHosting:
     async def end_faults(self) -> None:
         """Do nothing: `Simulation.end` repairs the machines."""
 
-    def empty_disk(self, broker: int) -> None:
+    def erase_disk(self, broker: int) -> None:
         """Replace the disk of a stopped broker by an empty one."""
         self.disk(broker).replace()
         self._directories.replace(broker)
@@ -227,11 +227,11 @@ class SimHosting:
         incarnation = host.incarnation
         self.halts.pop(broker, None)
 
-        def halt(error: OSError) -> None:
+        def halt_on_disk_error(error: OSError) -> None:
             # A broker whose only log directory fails ends its process.
             self.halts[broker] = str(error)
             if host.incarnation is incarnation:
-                loop.at_ns(loop.now_ns, host.exit, str(error))
+                loop.schedule_at_ns(loop.now_ns, host.exit, str(error))
 
         if not self.ports:
             self.ports += _assign_ports([listener.port for listener in listeners.first])
@@ -249,7 +249,7 @@ class SimHosting:
             ),
             broker_port=broker_port,
             network=Network(loop, "tcp", self._addresses),
-            storage=FailStopStorage(self.disk(broker), halt),
+            storage=FailStopStorage(self.disk(broker), halt_on_disk_error),
             clock=self.clock,
             timers=self._timers,
             context=host.context,

@@ -36,14 +36,14 @@ from minikafka.sim.engine.sim_network import SimNetwork
 from minikafka.sim.logins import Logins
 from minikafka.sim.model.log_chains import intact_end_offsets
 from minikafka.sim.rules.all_rules import ALL_RULES
-from minikafka.sim.rules.answer_rules import Acked
+from minikafka.sim.rules.answer_rules import AckedRecords
 from minikafka.sim.rules.convergence import first_unmet_rule
 from minikafka.sim.rules.invariant_observer import InvariantObserver
-from minikafka.sim.rules.invariants import Answer, Invariants, Violation
+from minikafka.sim.rules.invariants import Invariants, ResponseEvent, Violation
 from minikafka.sim.rules.subjects import Problem, Subject
-from minikafka.sim.rules.wire_order import WireOrder
+from minikafka.sim.rules.wire_order import ResponseOrderChecker
 from minikafka.sim.sim_hosting import SimHosting
-from minikafka.sim.stories.standstill import explain_standstill
+from minikafka.sim.stories.standstill import describe_cluster_problems
 
 assert ALL_RULES, "their import registers them"
 
@@ -153,7 +153,7 @@ class BrokerHost:
         if self.up:
             raise SimError(f"{self.host.name} is up: crash it first")
         self._simulation.invariants.model.on_disk_replaced(self.id)
-        self._simulation.hosting.empty_disk(self.id)
+        self._simulation.hosting.erase_disk(self.id)
 
     def restart(
         self,
@@ -268,7 +268,7 @@ class Simulation:
         self.config = dict(config or {})
         self.topics: dict[str, int] = {}
         self.invariants = Invariants(self.violated)
-        self.invariants.on_answer.append(self._record_acked)
+        self.invariants.on_answer.append(self._store_acked_records)
         self.hosting = SimHosting(
             loop,
             lambda broker: (
@@ -291,13 +291,13 @@ class Simulation:
             hosting=self.hosting,
         )
         if check_invariants:
-            order = WireOrder(self.violated, ports=self.hosting.ports)
+            order = ResponseOrderChecker(self.violated, ports=self.hosting.ports)
             loop.network.taps.append(order.on_write)
             loop.network.connection_taps.append(order.on_connect)
         self._brokers = {broker: BrokerHost(self, broker) for broker in self.cluster.brokers}
         for broker in self._brokers.values():
             self._register_broker(broker)
-        self._acked = Acked()
+        self._acked = AckedRecords()
         self._chaos: list[asyncio.Task[None]] = []
         self._called: list[asyncio.Task[None]] = []
         self._found: dict[object, list[Record]] | None = None
@@ -357,7 +357,7 @@ class Simulation:
         broker.host.on_crash.append(lambda: self._on_broker_crash(broker))
         broker.host.program = broker.boot
         self.invariants.model.files[broker.id] = broker.disk
-        broker.disk.on_loss = lambda: self.invariants.model.on_disk_changed(
+        broker.disk.on_loss = lambda: self.invariants.model.on_disk_data_lost(
             broker.id, intact_end_offsets(broker.disk)
         )
 
@@ -392,20 +392,23 @@ class Simulation:
             TimeoutError: `predicate()` was still false; the message lists cluster problems.
         """
         attempts = Attempts(
-            predicate_condition(predicate), timeout, self.loop.time, self._format_standstill
+            predicate_condition(predicate),
+            timeout,
+            self.loop.time,
+            self._format_cluster_problems,
         )
         while not attempts.succeeded():
             await self.sleep(_UNTIL_RECHECK_S)
 
     until = wait_until
 
-    def _format_standstill(self) -> str:
+    def _format_cluster_problems(self) -> str:
         return "\n".join(f"  {line}" for line in self.standstill())
 
     def standstill(self) -> list[str]:
         """Return the cluster's current problems, one per line."""
         troubles = {broker.id: broker.trouble for broker in self.brokers}
-        return explain_standstill(troubles, self.invariants.model, self.hosting.cuts())
+        return describe_cluster_problems(troubles, self.invariants.model, self.hosting.cuts())
 
     # --- records and checks ------------------------------------------------------------------
 
@@ -422,11 +425,11 @@ class Simulation:
             subject: the partition, record or group concerned; it selects the failure's story.
         """
         self.loop.trace.record(self.loop.now_ns, "violation", f"{name} {text}")
-        self.loop.fail(Violation(name, text, subject))
+        self.loop.abort_run(Violation(name, text, subject))
 
-    def _record_acked(self, answer: Answer) -> None:
+    def _store_acked_records(self, answer: ResponseEvent) -> None:
         if answer.api_key == ApiKey.PRODUCE and answer.response is not None:
-            self._acked.record(answer)
+            self._acked.add_from_produce_response(answer)
 
     def acked(self, topic: str, *, acks: int = -1) -> list[Record]:
         """Return the records of a topic that brokers have acknowledged, oldest response first.
@@ -442,7 +445,7 @@ class Simulation:
             return []
         topic_id = known.topic_id
         return self._read_cached(
-            (topic, acks), lambda: self._acked.records(topic, topic_id, acks)
+            (topic, acks), lambda: self._acked.records_of_topic(topic, topic_id, acks)
         )
 
     def records(self, topic: str, *, isolation: Isolation = "read_committed") -> list[Record]:
@@ -561,7 +564,7 @@ class Simulation:
                 f"function must be a function, not {function!r}: write s.at(4, s.calm), without ()"
             )
 
-        async def call() -> None:
+        async def call_and_report_errors() -> None:
             try:
                 result = function(*args, **options)
                 if iscoroutine(result):
@@ -571,10 +574,10 @@ class Simulation:
             except Exception as error:  # noqa: BLE001 - a wrong call must end the run
                 failure = SimError(f"s.at({seconds}, {name}): {type(error).__name__}: {error}")
                 failure.__cause__ = error
-                self.loop.fail(failure)
+                self.loop.abort_run(failure)
 
         def start_task() -> None:
-            self._called.append(self.loop.create_task(call()))
+            self._called.append(self.loop.create_task(call_and_report_errors()))
 
         # Round to whole nanoseconds, so that a time copied from a run gives the same instant.
         self.loop.call_at((round(seconds * NS) - 0.5) / NS, start_task)

@@ -17,9 +17,9 @@ from typing import Any, SupportsIndex
 
 from minikafka.core.base.arguments import with_argument_type_checks
 from minikafka.core.base.config_keys import ConfigInput
-from minikafka.sim.engine.trace import printable
+from minikafka.sim.engine.trace import escape_unprintable
 from minikafka.sim.runner.job import Job, Report
-from minikafka.sim.runner.replay import Replay, replay
+from minikafka.sim.runner.replay import Replay, replay_failed_seed
 from minikafka.sim.runner.seed_runner import run_seeds
 from minikafka.sim.scenario import Scenario, run, run_scenario
 from minikafka.sim.situations import situations_declared_in, unreached_situations
@@ -50,7 +50,7 @@ class SimTest:
         files = {"trace_file": trace_file, "picture_file": picture_file}
         return run_scenario(self.scenario, seed=seed, **files, **self.options)
 
-    def job(self) -> Job:
+    def build_worker_job(self) -> Job:
         """Return the description from which a worker process runs the scenario.
 
         Raises:
@@ -64,7 +64,7 @@ class SimTest:
             file=inspect.getsourcefile(self.scenario),
         )
 
-    def check(
+    def assert_seeds_pass(
         self,
         *,
         seed: int | None = None,
@@ -96,7 +96,7 @@ class SimTest:
         wanted = self.seeds if seeds is None else range(seeds)
         if seed is not None:
             wanted = [seed]
-        job = self.job()
+        job = self.build_worker_job()
         runs: list[dict[str, bool]] = []
         with closing(run_seeds(job, wanted, jobs=jobs)) as reports:
             failed = None
@@ -106,11 +106,13 @@ class SimTest:
                     break
                 runs.append(report.situations)
         if picture_file is not None:
-            from minikafka.sim.picture.drawn_seed import draw_seed
+            from minikafka.sim.picture.drawn_seed import run_seed_and_write_picture
 
-            draw_seed(job, wanted[0] if failed is None else failed.seed, picture_file)
+            run_seed_and_write_picture(
+                job, wanted[0] if failed is None else failed.seed, picture_file
+            )
         if failed is not None:
-            again = replay(job, failed, timeline_lines=timeline_lines)
+            again = replay_failed_seed(job, failed, timeline_lines=timeline_lines)
             message = self._failure_message(failed, again, test_id)
             raise SimTestFailed(message + self._shrink_failure(job, failed, shrink_s, write_to))
         if seed is None and (
@@ -121,7 +123,7 @@ class SimTest:
                 "Run more seeds, or make the scenario reach it more often."
             )
 
-    def check_in_process(
+    def assert_seed_passes_in_process(
         self, *, seed: int | None = None, test_id: str | None = None, timeline_lines: int = 0
     ) -> None:
         """Run one seed in this process, for a debugger. Raise the scenario's exception."""
@@ -155,10 +157,10 @@ class SimTest:
     ) -> str:
         where = test_id or f"{self._source_file()}::{self.scenario.__qualname__}"
         lines = [
-            f"seed {report.seed}: {printable(report.verdict)}",
+            f"seed {report.seed}: {escape_unprintable(report.verdict)}",
             f"replay with: pytest {command_line([where])} --sim-seed={report.seed}",
-            f"versions: {report.versions_line() or f'python {sys.version.split()[0]}'}",
-            replay_result.line(),
+            f"versions: {report.format_versions() or f'python {sys.version.split()[0]}'}",
+            replay_result.describe_outcome(),
         ]
         hint = "For the last requests and faults, add --sim-timeline=80."
         parts = ["\n".join(lines), replay_result.report.text, replay_result.timeline or hint]
@@ -230,7 +232,7 @@ def _make_test_function(scenario: Scenario, simulation: SimTest) -> Callable[[],
     """Return a test function with the name of the scenario."""
 
     def run_all_seeds() -> None:
-        simulation.check()
+        simulation.assert_seeds_pass()
 
     for name in ("__name__", "__qualname__", "__module__", "__doc__"):
         setattr(run_all_seeds, name, getattr(scenario, name))

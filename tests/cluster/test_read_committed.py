@@ -9,7 +9,7 @@ from minikafka import AsyncCluster
 from minikafka.cluster.views.partition_state import Record
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.transactions.metadata import V2
-from minikafka.sim.clients.own_producer import OwnProducer
+from minikafka.sim.clients.own_producer import TransactionalProducer
 
 PLACE = TopicPartition("t", 0)
 CONFIG = {"transaction.state.log.num.partitions": 1}
@@ -24,12 +24,14 @@ async def test_read_committed_hides_records_of_aborted_and_open_transactions() -
     async with AsyncCluster(brokers=1, config=CONFIG) as cluster:
         # A client gets the records of one segment, and this producer's are from 1970.
         await cluster.create_topic("t", partitions=1, config={"segment.ms": 2**62})
-        producer = OwnProducer(cluster.bootstrap_servers, "shop", ["t"], Random(1), V2)
+        producer = TransactionalProducer(
+            cluster.bootstrap_servers, "shop", ["t"], Random(1), V2
+        )
         await producer.init_producer_id(60_000)
         for value, commits in ((b"aborted", False), (b"committed", True)):
-            await producer.send(producer.next_batch(PLACE, [value]))
-            await producer.end(committed=commits)
-        await producer.send(producer.next_batch(PLACE, [b"open"]))
+            await producer.send_with_retries(producer.build_next_batch(PLACE, [value]))
+            await producer.end_transaction(committed=commits)
+        await producer.send_with_retries(producer.build_next_batch(PLACE, [b"open"]))
         await cluster.client().produce("t", 0, [b"behind"])
         everything = [b"aborted", b"committed", b"open", b"behind"]
         assert values(cluster.records("t")) == [b"committed"]
@@ -40,7 +42,7 @@ async def test_read_committed_hides_records_of_aborted_and_open_transactions() -
         assert read.next_offset == read.last_stable_offset == 4
         read = await client.fetch("t", 0, 0, max_wait_ms=0)
         assert values(read.records) == everything
-        await producer.end(committed=True)
+        await producer.end_transaction(committed=True)
         await cluster.wait_until(lambda: len(cluster.records("t")) == 3)
         assert values(cluster.records("t")) == everything[1:]
         await producer.close()

@@ -88,7 +88,7 @@ async def test_acknowledged_acl_survives_a_controller_change(s: sim.Simulation) 
             return f"broker {produced.broker} has the ACL that forbids to write to {topic}"
         return None
 
-    s.invariants.add("acls", "produced", obeys)
+    s.invariants.add_check("acls", "produced", obeys)
     writing = s.host("shop").spawn(write(s))
     for topic in TOPICS:
         await s.sleep(0.5)

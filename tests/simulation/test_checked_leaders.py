@@ -14,7 +14,7 @@ def test_two_leaders_in_one_epoch_violate_an_invariant() -> None:
         leader = s.cluster.leader("t", 0)
         model = s.invariants.model
         log = model.brokers[leader].replicas.partition(("t", 0)).log
-        model.partition(log).leaders[1] = leader
+        model.get_or_create_partition(log).leaders[1] = leader
         await s.broker(leader).shut_down()
         await s.sleep(5)
 

@@ -10,7 +10,7 @@ from aiokafka import AIOKafkaProducer
 from aiokafka.errors import KafkaError
 
 from minikafka import sim
-from minikafka.sim.model.compacted_records import newest_values
+from minikafka.sim.model.compacted_records import newest_values_by_key
 
 CONFIG = {
     "broker.session.timeout.ms": 2_000,
@@ -80,7 +80,7 @@ def _check(s: sim.Simulation, latest: Latest) -> int:
     for broker in s.brokers:
         log: Any = s.cluster._view._replica_log(broker.id, "state", 0)
         compactions += log.gaps_below > 0
-        values = newest_values(log)
+        values = newest_values_by_key(log)
         for key, (offset, value) in latest.acknowledged.items():
             found = values.get(key)
             newer = found is not None and found[0] > offset

@@ -86,7 +86,7 @@ def at_registration(s: Simulation) -> list[PartitionImage]:
         if isinstance(recorded.record, BrokerRegistered):
             seen.append(recorded.after.topics["t"].partitions[0])
 
-    s.invariants.add("none", "recorded", note)
+    s.invariants.add_check("none", "recorded", note)
     return seen
 
 

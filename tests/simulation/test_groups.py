@@ -279,9 +279,15 @@ def test_consumer_group_simulation_is_deterministic(monkeypatch: pytest.MonkeyPa
     simulation = (
         test_group_consumes_every_record_despite_coordinator_and_member_crashes.simulation
     )  # type: ignore[attr-defined]
-    once = {report.seed: report.hash for report in run_seeds(simulation.job(), range(1))}
+    once = {
+        report.seed: report.hash
+        for report in run_seeds(simulation.build_worker_job(), range(1))
+    }
     monkeypatch.setenv("PYTHONHASHSEED", "4711")
-    again = {report.seed: report.hash for report in run_seeds(simulation.job(), range(1))}
+    again = {
+        report.seed: report.hash
+        for report in run_seeds(simulation.build_worker_job(), range(1))
+    }
     assert once == again
 
 

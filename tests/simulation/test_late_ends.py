@@ -11,7 +11,7 @@ from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.transactions.metadata import V2
 from minikafka.selftest.workloads.transaction_ledger import committed_values
-from minikafka.sim.clients.own_producer import OwnProducer
+from minikafka.sim.clients.own_producer import TransactionalProducer
 from minikafka.sim.scenario import run
 from minikafka.sim.simulation import Simulation
 
@@ -24,15 +24,21 @@ async def two_transactions(s: Simulation, version: int) -> tuple[ErrorCode, str]
     Returns:
         What the late end is answered, and how the abort went.
     """
-    producer = OwnProducer(s.bootstrap, "shop", ["t"], Random(1), version)
+    producer = TransactionalProducer(s.bootstrap, "shop", ["t"], Random(1), version)
     await producer.init_producer_id(60_000)
-    await producer.send(producer.next_batch(TopicPartition("t", 0), [b"first"]))
-    asked = await producer.end(committed=True)
-    await producer.send(producer.next_batch(TopicPartition("t", 0), [b"second"]))
+    await producer.send_with_retries(
+        producer.build_next_batch(TopicPartition("t", 0), [b"first"])
+    )
+    asked = await producer.end_transaction(committed=True)
+    await producer.send_with_retries(
+        producer.build_next_batch(TopicPartition("t", 0), [b"second"])
+    )
     code = await producer.resend_end_txn(asked)
     try:
-        await producer.send(producer.next_batch(TopicPartition("t", 1), [b"third"]))
-        await producer.end(committed=False)
+        await producer.send_with_retries(
+            producer.build_next_batch(TopicPartition("t", 1), [b"third"])
+        )
+        await producer.end_transaction(committed=False)
     except (KafkaError, ConnectionLost) as error:
         return code, repr(error)
     finally:

@@ -15,8 +15,8 @@ from minikafka.core.records.transaction_markers import decode_marker
 from minikafka.core.transactions.metadata import V2, TransactionState
 from minikafka.core.transactions.transaction_records import decode_transaction
 from minikafka.selftest.workloads.transaction_ledger import committed_values
-from minikafka.sim.clients.own_producer import OwnProducer
-from minikafka.sim.rules.invariants import Replica, TransactionEvent
+from minikafka.sim.clients.own_producer import TransactionalProducer
+from minikafka.sim.rules.invariants import ReplicaEvent, TransactionEvent
 from minikafka.sim.scenario import run
 from minikafka.sim.simulation import Simulation
 
@@ -50,11 +50,11 @@ class Watch:
         self._point = point
         self._victim = victim
         self._marked: dict[TopicPartition, int] = {}
-        s.invariants.add("point", "appended", self._appended)
-        s.invariants.add("point", "watermark", self._watermark)
-        s.invariants.add("point", "transacted", self._transacted)
+        s.invariants.add_check("point", "appended", self._appended)
+        s.invariants.add_check("point", "watermark", self._watermark)
+        s.invariants.add_check("point", "transacted", self._transacted)
 
-    def _appended(self, replica: Replica) -> None:
+    def _appended(self, replica: ReplicaEvent) -> None:
         batch = replica.log.segments[-1].batches[-1]
         place = replica.log.partition
         if replica.epoch < 0:
@@ -72,7 +72,7 @@ class Watch:
                 elif found.metadata.state is TransactionState.COMPLETE_COMMIT:
                     self._reached("end written")
 
-    def _watermark(self, replica: Replica) -> None:
+    def _watermark(self, replica: ReplicaEvent) -> None:
         marked = self._marked.get(replica.log.partition)
         if replica.epoch < 0 or marked is None or replica.log.high_watermark < marked:
             return
@@ -93,18 +93,20 @@ class Watch:
             return
         self.hit = True
         loop, victim = self._s.loop, self._victim()
-        loop.at_ns(loop.now_ns, lambda: self._s.broker(victim).crash())
-        loop.at_ns(loop.now_ns + 4_000_000_000, lambda: self._s.broker(victim).restart())
+        loop.schedule_at_ns(loop.now_ns, lambda: self._s.broker(victim).crash())
+        loop.schedule_at_ns(
+            loop.now_ns + 4_000_000_000, lambda: self._s.broker(victim).restart()
+        )
 
 
 async def shop(s: Simulation, version: int) -> None:
     """Commit one transaction in both partitions, and another one."""
-    producer = OwnProducer(s.bootstrap, "shop", ["t"], Random(1), version)
+    producer = TransactionalProducer(s.bootstrap, "shop", ["t"], Random(1), version)
     await producer.init_producer_id(60_000)
     for values in ([b"first"], [b"second"]):
         for place in PLACES:
-            await producer.send(producer.next_batch(place, values))
-        await producer.end(committed=True)
+            await producer.send_with_retries(producer.build_next_batch(place, values))
+        await producer.end_transaction(committed=True)
     await producer.close()
 
 

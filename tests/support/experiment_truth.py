@@ -119,7 +119,7 @@ class Truth:
         self.simulation, end = simulation, simulation.end
         self.models = {}
         for hook in ("appended", "led", "applied", "watermark"):
-            simulation.invariants.add("truth", hook, getattr(self, f"_on_{hook}"))
+            simulation.invariants.add_check("truth", hook, getattr(self, f"_on_{hook}"))
         simulation.invariants.on_answer.append(self._on_answer)
         simulation.invariants.on_answer.append(self.groups.on_answer)
         simulation.on_fault.append(self._on_fault)
@@ -166,7 +166,7 @@ class Truth:
     def _on_watermark(self, event):
         place = tuple(event.log.partition)
         if place in self.models and event.epoch >= 0:
-            passed = event.chain.between(event.before, event.log.high_watermark)
+            passed = event.chain.entries_between(event.before, event.log.high_watermark)
             self.ever_committed |= {(place, each.base_offset, each.epoch) for each in passed}
 
     def _on_led(self, event):

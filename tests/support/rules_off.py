@@ -10,7 +10,7 @@ from unittest.mock import patch
 
 from minikafka.sim.rules import convergence
 from minikafka.sim.rules.invariants import REGISTERED
-from minikafka.sim.rules.wire_order import WireOrder
+from minikafka.sim.rules.wire_order import ResponseOrderChecker
 from minikafka.sim.simulation import Simulation
 
 __all__ = ["BY_BUG", "BY_TEST", "rule_off", "rules_shown"]
@@ -89,7 +89,7 @@ def _patches(rule: str) -> list[tuple[Any, str, Any]]:
     if rule == "D3":
         return [(Simulation, "violated", _passing_over(Simulation.violated, rule))]
     if rule == "W1":
-        return [(WireOrder, "__init__", _deaf(WireOrder.__init__))]
+        return [(ResponseOrderChecker, "__init__", _deaf(ResponseOrderChecker.__init__))]
     looks = (
         ("_check_controller_stable", "_check_brokers_active", "_check_partition_recovered")
         if rule.startswith("L")
@@ -117,7 +117,9 @@ def _passing_over(real: Callable[..., None], rule: str) -> Callable[..., None]:
 
 
 def _deaf(real: Callable[..., None]) -> Callable[..., None]:
-    def init(self: WireOrder, on_violation: object, *more: Any, **named: Any) -> None:
+    def init(
+        self: ResponseOrderChecker, on_violation: object, *more: Any, **named: Any
+    ) -> None:
         real(self, lambda name, text: None, *more, **named)
 
     return init

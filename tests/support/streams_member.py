@@ -90,7 +90,7 @@ async def streams_member(
     try:
         await member.heartbeats.run()
     finally:
-        await link.forget()
+        await link.disconnect()
 
 
 class _StreamsMember:

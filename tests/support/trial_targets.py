@@ -80,8 +80,8 @@ def finds_generators(seed: int, trace_file: str | None = None) -> Report:
 
     Those are the generator of this module, and that of `random`, which the template has imported.
     """
-    searched = plug_chance._captured[0][0].imported_since() == []
-    found = [id(generator) for generator in plug_chance.find_import_time_generators()]
+    searched = plug_chance._captured[0][0].imported_since_snapshot() == []
+    found = [id(generator) for generator in plug_chance.find_import_time_rngs()]
     complete = found.count(id(GENERATOR)) == found.count(id(random._inst)) == 1
     return Report(seed, str(searched and complete))
 

@@ -22,7 +22,7 @@ from minikafka.bench.matrix.table import (
 from minikafka.cluster.client.errors import ConnectionLost
 from minikafka.core.base.errors import KafkaError
 from minikafka.core.base.ids import TopicPartition
-from minikafka.sim.clients.own_producer import OwnProducer
+from minikafka.sim.clients.own_producer import TransactionalProducer
 from minikafka.sim.engine.hosts import Host
 from minikafka.sim.simulation import Simulation
 
@@ -131,7 +131,9 @@ class _ConsumerProcess:
         billing = self._billing
         bootstrap = billing.simulation.bootstrap_servers
         if billing.commit == "transaction":
-            self._producer = OwnProducer(bootstrap, APPLICATION, [INVOICES], billing.draws, 2)
+            self._producer = TransactionalProducer(
+                bootstrap, APPLICATION, [INVOICES], billing.draws, 2
+            )
             await self._producer.init_producer_id(10_000)
         else:
             self._producer = AIOKafkaProducer(
@@ -181,8 +183,8 @@ class _ConsumerProcess:
         for record in records:
             await asyncio.sleep(_WORK_S)
             values.append(record.value)
-        await self._producer.send(
-            self._producer.next_batch(TopicPartition(INVOICES, 0), values)
+        await self._producer.send_with_retries(
+            self._producer.build_next_batch(TopicPartition(INVOICES, 0), values)
         )
         coordinator = self._consumer._coordinator  # noqa: SLF001 - of aiokafka
         await self._producer.commit_offset(
@@ -191,7 +193,7 @@ class _ConsumerProcess:
             coordinator.generation,
             coordinator.member_id,
         )
-        await self._producer.end(committed=True)
+        await self._producer.end_transaction(committed=True)
         self._billing.last_step_s = self._billing.simulation.now
 
     async def _process_queued_records(self) -> None:

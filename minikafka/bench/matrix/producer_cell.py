@@ -9,7 +9,7 @@ from random import Random
 from minikafka.bench.matrix.retrying_producer import RetryingProducer
 from minikafka.bench.matrix.table import LETTERS, CellRun, Column, Row, parse_order_number
 from minikafka.cluster.client.cluster_connections import parse_bootstrap_servers
-from minikafka.sim.placed_topic import create_placed_topic
+from minikafka.sim.placed_topic import create_topic_on_brokers
 from minikafka.sim.simulation import BrokerHost, Simulation
 
 ACKS = "acks"
@@ -57,7 +57,7 @@ class ProducerRun(CellRun):
         logging.getLogger("minikafka").setLevel(logging.CRITICAL)  # it logs damaged files
         simulation = self.simulation
         configs = {name: self.settings[name] for name in (MIN_ISR, UNCLEAN)}
-        await create_placed_topic(simulation, TOPIC, REPLICAS, configs)
+        await create_topic_on_brokers(simulation, TOPIC, REPLICAS, configs)
         self._producer = producer = await self._new_producer()
         host = simulation.host("producer")
         sending = host.spawn(producer.run())

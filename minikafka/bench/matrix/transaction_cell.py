@@ -14,7 +14,7 @@ from minikafka.cluster.views.fetched_records import Isolation
 from minikafka.core.base.errors import KafkaError
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.wire.shapes import Shape
-from minikafka.sim.clients.own_producer import OwnProducer
+from minikafka.sim.clients.own_producer import TransactionalProducer
 from minikafka.sim.simulation import Simulation
 
 TOPIC = "payments"
@@ -68,47 +68,51 @@ class _BankTransferScenario(CellRun):
             parts = [value for value in values if value.startswith(f"{shown}:")]
             self.log_event(f"the consumer gets {' and '.join(parts) or f'nothing of {shown}'}")
 
-    async def start_producer(self) -> OwnProducer:
+    async def start_producer(self) -> TransactionalProducer:
         """Start a producer with the application's transactional id."""
         servers = self.simulation.bootstrap_servers
         version = int(self.settings["transaction.version"])
-        producer = OwnProducer(servers, APPLICATION, [TOPIC], self.draws, version)
+        producer = TransactionalProducer(servers, APPLICATION, [TOPIC], self.draws, version)
         await producer.init_producer_id(_TIMEOUT_MS)
         return producer
 
-    async def begin_transfer_with_debit(self, producer: OwnProducer) -> str:
+    async def begin_transfer_with_debit(self, producer: TransactionalProducer) -> str:
         """Begin a transaction with its first record; return its name."""
         name = f"transfer-{len(self.decisions) + 1}"
         self.decisions[name] = None
         await self._send_transfer_record(producer, name, 0)
         return name
 
-    async def send_credit_record(self, producer: OwnProducer, name: str) -> None:
+    async def send_credit_record(self, producer: TransactionalProducer, name: str) -> None:
         """Write the second record, to another partition."""
         await self._send_transfer_record(producer, name, 1)
 
     async def _send_transfer_record(
-        self, producer: OwnProducer, name: str, partition: int
+        self, producer: TransactionalProducer, name: str, partition: int
     ) -> None:
         value = f"{name}:{('debit', 'credit')[partition]}".encode()
-        await producer.send(producer.next_batch(TopicPartition(TOPIC, partition), [value]))
+        await producer.send_with_retries(
+            producer.build_next_batch(TopicPartition(TOPIC, partition), [value])
+        )
 
     async def end_transaction(
-        self, producer: OwnProducer, name: str, *, committed: bool
+        self, producer: TransactionalProducer, name: str, *, committed: bool
     ) -> Shape:
         """Commit or abort a transaction; return the request."""
-        request = await producer.end(committed=committed)
+        request = await producer.end_transaction(committed=committed)
         self.decisions[name] = committed
         self.log_event(f"the producer {'commits' if committed else 'aborts'} {name}")
         return request
 
-    async def write_and_commit_transfer(self, producer: OwnProducer) -> Shape:
+    async def write_and_commit_transfer(self, producer: TransactionalProducer) -> Shape:
         """Write and commit a whole transaction; return the last request."""
         name = await self.begin_transfer_with_debit(producer)
         await self.send_credit_record(producer, name)
         return await self.end_transaction(producer, name, committed=True)
 
-    async def try_to_commit_aborted_transaction(self, producer: OwnProducer, name: str) -> None:
+    async def try_to_commit_aborted_transaction(
+        self, producer: TransactionalProducer, name: str
+    ) -> None:
         """Try to complete a transaction that the coordinator must have aborted."""
         self.decisions[name] = False
         with suppress(KafkaError):

@@ -62,7 +62,7 @@ class _DaskEngine(ProgramEngine):
         future = self._cluster.client.submit(_call_on_worker, call, pure=False)
         try:
             while not future.done():
-                self._cluster.check_workers()
+                self._cluster.raise_if_no_workers()
                 await asyncio.sleep(POLL_S)
             is_error, value = self._cluster.result(future)
         finally:
@@ -91,11 +91,11 @@ async def open_local_or_dask_engine(scheduler: str | None) -> AsyncIterator[Prog
     if scheduler is None:
         yield ProgramEngine()
         return
-    from minikafka.sim.runner.dask_seeds import dask_cluster
+    from minikafka.sim.runner.dask_seeds import connect_to_dask
     from minikafka.sim.runner.seed_runner import WorkerFailed
 
     try:
-        with dask_cluster(scheduler) as cluster:
+        with connect_to_dask(scheduler) as cluster:
             yield _DaskEngine(cluster)
     except WorkerFailed as error:
         raise CheckImpossible(str(error)) from error

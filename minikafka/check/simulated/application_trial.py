@@ -57,7 +57,7 @@ from minikafka.core.base.placeholders import address_placeholder_values, expand_
 from minikafka.core.wire.versions import ApiKey
 from minikafka.harness.registry_client import RegistryClient
 from minikafka.sim.engine.hosts import Host
-from minikafka.sim.rules.invariants import Answer
+from minikafka.sim.rules.invariants import ResponseEvent
 from minikafka.sim.runner.job import Report
 from minikafka.sim.scenario import run
 from minikafka.sim.simulation import Simulation
@@ -421,7 +421,7 @@ class _Trial:
         )
         self._input = CheckInput(given.topics, records, spare)
 
-    def _on_broker_response(self, answer: Answer) -> None:
+    def _on_broker_response(self, answer: ResponseEvent) -> None:
         """Pass on the offsets that a broker commits or returns, and note the leaders."""
         if answer.from_broker or answer.response is None:
             return

@@ -7,7 +7,7 @@ from typing import Any
 
 from aiokafka.admin import NewTopic
 
-from minikafka.sim.placed_topic import create_placed_topic
+from minikafka.sim.placed_topic import create_topic_on_brokers
 from minikafka.sim.simulation import Simulation
 
 _REPLICATION = "replication.factor"
@@ -73,9 +73,9 @@ async def create_topics(
     """
     for name, partitions in {**_INTERNAL, **inputs}.items():
         configs = {"cleanup.policy": "compact"} if name in _INTERNAL else {}
-        await create_placed_topic(simulation, name, (1,), configs, partitions)
+        await create_topic_on_brokers(simulation, name, (1,), configs, partitions)
     for name, settings in results.items():
         count = min(int(settings.get(_REPLICATION, len(_REPLICAS))), len(_REPLICAS))
         own = {key: value for key, value in settings.items() if key != _REPLICATION}
         configs = {_MIN_ISR: str(min(2, count)), **own}
-        await create_placed_topic(simulation, name, _REPLICAS[:count], configs)
+        await create_topic_on_brokers(simulation, name, _REPLICAS[:count], configs)

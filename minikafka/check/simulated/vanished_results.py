@@ -59,7 +59,9 @@ def _classify_loss(
     acknowledged = (
         step.text
         for step in steps
-        if step.kind == "acknowledged" and step.at_s <= at_s and step.concerns(position.offset)
+        if step.kind == "acknowledged"
+        and step.at_s <= at_s
+        and step.concerns_offset(position.offset)
     )
     if next(acknowledged, "") != "all":
         return AnomalyCause.RESULT_VANISHED
@@ -91,7 +93,7 @@ def _describe_leader_failover(
         if (
             step.partition == partition
             and step.kind == "stored"
-            and step.concerns(position.offset)
+            and step.concerns_offset(position.offset)
         ):
             leader = step.broker
         if step.at_s < since_s:

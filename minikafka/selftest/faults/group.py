@@ -20,7 +20,7 @@ from minikafka.selftest.faults.steps import (
     restart_if_down,
     wait_at_most,
 )
-from minikafka.sim.chaos import crash_for_a_while, pick_broker_to_take_down
+from minikafka.sim.chaos import crash_and_restart, pick_broker_to_take_down
 
 if TYPE_CHECKING:
     from minikafka.core.groups.group_commands import GroupProtocol
@@ -102,7 +102,7 @@ async def member_pause(simulation: Simulation, draws: Random) -> None:
 
 async def coordinator_kill(simulation: Simulation, draws: Random) -> None:
     """Kill a group coordinator's broker and restart it within 5 seconds."""
-    await crash_for_a_while(
+    await crash_and_restart(
         simulation, draws, pick_stoppable_leader(simulation, draws, OFFSETS_TOPIC)
     )
 

@@ -25,7 +25,7 @@ from minikafka.selftest.faults.replication import (
 from minikafka.selftest.faults.steps import are_all_brokers_running, wait_at_most
 
 if TYPE_CHECKING:
-    from minikafka.sim.rules.invariants import Answer
+    from minikafka.sim.rules.invariants import ResponseEvent
     from minikafka.sim.simulation import BrokerHost, Simulation
 
 __all__ = [
@@ -245,9 +245,9 @@ async def late_marker(simulation: Simulation, draws: Random) -> None:
     This happens if a coordinator has repeated its request on another connection. A leader can
     recognize such a marker only if each transaction has its own epoch (KIP-890).
     """
-    captured: list[Answer] = []
+    captured: list[ResponseEvent] = []
 
-    def capture_marker_request(answer: Answer) -> None:
+    def capture_marker_request(answer: ResponseEvent) -> None:
         if answer.api_key != ApiKey.WRITE_TXN_MARKERS or captured:
             return
         if all(marker.transaction_version >= V2 for marker in answer.request.markers):

@@ -19,7 +19,7 @@ from minikafka.core.transactions.metadata import V2
 from minikafka.core.wire.shapes import build_request
 from minikafka.core.wire.versions import ApiKey
 from minikafka.selftest.faults.steps import run_as_exclusive_fault
-from minikafka.sim.clients.own_producer import OwnProducer
+from minikafka.sim.clients.own_producer import TransactionalProducer
 
 if TYPE_CHECKING:
     from minikafka.sim.simulation import Simulation
@@ -52,7 +52,7 @@ async def awkward_producer(simulation: Simulation, draws: Random) -> None:
 async def _write_racing_transactions(
     simulation: Simulation, draws: Random, version: int
 ) -> None:
-    producer = OwnProducer(
+    producer = TransactionalProducer(
         simulation.bootstrap_servers,
         f"{_TOPIC}-{version}",
         [_TOPIC],
@@ -65,13 +65,13 @@ async def _write_racing_transactions(
     try:
         await producer.init_producer_id(10_000)
         for _ in range(_ROUNDS):
-            await producer.send(producer.next_batch(first, [b"x"]))
+            await producer.send_with_retries(producer.build_next_batch(first, [b"x"]))
             if version >= V2:
                 await _send_oversized_batch(producer, second)
-                await producer.end(committed=True)
+                await producer.end_transaction(committed=True)
                 continue
-            await producer.add_partition(second)
-            late = producer.next_batch(second, [b"late"])
+            await producer.add_partition_to_transaction(second)
+            late = producer.build_next_batch(second, [b"late"])
             links = _coordinator_and_leader_hosts(simulation, f"{_TOPIC}-{version}", second)
             if links is not None:
                 simulation.network.set_link(*links, latency=(0.8, 0.9), oneway=True)
@@ -80,12 +80,12 @@ async def _write_racing_transactions(
             if links is not None:
                 default = simulation.network.default.latency
                 simulation.network.set_link(*links, latency=default, oneway=True)
-            await producer.end(committed=False)
+            await producer.end_transaction(committed=False)
             try:
                 await sending
                 producer.advance_sequence(late)
             except (KafkaError, ConnectionLost):
-                producer.reuse_sequence(late)
+                producer.rewind_sequence_to(late)
     finally:
         await producer.close()
 
@@ -106,13 +106,15 @@ def _coordinator_and_leader_hosts(
     return f"b{coordinator}", f"b{leader}"
 
 
-async def _send_oversized_batch(producer: OwnProducer, partition: TopicPartition) -> None:
+async def _send_oversized_batch(
+    producer: TransactionalProducer, partition: TopicPartition
+) -> None:
     """Add a partition to the transaction with a batch that the leader refuses as too large."""
-    sent = producer.next_batch(partition, [b"x" * 1_000])
+    sent = producer.build_next_batch(partition, [b"x" * 1_000])
     try:
         await producer.send_once(sent)
     except KafkaError:
-        producer.reuse_sequence(sent)
+        producer.rewind_sequence_to(sent)
 
 
 async def offset_reader(simulation: Simulation, draws: Random) -> None:

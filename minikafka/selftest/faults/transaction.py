@@ -17,7 +17,7 @@ from minikafka.selftest.faults.group import (
     pick_stoppable_leader,
 )
 from minikafka.selftest.faults.steps import restart_if_down, wait_at_most
-from minikafka.sim.chaos import crash_for_a_while
+from minikafka.sim.chaos import crash_and_restart
 
 if TYPE_CHECKING:
     from minikafka.sim.simulation import BrokerHost, Simulation
@@ -77,7 +77,7 @@ def _has_prepared_transaction(simulation: Simulation) -> bool:
 
 async def decider_kill(simulation: Simulation, draws: Random) -> None:
     """Kill a transaction coordinator's broker and restart it within 5 seconds."""
-    await crash_for_a_while(simulation, draws, await _choose_coordinator(simulation, draws))
+    await crash_and_restart(simulation, draws, await _choose_coordinator(simulation, draws))
 
 
 async def decider_pause(simulation: Simulation, draws: Random) -> None:

@@ -328,7 +328,7 @@ def fail_run_on_error(simulation: Simulation, name: str) -> Iterator[None]:
     except Exception as error:  # noqa: BLE001 - the run ends with it
         ended = SimError(f"{name} has ended: {error!r}")
         ended.__cause__ = error
-        simulation.loop.fail(ended)
+        simulation.loop.abort_run(ended)
 
 
 async def close_client_or_restart_its_process(
@@ -345,7 +345,7 @@ async def close_client_or_restart_its_process(
         simulation.note(f"{name} does not close")
         loop = simulation.loop
         host = simulation.host(name)
-        loop.at_ns(loop.now_ns, lambda: _restart_process(host))
+        loop.schedule_at_ns(loop.now_ns, lambda: _restart_process(host))
         await asyncio.sleep(STOP_S)
 
 

@@ -279,7 +279,7 @@ class ConsumerProtocolClient(GroupClient):
             await self._cluster.close()
         if not await await_cancelled_heartbeats(heartbeat_task):
             await self._leave_group()
-        await self._link.forget()
+        await self._link.disconnect()
 
     async def _prepare_to_join(self) -> None:
         """Wait for the ids of all topics, because heartbeats identify topics by id."""
@@ -326,7 +326,7 @@ class ConsumerProtocolClient(GroupClient):
             "topic_partitions": None,
         }
         try:
-            await self._link.ask(ApiKey.CONSUMER_GROUP_HEARTBEAT, shape)
+            await self._link.send_request(ApiKey.CONSUMER_GROUP_HEARTBEAT, shape)
         except (ConnectionLost, KafkaError):
             return
 
@@ -405,11 +405,11 @@ class ConsumerProtocolClient(GroupClient):
             "topics": group_entries_by_topic(partitions, partitions_field="partition_indexes"),
         }
         shape = {"groups": [group], "require_stable": True}
-        response = await self._link.ask(ApiKey.OFFSET_FETCH, shape, _NAMED)
+        response = await self._link.send_request(ApiKey.OFFSET_FETCH, shape, _NAMED)
         [result] = response.groups
         if result.error_code != ErrorCode.NONE:
             if result.error_code in LOOK_ELSEWHERE:
-                await self._link.forget()
+                await self._link.disconnect()
             return False
         if lives != self._lives:
             return False
@@ -444,7 +444,7 @@ class ConsumerProtocolClient(GroupClient):
             ),
         }
         try:
-            response = await self._link.ask(ApiKey.OFFSET_COMMIT, shape, _NAMED)
+            response = await self._link.send_request(ApiKey.OFFSET_COMMIT, shape, _NAMED)
         except (ConnectionLost, KafkaError):
             for partition, offset in positions.items():
                 self._views.record_unconfirmed_commit(partition, offset)
@@ -459,6 +459,6 @@ class ConsumerProtocolClient(GroupClient):
                 succeeded = False
                 self._views.record_unconfirmed_commit(partition, positions[partition])
                 if entry.error_code in LOOK_ELSEWHERE:
-                    await self._link.forget()
+                    await self._link.disconnect()
         self._reading.record_commit_result(succeeded)
         return succeeded

@@ -125,19 +125,21 @@ def describe_unconverged_share_group(
     members = () if group is None else tuple(group.members)
     if len(members) != plan.members:
         return f"it has the members {members}, not {plan.members}"
-    if model.may_have_lost_group(plan.name):
+    if model.may_have_lost_share_group_state(plan.name):
         return None
     for topic_partition in partitions:
         partition = model.leader_replica(topic_partition)
         if partition is None:
             return f"{topic_partition} has no leader"
         log = partition.log
-        share = model.shares.for_key(
+        share = model.shares.get_or_create_share_partition(
             ShareKey(plan.name, log.topic_id, topic_partition.partition)
         )
         start = max(log.log_start_offset, share.start_offset)
         left = [
-            offset for offset in range(start, log.high_watermark) if not share.is_done(offset)
+            offset
+            for offset in range(start, log.high_watermark)
+            if not share.is_acknowledged_or_archived(offset)
         ]
         if left:
             text = (
@@ -398,7 +400,7 @@ class GroupWorkload:
             for topic in self.topics:
                 topic_id = image.topics[topic].topic_id
                 for record in self._simulation.acked(topic):
-                    partition = model.find(topic_id, record.partition)
+                    partition = model.find_partition(topic_id, record.partition)
                     if partition is None or partition.may_have_lost:
                         continue
                     if (topic, record.partition, record.value) not in processed:

@@ -55,7 +55,7 @@ class Heartbeats:
         while True:
             self._due.clear()
             try:
-                response = await self.link.ask(self.key, self.shape(sends_all_fields))
+                response = await self.link.send_request(self.key, self.shape(sends_all_fields))
                 code = ErrorCode(response.error_code)
             except (ConnectionLost, KafkaError):
                 code = ErrorCode.COORDINATOR_NOT_AVAILABLE
@@ -73,7 +73,7 @@ class Heartbeats:
             if code in _GONE:
                 self.gone()
             elif code in LOOK_ELSEWHERE:
-                await self.link.forget()
+                await self.link.disconnect()
             await backoff.wait()
 
     async def _wait_until_due(self, interval_s: float) -> None:

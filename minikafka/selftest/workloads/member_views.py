@@ -81,7 +81,9 @@ class MemberViews:
         """Return the model of the group's offsets partition; None after a permitted loss."""
         model = self._simulation.invariants.model
         broker = next(iter(model.brokers.values()))
-        offsets = model.groups.for_partition(broker.groups.partition_for(self._group_id))
+        offsets = model.groups.offsets_partition_model(
+            broker.groups.partition_for(self._group_id)
+        )
         return None if offsets.may_have_lost else offsets
 
     # --- committed offsets -----------------------------------------------------------------

@@ -85,7 +85,7 @@ class ShareGroupClient(GroupClient):
         await await_cancelled_heartbeats(heartbeat_task)
         await self._leave_group()
         await self._cluster.close()
-        await self._link.forget()
+        await self._link.disconnect()
 
     async def _set_offset_reset_config(self) -> None:
         """Set the group's `share.auto.offset.reset` to `earliest` before any member reads."""
@@ -135,7 +135,7 @@ class ShareGroupClient(GroupClient):
             for session in tuple(self._sessions.values()):
                 await self._close_session(session)
             shape = {**self._heartbeat_fields(False), "member_epoch": LEAVE_EPOCH}
-            await self._link.ask(ApiKey.SHARE_GROUP_HEARTBEAT, shape)
+            await self._link.send_request(ApiKey.SHARE_GROUP_HEARTBEAT, shape)
         except (ConnectionLost, KafkaError):
             return
 
@@ -288,7 +288,7 @@ class ShareGroupClient(GroupClient):
             acknowledgements = sorted(pending.get(topic_partition, ()))
             key = ShareKey(self._plan.name, topic_id, topic_partition.partition)
             shares = self._groups.simulation.invariants.model.shares
-            shares.release_leases(
+            shares.release_acquisition_locks(
                 key, (offset for offset, kind in acknowledgements if kind != RENEW)
             )
             batches = [

@@ -179,7 +179,9 @@ class StreamsGroupClient(ConsumerProtocolClient):
             self._release -= 1
         elif code in _SURVIVED or (self._plan.static and code in _REPLACED):
             return
-        elif not self._groups.simulation.invariants.model.may_have_lost_group(self._plan.name):
+        elif not self._groups.simulation.invariants.model.may_have_lost_share_group_state(
+            self._plan.name
+        ):
             raise SimError(f"{self._name} receives the error {code.name}, which is fatal")
 
     def _reset_membership(self) -> None:
@@ -201,7 +203,7 @@ class StreamsGroupClient(ConsumerProtocolClient):
             return
         self._sends_owned = False
         try:
-            await self._link.ask(
+            await self._link.send_request(
                 self._HEARTBEAT, {**self._heartbeat_fields(False), "member_epoch": epoch}
             )
         except (ConnectionLost, KafkaError):
@@ -219,7 +221,7 @@ class StreamsGroupClient(ConsumerProtocolClient):
         As in Kafka, the coordinator does not repeat an assignment whose response was lost.
         """
         shape = {"group_ids": [self._plan.name], "include_authorized_operations": False}
-        response = await self._link.ask(ApiKey.STREAMS_GROUP_DESCRIBE, shape)
+        response = await self._link.send_request(ApiKey.STREAMS_GROUP_DESCRIBE, shape)
         assigned = [
             _decode_tasks(member.assignment.active_tasks)
             for member in response.groups[0].members

@@ -38,7 +38,11 @@ from minikafka.selftest.workloads.transaction_ledger import (
     committed_values,
 )
 from minikafka.sim.clients.coordinator_link import CoordinatorLink
-from minikafka.sim.clients.own_producer import OwnProducer, Sent, committed_offsets
+from minikafka.sim.clients.own_producer import (
+    ProducerBatch,
+    TransactionalProducer,
+    fetch_stable_offsets,
+)
 from minikafka.sim.rules.read_committed_rules import scan_transactions
 from minikafka.sim.rules.subjects import Subject
 
@@ -172,7 +176,7 @@ class TransactionWorkload:
             if partition is None:
                 return f"{topic_partition} has no leader"
             log = partition.log
-            if model.partition(log).may_have_lost:
+            if model.get_or_create_partition(log).may_have_lost:
                 continue  # a marker may be lost, and no coordinator writes it again
             if log.last_stable_offset < log.high_watermark:
                 return f"the last stable offset of {topic_partition} is {log.last_stable_offset}: {scan_transactions(log)}"
@@ -445,7 +449,7 @@ class ExactlyOnceProcessor(_Application):
         from aiokafka import TopicPartition as ClientPartition
 
         bootstrap = self._work.simulation.bootstrap_servers
-        known = await committed_offsets(
+        known = await fetch_stable_offsets(
             CoordinatorLink(bootstrap, APPLIER_GROUP, self.name, draws),
             APPLIER_GROUP,
             self._inputs,
@@ -491,7 +495,7 @@ class RawProtocolWriter(_Application):
         version = draws.choice((0, V2, V2))
         servers = simulation.bootstrap_servers
         wall_ms = simulation.loop.wall_ms
-        producer = OwnProducer(servers, self.name, topics, draws, version, wall_ms)
+        producer = TransactionalProducer(servers, self.name, topics, draws, version, wall_ms)
         try:
             await producer.init_producer_id(draws.choice((3_000, 6_000, 12_000)))
             while True:
@@ -502,11 +506,13 @@ class RawProtocolWriter(_Application):
             simulation.note(f"{self.name} begins anew: {error!r}")
         await producer.close()
 
-    async def _write_one_transaction(self, producer: OwnProducer, draws: Random) -> None:
+    async def _write_one_transaction(
+        self, producer: TransactionalProducer, draws: Random
+    ) -> None:
         """Write one transaction; raises KafkaError, ConnectionLost."""
         attempt = self._new_transaction_attempt()
         for part in range(draws.choice((1, 2, 3))):
-            await producer.send(self._build_batch(producer, attempt, part, draws))
+            await producer.send_with_retries(self._build_batch(producer, attempt, part, draws))
             if not part and self._last is not None and draws.random() < _REPEATS:
                 await producer.resend_end_txn(self._last)
             if draws.random() < _OFFSETS:
@@ -517,7 +523,7 @@ class RawProtocolWriter(_Application):
         commits = draws.random() >= _ABORTS
         if not commits and draws.random() < _REPEATS:
             late = self._build_batch(producer, attempt, -1, draws)
-            producer.reuse_sequence(late)
+            producer.rewind_sequence_to(late)
         await self._send_end_txn(producer, attempt, commits=commits)
         if late is not None:
             # This batch was in transit when the transaction was aborted. The leader may accept
@@ -526,16 +532,16 @@ class RawProtocolWriter(_Application):
             producer.advance_sequence(late)
 
     def _build_batch(
-        self, producer: OwnProducer, attempt: Attempt, part: int, draws: Random
-    ) -> Sent:
+        self, producer: TransactionalProducer, attempt: Attempt, part: int, draws: Random
+    ) -> ProducerBatch:
         topic_partition = TopicPartition(LEDGER, draws.randrange(self._work.plan.partitions))
         values = _draw_record_values(attempt, part, draws)
         for value in values:
             self._work.ledger.record_send(attempt, value, topic_partition)
-        return producer.next_batch(topic_partition, values)
+        return producer.build_next_batch(topic_partition, values)
 
     async def _commit_offsets(
-        self, producer: OwnProducer, attempt: Attempt, draws: Random
+        self, producer: TransactionalProducer, attempt: Attempt, draws: Random
     ) -> None:
         """Commit an offset in the transaction, and sometimes others outside of it."""
         topic_partition = TopicPartition(LEDGER, 0)
@@ -557,11 +563,11 @@ class RawProtocolWriter(_Application):
             await producer.commit_offset_outside_transaction(topic_partition, self._offset)
 
     async def _send_end_txn(
-        self, producer: OwnProducer, attempt: Attempt, *, commits: bool
+        self, producer: TransactionalProducer, attempt: Attempt, *, commits: bool
     ) -> None:
         self._last = None
         attempt.asked = commits
-        ended = await producer.end(committed=commits)
+        ended = await producer.end_transaction(committed=commits)
         attempt.confirmed = commits
         self._work.simulation.operations += 1
         if producer.version >= V2:

@@ -20,7 +20,7 @@ from minikafka.core.base.ids import TopicPartition
 from minikafka.core.transactions.metadata import V2
 from minikafka.core.wire.shapes import build_request
 from minikafka.core.wire.versions import ApiKey
-from minikafka.sim.clients.own_producer import OwnProducer
+from minikafka.sim.clients.own_producer import TransactionalProducer
 from minikafka.sim.model.log_chains import LogView
 from minikafka.sim.rules.invariants import MaintenanceEvent
 
@@ -136,17 +136,17 @@ class UpkeepWorkload:
         """Write transactions that stay open for some seconds."""
         simulation = self._simulation
         draws = self._draws
-        producer = OwnProducer(
+        producer = TransactionalProducer(
             simulation.bootstrap_servers, name, [LONG], draws, V2, simulation.loop.wall_ms
         )
         try:
             await producer.init_producer_id(60_000)
             while not self._is_ending:
-                await producer.send(
-                    producer.next_batch(TopicPartition(LONG, 0), [name.encode()])
+                await producer.send_with_retries(
+                    producer.build_next_batch(TopicPartition(LONG, 0), [name.encode()])
                 )
                 await asyncio.sleep(draws.uniform(least_s, most_s))
-                await producer.end(committed=draws.random() < 0.7)
+                await producer.end_transaction(committed=draws.random() < 0.7)
         finally:
             await producer.close()
 
@@ -197,8 +197,10 @@ async def check_retention_and_expiry_periodically(simulation: Simulation) -> Non
                 key = broker, log.name
                 epoch, before = seen.get(key, (-1, None))
                 if before is not None and before.log is log and epoch == leader.leader_epoch:
-                    simulation.invariants.run("upkept", _build_maintenance_event(node, before))
-                now[key] = leader.leader_epoch, LogView.of(log)
+                    simulation.invariants.run_hook_checks(
+                        "upkept", _build_maintenance_event(node, before)
+                    )
+                now[key] = leader.leader_epoch, LogView.from_log(log)
         seen = now
         await simulation.sleep(POLL_S)
 

@@ -25,7 +25,7 @@ _TRANSACTION_KEY = 1
 
 
 class CoordinatorLink:
-    """A connection to the coordinator of a key. After `forget` it finds the coordinator again.
+    """A connection to the coordinator of a key. After `disconnect` it finds the coordinator again.
 
     Args:
         key: a group id, or a transactional id if `transactional` is set.
@@ -48,7 +48,7 @@ class CoordinatorLink:
         self._connection: ClientConnection | None = None
         self._looking = asyncio.Lock()
 
-    async def ask(self, key: ApiKey, shape: Shape, highest: int | None = None) -> Any:
+    async def send_request(self, key: ApiKey, shape: Shape, highest: int | None = None) -> Any:
         """Return the coordinator's response to a request, as `ClientConnection.ask` does.
 
         Raises:
@@ -62,10 +62,10 @@ class CoordinatorLink:
         try:
             return await connection.ask(key, shape, highest)
         except ConnectionLost:
-            await self.forget(connection)
+            await self.disconnect(connection)
             raise
 
-    async def forget(self, lost_connection: ClientConnection | None = None) -> None:
+    async def disconnect(self, lost_connection: ClientConnection | None = None) -> None:
         """Close the connection, so that the next request finds the coordinator again.
 
         Args:

@@ -54,7 +54,7 @@ _AGAIN = (
 )
 
 
-class Sent(NamedTuple):
+class ProducerBatch(NamedTuple):
     """A batch with the fields that are needed to send it again."""
 
     topic_partition: TopicPartition
@@ -64,7 +64,7 @@ class Sent(NamedTuple):
     timestamp_ms: int = NO_TIMESTAMP
 
 
-class OwnProducer:
+class TransactionalProducer:
     """One process with a transactional id.
 
     Args:
@@ -90,7 +90,7 @@ class OwnProducer:
         self._cluster = RemoteCluster(parse_bootstrap_servers(bootstrap), TIMEOUT_S)
         self._leaders = TopicLeaders(self._cluster, topics)
         self._link = CoordinatorLink(bootstrap, name, name, draws, transactional=True)
-        self._groups = CoordinatorLink(bootstrap, self.group, name, draws)
+        self._groups = CoordinatorLink(bootstrap, self.offsets_group_id, name, draws)
         self._draws = draws
         self._now_ms = now_ms
         self.version = version
@@ -100,7 +100,7 @@ class OwnProducer:
         self._added: dict[TopicPartition | str, None] = {}
 
     @property
-    def group(self) -> str:
+    def offsets_group_id(self) -> str:
         """The group whose offsets the producer commits."""
         return f"{self._name}-offsets"
 
@@ -119,33 +119,35 @@ class OwnProducer:
 
     async def close(self) -> None:
         """Close all connections."""
-        await self._link.forget()
-        await self._groups.forget()
+        await self._link.disconnect()
+        await self._groups.disconnect()
         await self._cluster.close()
 
     # --- in a transaction --------------------------------------------------------------------
 
-    def next_batch(self, partition: TopicPartition, values: Sequence[bytes]) -> Sent:
+    def build_next_batch(
+        self, partition: TopicPartition, values: Sequence[bytes]
+    ) -> ProducerBatch:
         """Return the next batch of a partition without sending it."""
         sequence = self._sequences.get(partition, 0)
         self._sequences[partition] = sequence + len(values)
-        return Sent(partition, self.epoch, sequence, tuple(values), self._now_ms())
+        return ProducerBatch(partition, self.epoch, sequence, tuple(values), self._now_ms())
 
-    def reuse_sequence(self, sent: Sent) -> None:
+    def rewind_sequence_to(self, sent: ProducerBatch) -> None:
         """Reuse the sequence number of a batch that will not be sent."""
         self._sequences[sent.topic_partition] = sent.sequence
 
-    def advance_sequence(self, sent: Sent) -> None:
+    def advance_sequence(self, sent: ProducerBatch) -> None:
         """Advance the sequence number past an accepted batch, if its epoch is still current."""
         if sent.epoch == self.epoch:
             self._sequences[sent.topic_partition] = sent.sequence + len(sent.values)
 
-    async def send(self, sent: Sent) -> None:
+    async def send_with_retries(self, sent: ProducerBatch) -> None:
         """Send a batch until it is acknowledged; raises KafkaError, ConnectionLost."""
-        await self.add_partition(sent.topic_partition)
-        await self._retry(lambda: self.send_once(sent))
+        await self.add_partition_to_transaction(sent.topic_partition)
+        await self._call_with_retries(lambda: self.send_once(sent))
 
-    async def add_partition(self, partition: TopicPartition) -> None:
+    async def add_partition_to_transaction(self, partition: TopicPartition) -> None:
         """Add a partition to the transaction. Only versions below 2 send a request for this.
 
         Raises:
@@ -170,7 +172,7 @@ class OwnProducer:
             )
         self._added[partition] = None
 
-    async def send_once(self, sent: Sent) -> None:
+    async def send_once(self, sent: ProducerBatch) -> None:
         """Send a batch once, without retries; raises KafkaError, ConnectionLost."""
         await self._leaders.refresh()
         batch = build_batch(
@@ -199,16 +201,16 @@ class OwnProducer:
         self, partition: TopicPartition, offset: int, generation: int = -1, member: str = ""
     ) -> None:
         """Commit an offset within the transaction; raises KafkaError, ConnectionLost."""
-        if self.version < V2 and self.group not in self._added:
+        if self.version < V2 and self.offsets_group_id not in self._added:
             await self._call_coordinator(
                 ApiKey.ADD_OFFSETS_TO_TXN,
-                {**self._identity_fields(), "group_id": self.group},
+                {**self._producer_identity_fields(), "group_id": self.offsets_group_id},
                 _error_code,
             )
-        self._added[self.group] = None
+        self._added[self.offsets_group_id] = None
         shape = {
-            **self._identity_fields(),
-            "group_id": self.group,
+            **self._producer_identity_fields(),
+            "group_id": self.offsets_group_id,
             "generation_id": generation,
             "member_id": member,
             "group_instance_id": None,
@@ -223,7 +225,7 @@ class OwnProducer:
     ) -> None:
         """Commit an offset outside of any transaction; raises KafkaError, ConnectionLost."""
         shape = {
-            "group_id": self.group,
+            "group_id": self.offsets_group_id,
             "generation_id_or_member_epoch": -1,
             "member_id": "",
             "group_instance_id": None,
@@ -233,13 +235,13 @@ class OwnProducer:
             ApiKey.OFFSET_COMMIT, shape, _partition_error_code, self._groups, 8
         )
 
-    async def end(self, *, committed: bool) -> Shape:
+    async def end_transaction(self, *, committed: bool) -> Shape:
         """Commit or abort the transaction; return the request for `resend_end_txn`.
 
         Raises:
             KafkaError, ConnectionLost: the result is unknown.
         """
-        asked = {**self._identity_fields(), "committed": committed}
+        asked = {**self._producer_identity_fields(), "committed": committed}
         answer = await self._call_coordinator(ApiKey.END_TXN, asked, _error_code)
         self._added.clear()
         if self.version >= V2:
@@ -250,14 +252,14 @@ class OwnProducer:
 
     async def resend_end_txn(self, end_txn_request: Shape) -> ErrorCode:
         """Send an old EndTxn request again, as a slow network may do; return the error code."""
-        answer = await self._link.ask(
+        answer = await self._link.send_request(
             ApiKey.END_TXN, end_txn_request, self._max_api_version(ApiKey.END_TXN)
         )
         return ErrorCode(int(answer.error_code))
 
     # --- requests ----------------------------------------------------------------------------
 
-    def _identity_fields(self) -> dict[str, Any]:
+    def _producer_identity_fields(self) -> dict[str, Any]:
         return {
             "transactional_id": self._name,
             "producer_id": self.producer_id,
@@ -271,24 +273,24 @@ class OwnProducer:
         self,
         key: ApiKey,
         shape: Shape,
-        code_of: Callable[[Any], int],
+        get_error_code: Callable[[Any], int],
         link: CoordinatorLink | None = None,
         highest: int | None = None,
     ) -> Any:
         """Send a request to a coordinator, with retries, and return the response."""
         asked = link or self._link
 
-        async def ask() -> Any:
-            answer = await asked.ask(key, shape, highest or self._max_api_version(key))
-            code = ErrorCode(int(code_of(answer)))
+        async def send_and_check_error() -> Any:
+            answer = await asked.send_request(key, shape, highest or self._max_api_version(key))
+            code = ErrorCode(int(get_error_code(answer)))
             if code in LOOK_ELSEWHERE:
-                await asked.forget()
+                await asked.disconnect()
             check(code)
             return answer
 
-        return await self._retry(ask)
+        return await self._call_with_retries(send_and_check_error)
 
-    async def _retry(self, step: Callable[[], Any]) -> Any:
+    async def _call_with_retries(self, step: Callable[[], Any]) -> Any:
         """Retry a step after retriable errors for `RETRY_FOR_S`; then raise its last error."""
         backoff = Backoff(self._draws)
         loop = asyncio.get_running_loop()
@@ -305,7 +307,7 @@ class OwnProducer:
             await backoff.wait()
 
 
-async def committed_offsets(
+async def fetch_stable_offsets(
     link: CoordinatorLink, group: str, partitions: Sequence[TopicPartition], draws: Random
 ) -> dict[TopicPartition, int]:
     """Return a group's committed offsets, once no transaction has pending offsets (KIP-447).
@@ -320,7 +322,7 @@ async def committed_offsets(
     backoff = Backoff(draws)
     while True:
         try:
-            answer = await link.ask(ApiKey.OFFSET_FETCH, shape, _NAMED)
+            answer = await link.send_request(ApiKey.OFFSET_FETCH, shape, _NAMED)
             [result] = answer.groups
             results = [
                 (topic.name, partition)
@@ -335,10 +337,10 @@ async def committed_offsets(
         except ConnectionLost:
             await backoff.wait()
         except KafkaError:
-            await link.forget()
+            await link.disconnect()
             await backoff.wait()
         else:
-            await link.forget()
+            await link.disconnect()
             return {
                 TopicPartition(name, partition.partition_index): partition.committed_offset
                 for name, partition in results

@@ -122,8 +122,8 @@ class SimDisk:
         )
         self._failures[operation] = code
 
-    def _publish_fault(self, fault: Fault, short: str) -> None:
-        self._host.network.publish(fault, f"disk {self._host.name} {short}")
+    def _publish_fault(self, fault: Fault, summary: str) -> None:
+        self._host.network.publish(fault, f"disk {self._host.name} {summary}")
 
     def slow_fsync(self, least: float, greatest: float) -> None:
         """Make each fsync take a random time between `least` and `greatest` seconds."""
@@ -142,7 +142,7 @@ class SimDisk:
         """Lose the unflushed data of each file, except a random prefix."""
         self._failures.clear()
         self._store.lose_unflushed(lambda lost: self._random.randint(0, lost))
-        self._record_loss()
+        self._record_data_loss()
 
     def replace(self) -> None:
         """Replace the disk with an empty one."""
@@ -151,7 +151,7 @@ class SimDisk:
         self.is_edited = False
         for name in self._store.list(""):
             self._store.delete(name)
-        self._record_loss()
+        self._record_data_loss()
 
     def rot(self, name: str, position: int, bit: int) -> None:
         """Silently flip one bit of a file.
@@ -175,20 +175,20 @@ class SimDisk:
         self._store.truncate(name, 0)
         self._store.append(name, bytes(data))
         self._store.fsync(name)
-        self._record_loss()
+        self._record_data_loss()
 
     def cut(self, name: str, size: int) -> None:
         """Silently truncate a file to `size` bytes."""
         self._publish_fault(CutFile(self._host.endpoint, name, size), f"cuts: {name} {size}")
         self._store.truncate(name, size)
-        self._record_loss()
+        self._record_data_loss()
 
     def lose(self, name: str) -> None:
         """Silently delete a file."""
         self._publish_fault(LoseFile(self._host.endpoint, name), f"loses: {name}")
         self.is_edited = True
         self._store.delete(name)
-        self._record_loss()
+        self._record_data_loss()
 
     def content(self, name: str) -> bytes:
         """Return the bytes of a file. Unlike `read`, this method ignores `fail_next`."""
@@ -202,7 +202,7 @@ class SimDisk:
         self._store.append(name, data)
         self._store.fsync(name)
 
-    def _record_loss(self) -> None:
+    def _record_data_loss(self) -> None:
         self.losses += 1
         self.on_loss()
 
@@ -215,7 +215,7 @@ class SimDisk:
             OSError: ENOSPC beyond the capacity, or the error set with `fail_next`.
         """
         if self._failures:
-            self._maybe_fail("append")
+            self._raise_injected_error("append")
         self._written += len(data)
         if self.capacity_bytes is not None and self._written > self.capacity_bytes:
             raise OSError(errno.ENOSPC, os.strerror(errno.ENOSPC))
@@ -223,7 +223,7 @@ class SimDisk:
 
     def read(self, name: str, position: int, size: int) -> list[memoryview]:
         """Return a range of a file's bytes."""
-        self._maybe_fail("read")
+        self._raise_injected_error("read")
         return self._store.read(name, position, size)
 
     def size(self, name: str) -> int:
@@ -235,31 +235,31 @@ class SimDisk:
         low, high = self.fsync_s
         if high:
             loop = self._host.network.loop
-            loop.spend(int((low + (high - low) * self._random.random()) * NS))
-        self._maybe_fail("fsync")
+            loop.spend_virtual_time(int((low + (high - low) * self._random.random()) * NS))
+        self._raise_injected_error("fsync")
         if not self.forgets_fsync:
             self._store.fsync(name)
 
     def truncate(self, name: str, size: int) -> None:
         """Truncate a file to `size` bytes."""
-        self._maybe_fail("truncate")
+        self._raise_injected_error("truncate")
         self._store.truncate(name, size)
 
     def rename(self, old: str, new: str) -> None:
         """Rename a file."""
-        self._maybe_fail("rename")
+        self._raise_injected_error("rename")
         self._store.rename(old, new)
 
     def delete(self, name: str) -> None:
         """Delete a file."""
-        self._maybe_fail("delete")
+        self._raise_injected_error("delete")
         self._store.delete(name)
 
     def list(self, prefix: str) -> list[str]:
         """Return the names that start with `prefix`."""
         return self._store.list(prefix)
 
-    def _maybe_fail(self, operation: str) -> None:
+    def _raise_injected_error(self, operation: str) -> None:
         code = self._failures.pop(operation, None)
         if code is not None:
             raise OSError(code, os.strerror(code))

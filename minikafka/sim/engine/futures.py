@@ -18,7 +18,7 @@ class _Numbered:
     def __hash__(self) -> int:
         number = self._number
         if not number:
-            number = self._number = self.get_loop().next_number()  # type: ignore[attr-defined]
+            number = self._number = self.get_loop().next_serial_number()  # type: ignore[attr-defined]
         return number
 
 
@@ -27,7 +27,7 @@ class SimFuture(_Numbered, asyncio.Future[Any]):
 
     def set_exception(self, exception: type | BaseException, /) -> None:
         """Let the future fail, and store on which host."""
-        self.owner = self.get_loop().here.host.name  # type: ignore[attr-defined]
+        self.owner = self.get_loop().running_incarnation.host.name  # type: ignore[attr-defined]
         super().set_exception(exception)
 
 

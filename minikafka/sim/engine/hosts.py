@@ -141,7 +141,7 @@ class Incarnation:
         self.next_port = 40_000
         self.forget_at = 64
 
-    def free_port(self) -> int:
+    def allocate_port(self) -> int:
         """Return a port that no listener and no connection of this process uses."""
         self.next_port += 1
         return self.next_port
@@ -304,7 +304,7 @@ class Host:
         until = FOREVER_NS
         if seconds is not None and seconds * NS < FOREVER_NS:
             until = self.network.loop.now_ns + _to_nanoseconds(seconds)
-        self.network.loop.stall(self.incarnation, until)
+        self.network.loop.stall_process(self.incarnation, until)
 
     @property
     def paused(self) -> bool:
@@ -314,7 +314,7 @@ class Host:
     def resume(self) -> None:
         """Let a paused process continue."""
         self.network.publish(Resume(self.endpoint), f"resume {self.name}")
-        self.network.loop.stall(self.incarnation, self.network.loop.now_ns)
+        self.network.loop.stall_process(self.incarnation, self.network.loop.now_ns)
 
     def busy(self, seconds: float, part: float = 0.05) -> None:
         """Make the process's callbacks take up to `seconds` of virtual time.

@@ -114,7 +114,7 @@ class SimLoop(base_events.BaseEventLoop):
         self.get_debug = bool
 
     @property
-    def here(self) -> Incarnation:
+    def running_incarnation(self) -> Incarnation:
         """The incarnation whose callback is running, also within `Context.run`."""
         return HOST.get(self.current)
 
@@ -130,27 +130,27 @@ class SimLoop(base_events.BaseEventLoop):
 
     def wall_ns(self) -> int:
         """Return nanoseconds since 1970 on the wall clock of the running host."""
-        return EPOCH_NS + self.now_ns + self.lag_ns + self.here.host.skew_ns
+        return EPOCH_NS + self.now_ns + self.lag_ns + self.running_incarnation.host.skew_ns
 
     def wall_ms(self) -> int:
         """Return `wall_ns` in whole milliseconds, for the timestamp of a record."""
         return self.wall_ns() // 1_000_000
 
-    def spend(self, duration_ns: int) -> None:
+    def spend_virtual_time(self, duration_ns: int) -> None:
         """Let the running callback last `duration_ns`, during which its host runs nothing else.
 
         The host's clock advances by `duration_ns`, and data that the callback sends afterwards leaves
         later.
         """
         self.lag_ns += duration_ns
-        self.stall(self.current, self.now_ns + self.lag_ns)
+        self.stall_process(self.current, self.now_ns + self.lag_ns)
 
-    def stall(self, incarnation: Incarnation, until_ns: int) -> None:
+    def stall_process(self, incarnation: Incarnation, until_ns: int) -> None:
         """Run no callback of an incarnation before `until_ns`; a past time ends the stall."""
         incarnation.stalled_until_ns = until_ns
         self._disturbed = True
         if until_ns > self.now_ns:
-            self.at_ns(until_ns, self._resume_stalled_process, incarnation)
+            self.schedule_at_ns(until_ns, self._resume_stalled_process, incarnation)
         else:
             self._resume_stalled_process(incarnation)
 
@@ -162,7 +162,7 @@ class SimLoop(base_events.BaseEventLoop):
 
     # --- scheduling ------------------------------------------------------------------------
 
-    def next_number(self) -> int:
+    def next_serial_number(self) -> int:
         """Return the next number of this loop's counter."""
         self._numbers += 1
         return self._numbers
@@ -177,10 +177,10 @@ class SimLoop(base_events.BaseEventLoop):
     ) -> Any:
         """Run a coroutine as a task of the incarnation in `context`, or of the running one."""
         self._check_closed()
-        number = self.next_number()
+        number = self.next_serial_number()
         # asyncio's default names use a counter that is global to the process.
         label = f"task-{number}" if name is None else str(name)
-        owner = self.here if context is None else context.get(HOST, self.current)
+        owner = self.running_incarnation if context is None else context.get(HOST, self.current)
         if context is None:
             context = contextvars.copy_context()
             if context.get(HOST, None) is not owner:
@@ -247,7 +247,7 @@ class SimLoop(base_events.BaseEventLoop):
         heappush(self._timers, (at_ns + TIMER_SLACK_NS, sequence, handle, None))
         return handle
 
-    def at_ns(self, at_ns: int, action: Callable[..., Any], *args: Any) -> None:
+    def schedule_at_ns(self, at_ns: int, action: Callable[..., Any], *args: Any) -> None:
         """Run `action` at a virtual time, on no host: for the network and for faults."""
         if at_ns < self.now_ns:
             at_ns = self.now_ns
@@ -258,7 +258,7 @@ class SimLoop(base_events.BaseEventLoop):
         self._timers_cancelled += 1
         if self._timers_cancelled > 1000 and self._timers_cancelled * 2 > len(self._timers):
             self._timers_cancelled = 0
-            # Change the list in place: `_advance_clock` may be using it.
+            # Change the list in place: `_advance_clock_and_fire_timers` may be using it.
             self._timers[:] = [
                 entry
                 for entry in self._timers
@@ -266,7 +266,7 @@ class SimLoop(base_events.BaseEventLoop):
             ]
             heapify(self._timers)
 
-    def enqueue(self, handle: SimHandle) -> None:
+    def enqueue_callback(self, handle: SimHandle) -> None:
         """Schedule a handle on its host. A handle can be reused if it is never cancelled."""
         owner = handle.incarnation
         owner.runq.append(handle)
@@ -281,7 +281,7 @@ class SimLoop(base_events.BaseEventLoop):
         runnable, draw, driver = self._runnable, self._random, self.driver
         while not self._stopping and self._fatal is None:  # type: ignore[attr-defined]
             if not runnable:
-                self._advance_clock()
+                self._advance_clock_and_fire_timers()
                 continue
             count = len(runnable)
             index = int(draw() * count) if count > 1 else 0
@@ -302,7 +302,7 @@ class SimLoop(base_events.BaseEventLoop):
                         except BaseException as error:  # noqa: BLE001 - as asyncio does
                             self._handle_callback_error(handle, error)
                         if self.steps >= self._collect_at:
-                            self._run_periodic_checks(handle)
+                            self._check_livelock_and_collect_garbage(handle)
                     goes_on = len(runnable) == 1 and not self._disturbed
                 self.current, self.lag_ns = driver, 0
                 if runq:
@@ -311,14 +311,14 @@ class SimLoop(base_events.BaseEventLoop):
             # The next host is drawn at random, so the list need not keep its order.
             runnable[index] = runnable[-1]
             runnable.pop()
-        self._raise_fatal()
+        self._raise_pending_fatal_error()
 
     def _simulate_callback_duration(self, owner: Incarnation) -> None:
         """Let the next callback take a random time, with the probability `busy_part`."""
         if self._lengths() < owner.busy_part:
-            self.spend(int(self._lengths() * owner.busy_ns))
+            self.spend_virtual_time(int(self._lengths() * owner.busy_ns))
 
-    def _raise_fatal(self) -> None:
+    def _raise_pending_fatal_error(self) -> None:
         fatal, self._fatal = self._fatal, None
         if fatal is not None:
             raise fatal
@@ -329,7 +329,7 @@ class SimLoop(base_events.BaseEventLoop):
         message = f"Exception in callback {handle!r}"
         self.call_exception_handler({"message": message, "exception": error})
 
-    def _run_periodic_checks(self, handle: SimHandle) -> None:
+    def _check_livelock_and_collect_garbage(self, handle: SimHandle) -> None:
         """Raise `Livelock` if the clock has stopped advancing; otherwise collect garbage."""
         steps = self.steps
         if steps > self._livelock_at:
@@ -341,7 +341,7 @@ class SimLoop(base_events.BaseEventLoop):
         self._collect_at = steps + COLLECT_EVERY_STEPS
         gc.collect()
 
-    def _advance_clock(self) -> None:
+    def _advance_clock_and_fire_timers(self) -> None:
         """Advance the clock to the next timer, and fire all timers that are due then."""
         timers = self._timers
         at_ns = -1
@@ -361,13 +361,13 @@ class SimLoop(base_events.BaseEventLoop):
                 item(*args)
             else:
                 item._scheduled = False
-                self.enqueue(item)
+                self.enqueue_callback(item)
         if at_ns < 0:
             raise Deadlock(
                 f"nothing is scheduled at {self.time():.6f} s, and these wait:\n{self.format_pending_tasks()}"
             )
 
-    def fail(self, error: SimError) -> None:
+    def abort_run(self, error: SimError) -> None:
         """End the run with `error` before the next callback. Simulated code cannot catch it."""
         if self._fatal is None:
             self._fatal = error
@@ -398,7 +398,7 @@ class SimLoop(base_events.BaseEventLoop):
         self.unhandled.append((host, str(context.get("message")), error))
         self.trace.record(self.now_ns, "unhandled", f"{host} {type(error).__name__}")
         if isinstance(error, SimError):
-            self.fail(error)
+            self.abort_run(error)
 
     def close(self) -> None:
         """Drop everything that is scheduled."""
@@ -416,14 +416,14 @@ class SimLoop(base_events.BaseEventLoop):
         """Run `func` in a callback: there are no threads."""
         future = self.create_future()
 
-        def run() -> None:
+        def call_and_resolve_future() -> None:
             if not future.cancelled():
                 try:
                     future.set_result(func(*args))
                 except Exception as error:  # noqa: BLE001 - raised in the awaiting task
                     future.set_exception(error)
 
-        self.call_soon(run)
+        self.call_soon(call_and_resolve_future)
         return future
 
     async def shutdown_default_executor(self, timeout: float | None = None) -> None:
@@ -431,11 +431,15 @@ class SimLoop(base_events.BaseEventLoop):
 
     def add_signal_handler(self, sig: int, callback: Callable[..., Any], *args: Any) -> None:
         """Call `callback(*args)` if the running process gets the signal; see `Host.signal`."""
-        self.here.signal_handlers[sig] = contextvars.copy_context(), callback, args
+        self.running_incarnation.signal_handlers[sig] = (
+            contextvars.copy_context(),
+            callback,
+            args,
+        )
 
     def remove_signal_handler(self, sig: int) -> bool:
         """Remove the handler; return False if there was none."""
-        return self.here.signal_handlers.pop(sig, None) is not None
+        return self.running_incarnation.signal_handlers.pop(sig, None) is not None
 
     # --- methods that take an address -------------------------------------------------------
 
@@ -494,9 +498,9 @@ class SimLoop(base_events.BaseEventLoop):
                 ssl_handshake_timeout=ssl_handshake_timeout,
                 ssl_shutdown_timeout=ssl_shutdown_timeout,
             )
-            transport.open(tls, None)
+            transport.attach_protocol(tls, None)
         else:
-            transport.open(protocol, waiter)
+            transport.attach_protocol(protocol, waiter)
         try:
             await waiter
         except BaseException:
@@ -524,10 +528,10 @@ class SimLoop(base_events.BaseEventLoop):
         """
         if sock is not None:
             raise Unsupported("create_server(sock=...)")
-        factory = protocol_factory
+        create_ssl_protocol = protocol_factory
         if ssl:
 
-            def factory() -> Any:
+            def create_ssl_protocol() -> Any:
                 return sslproto.SSLProtocol(
                     self,
                     protocol_factory(),
@@ -538,7 +542,13 @@ class SimLoop(base_events.BaseEventLoop):
                     ssl_shutdown_timeout=ssl_shutdown_timeout,
                 )
 
-        server = SimServer(self, self.here, port or 0, factory, contextvars.copy_context())
+        server = SimServer(
+            self,
+            self.running_incarnation,
+            port or 0,
+            create_ssl_protocol,
+            contextvars.copy_context(),
+        )
         server.bind()
         if start_serving:
             await server.start_serving()

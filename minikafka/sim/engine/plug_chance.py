@@ -26,7 +26,7 @@ _GLOBAL_FUNCTIONS = (
 )  # fmt: skip
 
 
-def plug_chance(loop: SimLoop, patches: Patches) -> None:
+def patch_random_sources(loop: SimLoop, patches: Patches) -> None:
     """Let every random source of Python return values drawn from the run's seed."""
     entropy = SeededRandom(loop.seed, "entropy")
     _patch_os_entropy(patches, entropy)
@@ -34,21 +34,23 @@ def plug_chance(loop: SimLoop, patches: Patches) -> None:
     replacements: dict[Any, Any] = {}
     for name in _GLOBAL_FUNCTIONS:
         real = getattr(random, name)
-        replacements[real] = _wrap_with_leak_check(f"random.{name}()", real, patches)
+        replacements[real] = _wrap_to_reject_forbidden_callers(
+            f"random.{name}()", real, patches
+        )
     for name in ("uuid1", "uuid4"):
         real = getattr(uuid, name)
-        replacements[real] = _wrap_with_leak_check(f"uuid.{name}()", real, patches)
-    patches.replace_everywhere(replacements, but=(__name__,))
+        replacements[real] = _wrap_to_reject_forbidden_callers(f"uuid.{name}()", real, patches)
+    patches.queue_replacements_in_all_modules(replacements, except_modules=(__name__,))
 
 
-def _wrap_with_leak_check(
+def _wrap_to_reject_forbidden_callers(
     function_name: str, original: Callable[..., Any], patches: Patches
 ) -> Callable[..., Any]:
-    def call(*args: Any, **kw: Any) -> Any:
-        patches.guard(function_name, sys._getframe(1))
+    def check_caller_and_call(*args: Any, **kw: Any) -> Any:
+        patches.raise_if_frame_forbidden(function_name, sys._getframe(1))
         return original(*args, **kw)
 
-    return call
+    return check_caller_and_call
 
 
 def _patch_os_entropy(patches: Patches, entropy: random.Random) -> None:
@@ -56,13 +58,13 @@ def _patch_os_entropy(patches: Patches, entropy: random.Random) -> None:
         patches.raise_if_caller_forbidden("os.urandom()")
         return entropy.randbytes(count)
 
-    patches.replace_everywhere({os.urandom: urandom})  # noqa: TID251 - the plug replaces it
-    patches.set(random, "_urandom", urandom)
+    patches.queue_replacements_in_all_modules({os.urandom: urandom})  # noqa: TID251 - the plug replaces it
+    patches.patch_attribute(random, "_urandom", urandom)
     # By default, uuid1 reads the time and the node from the C library.
-    patches.set(uuid, "_generate_time_safe", None)
-    patches.set(uuid, "_UuidCreate", None)
-    patches.set(uuid, "_last_timestamp", None)
-    patches.set(uuid, "getnode", lambda: 0x02_00_00_00_00_01)
+    patches.patch_attribute(uuid, "_generate_time_safe", None)
+    patches.patch_attribute(uuid, "_UuidCreate", None)
+    patches.patch_attribute(uuid, "_last_timestamp", None)
+    patches.patch_attribute(uuid, "getnode", lambda: 0x02_00_00_00_00_01)
 
 
 def _patch_random_generators(loop: SimLoop, patches: Patches, entropy: random.Random) -> None:
@@ -73,18 +75,20 @@ def _patch_random_generators(loop: SimLoop, patches: Patches, entropy: random.Ra
         if a is None:
             patches.raise_if_caller_forbidden("random.Random() without a seed")
             a = entropy.getrandbits(64)
-        if not hasattr(self, "gauss_next") and not _is_importing():  # called by `__init__`
+        if (
+            not hasattr(self, "gauss_next") and not _is_called_during_import()
+        ):  # called by `__init__`
             vars(self)[_OF_A_RUN] = True
         real_seed(self, a, version)
 
     state = random.getstate()
-    patches.on_undo(lambda: random.setstate(state))
+    patches.add_undo_callback(lambda: random.setstate(state))
     random.seed(f"{loop.seed}:global")  # noqa: TID251 - the plug seeds it
     own = random._inst
-    for item in find_import_time_generators():
+    for item in find_import_time_rngs():
         if item is not own:
-            _reseed(item, f"{loop.seed}:captured", patches)
-    patches.set(random.Random, "seed", seed)
+            _reseed_until_undo(item, f"{loop.seed}:captured", patches)
+    patches.patch_attribute(random.Random, "seed", seed)
 
 
 _OF_A_RUN = "of_a_run"
@@ -94,7 +98,7 @@ takes longer than a run.
 """
 
 
-def _is_importing() -> bool:
+def _is_called_during_import() -> bool:
     """Return True if the calling code runs as part of a module's import."""
     frame: FrameType | None = sys._getframe(2)
     while frame is not None:
@@ -109,23 +113,23 @@ def _is_importing() -> bool:
 
 _captured: list[tuple[LoadedModules, list[weakref.ref[random.Random]]]] = []
 _frozen_max = [0]
-"""The count of frozen objects that `find_import_time_generators` has already searched."""
+"""The count of frozen objects that `find_import_time_rngs` has already searched."""
 
 
-def exclude_frozen_objects() -> None:
+def exclude_gc_frozen_objects_from_rng_search() -> None:
     """Exclude the frozen objects from later searches, also in processes forked later.
 
-    Call this function only if `find_import_time_generators` ran just before the objects were frozen.
+    Call this function only if `find_import_time_rngs` ran just before the objects were frozen.
     """
     _frozen_max[0] = gc.get_freeze_count()
 
 
-def find_import_time_generators() -> list[random.Random]:
+def find_import_time_rngs() -> list[random.Random]:
     """Return generators that modules keep; aiohttp's WebSocketWriter has one as a default.
 
     Searches again only if modules were imported since the last call.
     """
-    if not _captured or _captured[0][0].imported_since():
+    if not _captured or _captured[0][0].imported_since_snapshot():
         # Searching all objects can take longer than a run, so search once per set of modules.
         references = []
         if _frozen_max[0] and 0 < gc.get_freeze_count() <= _frozen_max[0]:  # counting is slow
@@ -144,7 +148,7 @@ def find_import_time_generators() -> list[random.Random]:
     return [item for ref in _captured[0][1] if (item := ref()) is not None]
 
 
-def _reseed(generator: random.Random, seed: str, patches: Patches) -> None:
+def _reseed_until_undo(generator: random.Random, seed: str, patches: Patches) -> None:
     state = generator.getstate()
-    patches.on_undo(lambda: generator.setstate(state))
+    patches.add_undo_callback(lambda: generator.setstate(state))
     generator.seed(seed)

@@ -32,19 +32,21 @@ _KEPT = (
 )
 
 
-def plug_time(loop: SimLoop, patches: Patches) -> None:
+def patch_clocks(loop: SimLoop, patches: Patches) -> None:
     """Make every clock of Python virtual, and a blocking sleep an error."""
 
-    def make_guarded_clock(name: str, virtual_clock: Callable[[], Any]) -> Callable[[], Any]:
+    def make_caller_checking_clock(
+        name: str, virtual_clock: Callable[[], Any]
+    ) -> Callable[[], Any]:
         what = f"time.{name}()"
-        read = _virtual_then_real_clock(patches, name, virtual_clock)
+        read = _make_clock_virtual_until_undo(patches, name, virtual_clock)
         allowed = patches.allowed
         frame_of = sys._getframe
 
         def now() -> Any:
             frame = frame_of(1)
             if frame.f_globals.get("__name__") not in allowed:
-                patches.guard(what, frame)
+                patches.raise_if_frame_forbidden(what, frame)
             return read()
 
         return now
@@ -60,24 +62,25 @@ def plug_time(loop: SimLoop, patches: Patches) -> None:
         "process_time_ns": loop.monotonic_ns,
     }
     replacements: dict[Any, Any] = {
-        getattr(time, name): make_guarded_clock(name, read) for name, read in readers.items()
+        getattr(time, name): make_caller_checking_clock(name, read)
+        for name, read in readers.items()
     }
 
     def sleep(seconds: float) -> None:
         if not patches.over:
-            patches.raise_leak("time.sleep() blocks the simulation")
+            patches.raise_nondeterminism_error("time.sleep() blocks the simulation")
         time.sleep(seconds)  # noqa: TID251 - outside of the run
 
-    wall_ns = _virtual_then_real_clock(patches, "time_ns", loop.wall_ns)
+    wall_ns = _make_clock_virtual_until_undo(patches, "time_ns", loop.wall_ns)
     replacements[time.sleep] = sleep  # noqa: TID251 - the plug refuses it
-    replacements |= _calendar_replacements(loop, wall_ns, patches)
+    replacements |= _virtual_time_functions(loop, wall_ns, patches)
     replacements[datetime.datetime], replacements[datetime.date] = _virtual_date_classes(
         wall_ns, patches
     )
-    patches.replace_everywhere(replacements, but=_KEPT)
+    patches.queue_replacements_in_all_modules(replacements, except_modules=_KEPT)
 
 
-def _virtual_then_real_clock(
+def _make_clock_virtual_until_undo(
     patches: Patches, name: str, virtual_clock: Callable[[], Any]
 ) -> Callable[[], Any]:
     """Return a clock that calls `virtual_clock` during the run, and `time.<name>` afterwards."""
@@ -94,11 +97,11 @@ def _virtual_then_real_clock(
     def now() -> Any:
         return read()
 
-    patches.on_undo(restore_real_clock)
+    patches.add_undo_callback(restore_real_clock)
     return now
 
 
-def _calendar_replacements(
+def _virtual_time_functions(
     loop: SimLoop, wall_ns: Callable[[], int], patches: Patches
 ) -> dict[Any, Any]:
     """Return replacements for the functions of `time` that default to the current time."""
@@ -106,7 +109,7 @@ def _calendar_replacements(
     def default_to_virtual_time(original: Callable[[Any], Any]) -> Callable[..., Any]:
         def convert_time(seconds: float | None = None) -> Any:
             if seconds is None:
-                patches.guard("the wall clock", sys._getframe(1))
+                patches.raise_if_frame_forbidden("the wall clock", sys._getframe(1))
                 seconds = wall_ns() / NS
             return original(seconds)
 
@@ -117,7 +120,7 @@ def _calendar_replacements(
     )
     real_strftime = time.strftime
     real_asctime = time.asctime
-    monotonic_ns = _virtual_then_real_clock(patches, "monotonic_ns", loop.monotonic_ns)
+    monotonic_ns = _make_clock_virtual_until_undo(patches, "monotonic_ns", loop.monotonic_ns)
 
     def strftime(format: str, t: Any = None) -> str:
         return real_strftime(format, localtime() if t is None else t)
@@ -129,7 +132,7 @@ def _calendar_replacements(
         return clock_gettime_ns(clock) / NS
 
     def clock_gettime_ns(clock: int) -> int:
-        patches.guard("time.clock_gettime()", sys._getframe(1))
+        patches.raise_if_frame_forbidden("time.clock_gettime()", sys._getframe(1))
         return wall_ns() if clock == vars(time)["CLOCK_REALTIME"] else monotonic_ns()
 
     of_unix = {"clock_gettime": clock_gettime, "clock_gettime_ns": clock_gettime_ns}
@@ -163,18 +166,18 @@ def _virtual_date_classes(wall_ns: Callable[[], int], patches: Patches) -> tuple
 
         @classmethod
         def now(cls, tz: datetime.tzinfo | None = None) -> Any:
-            patches.guard("datetime.now()", sys._getframe(1))
+            patches.raise_if_frame_forbidden("datetime.now()", sys._getframe(1))
             return cls.fromtimestamp(wall_ns() / NS, tz)
 
         @classmethod
         def utcnow(cls) -> Any:
-            patches.guard("datetime.utcnow()", sys._getframe(1))
+            patches.raise_if_frame_forbidden("datetime.utcnow()", sys._getframe(1))
             utc = cls.fromtimestamp(wall_ns() / NS, datetime.UTC)
             return utc.replace(tzinfo=None)
 
         @classmethod
         def today(cls) -> Any:
-            patches.guard("datetime.today()", sys._getframe(1))
+            patches.raise_if_frame_forbidden("datetime.today()", sys._getframe(1))
             return cls.fromtimestamp(wall_ns() / NS)
 
     class SimDate(datetime.date, metaclass=_AcceptsRealTypeMeta):
@@ -182,7 +185,7 @@ def _virtual_date_classes(wall_ns: Callable[[], int], patches: Patches) -> tuple
 
         @classmethod
         def today(cls) -> Any:
-            patches.guard("date.today()", sys._getframe(1))
+            patches.raise_if_frame_forbidden("date.today()", sys._getframe(1))
             return cls.fromtimestamp(wall_ns() / NS)
 
     return SimDatetime, SimDate

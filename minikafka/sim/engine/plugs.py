@@ -21,7 +21,7 @@ from minikafka.sim.engine.sim_errors import Leak
 if TYPE_CHECKING:
     from minikafka.sim.engine.loop import SimLoop
 
-Plug = Callable[["SimLoop", "Patches"], None]
+Patcher = Callable[["SimLoop", "Patches"], None]
 """A function that patches one source of nondeterminism for one run."""
 
 # A `Leak` skips frames of these modules, and names the line that called them.
@@ -52,7 +52,7 @@ class Patches:
         self._modules = LoadedModules()
         self.over = False
 
-    def set(self, owner: Any, name: str, value: Any) -> None:
+    def patch_attribute(self, owner: Any, name: str, value: Any) -> None:
         """Replace an attribute if it exists."""
         if hasattr(owner, name):
             old = getattr(owner, name)
@@ -62,45 +62,47 @@ class Patches:
                 self._replaced.setdefault(id(value), (value, old))
             setattr(owner, name, value)
 
-    def on_undo(self, action: Callable[[], None]) -> None:
+    def add_undo_callback(self, action: Callable[[], None]) -> None:
         """Call `action` after the run."""
         self._undo.append(action)
 
-    def replace_everywhere(
-        self, replacements: dict[Any, Any], *, but: Sequence[str] = ()
+    def queue_replacements_in_all_modules(
+        self, replacements: dict[Any, Any], *, except_modules: Sequence[str] = ()
     ) -> None:
         """Replace objects in every module that refers to them, under any name."""
         for old, new in replacements.items():
-            self._everywhere[id(old)] = (old, new, but)
+            self._everywhere[id(old)] = (old, new, except_modules)
 
-    def apply_everywhere(self) -> None:
-        """Make the replacements of `replace_everywhere` in one pass over all modules."""
+    def apply_queued_replacements(self) -> None:
+        """Make the queued replacements in one pass over all modules."""
         asked = self._everywhere
         for module, name, key in _find_references_cached(asked):
             _, new, but = asked[key]
             if getattr(module, "__name__", "") not in but:
-                self.set(module, name, new)
+                self.patch_attribute(module, name, new)
 
-    def guard(self, function_name: str, frame: FrameType) -> None:
+    def raise_if_frame_forbidden(self, function_name: str, frame: FrameType) -> None:
         """Raise `Leak` if the line that called `function_name` belongs to a forbidden package."""
         module = frame.f_globals.get("__name__", "")
         if module not in self.allowed and not self.over:
             if f"{module}.".startswith(self._forbidden):
-                self.raise_leak(function_name, frame)
+                self.raise_nondeterminism_error(function_name, frame)
             self.allowed.add(module)
 
     def raise_if_caller_forbidden(self, function_name: str) -> None:
-        """Do the same as `guard` for the nearest caller outside of the standard library."""
-        self.guard(function_name, _first_user_frame(sys._getframe(1)))
+        """Raise `Leak` if the nearest caller outside of the standard library is forbidden."""
+        self.raise_if_frame_forbidden(function_name, _first_user_frame(sys._getframe(1)))
 
-    def raise_leak(self, function_name: str, frame: FrameType | None = None) -> None:
+    def raise_nondeterminism_error(
+        self, function_name: str, frame: FrameType | None = None
+    ) -> None:
         """Raise `Leak`, and end the run even if the exception is caught."""
         line = _first_user_frame(sys._getframe(1) if frame is None else frame)
         where = f"{line.f_code.co_filename}:{line.f_lineno}"
         leak = Leak(
             f"{function_name} inside a simulated run, at {where} in {line.f_code.co_qualname}"
         )
-        self._loop.fail(leak)
+        self._loop.abort_run(leak)
         raise leak
 
     def undo(self) -> None:
@@ -109,7 +111,7 @@ class Patches:
         while self._undo:
             self._undo.pop()()
         for module, name, key in _find_references(
-            self._replaced, self._modules.imported_since()
+            self._replaced, self._modules.imported_since_snapshot()
         ):
             setattr(module, name, self._replaced[key][1])
 
@@ -125,7 +127,7 @@ class LoadedModules:
         self._count = len(sys.modules)
         self._last = next(reversed(sys.modules.values()))
 
-    def imported_since(self) -> list[Any]:
+    def imported_since_snapshot(self) -> list[Any]:
         """Return the modules imported since the snapshot; all modules if any was removed."""
         imported = list(
             takewhile(lambda module: module is not self._last, reversed(sys.modules.values()))
@@ -138,28 +140,28 @@ _ModuleAttribute = tuple[Any, str, int]
 _found: dict[tuple[int, ...], tuple[LoadedModules, list[_ModuleAttribute]]] = {}
 
 
-def _find_references_cached(asked: Collection[int]) -> list[_ModuleAttribute]:
+def _find_references_cached(object_ids: Collection[int]) -> list[_ModuleAttribute]:
     """Return the module attributes that refer to objects with these ids: (module, name, id).
 
     Searches only the modules that were imported since the last call.
     """
-    key = tuple(asked)
+    key = tuple(object_ids)
     modules, sites = _found.get(key, (None, []))
-    newer = list(sys.modules.values()) if modules is None else modules.imported_since()
+    newer = list(sys.modules.values()) if modules is None else modules.imported_since_snapshot()
     if newer:
         known = [] if len(newer) == len(sys.modules) else sites
-        sites = [*known, *_find_references(asked, newer)]
+        sites = [*known, *_find_references(object_ids, newer)]
         _found.clear()
         _found[key] = LoadedModules(), sites
     return sites
 
 
-def _find_references(asked: Collection[int], modules: list[Any]) -> list[_ModuleAttribute]:
+def _find_references(object_ids: Collection[int], modules: list[Any]) -> list[_ModuleAttribute]:
     return [
         (module, name, id(value))
         for module in modules
         for name, value in list(getattr(module, "__dict__", {}).items())
-        if id(value) in asked
+        if id(value) in object_ids
     ]
 
 
@@ -176,7 +178,7 @@ def _first_user_frame(frame: FrameType) -> FrameType:
 
 @contextlib.contextmanager
 def apply_library_patches(
-    loop: SimLoop, plugs: Sequence[Plug], forbidden: Sequence[str] = ()
+    loop: SimLoop, plugs: Sequence[Patcher], forbidden: Sequence[str] = ()
 ) -> Iterator[None]:
     """Apply all plugs during the block."""
     patches = Patches(loop, forbidden)
@@ -185,7 +187,7 @@ def apply_library_patches(
     try:
         for plug in plugs:
             plug(loop, patches)
-        patches.apply_everywhere()
+        patches.apply_queued_replacements()
         # Freeze older objects, so that the collector neither frees nor scans them in the run.
         gc.freeze()
         yield

@@ -63,7 +63,7 @@ class SimServer(events.AbstractServer):
     ) -> None:
         self._loop = loop
         self._incarnation = incarnation
-        self._port = port or incarnation.free_port()
+        self._port = port or incarnation.allocate_port()
         self._factory = factory
         self.context = context
         self.sockets: tuple[FakeSocket, ...] = ()
@@ -93,7 +93,7 @@ class SimServer(events.AbstractServer):
         """Create a protocol for an incoming connection."""
         self._connections += 1
         transport.on_end = self._on_connection_closed
-        transport.open(self._factory(), None)
+        transport.attach_protocol(self._factory(), None)
 
     def _on_connection_closed(self) -> None:
         self._connections -= 1

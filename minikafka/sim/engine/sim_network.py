@@ -114,7 +114,7 @@ class SimNetwork:
         """
         self.record("fault", str(fault))
         if short:
-            self.loop.trace.annotate(short)
+            self.loop.trace.annotate_last_event(short)
         for function in self.on_fault:
             function(fault)
 
@@ -174,7 +174,7 @@ class SimNetwork:
         """
         name = host.decode() if isinstance(host, bytes) else host
         if name is None or name in _OWN:
-            ip = self.loop.here.host.ip
+            ip = self.loop.running_incarnation.host.ip
         elif name in self.hosts:
             ip = self.hosts[name].ip
         elif name in self._by_ip:
@@ -224,7 +224,7 @@ class SimNetwork:
             return
         self.publish(Heal(), "heal None None")
         self.cuts.clear()
-        self._set_drop_idle(0)
+        self._set_idle_timeout(0)
         self._links.clear()
         for host in self.hosts.values():
             host.incarnation.drops_connects = False
@@ -341,9 +341,9 @@ class SimNetwork:
     def drop_idle(self, after: float) -> None:
         """Silently drop each connection from a client to a broker that is idle for `after` seconds."""
         self.publish(DropIdle(1 / NS if after == 0 else after))
-        self._set_drop_idle(max(1, int(min(after * NS, FOREVER_NS))))
+        self._set_idle_timeout(max(1, int(min(after * NS, FOREVER_NS))))
 
-    def _set_drop_idle(self, after_ns: int) -> None:
+    def _set_idle_timeout(self, after_ns: int) -> None:
         """Change the idle limit. Connections that exceeded the previous limit stay dropped."""
         for near, far in self._ends.values() if self.drop_idle_ns else ():
             if not (near.gone or far.gone):
@@ -400,7 +400,7 @@ class SimNetwork:
     ) -> None:
         """Run `action` after the delay of a small segment from `source` to `target`."""
         at_ns = self.arrival_ns((source, target), 0, self.loop.monotonic_ns())
-        self.loop.at_ns(at_ns, action, *args)
+        self.loop.schedule_at_ns(at_ns, action, *args)
 
     def split(self, count: int) -> int:
         """Draw the size of the first piece of `count` bytes, less than `count`."""
@@ -417,14 +417,14 @@ class SimNetwork:
         ip, port = self.forwarded.get((ip, port), (ip, port))
         if (ip, port) in self.balanced:
             ip, port = self.balanced[ip, port]() or (ip, port)
-        source = self.loop.here
+        source = self.loop.running_incarnation
         target = self._by_ip.get(ip)
         if target is None:
             raise OSError(errno.EHOSTUNREACH, f"no simulated host {ip}")
         self._connections += 1
         attempt = _ConnectAttempt(self, self._connections, source, target, port)
         self.record("syn", f"{attempt.number} {source.host.name} {target.name} {port}")
-        attempt.send()
+        attempt.send_syn()
         transport: SimTransport = await attempt.future
         return transport
 
@@ -459,7 +459,7 @@ class _ConnectAttempt:
         self._context.run(HOST.set, source)
         self._tries = 0
 
-    def send(self) -> None:
+    def send_syn(self) -> None:
         """Send a SYN, or fail with ETIMEDOUT after the last retry."""
         if self.future.done() or not self._source.alive:
             return
@@ -481,7 +481,7 @@ class _ConnectAttempt:
     def _retry_later(self) -> None:
         loop = self.network.loop
         pause_s = min(2**self._tries, self.network.retransmission_max_s)
-        loop.at_ns(loop.now_ns + int(pause_s * NS), self.send)
+        loop.schedule_at_ns(loop.now_ns + int(pause_s * NS), self.send_syn)
         self._tries += 1
 
     def _is_link_cut(self, source: str, target: str) -> bool:
@@ -504,7 +504,7 @@ class _ConnectAttempt:
                 there.name, here.name, self._schedule_on_source, self._fail, error
             )
             return
-        local = (here.ip, self._source.free_port())
+        local = (here.ip, self._source.allocate_port())
         remote = (there.ip, self._port)
         near = SimTransport(network, self._source, self.number, 0, self._context, local, remote)
         context = server.context.copy()

@@ -53,18 +53,18 @@ class Trace:
         """Add one event."""
         self.count += 1
         if not text.isprintable():
-            text = printable(text)
+            text = escape_unprintable(text)
         self._update(_HEAD.pack(at_ns, len(data)) + f"{kind} {text}".encode())
         if data:
             self._update(data)
         if self.events is not None:
             self.events.append(TraceEvent(at_ns, kind, text, data))
 
-    def annotate(self, text: str) -> None:
+    def annotate_last_event(self, text: str) -> None:
         """Add a text in parentheses to the last event. The hash does not cover it."""
         if self.events:
             last = self.events[-1]
-            self.events[-1] = last._replace(text=f"{last.text} ({printable(text)})")
+            self.events[-1] = last._replace(text=f"{last.text} ({escape_unprintable(text)})")
 
     def hexdigest(self) -> str:
         """Return the hash of all events so far, as 16 hex digits."""
@@ -81,7 +81,7 @@ def first_difference(
     return None
 
 
-def printable(text: str) -> str:
+def escape_unprintable(text: str) -> str:
     r"""Return the text with Python's escapes for what is neither printable, newline nor tab.
 
     A message may have the bytes of a record. A terminal would execute its control characters,

@@ -137,7 +137,9 @@ class Pipe:
         if at_ns < self._last_ns:
             at_ns = self._last_ns
         self._last_ns = at_ns
-        loop.at_ns(at_ns, self._on_segment_arrival, sequence_number, segment_kind, data)
+        loop.schedule_at_ns(
+            at_ns, self._on_segment_arrival, sequence_number, segment_kind, data
+        )
 
     def _on_segment_arrival(self, sequence_number: int, segment_kind: str, data: bytes) -> None:
         cuts = self._cuts
@@ -156,27 +158,27 @@ class Pipe:
         if target.gone:
             if segment_kind == DATA and not self.source.gone:
                 # The target's kernel has dropped the connection.
-                self._network.after_delay(*self._back, self.source.receive, RST, b"")
+                self._network.after_delay(*self._back, self.source.receive_segment, RST, b"")
             return
         if self._back in cuts:
-            self._retry_later()  # the acknowledgement is lost
-        target.receive(segment_kind, data)
+            self._start_retransmission_timer()  # the acknowledgement is lost
+        target.receive_segment(segment_kind, data)
         if self._early:
             following = self._early.pop(self._due, None)
             if following is not None:
                 self._on_segment_arrival(self._due, *following)
 
-    def read(self, count: int) -> None:
+    def on_bytes_read(self, count: int) -> None:
         """Free the buffer space of `count` bytes that the receiving application has read."""
         if self._back in self._cuts:
             self._credit += count
-            self._retry_later()
+            self._start_retransmission_timer()
         elif self.source.unsent:
-            self._network.after_delay(*self._back, self._open_window, count)
+            self._network.after_delay(*self._back, self._grow_send_window, count)
         else:
             self.room += count
 
-    def _open_window(self, count: int) -> None:
+    def _grow_send_window(self, count: int) -> None:
         self.room += count
         # As kernels do, wait for more than a few bytes of room (silly window syndrome).
         if self.room >= WINDOW_BYTES // 4:
@@ -184,7 +186,7 @@ class Pipe:
 
     # --- retransmission ----------------------------------------------------------------------
 
-    def _is_blocked(self) -> bool:
+    def _is_target_unreachable(self) -> bool:
         return self._there in self._cuts or not self._target_host.powered
 
     def _hold_for_retransmission(
@@ -193,9 +195,9 @@ class Pipe:
         # Sort by number: a segment that was in transit during the cut is held after later
         # segments that were never sent.
         insort(self._held, (sequence_number, segment_kind, data))
-        self._retry_later()
+        self._start_retransmission_timer()
 
-    def _retry_later(self) -> None:
+    def _start_retransmission_timer(self) -> None:
         if self._retrying_since is None:
             self._retrying_since = self._network.loop.now_ns
             self._attempt = 0
@@ -204,7 +206,7 @@ class Pipe:
     def _schedule_retransmission(self) -> None:
         delay_ns = int(min(self._network.retransmission_max_s, RTO_S * 2**self._attempt) * NS)
         loop = self._network.loop
-        loop.at_ns(loop.now_ns + delay_ns, self._retransmit)
+        loop.schedule_at_ns(loop.now_ns + delay_ns, self._retransmit)
 
     def _retransmit(self) -> None:
         if not self.source.incarnation.host.powered:
@@ -212,21 +214,23 @@ class Pipe:
         loop = self._network.loop
         since = self._retrying_since
         assert since is not None
-        if self._is_blocked() or self._back in self._cuts:
+        if self._is_target_unreachable() or self._back in self._cuts:
             self._attempt += 1
             if loop.now_ns - since < USER_TIMEOUT_S * NS:
                 self._schedule_retransmission()
-                if not self._is_blocked():
+                if not self._is_target_unreachable():
                     self._transmit_held_segments()
             else:
-                self.source.fail(TimeoutError(errno.ETIMEDOUT, "Connection timed out"))
+                self.source.fail_connection(
+                    TimeoutError(errno.ETIMEDOUT, "Connection timed out")
+                )
             return
         self._retrying_since = None
         self._transmit_held_segments()
         if self._credit:
             credit = self._credit
             self._credit = 0
-            self._open_window(credit)
+            self._grow_send_window(credit)
 
     def _transmit_held_segments(self) -> None:
         held = self._held
@@ -281,7 +285,7 @@ class SimTransport(transports._FlowControlMixin):  # type: ignore[name-defined,m
 
     # --- protocol ----------------------------------------------------------------------------
 
-    def open(self, protocol: Any, waiter: Any) -> None:
+    def attach_protocol(self, protocol: Any, waiter: Any) -> None:
         """Call the protocol's `connection_made` in a separate callback."""
         self.set_protocol(protocol)
         self._call_soon(self._call_connection_made, waiter)
@@ -334,7 +338,7 @@ class SimTransport(transports._FlowControlMixin):  # type: ignore[name-defined,m
         if not data or self._closing or not self.incarnation.alive:
             return
         if self._peer_reset:
-            self._reset(BrokenPipeError(errno.EPIPE, "Broken pipe"))
+            self._close_with_error(BrokenPipeError(errno.EPIPE, "Broken pipe"))
             return
         if type(data) is not bytes:
             data = bytes(data)
@@ -411,7 +415,7 @@ class SimTransport(transports._FlowControlMixin):  # type: ignore[name-defined,m
             self._reading = True
             self._call_soon(self._deliver_received_data)
 
-    def receive(self, kind: str, data: bytes) -> None:
+    def receive_segment(self, kind: str, data: bytes) -> None:
         """Accept a segment that has arrived at this end's kernel."""
         if kind != DATA:
             self._network.record("rx", f"{self.label} {kind}")
@@ -420,7 +424,7 @@ class SimTransport(transports._FlowControlMixin):  # type: ignore[name-defined,m
                 self._unsendable = bool(self.unsent)
         self._received.append((kind, data))
         if self.incarnation.alive:
-            self._loop.enqueue(self._delivery)
+            self._loop.enqueue_callback(self._delivery)
 
     def _deliver_received_data(self) -> None:
         received = self._received
@@ -428,7 +432,7 @@ class SimTransport(transports._FlowControlMixin):  # type: ignore[name-defined,m
             while received and self._opened and not self.gone and not self._lost:
                 if self._peer_reset and (self._closing or self._unsendable):
                     # A pending write detects the reset, even if the application does not read.
-                    self._reset(build_connection_reset_error())
+                    self._close_with_error(build_connection_reset_error())
                     return
                 if not self._reading or self._closing:
                     return
@@ -441,7 +445,7 @@ class SimTransport(transports._FlowControlMixin):  # type: ignore[name-defined,m
                         self.close()
                 else:
                     if not self._eof_seen:
-                        self._reset(build_connection_reset_error())
+                        self._close_with_error(build_connection_reset_error())
                     return
         except (SystemExit, KeyboardInterrupt):
             raise
@@ -463,7 +467,7 @@ class SimTransport(transports._FlowControlMixin):  # type: ignore[name-defined,m
         while rest and self._reading and not self._closing:
             protocol: Any = self._protocol
             if not self._buffered:
-                inbound.read(len(rest))
+                inbound.on_bytes_read(len(rest))
                 protocol.data_received(bytes(rest))
                 return
             room: Any = protocol.get_buffer(-1)
@@ -478,7 +482,7 @@ class SimTransport(transports._FlowControlMixin):  # type: ignore[name-defined,m
             else:
                 room[:] = rest[:count]
                 rest = memoryview(rest)[count:]
-            inbound.read(count)
+            inbound.on_bytes_read(count)
             protocol.buffer_updated(count)
         if rest:
             self._received.appendleft((DATA, bytes(rest)))
@@ -504,12 +508,12 @@ class SimTransport(transports._FlowControlMixin):  # type: ignore[name-defined,m
         self.unsent.clear()
         self._call_soon(self._call_connection_lost, error)
 
-    def fail(self, error: Exception) -> None:
+    def fail_connection(self, error: Exception) -> None:
         """End the transport, because the connection was reset or has timed out."""
         if not self.gone:
-            self._reset(error)
+            self._close_with_error(error)
 
-    def _reset(self, error: Exception) -> None:
+    def _close_with_error(self, error: Exception) -> None:
         self.gone = True
         self._received.clear()
         if self.incarnation.alive:
@@ -572,6 +576,6 @@ class SimTransport(transports._FlowControlMixin):  # type: ignore[name-defined,m
             self._network.record("reset", self.label)
             self.set_fault_reason("it was reset by the network")
             if self._opened:
-                self._reset(build_connection_reset_error())
+                self._close_with_error(build_connection_reset_error())
             else:
                 self.gone = True

@@ -22,38 +22,44 @@ from minikafka.sim.engine.adapters import ADAPTERS
 from minikafka.sim.engine.adapters.aiokafka import mark_clients_closed
 from minikafka.sim.engine.hosts import Incarnation
 from minikafka.sim.engine.loop import SimLoop
-from minikafka.sim.engine.plug_chance import plug_chance
-from minikafka.sim.engine.plug_time import plug_time
-from minikafka.sim.engine.plugs import Plug, apply_library_patches
+from minikafka.sim.engine.plug_chance import patch_random_sources
+from minikafka.sim.engine.plug_time import patch_clocks
+from minikafka.sim.engine.plugs import Patcher, apply_library_patches
 from minikafka.sim.engine.trace import TraceEvent
 
 if TYPE_CHECKING:
     from minikafka.sim.engine.plugs import Patches
 
 
-def plug_process(loop: SimLoop, patches: Patches) -> None:
+def patch_threads_sockets_and_processes(loop: SimLoop, patches: Patches) -> None:
     """Refuse threads, sockets and processes; simulate process id, host name and DNS."""
 
-    def start(self: threading.Thread) -> None:
-        patches.raise_leak(f"thread {self.name!r} started")
+    def reject_thread_start(self: threading.Thread) -> None:
+        patches.raise_nondeterminism_error(f"thread {self.name!r} started")
 
-    def connect(self: socket.socket, address: Any) -> None:
-        patches.raise_leak(f"a real socket connected to {address!r}")
+    def reject_real_connect(self: socket.socket, address: Any) -> None:
+        patches.raise_nondeterminism_error(f"a real socket connected to {address!r}")
 
-    def make_leak_raiser(function_name: str) -> Callable[..., None]:
-        return lambda *_, **__: patches.raise_leak(function_name)
+    def make_rejecting_stub(function_name: str) -> Callable[..., None]:
+        return lambda *_, **__: patches.raise_nondeterminism_error(function_name)
 
-    patches.set(threading.Thread, "start", start)
-    patches.set(_thread, "start_new_thread", make_leak_raiser("a thread started"))
+    patches.patch_attribute(threading.Thread, "start", reject_thread_start)
+    patches.patch_attribute(
+        _thread, "start_new_thread", make_rejecting_stub("a thread started")
+    )
     for name in ("connect", "connect_ex", "sendto", "sendmsg"):
-        patches.set(socket.socket, name, connect)
-    patches.set(socket.socket, "listen", make_leak_raiser("a real socket listened"))
-    patches.set(subprocess.Popen, "__init__", make_leak_raiser("a process started"))
-    patches.set(os, "fork", make_leak_raiser("os.fork()"))
-    patches.replace_everywhere(
+        patches.patch_attribute(socket.socket, name, reject_real_connect)
+    patches.patch_attribute(
+        socket.socket, "listen", make_rejecting_stub("a real socket listened")
+    )
+    patches.patch_attribute(
+        subprocess.Popen, "__init__", make_rejecting_stub("a process started")
+    )
+    patches.patch_attribute(os, "fork", make_rejecting_stub("os.fork()"))
+    patches.queue_replacements_in_all_modules(
         {
             os.getpid: lambda: 1000,
-            socket.gethostname: lambda: loop.here.host.name,
+            socket.gethostname: lambda: loop.running_incarnation.host.name,
             socket.getaddrinfo: lambda host, port, *_, **__: loop.network.getaddrinfo(
                 host, port
             ),
@@ -61,7 +67,12 @@ def plug_process(loop: SimLoop, patches: Patches) -> None:
     )
 
 
-PLUGS: tuple[Plug, ...] = (plug_time, plug_chance, plug_process, *ADAPTERS)
+PLUGS: tuple[Patcher, ...] = (
+    patch_clocks,
+    patch_random_sources,
+    patch_threads_sockets_and_processes,
+    *ADAPTERS,
+)
 _perf_counter = time.perf_counter  # noqa: TID251 - measures the real duration of a run
 
 
@@ -100,7 +111,7 @@ def simulate(
     keep_trace: bool = False,
     time_limit_s: float | None = None,
     forbidden: Sequence[str] = (),
-    plugs: Sequence[Plug] = PLUGS,
+    plugs: Sequence[Patcher] = PLUGS,
     on_error: Callable[[], None] | None = None,
 ) -> Outcome:
     """Run `main()` on the simulated event loop, without a cluster.
@@ -136,13 +147,13 @@ def simulate(
         outcome.unhandled = loop.unhandled
         outcome.situations = loop.situations
         outcome.events = loop.trace.events
-        _tear_down(loop, collects=collects)
+        _tear_down(loop, collect_garbage=collects)
         if collects:
             mark_clients_closed(loop)
     return outcome
 
 
-def _tear_down(loop: SimLoop, *, collects: bool) -> None:
+def _tear_down(loop: SimLoop, *, collect_garbage: bool) -> None:
     """End the simulation, so that none of its code runs or reports errors afterwards."""
     with _suppress_teardown_errors():
         loop.set_exception_handler(lambda *_: None)
@@ -150,7 +161,7 @@ def _tear_down(loop: SimLoop, *, collects: bool) -> None:
         loop.network.forget()
         loop.close()
         asyncio.set_event_loop(None)
-        if collects:
+        if collect_garbage:
             gc.collect()
 
 

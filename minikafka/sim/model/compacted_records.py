@@ -18,7 +18,7 @@ from minikafka.core.records.record_parser import DecodedRecord, decode_records
 from minikafka.core.records.transaction_markers import decode_marker
 
 
-def removed_newest_records(
+def newest_records_lost_in_compaction(
     log: PartitionLog, sources: Iterable[Segment]
 ) -> Iterator[tuple[Batch, DecodedRecord]]:
     """Yield each record that a compaction removed although it was the newest of its key.
@@ -55,7 +55,7 @@ def lacks_any_offset(
     return any(offset not in held for offset in passed)
 
 
-def newest_values(log: PartitionLog) -> dict[bytes, tuple[Offset, bytes]]:
+def newest_values_by_key(log: PartitionLog) -> dict[bytes, tuple[Offset, bytes]]:
     """Return the newest committed value of each key that is not deleted, with its offset."""
     return {
         key: (record.offset, record.value)

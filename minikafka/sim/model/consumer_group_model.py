@@ -48,7 +48,7 @@ from minikafka.core.groups.state.streams_group import (
 )
 from minikafka.core.groups.streams.streams_commands import StreamsHeartbeat
 
-Place: TypeAlias = tuple[TopicId | str, int]
+PartitionOrTask: TypeAlias = tuple[TopicId | str, int]
 """A partition of a topic, or an active task: a partition number of a subtopology."""
 Group: TypeAlias = ConsumerGroup | StreamsGroup
 _Member: TypeAlias = ConsumerMember | StreamsMember
@@ -92,7 +92,7 @@ class ConsumerGroupSnapshot:
 
     epoch: int
     members: dict[str, SeenConsumer]
-    owners: dict[Place, tuple[str, ...]]
+    owners: dict[PartitionOrTask, tuple[str, ...]]
 
 
 class ConsumerGroupModel:
@@ -133,7 +133,11 @@ class ConsumerGroupModel:
             group.members[record.member_id] = record.value
             label = (record.member_id, record.value.epoch)
             assigned = record.value.assigned
-            stood = tasks_of(assigned) if isinstance(assigned, AssignedTasks) else assigned
+            stood = (
+                tasks_without_epochs(assigned)
+                if isinstance(assigned, AssignedTasks)
+                else assigned
+            )
             group.stood.setdefault(label, []).append(stood)
 
     def record_heartbeat(
@@ -160,7 +164,7 @@ class ConsumerGroupModel:
             known.heard_ms = now_ms
             known.joined_ms = now_ms if isinstance(command, JoinGroup) else known.joined_ms
 
-    def observe(self, groups: Iterable[Group], now_ms: int) -> None:
+    def snapshot_groups(self, groups: Iterable[Group], now_ms: int) -> None:
         """Store the current state of the latest coordinator's groups."""
         self.seen = {
             group.group_id: _snapshot_group(
@@ -171,17 +175,17 @@ class ConsumerGroupModel:
         self._joined = None
 
 
-def modern_group(table: GroupTable, group_id: str) -> Group | None:
+def find_consumer_or_streams_group(table: GroupTable, group_id: str) -> Group | None:
     """Return a group of a coordinator if this model describes it."""
     return table.consumers.get(group_id) or table.streams.get(group_id)
 
 
-def modern_groups(table: GroupTable) -> tuple[Group, ...]:
+def consumer_and_streams_groups(table: GroupTable) -> tuple[Group, ...]:
     """Return the groups of a coordinator that this model describes."""
     return (*table.consumers.values(), *table.streams.values())
 
 
-def tasks_of(assignment: AssignedTasks) -> TargetTasks:
+def tasks_without_epochs(assignment: AssignedTasks) -> TargetTasks:
     """Return the tasks of an assignment, without their epochs."""
     return TargetTasks(frozenset(assignment.active), assignment.standby, assignment.warmup)
 
@@ -217,9 +221,9 @@ def _is_revoking(member: _Member) -> bool:
     return member.state is MemberState.UNREVOKED_PARTITIONS
 
 
-def partition_owners(members: Iterable[_Member]) -> dict[Place, tuple[str, ...]]:
+def partition_owners(members: Iterable[_Member]) -> dict[PartitionOrTask, tuple[str, ...]]:
     """Return the members that own each partition or active task, or are still revoking it."""
-    owners_by_partition: dict[Place, tuple[str, ...]] = {}
+    owners_by_partition: dict[PartitionOrTask, tuple[str, ...]] = {}
     for member in members:
         for partition in owned_partitions(member):
             owners_by_partition[partition] = (
@@ -229,7 +233,7 @@ def partition_owners(members: Iterable[_Member]) -> dict[Place, tuple[str, ...]]
     return owners_by_partition
 
 
-def owned_partitions(member: _Member) -> Iterator[Place]:
+def owned_partitions(member: _Member) -> Iterator[PartitionOrTask]:
     """Yield the partitions or active tasks that a member owns or is still revoking."""
     for assigned in (member.assigned, member.pending_revocation):
         if isinstance(assigned, AssignedTasks):

@@ -36,7 +36,7 @@ from minikafka.sim.model.consumer_group_model import ConsumerGroupModel
 if TYPE_CHECKING:
     from minikafka.core.log.partition_log import PartitionLog
 
-Label: TypeAlias = tuple[str, TopicPartition]
+GroupAndPartition: TypeAlias = tuple[str, TopicPartition]
 """A group and a partition that it reads."""
 
 
@@ -130,8 +130,8 @@ class OffsetsModel:
         self.tenure: object = None
         self.seen: dict[str, SeenGroup] = {}
         self.command: MemberCommand | None = None
-        self.commits: dict[Label, list[CommittedOffset | None]] = {}
-        self.shown: dict[Label, int] = {}
+        self.commits: dict[GroupAndPartition, list[CommittedOffset | None]] = {}
+        self.shown: dict[GroupAndPartition, int] = {}
         self.histories: dict[str, GroupHistory] = {}
         self.emptied_ms: dict[str, int] = {}
         self.may_have_lost = False
@@ -139,10 +139,12 @@ class OffsetsModel:
         self.refused_ms = -(2**62)
         self._folded: Offset = 0
         # The offsets in open transactions, which wait for their markers.
-        self._pending: dict[ProducerId, list[tuple[Label, Offset, CommittedOffset | None]]] = {}
-        self._record_offsets: dict[Label, Offset] = {}
+        self._pending: dict[
+            ProducerId, list[tuple[GroupAndPartition, Offset, CommittedOffset | None]]
+        ] = {}
+        self._record_offsets: dict[GroupAndPartition, Offset] = {}
 
-    def history(self, group_id: str) -> GroupHistory:
+    def group_history(self, group_id: str) -> GroupHistory:
         """Return the responses to the members of a group."""
         return self.histories.setdefault(group_id, GroupHistory())
 
@@ -182,14 +184,14 @@ class OffsetsModel:
             self.emptied_ms[record.group_id] = record.value.state_timestamp_ms
 
     def _apply_commit(
-        self, label: Label, record_offset: Offset, value: CommittedOffset | None
+        self, label: GroupAndPartition, record_offset: Offset, value: CommittedOffset | None
     ) -> None:
         """Apply a committed offset, unless a later record has set the offset (KAFKA-5247)."""
         if record_offset > self._record_offsets.get(label, -1):
             self._record_offsets[label] = record_offset
             self.commits.setdefault(label, []).append(value)
 
-    def last_committed_offsets(self) -> dict[Label, CommittedOffset]:
+    def last_committed_offsets(self) -> dict[GroupAndPartition, CommittedOffset]:
         """Return the last committed offset of each group and partition."""
         return {
             label: commits[-1]
@@ -197,7 +199,7 @@ class OffsetsModel:
             if commits[-1] is not None
         }
 
-    def register_coordinator(self, tenure: object, epoch: LeaderEpoch) -> bool:
+    def register_coordinator_if_latest(self, coordinator: object, epoch: LeaderEpoch) -> bool:
         """Return True if a coordinator is the latest one.
 
         A new coordinator clears the stored state of its predecessor.
@@ -205,8 +207,8 @@ class OffsetsModel:
         if epoch < self.epoch:
             return False
         self.epoch = epoch
-        if tenure is not self.tenure:
-            self.tenure = tenure
+        if coordinator is not self.tenure:
+            self.tenure = coordinator
             self.seen = {}
             self.consumers.seen = {}
         return True
@@ -256,7 +258,7 @@ class OffsetsModel:
             for member_id, assignment in command.assignments:
                 seen.sent.setdefault((command.generation_id, member_id), assignment)
 
-    def observe(self, groups: Iterable[ClassicGroup], now_ms: int) -> None:
+    def snapshot_groups(self, groups: Iterable[ClassicGroup], now_ms: int) -> None:
         """Store the current state of the latest coordinator's groups."""
         self.seen = {
             group.group_id: self._snapshot_group(self.seen.get(group.group_id), group, now_ms)
@@ -318,13 +320,15 @@ class GroupModel:
         self.partitions: dict[int, OffsetsModel] = {}
         self.busy = False
 
-    def for_partition(self, index: int) -> OffsetsModel:
+    def offsets_partition_model(self, index: int) -> OffsetsModel:
         """Return one partition."""
         return self.partitions.setdefault(index, OffsetsModel())
 
-    def apply_committed(self, log: PartitionLog, end: Offset, *, may_have_lost: bool) -> None:
+    def apply_committed_records(
+        self, log: PartitionLog, end: Offset, *, may_have_lost: bool
+    ) -> None:
         """Apply the committed records of `log` up to `end`."""
-        offsets = self.for_partition(log.partition.partition)
+        offsets = self.offsets_partition_model(log.partition.partition)
         offsets.may_have_lost = offsets.may_have_lost or may_have_lost
         if not offsets.may_have_lost:
             offsets.replay_log(log, end)

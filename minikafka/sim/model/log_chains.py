@@ -111,7 +111,7 @@ class LogView(NamedTuple):
     producers: dict[ProducerId, tuple[int, bool]]
 
     @classmethod
-    def of(cls, log: PartitionLog) -> LogView:
+    def from_log(cls, log: PartitionLog) -> LogView:
         """Return a view of the log's current state."""
         segments = tuple(
             SegmentView(
@@ -135,7 +135,7 @@ class Entry(NamedTuple):
     prefix_hash: int
 
 
-class Chain:
+class BatchHashChain:
     """The batches in one replica's log.
 
     Attributes:
@@ -167,7 +167,7 @@ class Chain:
         self._base_offsets: list[Offset] = []
         self._gone: dict[Offset, None] = {}
 
-    def restart(self, root: Offset, root_hash: int) -> None:
+    def reset_to_offset(self, root: Offset, root_hash: int) -> None:
         """Start again at `root`, because a snapshot replaces the log below it."""
         self.root = root
         self.root_hash = root_hash
@@ -188,17 +188,17 @@ class Chain:
         self._base_offsets.append(entry.base_offset)
         return entry
 
-    def extend(self, entries: Sequence[Entry], *, all_gone: bool = False) -> None:
+    def extend(self, entries: Sequence[Entry], *, all_compacted: bool = False) -> None:
         """Add entries of another log that continue this one."""
         offsets = [entry.base_offset for entry in entries]
         self.entries += entries
         self._base_offsets += offsets
-        self._gone.update(dict.fromkeys(offsets if all_gone else offsets[:-1]))
+        self._gone.update(dict.fromkeys(offsets if all_compacted else offsets[:-1]))
 
-    def restore_unreadable_entries(self, old: Chain, end: Offset) -> None:
+    def restore_unreadable_entries(self, old: BatchHashChain, end: Offset) -> None:
         """Add the entries up to `end` that this log had before a restart, and cannot read now."""
-        entries = old.between(self.end, end)
-        self.extend(entries, all_gone=True)
+        entries = old.entries_between(self.end, end)
+        self.extend(entries, all_compacted=True)
         for entry in entries:
             if entry.base_offset not in old._gone:
                 del self._gone[entry.base_offset]
@@ -245,22 +245,22 @@ class Chain:
         self._gone.pop(offset, None)
         return was_gone
 
-    def at(self, base_offset: Offset) -> Entry | None:
+    def entry_at(self, base_offset: Offset) -> Entry | None:
         """Return the batch that contains `base_offset`, or None."""
         index = bisect_right(self._base_offsets, base_offset) - 1
         if index < 0 or self.entries[index].next_offset <= base_offset:
             return None
         return self.entries[index]
 
-    def holds(self, entry: Entry) -> bool:
+    def matches_through(self, entry: Entry) -> bool:
         """Return True if this log is equal to another one up to and including its `entry`."""
-        own_entry = self.at(entry.base_offset)
+        own_entry = self.entry_at(entry.base_offset)
         if own_entry is None:
             # Retention and DeleteRecords remove the start of a log.
             return self.root >= entry.next_offset
         return own_entry.prefix_hash == entry.prefix_hash
 
-    def between(self, start: Offset, end: Offset) -> list[Entry]:
+    def entries_between(self, start: Offset, end: Offset) -> list[Entry]:
         """Return the batches from `start` on that end at `end` or before."""
         first = bisect_left(self._base_offsets, start)
         last = bisect_left(self._base_offsets, end)
@@ -275,7 +275,7 @@ def _make_entry(hash_before: int, batch: Batch) -> Entry:
     return Entry(batch.base_offset, batch.next_offset, batch.leader_epoch, mixed)
 
 
-def readable_batches(log: PartitionLog) -> tuple[list[Batch], bool]:
+def read_batches_until_damage(log: PartitionLog) -> tuple[list[Batch], bool]:
     """Return the batches of a log up to the first one that its disk has damaged.
 
     The second value is True if there is such a batch.

@@ -46,7 +46,7 @@ class MetadataRecordEvent:
     after: MetadataImage
     after_batch: MetadataImage
 
-    def change(self) -> tuple[str, PartitionImage, PartitionImage] | None:
+    def partition_before_and_after(self) -> tuple[str, PartitionImage, PartitionImage] | None:
         """Return the name, old state and new state of the changed partition, or None."""
         if not isinstance(self.record, PartitionChanged):
             return None
@@ -77,7 +77,7 @@ class MetadataHistory:
         self.accepted: dict[tuple[TopicId, int, int], tuple[PartitionImage, MetadataImage]] = {}
         self.registrations: dict[int, tuple[int | None, MetadataImage]] = {}
 
-    def read(
+    def replay_new_records(
         self, model: ClusterModel, broker: BrokerId, log: PartitionLog, image: MetadataImage
     ) -> Iterator[MetadataRecordEvent]:
         """Yield the records that `broker` is the first to apply, up to its new `image`."""
@@ -101,10 +101,12 @@ class MetadataHistory:
                     steps[index + 1],
                     self.image,
                 )
-                self._index_record(recorded)
+                self._index_registration_or_partition_change(recorded)
                 yield recorded
 
-    def _index_record(self, metadata_event: MetadataRecordEvent) -> None:
+    def _index_registration_or_partition_change(
+        self, metadata_event: MetadataRecordEvent
+    ) -> None:
         record = metadata_event.record
         if (
             isinstance(record, BrokerRegistered)
@@ -113,7 +115,7 @@ class MetadataHistory:
             former = metadata_event.before.brokers.get(record.broker_id)
             epoch = None if former is None else former.broker_epoch
             self.registrations[record.broker_epoch] = (epoch, metadata_event.after)
-        change = metadata_event.change()
+        change = metadata_event.partition_before_and_after()
         if change is not None and isinstance(metadata_event.record, PartitionChanged):
             key = (
                 metadata_event.record.topic_id,
@@ -131,10 +133,10 @@ def record_unclean_election(metadata_event: MetadataRecordEvent) -> None:
     then lose a record.
     """
     record = metadata_event.record
-    change = metadata_event.change()
+    change = metadata_event.partition_before_and_after()
     if change is None or not isinstance(record, PartitionChanged):
         return
-    expected = metadata_event.model.find(record.topic_id, record.partition)
+    expected = metadata_event.model.find_partition(record.topic_id, record.partition)
     topic = metadata_event.before.topic_by_id(record.topic_id)
     if expected is None or topic is None:
         return

@@ -23,7 +23,7 @@ from minikafka.core.base.ids import (
 from minikafka.core.log.damage.holes import is_placeholder
 from minikafka.core.records.batch import Batch
 from minikafka.sim.model.group_model import GroupModel
-from minikafka.sim.model.log_chains import Chain, DiskFiles, Entry
+from minikafka.sim.model.log_chains import BatchHashChain, DiskFiles, Entry
 from minikafka.sim.model.share_model import ShareModel
 from minikafka.sim.model.transaction_model import TransactionModel
 
@@ -104,7 +104,7 @@ class PartitionModel:
     name: str
     internal: bool
     entries: dict[tuple[Offset, LeaderEpoch], int] = field(default_factory=dict)
-    chains: dict[BrokerId, Chain] = field(default_factory=dict)
+    chains: dict[BrokerId, BatchHashChain] = field(default_factory=dict)
     committed: list[Entry] = field(default_factory=list)
     exposed: dict[Offset, int] = field(default_factory=dict)
     losses: dict[BrokerId, Loss] = field(default_factory=dict)
@@ -132,7 +132,7 @@ class PartitionModel:
     revived: bool = False
 
     def append_to_chain(
-        self, chain: Chain, batch: Batch, source: Chain | None = None
+        self, chain: BatchHashChain, batch: Batch, source: BatchHashChain | None = None
     ) -> list[Entry]:
         """Add a batch to a replica's chain; return the new entries.
 
@@ -144,11 +144,11 @@ class PartitionModel:
         """
         if (
             source is not None
-            and self.is_offset_abandoned(batch.base_offset)
+            and self.is_offset_discarded_by_user(batch.base_offset)
             and is_placeholder(batch)
         ):
-            entries = source.between(chain.end, batch.next_offset)
-            chain.extend(entries, all_gone=True)
+            entries = source.entries_between(chain.end, batch.next_offset)
+            chain.extend(entries, all_compacted=True)
             return entries
         if batch.base_offset >= self.compacted_below:
             missing = self._append_compacted_entries(chain, batch.base_offset, source)
@@ -161,7 +161,7 @@ class PartitionModel:
         return [chain.append(batch)]
 
     def _append_compacted_entries(
-        self, chain: Chain, start: Offset, source: Chain | None
+        self, chain: BatchHashChain, start: Offset, source: BatchHashChain | None
     ) -> list[Entry]:
         """Add and return the entries that compaction removed between a chain and `start`."""
         if chain.end >= start:
@@ -171,7 +171,7 @@ class PartitionModel:
             last = bisect_left(history, start, key=lambda entry: entry.base_offset)
             missing = list(history[first:last])
             if missing and missing[-1].next_offset <= self.compacted_below:
-                chain.extend(missing, all_gone=True)
+                chain.extend(missing, all_compacted=True)
                 return missing
         return []
 
@@ -180,7 +180,7 @@ class PartitionModel:
         """True if the settings in force permitted a loss of committed records."""
         return self.permitted_losses > 0 or self.unclean_count > 0 or self.revived
 
-    def may_have_lost_at(self, offset: Offset) -> bool:
+    def may_have_lost_record_at(self, offset: Offset) -> bool:
         """Return True if the settings permitted the loss of a record at this offset."""
         return self.revived or any(first <= offset < end for first, end in self.lost)
 
@@ -194,7 +194,7 @@ class PartitionModel:
         later = [offset for other, offset in self.begun.items() if other > epoch]
         return min((*later, self.surviving_committed_end))
 
-    def committed_hash(self, offset: Offset) -> int | None:
+    def committed_prefix_hash(self, offset: Offset) -> int | None:
         """Return the hash of the committed log below `offset`."""
         index = bisect_right(self.committed, offset, key=lambda entry: entry.next_offset) - 1
         if index < 0:
@@ -202,7 +202,7 @@ class PartitionModel:
         entry = self.committed[index]
         return entry.prefix_hash if entry.next_offset == offset else None
 
-    def root_hash(self, start: Offset, source: Chain | None) -> int:
+    def hash_before_log_start(self, start: Offset, source: BatchHashChain | None) -> int:
         """Return the hash of the records before a log that starts at `start`.
 
         Args:
@@ -214,10 +214,10 @@ class PartitionModel:
         if (
             source is not None
             and start > self.surviving_committed_end
-            and (last := source.at(start - 1))
+            and (last := source.entry_at(start - 1))
         ):
             return last.prefix_hash
-        return self.committed_hash(start) or 0
+        return self.committed_prefix_hash(start) or 0
 
     def record_min_isr(self, offset: Offset, min_isr: int) -> None:
         """Store the minimum ISR size with which records from `offset` on are committed."""
@@ -246,7 +246,7 @@ class PartitionModel:
         loss = self.losses.get(broker)
         return loss is not None and loss.from_offset < entry.next_offset <= loss.end
 
-    def note_loss(self, broker: BrokerId, from_offset: Offset, end: Offset) -> None:
+    def record_disk_loss(self, broker: BrokerId, from_offset: Offset, end: Offset) -> None:
         """Store the range that a replica's disk has lost, merged with its earlier losses."""
         before = self.losses.get(broker)
         if before is not None:
@@ -259,10 +259,11 @@ class PartitionModel:
         index = bisect_right(self.committed, offset, key=lambda entry: entry.next_offset)
         return self.committed[index - 1] if index else None
 
-    def first_missing_offset(self, chain: Chain) -> Offset:
+    def first_missing_offset(self, chain: BatchHashChain) -> Offset:
         """Return the offset of the first committed batch that `chain` lacks, or -1."""
         return next(
-            (entry.base_offset for entry in self.committed if not chain.holds(entry)), -1
+            (entry.base_offset for entry in self.committed if not chain.matches_through(entry)),
+            -1,
         )
 
     def permit_deposed_leader_losses(self, entries: Iterable[Entry]) -> None:
@@ -276,28 +277,34 @@ class PartitionModel:
             if entry.next_offset > self.surviving_committed_end
             or self.last_committed_batch_below(entry.next_offset) != entry
         ]
-        self.permit_loss(gone)
+        self.record_permitted_loss(gone)
 
-    def permit_loss(self, entries: Sequence[Entry]) -> None:
+    def record_permitted_loss(self, entries: Sequence[Entry]) -> None:
         """Count committed batches as lost with the permission of the settings."""
         self.permitted_losses += len(entries)
         self.lost += [(entry.base_offset, entry.next_offset) for entry in entries]
 
-    def record_abandoned_range(self, chain: Chain, start: Offset, end: Offset) -> None:
+    def record_range_discarded_by_user(
+        self, chain: BatchHashChain, start: Offset, end: Offset
+    ) -> None:
         """Store that a user has deleted the damaged bytes of a hole that no replica can fill."""
         self.given_up.append((start, end))
-        self.permit_loss(chain.between(start, end))
+        self.record_permitted_loss(chain.entries_between(start, end))
 
-    def permit_loss_of_sole_copies(self, chain: Chain, start: Offset, end: Offset) -> None:
+    def permit_loss_of_sole_copies(
+        self, chain: BatchHashChain, start: Offset, end: Offset
+    ) -> None:
         """Permit the loss of the batches in a missing first file that no other replica has.
 
         The broker then starts its log later, without asking a user.
         """
         others = [other for other in self.chains.values() if other is not chain]
-        entries = chain.between(start, end)
-        self.permit_loss([e for e in entries if all(o.at(e.base_offset) != e for o in others)])
+        entries = chain.entries_between(start, end)
+        self.record_permitted_loss(
+            [e for e in entries if all(o.entry_at(e.base_offset) != e for o in others)]
+        )
 
-    def is_offset_abandoned(self, offset: Offset) -> bool:
+    def is_offset_discarded_by_user(self, offset: Offset) -> bool:
         """Return True if an empty batch stands for the record at this offset, for good."""
         return any(start <= offset < end for start, end in self.given_up)
 
@@ -312,7 +319,7 @@ class PartitionModel:
             if entry.next_offset <= root and self.has_disk_lost_batch(broker, entry)
         ]
 
-    def drop_lost_commits(self, chain: Chain, epoch: LeaderEpoch) -> int:
+    def drop_lost_committed_batches(self, chain: BatchHashChain, epoch: LeaderEpoch) -> int:
         """Remove and count the committed batches that `chain` lacks after a permitted loss.
 
         Args:
@@ -320,7 +327,7 @@ class PartitionModel:
         """
         self.generation = epoch
         count = len(self.committed)
-        while count and not chain.holds(self.committed[count - 1]):
+        while count and not chain.matches_through(self.committed[count - 1]):
             count -= 1
         lost = len(self.committed) - count
         if lost:
@@ -399,7 +406,7 @@ class ClusterModel:
         self.transactions = TransactionModel()
         self._stopped: dict[BrokerId, bool] = {}
 
-    def record_start(self, broker: BrokerId, incarnation_id: uuid.UUID) -> None:
+    def record_broker_start(self, broker: BrokerId, incarnation_id: uuid.UUID) -> None:
         """Store a start, and whether the previous process ended without a clean shutdown."""
         unclean = not self._stopped.get(broker, True)
         self._stopped[broker] = False
@@ -412,11 +419,11 @@ class ClusterModel:
                 before = partition.unclean.get(broker, 0)
                 partition.unclean[broker] = max(before, chain.end)
 
-    def on_disk_changed(self, broker: BrokerId, ends: Mapping[str, Offset]) -> None:
-        """Store the end offsets of a disk's logs after a loss; `ends` is by directory."""
+    def on_disk_data_lost(self, broker: BrokerId, end_offsets: Mapping[str, Offset]) -> None:
+        """Store the end offsets of a disk's logs after a loss; `end_offsets` is by directory."""
         for partition in self.partitions.values():
             if broker in partition.chains:
-                partition.kept[broker] = ends.get(partition.name, 0)
+                partition.kept[broker] = end_offsets.get(partition.name, 0)
 
     def on_disk_replaced(self, broker: BrokerId) -> None:
         """Store that a stopped broker now has an empty disk."""
@@ -447,7 +454,7 @@ class ClusterModel:
         self._stopped[broker] = False
         self.has_had_damage = True
 
-    def is_restored(self, broker: BrokerId) -> bool:
+    def has_started_from_backup(self, broker: BrokerId) -> bool:
         """Return True if a broker's process has started from an old backup."""
         lifecycle = self.brokers[broker].lifecycle
         is_unclean = self.unclean_starts.get(lifecycle.incarnation_id, False)
@@ -468,7 +475,7 @@ class ClusterModel:
         """Return True if a broker has shut down cleanly, and has not started again."""
         return self._stopped.get(broker, False)
 
-    def partition(self, log: PartitionLog) -> PartitionModel:
+    def get_or_create_partition(self, log: PartitionLog) -> PartitionModel:
         """Return the model of a log's partition."""
         key = (log.topic_id, log.partition.partition)
         model = self.partitions.get(key)
@@ -481,11 +488,11 @@ class ClusterModel:
         """Return a broker's metadata log, which exists from its start on."""
         return self.partitions[CLUSTER_METADATA_TOPIC_ID, 0].chains[broker].log
 
-    def find(self, topic_id: TopicId, index: int) -> PartitionModel | None:
+    def find_partition(self, topic_id: TopicId, index: int) -> PartitionModel | None:
         """Return the model of a partition, or None before it has a log."""
         return self.partitions.get((topic_id, index))
 
-    def state(self, topic_id: TopicId, index: int) -> PartitionImage | None:
+    def committed_partition_state(self, topic_id: TopicId, index: int) -> PartitionImage | None:
         """Return the partition's state in the newest committed metadata, or None."""
         image = self.image
         name = None if image is None else image.topic_names.get(topic_id)
@@ -496,7 +503,7 @@ class ClusterModel:
 
     def isr(self, topic_id: TopicId, index: int) -> Iterable[BrokerId]:
         """Return the ISR in the newest committed metadata."""
-        state = self.state(topic_id, index)
+        state = self.committed_partition_state(topic_id, index)
         return () if state is None else state.isr
 
     def hosted_partition(self, broker: BrokerId, log: PartitionLog) -> Partition | None:
@@ -535,7 +542,7 @@ class ClusterModel:
             image.broker_config().producer_id_expiration_ms < _EXPIRY_IN_RUNS_MS
         )
 
-    def may_have_lost_group(self, group_id: str) -> bool:
+    def may_have_lost_share_group_state(self, group_id: str) -> bool:
         """Return True if a permitted loss may affect a share group's members or state."""
         topic = None if self.image is None else self.image.topics.get(_OFFSETS_TOPIC)
         code = java_hash(group_id)

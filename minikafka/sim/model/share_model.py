@@ -64,11 +64,11 @@ class CommittedSharePartition:
     holds: dict[Offset, Lease] = field(default_factory=dict)
     deliveries: dict[Offset, tuple[object, str, int]] = field(default_factory=dict)
 
-    def is_done(self, offset: Offset) -> bool:
+    def is_acknowledged_or_archived(self, offset: Offset) -> bool:
         """Return True if a record must not be delivered again."""
         return offset < self.start_offset or self.states.get(offset, (0, 0))[1] in _DONE
 
-    def count(self, offset: Offset) -> int:
+    def delivery_count(self, offset: Offset) -> int:
         """Return the committed number of deliveries of a record."""
         return self.states.get(offset, (0, 0))[0]
 
@@ -102,19 +102,21 @@ class ShareModel:
         self.may_have_lost = False
         self._folded: dict[int, Offset] = {}
 
-    def for_key(self, key: ShareKey) -> CommittedSharePartition:
+    def get_or_create_share_partition(self, key: ShareKey) -> CommittedSharePartition:
         """Return one share-partition."""
         return self.shares.setdefault(key, CommittedSharePartition())
 
-    def release_leases(self, key: ShareKey, offsets: Iterable[Offset]) -> None:
+    def release_acquisition_locks(self, key: ShareKey, offsets: Iterable[Offset]) -> None:
         """Release records, because a member is about to acknowledge them."""
-        holds = self.for_key(key).holds
+        holds = self.get_or_create_share_partition(key).holds
         for offset in offsets:
             holds.pop(offset, None)
 
     # --- the log ---------------------------------------------------------------------------
 
-    def apply_committed(self, log: PartitionLog, end: Offset, *, may_have_lost: bool) -> None:
+    def apply_committed_records(
+        self, log: PartitionLog, end: Offset, *, may_have_lost: bool
+    ) -> None:
         """Apply the committed records of a state partition's `log` up to `end`."""
         self.may_have_lost = self.may_have_lost or may_have_lost
         if self.may_have_lost:
@@ -131,7 +133,7 @@ class ShareModel:
         if value is None:
             self.shares.pop(key, None)
             return
-        share = self.for_key(key)
+        share = self.get_or_create_share_partition(key)
         if isinstance(value, StoredUpdate):
             state_epoch = share.state_epoch
             start = value.start_offset
@@ -146,17 +148,19 @@ class ShareModel:
         if isinstance(value, StoredShare) and not value.leader_epoch and not value.batches:
             # The share-partition is initialized, possibly again: the leader epoch starts at 0.
             share.leader_epoch = 0
-        self._check_no_regression(record, share, state_epoch, start)
+        self._record_epoch_or_offset_regression(record, share, state_epoch, start)
         share.leader_epoch = max(share.leader_epoch, value.leader_epoch)
         share.apply_batches(value.batches, start)
-        undone = next((at for at in share.confirmed if not share.is_done(at)), None)
+        undone = next(
+            (at for at in share.confirmed if not share.is_acknowledged_or_archived(at)), None
+        )
         if undone is not None:
             self.wrong.append(
                 f"{key}: offset {undone} was done, but its state is now "
                 f"{share.states.get(undone)}"
             )
 
-    def _check_no_regression(
+    def _record_epoch_or_offset_regression(
         self,
         record: ShareRecord,
         share: CommittedSharePartition,

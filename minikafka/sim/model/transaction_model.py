@@ -74,11 +74,13 @@ class TransactionModel:
         self._ends: dict[int, Offset] = {}
         self._used_ms: dict[str, int] = {}
 
-    def note_loss(self, *, may_have_lost: bool) -> None:
+    def record_possible_state_loss(self, *, may_have_lost: bool) -> None:
         """Stop checking if a partition of `__transaction_state` may have lost records."""
         self.may_have_lost = self.may_have_lost or may_have_lost
 
-    def apply_committed(self, log: PartitionLog, end: Offset) -> Iterator[TransactionStep]:
+    def apply_committed_records(
+        self, log: PartitionLog, end: Offset
+    ) -> Iterator[TransactionStep]:
         """Apply the committed records of `log` up to `end`, and yield a step for each."""
         index = log.partition.partition
         start = self._ends.get(index, 0)
@@ -115,7 +117,7 @@ class TransactionModel:
             self.initialized[after.producer_id, after.producer_epoch] = None
         return TransactionStep(transactional_id, before, after, asked)
 
-    def owner(self, producer_id: ProducerId) -> TransactionMetadata | None:
+    def metadata_for_producer(self, producer_id: ProducerId) -> TransactionMetadata | None:
         """Return the committed state of a producer id; None if it has no transactional id."""
         transactional_id = self.of_producer.get(producer_id)
         known = None if transactional_id is None else self.known.get(transactional_id)

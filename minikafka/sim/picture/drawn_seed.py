@@ -10,7 +10,7 @@ from minikafka.sim.runner.job import Job
 from minikafka.sim.runner.seed_runner import run_seeds
 
 
-def draw_seed(job: Job, seed: int, file: str) -> str:
+def run_seed_and_write_picture(job: Job, seed: int, file: str) -> str:
     """Write the picture of a seed's run to a file; return a line that names the file.
 
     Args:

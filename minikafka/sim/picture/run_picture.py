@@ -10,7 +10,7 @@ from importlib.resources import files
 from typing import Any
 
 from minikafka.core.base.ids import CLUSTER_METADATA_TOPIC, TopicPartition
-from minikafka.sim.engine.trace import printable
+from minikafka.sim.engine.trace import escape_unprintable
 from minikafka.sim.stories.cluster_recorder import ClusterStep
 from minikafka.sim.stories.story import describe_step, find_ack_of_lost_record
 
@@ -18,7 +18,7 @@ STEPS_MAX = 200_000
 """The most steps on a page; older steps are left out. Browsers open larger pages slowly."""
 
 
-def render_run_picture(
+def render_run_as_html(
     steps: Sequence[ClusterStep],
     title: str,
     *,
@@ -33,7 +33,7 @@ def render_run_picture(
         text: a description of the run, e.g. the violation.
         record: the record to show first; by default one that was lost, or the last one.
     """
-    shown = [step for step in steps if not _is_repetition(step)][-STEPS_MAX:]
+    shown = [step for step in steps if not _is_redundant_leader_step(step)][-STEPS_MAX:]
     kinds = sorted({step.kind for step in shown})
     partitions = sorted({step.partition for step in shown if step.partition is not None})
     chosen = record or _pick_record_to_show(shown)
@@ -44,11 +44,11 @@ def render_run_picture(
         "partitions": [f"{partition.topic}-{partition.partition}" for partition in partitions],
         "brokers": sorted({step.broker for step in shown if step.broker >= 0}),
         "record": None if chosen is None else [partitions.index(chosen[0]), chosen[1]],
-        "steps": _step_rows(shown, kinds, partitions),
+        "steps": _steps_as_json_rows(shown, kinds, partitions),
     }
     page = files("minikafka.sim").joinpath("picture", "picture.html").read_text("utf-8")
     parts = {
-        "title": escape(printable(title)),
+        "title": escape(escape_unprintable(title)),
         "style": files("minikafka.sim.picture").joinpath("picture.css").read_text("utf-8"),
         "script": files("minikafka.sim.picture").joinpath("picture.js").read_text("utf-8"),
         # "<" could end the element that holds the data.
@@ -58,7 +58,7 @@ def render_run_picture(
     return re.sub(r"\{\{(title|style|script|data)\}\}", lambda match: parts[match[1]], page)
 
 
-def _step_rows(
+def _steps_as_json_rows(
     steps: Sequence[ClusterStep], kinds: Sequence[str], partitions: Sequence[TopicPartition]
 ) -> list[list[Any]]:
     """Return the steps as short arrays; picture.html names the columns."""
@@ -82,7 +82,7 @@ def _step_rows(
     ]
 
 
-def _is_repetition(step: ClusterStep) -> bool:
+def _is_redundant_leader_step(step: ClusterStep) -> bool:
     """Return True for a "led" step that repeats the controller's "elected" step."""
     partition = step.partition
     return step.kind == "led" and (

@@ -78,19 +78,19 @@ class CandidateRuns:
         self._counted: dict[int, None] = {}
         options: dict[str, Any] = {"folder": str(folder), "job": asdict(job)}
         runner = Job(
-            "minikafka.sim.reduction.recorded_faults:run_candidate",
+            "minikafka.sim.reduction.recorded_faults:run_candidate_test",
             options,
-            check="minikafka.sim.reduction.recorded_faults:load_job",
+            check="minikafka.sim.reduction.recorded_faults:preload_job_code",
             imports=imports,
         )
         self._running: Generator[Report] = run_seeds(runner, self._numbers, jobs=jobs)
 
     @property
-    def count(self) -> int:
+    def used_run_count(self) -> int:
         """Number of runs whose result has influenced the search."""
         return len(self._counted)
 
-    def first_failing(self, sources: Sequence[str]) -> tuple[int, Report] | None:
+    def find_first_failing(self, sources: Sequence[str]) -> tuple[int, Report] | None:
         """Return the index and the report of the first candidate that fails alike, or None.
 
         Raises:
@@ -104,7 +104,7 @@ class CandidateRuns:
                 return index, report
         return None
 
-    def passes(self, source: str) -> bool:
+    def candidate_passes(self, source: str) -> bool:
         """Return True if a test passes. Runs the test even if the budget is used up."""
         number = self._enqueue_candidate(source)
         while number not in self._reports:
@@ -136,7 +136,11 @@ class CandidateRuns:
             return self._reports[candidate_number]
         # The first run shows whether there is anything to shrink.
         is_first = not self._counted
-        if self._budget.runs is not None and self.count >= self._budget.runs and not is_first:
+        if (
+            self._budget.runs is not None
+            and self.used_run_count >= self._budget.runs
+            and not is_first
+        ):
             raise Exhausted
         while candidate_number not in self._reports:
             if self._clock() > self._end_s and not is_first:

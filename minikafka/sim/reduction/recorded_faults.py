@@ -102,30 +102,30 @@ def _record_fault(fault: Fault) -> None:
         recorder.add(fault)
 
 
-def _wrap_as_unrepeatable(original: Callable[..., Any]) -> Callable[..., Any]:
+def _wrap_to_mark_fault_unreplayable(original: Callable[..., Any]) -> Callable[..., Any]:
     """Wrap a method so that it marks the calling kind as unrepeatable."""
 
     @wraps(original)
-    def call(*args: Any, **options: Any) -> Any:
+    def mark_and_call(*args: Any, **options: Any) -> Any:
         recorder = _RECORDER.get()
         if recorder is not None:
             recorder.is_whole = True
         return original(*args, **options)
 
-    return call
+    return mark_and_call
 
 
 @contextmanager
 def record_faults(
-    *, whole: Callable[[Callable[..., Any]], bool]
+    *, is_recorded_as_call: Callable[[Callable[..., Any]], bool]
 ) -> Iterator[list[RecordedFaultRun]]:
     """Record the faults of the runs in this block. The list is filled when the block ends.
 
     Recording does not change the runs.
 
     Args:
-        whole: returns True for kinds whose function is to be called again, because it does more
-            than breaking hosts, disks and links.
+        is_recorded_as_call: returns True for kinds whose function is to be called again,
+            because it does more than breaking hosts, disks and links.
     """
     recorders: list[_Recorder] = []
 
@@ -138,7 +138,7 @@ def record_faults(
         async def run_and_record() -> None:
             recorder = _Recorder(simulation, kind, len(recorders))
             recorders.append(recorder)
-            recorder.is_whole = whole(kind)
+            recorder.is_whole = is_recorded_as_call(kind)
             _RECORDER.set(recorder)
             await kind(simulation, draws)
 
@@ -149,7 +149,9 @@ def record_faults(
         patches.enter_context(patch.object(Simulation, "_fault_coroutine", start_fault))
         for owner, name in _UNREPEATABLE:
             patches.enter_context(
-                patch.object(owner, name, _wrap_as_unrepeatable(getattr(owner, name)))
+                patch.object(
+                    owner, name, _wrap_to_mark_fault_unreplayable(getattr(owner, name))
+                )
             )
         try:
             yield kinds
@@ -161,12 +163,12 @@ def record_faults(
             ]
 
 
-def load_job(job: dict[str, Any]) -> None:
+def preload_job_code(job: dict[str, Any]) -> None:
     """Import the code of a job before the worker forks."""
     logging.getLogger("minikafka").setLevel(logging.CRITICAL)
     original = Job(**job)
-    original.prepare()
-    prepare = getattr(original.load(), "prepare", None)
+    original.import_modules_and_check_options()
+    prepare = getattr(original.import_target(), "prepare", None)
     if prepare is not None:
         prepare()
 
@@ -177,18 +179,18 @@ def run_and_record_faults(
     *,
     job: dict[str, Any],
     output: str,
-    own_whole: bool,
+    user_faults_as_calls: bool,
 ) -> Report:
     """Run a seed of a job, and write the calls of its faults to the file `output`.
 
     Args:
-        own_whole: record each user-defined fault as one call of its function.
+        user_faults_as_calls: record each user-defined fault as one call of its function.
     """
 
     def is_recorded_as_call(kind: Any) -> bool:
-        return own_whole and not kind.__module__.startswith("minikafka.")
+        return user_faults_as_calls and not kind.__module__.startswith("minikafka.")
 
-    with record_faults(whole=is_recorded_as_call) as faults:
+    with record_faults(is_recorded_as_call=is_recorded_as_call) as faults:
         report = Job(**job).run(seed, trace_file)
     Path(output).write_bytes(pickle.dumps(tuple(faults)))
     return report
@@ -200,13 +202,13 @@ def read_faults(file: Path) -> tuple[RecordedFaultRun, ...]:
     return kinds
 
 
-def run_candidate(
+def run_candidate_test(
     number: int, trace_file: str | None = None, *, folder: str, job: dict[str, Any]
 ) -> Report:
     """Run the written test with this number in `folder`.
 
     Args:
-        job: the original job. `load_job` imports it first, because the test may import its
+        job: the original job. `preload_job_code` imports it first, because the test may import its
             module.
     """
     path = Path(folder, f"{number}.py")

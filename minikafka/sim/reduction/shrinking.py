@@ -16,7 +16,7 @@ from msgspec import structs
 from minikafka.faults import Fault
 from minikafka.sim.reduction.candidate_runs import Budget, CandidateRuns, Exhausted
 from minikafka.sim.reduction.recorded_faults import RecordedFaultRun, TimedFault, read_faults
-from minikafka.sim.reduction.written_test import Edit, WrittenTest
+from minikafka.sim.reduction.written_test import Edit, GeneratedTest
 from minikafka.sim.runner.job import Job, Report
 from minikafka.sim.runner.seed_runner import run_seeds
 from minikafka.system import command_line
@@ -44,7 +44,7 @@ _END_S = 1.0
 _WITHOUT_BUG = "Without `mutate`, which plants a bug, the test passes."
 
 
-def minimize(items: Sequence[T], first_failing: FirstFailing[T]) -> Sequence[T]:
+def minimize_failing_items(items: Sequence[T], first_failing: FirstFailing[T]) -> Sequence[T]:
     """Return a subset of `items` that still fails, and from which no item can be removed.
 
     Args:
@@ -62,7 +62,7 @@ def _bisect_needed_items(items: Sequence[T], first_failing: FirstFailing[T]) -> 
     """
     needed: list[T] = []
     while items:
-        size = _shortest_failing_tail(items, needed, first_failing)
+        size = _shortest_failing_tail_length(items, needed, first_failing)
         if not size:
             break
         needed.append(items[-size])
@@ -70,7 +70,7 @@ def _bisect_needed_items(items: Sequence[T], first_failing: FirstFailing[T]) -> 
     return needed
 
 
-def _shortest_failing_tail(
+def _shortest_failing_tail_length(
     items: Sequence[T], needed: Sequence[T], first_failing: FirstFailing[T]
 ) -> int:
     """Return how many of the last items fail together with those that are needed."""
@@ -139,24 +139,24 @@ class ShrinkResult(NamedTuple):
         is_complete: False if the budget ended the search.
     """
 
-    test: WrittenTest
+    test: GeneratedTest
     report: Report
     faults: int
     runs: int
     is_complete: bool
 
-    def text(self) -> str:
+    def summary(self) -> str:
         """Return the faults that are left, a line for each of their calls."""
         left = len(self.test.faults)
         head = f"Shrunk from {self.faults} faults to {left} in {self.runs} runs"
         ended = "" if self.is_complete else ", stopped early"
-        return "\n".join([f"{head}{ended}:", *map(str, self.test.steps)])
+        return "\n".join([f"{head}{ended}:", *map(str, self.test.faults_in_time_order)])
 
 
-def shrink(
+def shrink_failing_run(
     job: Job,
     failed: Report,
-    frame: WrittenTest,
+    base_test: GeneratedTest,
     *,
     edits: Sequence[Edit] = (),
     budget: Budget = DEFAULT_BUDGET,
@@ -168,7 +168,7 @@ def shrink(
 
     Args:
         failed: the report of the seed.
-        frame: the test without faults.
+        base_test: the test without faults.
         edits: simplifications of the test to try, in this order.
         jobs: number of runs at a time; None for one per core.
 
@@ -177,13 +177,21 @@ def shrink(
     """
     with tempfile.TemporaryDirectory() as folder:
         runs = CandidateRuns(
-            Path(folder), job, failed.violations, budget, imports=frame.modules, jobs=jobs
+            Path(folder),
+            job,
+            failed.violations,
+            budget,
+            imports=base_test.imported_modules,
+            jobs=jobs,
         )
         with closing(runs):
-            search = _SmallestTestSearch(runs, frame, failed)
-            for own_whole in (False, True):
+            search = _SmallestTestSearch(runs, base_test, failed)
+            for user_faults_as_calls in (False, True):
                 faults = _rerun_and_record_faults(
-                    job, failed, Path(folder, "faults"), own_whole=own_whole
+                    job,
+                    failed,
+                    Path(folder, "faults"),
+                    user_faults_as_calls=user_faults_as_calls,
                 )
                 if search.reproduces_with(faults):
                     break
@@ -192,22 +200,30 @@ def shrink(
                     f"seed {failed.seed} does not fail in the same way if only the calls of its "
                     "faults are repeated"
                 )
-            is_complete = search.run(edits)
+            is_complete = search.shrink_within_budget(edits)
             test = replace(search.best, why=search.report.sentence)
             cluster = {name: value for name, value in test.cluster.items() if name != "mutate"}
-            if cluster != test.cluster and runs.passes(replace(test, cluster=cluster).source()):
+            if cluster != test.cluster and runs.candidate_passes(
+                replace(test, cluster=cluster).render_source()
+            ):
                 test = replace(test, why=f"{test.why}\n\n{_WITHOUT_BUG}")
-            return ShrinkResult(test, search.report, len(faults), runs.count, is_complete)
+            return ShrinkResult(
+                test, search.report, len(faults), runs.used_run_count, is_complete
+            )
 
 
 def _rerun_and_record_faults(
-    job: Job, failed_report: Report, output: Path, *, own_whole: bool
+    job: Job, failed_report: Report, output: Path, *, user_faults_as_calls: bool
 ) -> tuple[RecordedFaultRun, ...]:
     """Run the seed again, and return its faults."""
     recorder = Job(
         "minikafka.sim.reduction.recorded_faults:run_and_record_faults",
-        {"job": asdict(job), "output": str(output), "own_whole": own_whole},
-        check="minikafka.sim.reduction.recorded_faults:load_job",
+        {
+            "job": asdict(job),
+            "output": str(output),
+            "user_faults_as_calls": user_faults_as_calls,
+        },
+        check="minikafka.sim.reduction.recorded_faults:preload_job_code",
     )
     (report,) = run_seeds(recorder, [failed_report.seed], jobs=1)
     if report.violations != failed_report.violations:
@@ -218,7 +234,7 @@ def _rerun_and_record_faults(
 class _SmallestTestSearch:
     """The smallest test so far, and the search for smaller ones."""
 
-    def __init__(self, runs: CandidateRuns, frame: WrittenTest, failed: Report) -> None:
+    def __init__(self, runs: CandidateRuns, frame: GeneratedTest, failed: Report) -> None:
         self.best = frame
         self.report = failed
         self._runs = runs
@@ -228,25 +244,31 @@ class _SmallestTestSearch:
         whole = replace(self.best, faults=faults)
         return self._adopt_first_failing([*self._shortened_tests(whole), whole]) is not None
 
-    def run(self, edits: Sequence[Edit]) -> bool:
+    def shrink_within_budget(self, edits: Sequence[Edit]) -> bool:
         """Look for smaller tests; return False if the budget or Ctrl-C has ended the search."""
         try:
-            self._minimize(_group_by_kind(self.best.faults), other_seeds=_OTHER_SEEDS)
-            self._minimize([(fault,) for fault in self.best.faults])
-            self._adopt_first_failing(
-                [_round_test_numbers(self.best, digits) for digits in _DIGITS]
+            self._minimize_fault_groups(
+                _group_by_kind(self.best.faults), other_seeds=_OTHER_SEEDS
             )
-            self._apply_edits(edits)
+            self._minimize_fault_groups([(fault,) for fault in self.best.faults])
+            self._adopt_first_failing(
+                [_round_fault_times_and_arguments(self.best, digits) for digits in _DIGITS]
+            )
+            self._apply_edits_that_keep_failure(edits)
             if self.best.clients:
                 self._minimize_config()
-            self._minimize([(fault,) for fault in self.best.faults], other_seeds=_OTHER_SEEDS)
-            self._minimize([(fault,) for fault in _split_into_single_steps(self.best.faults)])
+            self._minimize_fault_groups(
+                [(fault,) for fault in self.best.faults], other_seeds=_OTHER_SEEDS
+            )
+            self._minimize_fault_groups(
+                [(fault,) for fault in _split_into_single_steps(self.best.faults)]
+            )
             self._adopt_first_failing(self._shortened_tests(self.best))
         except (Exhausted, KeyboardInterrupt):
             return False
         return True
 
-    def _minimize(
+    def _minimize_fault_groups(
         self, groups: Sequence[tuple[RecordedFaultRun, ...]], *, other_seeds: int = 0
     ) -> None:
         """Leave out groups of faults, and change the seed if that helps.
@@ -255,7 +277,7 @@ class _SmallestTestSearch:
         later random numbers, so a test that passes with one seed may fail with another.
         """
 
-        def first_failing(
+        def first_failing_index(
             parts: Sequence[Sequence[tuple[RecordedFaultRun, ...]]],
         ) -> int | None:
             for seed in range(self.best.seed, self.best.seed + other_seeds + 1):
@@ -268,14 +290,14 @@ class _SmallestTestSearch:
             return None
 
         if groups:
-            minimize(groups, first_failing)
+            minimize_failing_items(groups, first_failing_index)
 
-    def _adopt_first_failing(self, tests: Sequence[WrittenTest]) -> int | None:
+    def _adopt_first_failing(self, tests: Sequence[GeneratedTest]) -> int | None:
         """Make the first test that fails alike the best one; return its index, or None."""
         # Limit the time, because a run that does not fail would take long.
         limit_s = round(self.report.virtual_s * 1.1 + 4)
-        failure = self._runs.first_failing(
-            [test.source(time_limit_s=limit_s) for test in tests]
+        failure = self._runs.find_first_failing(
+            [test.render_source(time_limit_s=limit_s) for test in tests]
         )
         if failure is None:
             return None
@@ -283,7 +305,7 @@ class _SmallestTestSearch:
         self.best = tests[index]
         return index
 
-    def _shortened_tests(self, test: WrittenTest) -> list[WrittenTest]:
+    def _shortened_tests(self, test: GeneratedTest) -> list[GeneratedTest]:
         """Return tests that end soon after the failure, the shortest one first."""
         failed_s = self.report.virtual_s
         seconds = test.clients.get("seconds")
@@ -293,13 +315,13 @@ class _SmallestTestSearch:
         if failed_s < seconds:
             return [_truncate_test(test, ceil(failed_s + _END_S))]
         # The checks at the end of the run found the failure, so it may have begun at any time.
-        last_s = max((step.seconds for step in test.steps), default=0.0)
+        last_s = max((step.seconds for step in test.faults_in_time_order), default=0.0)
         ends = {ceil(seconds / part) for part in _PARTS} | {ceil(last_s + _END_S)}
         if min(failed_s - seconds, test.clients.get("patience_s", inf)) > _PATIENCE_S:
             test = replace(test, clients={**test.clients, "patience_s": _PATIENCE_S})
         return [_truncate_test(test, end) for end in sorted(ends) if end < seconds]
 
-    def _apply_edits(self, edits: Sequence[Edit]) -> None:
+    def _apply_edits_that_keep_failure(self, edits: Sequence[Edit]) -> None:
         """Apply each edit after which the run still fails alike."""
         while edits:
             edited = [(number, edit(self.best)) for number, edit in enumerate(edits, 1)]
@@ -313,19 +335,21 @@ class _SmallestTestSearch:
         """Remove the configs without which the run still fails alike."""
         config = tuple(self.best.cluster.get("config", {}).items())
         if config:
-            minimize(
+            minimize_failing_items(
                 config,
-                lambda parts: self._adopt_first_failing([*map(self._with_config, parts)]),
+                lambda parts: self._adopt_first_failing(
+                    [*map(self._best_test_with_config, parts)]
+                ),
             )
 
-    def _with_config(self, items: Sequence[tuple[str, object]]) -> WrittenTest:
+    def _best_test_with_config(self, items: Sequence[tuple[str, object]]) -> GeneratedTest:
         others = {name: value for name, value in self.best.cluster.items() if name != "config"}
         return replace(
             self.best, cluster={**others, "config": dict(items)} if items else others
         )
 
 
-def _truncate_test(test: WrittenTest, seconds: int) -> WrittenTest:
+def _truncate_test(test: GeneratedTest, seconds: int) -> GeneratedTest:
     """Return the test with clients that end sooner, without the faults after that."""
     faults = tuple(fault for fault in test.faults if fault.steps[0].seconds < seconds)
     return replace(test, clients={**test.clients, "seconds": seconds}, faults=faults)
@@ -352,7 +376,7 @@ def _split_into_single_steps(faults: Sequence[RecordedFaultRun]) -> list[Recorde
     return sorted(single, key=lambda fault: fault.steps[0].seconds)
 
 
-def _round_test_numbers(test: WrittenTest, digits: int) -> WrittenTest:
+def _round_fault_times_and_arguments(test: GeneratedTest, digits: int) -> GeneratedTest:
     """Return the test with rounded times and arguments."""
 
     def round_value(value: Any) -> Any:
@@ -391,7 +415,7 @@ def shrink_scenario(
     """Return the text about the few faults that a failed test needs.
 
     Args:
-        options: arguments of `run`.
+        options: arguments of `shrink_within_budget`.
         seconds: real time for the search.
         write_to: file for a test that repeats these faults with the same scenario.
     """
@@ -401,14 +425,14 @@ def shrink_scenario(
         cluster["time_limit"] = limit_s
     cluster["random_faults"] = False
     location = scenario.__module__, scenario.__qualname__
-    frame = WrittenTest(failed.seed, cluster, (), scenario=location)
+    frame = GeneratedTest(failed.seed, cluster, (), scenario=location)
     return shrink_and_report(job, failed, frame, (), seconds=seconds, write_to=write_to)
 
 
 def shrink_and_report(
     job: Job,
     failed: Report,
-    frame: WrittenTest,
+    base_test: GeneratedTest,
     edits: Sequence[Edit],
     *,
     seconds: float,
@@ -416,13 +440,13 @@ def shrink_and_report(
 ) -> str:
     """Shrink a failed run, write its test if a file is given, and return the text about it."""
     try:
-        result = shrink(job, failed, frame, edits=edits, budget=Budget(seconds))
+        result = shrink_failing_run(job, failed, base_test, edits=edits, budget=Budget(seconds))
     except NotRepeated as problem:
         return f"not shrunk: {problem}"
     if write_to is None:
-        return result.text()
+        return result.summary()
     try:
-        Path(write_to).write_text(result.test.source(), encoding="utf-8")
+        Path(write_to).write_text(result.test.render_source(), encoding="utf-8")
     except OSError as error:
-        return f"{result.text()}\ncannot write {write_to}: {error.strerror or error}"
-    return f"{result.text()}\nwritten as a test: pytest {command_line([write_to])}"
+        return f"{result.summary()}\ncannot write {write_to}: {error.strerror or error}"
+    return f"{result.summary()}\nwritten as a test: pytest {command_line([write_to])}"

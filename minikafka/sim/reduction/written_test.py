@@ -11,7 +11,7 @@ from typing import Any, NamedTuple, TypeAlias
 
 from msgspec import structs
 
-from minikafka.sim.engine.trace import printable
+from minikafka.sim.engine.trace import escape_unprintable
 from minikafka.sim.reduction.recorded_faults import (
     FaultFunctionCall,
     RecordedFaultRun,
@@ -20,7 +20,7 @@ from minikafka.sim.reduction.recorded_faults import (
 
 WIDTH = 88
 _INDENT = "    "
-Edit: TypeAlias = Callable[["WrittenTest"], "WrittenTest | None"]
+Edit: TypeAlias = Callable[["GeneratedTest"], "GeneratedTest | None"]
 """Returns a simpler test, or None if there is nothing to simplify."""
 
 _CLIENTS = "minikafka.selftest.trial_clients"
@@ -99,9 +99,9 @@ def _positional_argument_sources(values: Iterable[object]) -> list[tuple[str, _S
     return [("", _to_source(value)) for value in values]
 
 
-def format_source(value: object, *, before: str = "", depth: int = 0) -> list[str]:
-    """Return the lines of a value, which begin with `before` and are indented `depth` times."""
-    return _wrap_lines(_to_source(value), before, "", depth)
+def format_source(value: object, *, prefix: str = "", depth: int = 0) -> list[str]:
+    """Return the lines of a value, which begin with `prefix` and are indented `depth` times."""
+    return _wrap_lines(_to_source(value), prefix, "", depth)
 
 
 def _wrap_lines(source: _Source, before: str, after: str, depth: int) -> list[str]:
@@ -133,7 +133,7 @@ def referenced_dataclasses(values: Iterable[object]) -> list[type]:
 
 
 @dataclass(frozen=True)
-class WrittenTest:
+class GeneratedTest:
     """The content of a generated test file.
 
     Args:
@@ -151,17 +151,17 @@ class WrittenTest:
     why: str = ""
 
     @property
-    def steps(self) -> list[TimedFault]:
+    def faults_in_time_order(self) -> list[TimedFault]:
         """The calls of all faults, in the order of their times."""
         steps = [step for fault in self.faults for step in fault.steps]
         return sorted(steps, key=lambda step: step.seconds)
 
     @property
-    def modules(self) -> list[str]:
+    def imported_modules(self) -> list[str]:
         """The modules of minikafka that the file imports in any case."""
         return ["minikafka.sim.testing", *([_CLIENTS] if self.clients else [])]
 
-    def source(self, *, time_limit_s: float | None = None) -> str:
+    def render_source(self, *, time_limit_s: float | None = None) -> str:
         """Return the text of the file.
 
         Args:
@@ -176,11 +176,11 @@ class WrittenTest:
             *self._import_lines(),
             "",
             "",
-            *format_source(SourceCall("sim.test", (), options), before="@"),
+            *format_source(SourceCall("sim.test", (), options), prefix="@"),
             f"async def {self.name}(s: sim.Simulation) -> None:",
             *(
                 line
-                for step in self.steps
+                for step in self.faults_in_time_order
                 for line in format_source(_build_fault_call_source(step), depth=1)
             ),
             *self._scenario_lines(),
@@ -194,7 +194,7 @@ class WrittenTest:
 
     def _docstring_lines(self) -> Iterator[str]:
         """Yield the docstring: the failure, and further paragraphs."""
-        first, *others = f"Seed {self.seed} fails: {printable(self.why)}".split("\n\n")
+        first, *others = f"Seed {self.seed} fails: {escape_unprintable(self.why)}".split("\n\n")
         lines = wrap(first, WIDTH - 3)[:_ABOUT_LINES]
         for other in others:
             lines += ["", *wrap(other, WIDTH)]
@@ -215,7 +215,7 @@ class WrittenTest:
             add_import(_CLIENTS, "run_clients")
         for kind in referenced_dataclasses(self.clients.values()):
             add_import(kind.__module__, kind.__name__)
-        for step in self.steps:
+        for step in self.faults_in_time_order:
             if isinstance(step.fault, FaultFunctionCall):
                 add_import(step.fault.module, step.fault.function)
                 add_import("random", "Random")
@@ -235,7 +235,7 @@ class WrittenTest:
             return ["    await original.simulation.scenario(s)"]
         return format_source(
             SourceCall("run_clients", (SourceName("s"),), self.clients),
-            before="await ",
+            prefix="await ",
             depth=1,
         )
 

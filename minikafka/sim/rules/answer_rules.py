@@ -12,15 +12,15 @@ from minikafka.core.base.errors import ErrorCode
 from minikafka.core.base.ids import NO_LEADER_EPOCH, Offset, TopicId, TopicPartition
 from minikafka.core.records.batch import Batch, assign_offset_and_epoch, split_batches
 from minikafka.core.wire.versions import ApiKey
-from minikafka.sim.model.log_chains import Chain, Entry
+from minikafka.sim.model.log_chains import BatchHashChain, Entry
 from minikafka.sim.model.partition_model import PartitionModel
-from minikafka.sim.rules.invariants import Answer, FailureEvent, check
+from minikafka.sim.rules.invariants import FailureEvent, ResponseEvent, register_check
 from minikafka.sim.rules.subjects import Problem
 
 ALL = -1
 
 
-def acknowledged_batches(answer: Answer) -> Iterator[tuple[Partition, int, memoryview]]:
+def acknowledged_batches(answer: ResponseEvent) -> Iterator[tuple[Partition, int, memoryview]]:
     """Yield partition, base offset and sent bytes of each acknowledged batch."""
     image = answer.broker.image
     for topic, sent in zip(answer.response.topics, answer.request.topics, strict=False):
@@ -37,20 +37,20 @@ def acknowledged_batches(answer: Answer) -> Iterator[tuple[Partition, int, memor
                 yield partition, result.base_offset, data
 
 
-@check("W4", "failed")
+@register_check("W4", "failed")
 def _check_handlers_raise_only_kafka_errors(failure_event: FailureEvent) -> str | None:
     """A handler rejects a request only with a Kafka error, and raises no other exception."""
     name = next(key.name for key in ApiKey if key == failure_event.api_key)
     return f"broker {failure_event.broker}: the handler of {name} failed with {failure_event.error!r}"
 
 
-@check("R11", "answered", ApiKey.PRODUCE)
-def _check_acked_batches_are_durable(answer: Answer) -> str | None:
+@register_check("R11", "answered", ApiKey.PRODUCE)
+def _check_acked_batches_are_durable(answer: ResponseEvent) -> str | None:
     """An acknowledged batch is on the leader, and with acks=all on every in-sync replica."""
     if answer.response is None:
         return None
     for partition, base_offset, _ in acknowledged_batches(answer):
-        expected = answer.model.partition(partition.log)
+        expected = answer.model.get_or_create_partition(partition.log)
         entry = _replica_entry_at(expected, answer.broker.node_id, base_offset)
         if entry is None:
             return Problem(
@@ -66,7 +66,7 @@ def _check_acked_batches_are_durable(answer: Answer) -> str | None:
             # the election yet, or has just applied it and sends a response decided earlier.
             continue
         if answer.request.acks == ALL:
-            wrong = _find_missing_isr_copy(answer, partition, expected, entry)
+            wrong = _explain_missing_isr_copy(answer, partition, expected, entry)
             if wrong is not None:
                 return Problem(
                     f"{expected.name}: offset {base_offset} was acknowledged with acks=all, {wrong}",
@@ -77,8 +77,8 @@ def _check_acked_batches_are_durable(answer: Answer) -> str | None:
     return None
 
 
-def _find_missing_isr_copy(
-    answer: Answer, partition: Partition, partition_model: PartitionModel, entry: Entry
+def _explain_missing_isr_copy(
+    answer: ResponseEvent, partition: Partition, partition_model: PartitionModel, entry: Entry
 ) -> str | None:
     if partition.log.high_watermark < entry.next_offset:
         return f"but the high watermark is {partition.log.high_watermark}"
@@ -94,23 +94,25 @@ def _find_missing_isr_copy(
 def _replica_entry_at(
     partition_model: PartitionModel, broker: int, base_offset: int
 ) -> Entry | None:
-    chain: Chain | None = partition_model.chains.get(broker)
-    return None if chain is None else chain.at(base_offset)
+    chain: BatchHashChain | None = partition_model.chains.get(broker)
+    return None if chain is None else chain.entry_at(base_offset)
 
 
-def _fetched_batches(answer: Answer) -> Iterator[tuple[PartitionModel, Partition, Batch]]:
-    for topic_partition, result in answer.results():
+def _fetched_batches(
+    answer: ResponseEvent,
+) -> Iterator[tuple[PartitionModel, Partition, Batch]]:
+    for topic_partition, result in answer.partition_results():
         partition = (
             answer.broker.replicas.partition(topic_partition) if result.batches else None
         )
         if partition is not None:
-            expected = answer.model.partition(partition.log)
+            expected = answer.model.get_or_create_partition(partition.log)
             for batch in result.batches:
                 yield expected, partition, batch
 
 
-@check("R16", "answered", ApiKey.FETCH)
-def _check_consumers_read_what_is_committed(answer: Answer) -> str | None:
+@register_check("R16", "answered", ApiKey.FETCH)
+def _check_consumers_read_what_is_committed(answer: ResponseEvent) -> str | None:
     """A consumer receives only batches that are in the log and below the high watermark."""
     if answer.request.replica_id >= 0:
         return None
@@ -135,12 +137,12 @@ def _check_consumers_read_what_is_committed(answer: Answer) -> str | None:
     return None
 
 
-@check("R16", "answered", ApiKey.FETCH)
-def _check_consumers_are_sent_to_replicas_in_sync(answer: Answer) -> str | None:
+@register_check("R16", "answered", ApiKey.FETCH)
+def _check_consumers_are_sent_to_replicas_in_sync(answer: ResponseEvent) -> str | None:
     """A leader names only a member of the ISR as the preferred read replica (KAFKA-14372)."""
     if answer.request.replica_id >= 0:
         return None
-    for topic_partition, result in answer.results():
+    for topic_partition, result in answer.partition_results():
         if result.preferred_read_replica < 0:
             continue
         partition = answer.broker.replicas.partition(topic_partition)
@@ -153,7 +155,9 @@ def _check_consumers_are_sent_to_replicas_in_sync(answer: Answer) -> str | None:
     return None
 
 
-def _may_be_truncated(partition_model: PartitionModel, entry: Entry) -> bool:
+def _may_be_truncated_after_unclean_election(
+    partition_model: PartitionModel, entry: Entry
+) -> bool:
     """Return True if a follower's entry may be from a history that an unclean election ended.
 
     The follower has applied its new leader, but has not compared logs with it yet. It serves
@@ -165,8 +169,8 @@ def _may_be_truncated(partition_model: PartitionModel, entry: Entry) -> bool:
     )
 
 
-@check("R19", "answered", ApiKey.FETCH)
-def _check_reads_are_repeatable(answer: Answer) -> str | None:
+@register_check("R19", "answered", ApiKey.FETCH)
+def _check_reads_are_repeatable(answer: ResponseEvent) -> str | None:
     """All consumers receive the same batch at an offset."""
     if answer.request.replica_id >= 0:
         return None
@@ -175,7 +179,9 @@ def _check_reads_are_repeatable(answer: Answer) -> str | None:
         role = partition.leader or partition.follower
         if entry is None or role is None or role.leader_epoch < expected.generation:
             continue
-        if partition.leader is None and _may_be_truncated(expected, entry):
+        if partition.leader is None and _may_be_truncated_after_unclean_election(
+            expected, entry
+        ):
             continue
         known = expected.exposed.setdefault(batch.base_offset, entry.prefix_hash)
         if known != entry.prefix_hash:
@@ -199,20 +205,20 @@ class _Sent(NamedTuple):
     acks: int
 
 
-class Acked:
+class AckedRecords:
     """All acknowledged records, in the order of the responses."""
 
     def __init__(self) -> None:
         self._sent: list[_Sent] = []
 
-    def record(self, answer: Answer) -> None:
+    def add_from_produce_response(self, answer: ResponseEvent) -> None:
         """Store the records that a produce response acknowledges."""
         for partition, base_offset, data in acknowledged_batches(answer):
             index = partition.topic_partition.partition
             acks = answer.request.acks
             self._sent.append(_Sent(partition.topic_id, index, base_offset, data, acks))
 
-    def records(self, topic: str, topic_id: TopicId, acks: int) -> list[Record]:
+    def records_of_topic(self, topic: str, topic_id: TopicId, acks: int) -> list[Record]:
         """Return the acknowledged records of a topic.
 
         Args:

@@ -3,16 +3,16 @@
 from __future__ import annotations
 
 from minikafka.core.log.damage.holes import is_placeholder
-from minikafka.sim.model.compacted_records import removed_newest_records
-from minikafka.sim.rules.invariants import CompactedLog, check
+from minikafka.sim.model.compacted_records import newest_records_lost_in_compaction
+from minikafka.sim.rules.invariants import CompactedLog, register_check
 from minikafka.sim.rules.subjects import Problem
 
 LATE_MS = 60_000
 """The longest time that a compaction may take, because a fault can pause its process."""
 
 
-@check("S4", "compacted")
-def _check_tombstones_have_time_to_be_read(event: CompactedLog) -> str | None:
+@register_check("S4", "compacted")
+def _check_tombstones_stay_for_delete_retention(event: CompactedLog) -> str | None:
     """A tombstone gets a delete horizon that is delete.retention.ms away (KAFKA-8522)."""
     marked = {
         batch.base_offset
@@ -35,11 +35,11 @@ def _check_tombstones_have_time_to_be_read(event: CompactedLog) -> str | None:
     return None
 
 
-@check("S4", "compacted")
+@register_check("S4", "compacted")
 def _check_compaction_keeps_newest_record_per_key(event: CompactedLog) -> str | None:
     """Compaction keeps the newest committed record of each key, except an expired tombstone."""
     now_timestamp_ms = event.clock.wall_ms()
-    for batch, record in removed_newest_records(event.log, event.sources):
+    for batch, record in newest_records_lost_in_compaction(event.log, event.sources):
         horizon_ms = batch.delete_horizon_ms
         if record.value is None and horizon_ms is not None and horizon_ms <= now_timestamp_ms:
             continue
@@ -53,8 +53,8 @@ def _check_compaction_keeps_newest_record_per_key(event: CompactedLog) -> str | 
     return None
 
 
-@check("S4", "compacted")
-def _check_compaction_changes_no_other_batch(event: CompactedLog) -> str | None:
+@register_check("S4", "compacted")
+def _check_compaction_loses_or_restores_no_batch(event: CompactedLog) -> str | None:
     """The log has exactly the batches that no compaction has removed (KAFKA-6264)."""
     segments = event.log.segments
     if event.chain is None:

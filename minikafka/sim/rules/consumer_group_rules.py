@@ -32,18 +32,18 @@ from minikafka.sim.model.consumer_group_model import (
     CommittedGroup,
     ConsumerGroupSnapshot,
     Group,
-    Place,
+    PartitionOrTask,
     SeenConsumer,
-    modern_group,
-    modern_groups,
+    consumer_and_streams_groups,
+    find_consumer_or_streams_group,
     partition_owners,
 )
 from minikafka.sim.rules.group_rules import LATE_MS
 from minikafka.sim.rules.invariants import (
-    Answer,
     CommandEvent,
     GroupEvent,
-    check,
+    ResponseEvent,
+    register_check,
     responding_coordinator,
 )
 from minikafka.sim.rules.subjects import Problem
@@ -52,7 +52,7 @@ _HEARTBEATS = (ConsumerHeartbeat, StreamsHeartbeat)
 
 
 def _coordinator_groups(event: GroupEvent) -> tuple[Group, ...]:
-    return modern_groups(event.groups.coordinator.table)
+    return consumer_and_streams_groups(event.groups.coordinator.table)
 
 
 def _groups_before_and_after(
@@ -65,7 +65,7 @@ def _groups_before_and_after(
             yield before, group
 
 
-def _session_ms(event: GroupEvent, group: Group) -> int:
+def _session_timeout_ms(event: GroupEvent, group: Group) -> int:
     table = event.groups.coordinator.table
     if isinstance(group, StreamsGroup):
         return table.streams_settings(group.group_id).session_timeout_ms
@@ -75,7 +75,7 @@ def _session_ms(event: GroupEvent, group: Group) -> int:
 # --- epochs --------------------------------------------------------------------------------
 
 
-@check("G1", "coordinated")
+@register_check("G1", "coordinated")
 def _check_epochs_only_grow(event: GroupEvent) -> str | None:
     """The epochs of a group and of its members never decrease.
 
@@ -100,7 +100,7 @@ def _check_epochs_only_grow(event: GroupEvent) -> str | None:
     return None
 
 
-@check("G1", "coordinated")
+@register_check("G1", "coordinated")
 def _check_new_coordinator_loads_committed_groups(event: GroupEvent) -> str | None:
     """A new coordinator has loaded exactly the groups of the committed log."""
     if not event.first or not event.latest:
@@ -136,7 +136,7 @@ def _epochs_and_assignments(group: Group | CommittedGroup) -> tuple[int, dict[st
 # --- commits -------------------------------------------------------------------------------
 
 
-@check("G3", "commanded")
+@register_check("G3", "commanded")
 def _check_only_partition_owners_commit_offsets(event: CommandEvent) -> str | None:
     """A member commits in its epoch, or in an older one for partitions that it has kept since.
 
@@ -145,7 +145,7 @@ def _check_only_partition_owners_commit_offsets(event: CommandEvent) -> str | No
     command = event.command
     if not isinstance(command, CommitOffsets) or not event.latest:
         return None
-    group = modern_group(event.groups.coordinator.table, command.group_id)
+    group = find_consumer_or_streams_group(event.groups.coordinator.table, command.group_id)
     if group is None:
         return None
     who = f"group {command.group_id}: {command.member_id!r} commits"
@@ -162,13 +162,15 @@ def _check_only_partition_owners_commit_offsets(event: CommandEvent) -> str | No
     if epoch == present:
         return None
     kept = epoch < present and all(
-        _has_owned_since(true, command.member_id, epoch, _partition_or_task(group, offset))
+        _has_owned_partition_since_epoch(
+            true, command.member_id, epoch, _partition_or_task_of_offset(group, offset)
+        )
         for offset in command.offsets
     )
     return None if kept else f"{who} in epoch {epoch}, but its epoch is {present}"
 
 
-def _partition_or_task(group: Group, offset: OffsetToCommit) -> Place:
+def _partition_or_task_of_offset(group: Group, offset: OffsetToCommit) -> PartitionOrTask:
     """Return the partition of an offset, or the active task that reads it."""
     if not isinstance(group, StreamsGroup):
         return offset.topic_id, offset.partition
@@ -181,8 +183,8 @@ def _partition_or_task(group: Group, offset: OffsetToCommit) -> Place:
     return "".join(readers), offset.partition
 
 
-def _has_owned_since(
-    committed_group: CommittedGroup, member_id: str, epoch: int, partition: Place
+def _has_owned_partition_since_epoch(
+    committed_group: CommittedGroup, member_id: str, epoch: int, partition: PartitionOrTask
 ) -> bool:
     """Return True if a member had a partition or a task in an epoch, and still has it."""
     current = committed_group.members.get(member_id)
@@ -197,7 +199,7 @@ def _has_owned_since(
 
 
 def _assignment_contains(
-    assigned: Partitions | AssignedTasks | TargetTasks, partition: Place
+    assigned: Partitions | AssignedTasks | TargetTasks, partition: PartitionOrTask
 ) -> bool:
     if isinstance(assigned, (AssignedTasks, TargetTasks)):
         return partition in assigned.active
@@ -208,7 +210,7 @@ def _assignment_contains(
 # --- partitions ----------------------------------------------------------------------------
 
 
-@check("G5", "coordinated")
+@register_check("G5", "coordinated")
 def _check_partitions_are_revoked_before_reassignment(event: GroupEvent) -> str | None:
     """A partition or task has one owner, until that member confirms the revocation or leaves.
 
@@ -238,7 +240,7 @@ def _check_partitions_are_revoked_before_reassignment(event: GroupEvent) -> str 
 
 
 def _has_revoked_or_left(
-    event: GroupEvent, group: Group, member_id: str, partition: Place
+    event: GroupEvent, group: Group, member_id: str, partition: PartitionOrTask
 ) -> bool:
     """Return True if a member has left, even temporarily, or now confirms the revocation."""
     member = group.members.get(member_id)
@@ -253,7 +255,7 @@ def _has_revoked_or_left(
 # --- removal of members --------------------------------------------------------------------
 
 
-@check("G6", "coordinated")
+@register_check("G6", "coordinated")
 def _check_members_are_not_removed_early(event: GroupEvent) -> str | None:
     """The coordinator removes a member only if its session or its revocation has timed out."""
     if not event.latest:
@@ -261,7 +263,7 @@ def _check_members_are_not_removed_early(event: GroupEvent) -> str | None:
     command = event.offsets.command
     sender = command.member_id if isinstance(command, _HEARTBEATS) else None
     for before, group in _groups_before_and_after(event):
-        session_ms = _session_ms(event, group)
+        session_ms = _session_timeout_ms(event, group)
         for member_id, known in before.members.items():
             instance_id = known.member.instance_id
             replaced = instance_id is not None and instance_id in group.static_members
@@ -296,13 +298,15 @@ def _may_remove_classic_member(event: GroupEvent, seen_member: SeenConsumer) -> 
     return is_silent or event.now_ms - seen_member.joined_ms >= member.rebalance_timeout_ms
 
 
-def _is_revocation_overdue(seen_member: SeenConsumer, now_ms: int, more_ms: int = 0) -> bool:
+def _is_revocation_overdue(seen_member: SeenConsumer, now_ms: int, grace_ms: int = 0) -> bool:
     if seen_member.revoking_ms is None:
         return False
-    return now_ms - seen_member.revoking_ms >= seen_member.member.rebalance_timeout_ms + more_ms
+    return (
+        now_ms - seen_member.revoking_ms >= seen_member.member.rebalance_timeout_ms + grace_ms
+    )
 
 
-@check("L7", "coordinated")
+@register_check("L7", "coordinated")
 def _check_revocations_end_in_time(event: GroupEvent) -> str | None:
     """A member revokes its partitions within its rebalance timeout, or is removed.
 
@@ -326,7 +330,7 @@ def _check_revocations_end_in_time(event: GroupEvent) -> str | None:
     return None
 
 
-@check("L7", "coordinated")
+@register_check("L7", "coordinated")
 def _check_expired_members_are_removed(event: GroupEvent) -> str | None:
     """A member is removed soon after its session expires, if the log accepts writes."""
     if not event.latest or event.groups.waiting_count:
@@ -334,7 +338,7 @@ def _check_expired_members_are_removed(event: GroupEvent) -> str | None:
     if event.now_ms - event.offsets.refused_ms < LATE_MS:
         return None
     for before, group in _groups_before_and_after(event):
-        session_ms = _session_ms(event, group)
+        session_ms = _session_timeout_ms(event, group)
         for member_id, known in before.members.items():
             member = group.members.get(member_id)
             silent_ms = event.now_ms - known.heard_ms
@@ -352,15 +356,15 @@ def _check_expired_members_are_removed(event: GroupEvent) -> str | None:
 # --- offsets and responses -----------------------------------------------------------------
 
 
-@check("G8", "coordinated")
-def _check_offsets_of_members_do_not_expire(event: GroupEvent) -> str | None:
+@register_check("G8", "coordinated")
+def _check_subscribed_offsets_do_not_expire(event: GroupEvent) -> str | None:
     """The coordinator deletes no offset of a topic to which members are subscribed."""
     if event.decision is None or not event.latest or event.model.image is None:
         return None
     for record in event.decision.records:
         if not isinstance(record, OffsetCommitted) or record.value is not None:
             continue
-        group = modern_group(event.groups.coordinator.table, record.group_id)
+        group = find_consumer_or_streams_group(event.groups.coordinator.table, record.group_id)
         partition = TopicPartition(record.topic, record.partition)
         if group is None or event.model.image.partition(partition) is None:
             continue
@@ -374,8 +378,10 @@ def _check_offsets_of_members_do_not_expire(event: GroupEvent) -> str | None:
     return None
 
 
-@check("G10", "answered", ApiKey.CONSUMER_GROUP_HEARTBEAT, ApiKey.STREAMS_GROUP_HEARTBEAT)
-def _check_heartbeat_responses_are_committed(answer: Answer) -> str | None:
+@register_check(
+    "G10", "answered", ApiKey.CONSUMER_GROUP_HEARTBEAT, ApiKey.STREAMS_GROUP_HEARTBEAT
+)
+def _check_heartbeats_return_committed_assignments(answer: ResponseEvent) -> str | None:
     """The epoch and the partitions or tasks in a heartbeat response are already committed."""
     request = answer.request
     response = answer.response
@@ -399,8 +405,8 @@ def _check_heartbeat_responses_are_committed(answer: Answer) -> str | None:
     return None
 
 
-@check("G10", "answered", ApiKey.STREAMS_GROUP_DESCRIBE)
-def _check_describe_shows_committed_group_state(answer: Answer) -> str | None:
+@register_check("G10", "answered", ApiKey.STREAMS_GROUP_DESCRIBE)
+def _check_describe_shows_committed_group_state(answer: ResponseEvent) -> str | None:
     """StreamsGroupDescribe returns only member epochs and tasks that were committed."""
     for group in answer.response["groups"]:
         group_id = group["group_id"]
@@ -419,7 +425,7 @@ def _check_describe_shows_committed_group_state(answer: Answer) -> str | None:
     return None
 
 
-def _committed_group(answer: Answer, group_id: str) -> CommittedGroup | None:
+def _committed_group(answer: ResponseEvent, group_id: str) -> CommittedGroup | None:
     """Return a group according to the committed log, or None as `responding_coordinator` does."""
     responder = responding_coordinator(answer, group_id)
     if responder is None:

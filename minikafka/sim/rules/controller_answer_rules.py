@@ -12,11 +12,11 @@ from minikafka.core.metadata.image import MetadataImage
 from minikafka.core.metadata.image_parts import PartitionImage
 from minikafka.core.wire.versions import ApiKey
 from minikafka.sim.rules.controller_rules import isr_and_elr_memberships
-from minikafka.sim.rules.invariants import Answer, check
+from minikafka.sim.rules.invariants import ResponseEvent, register_check
 
 
-@check("C5", "answered", ApiKey.ALTER_PARTITION)
-def _check_accepted_isr_is_valid(answer: Answer) -> str | None:
+@register_check("C5", "answered", ApiKey.ALTER_PARTITION)
+def _check_accepted_isr_is_valid(answer: ResponseEvent) -> str | None:
     """An accepted AlterPartition is from the leader, in its epochs, and names live replicas."""
     if answer.response["error_code"]:
         return None
@@ -93,8 +93,8 @@ def _proposed_isr_members(proposal: Any) -> list[tuple[BrokerId, int]]:
     return [(broker_id, -1) for broker_id in proposal.new_isr]
 
 
-@check("C7", "answered", ApiKey.BROKER_REGISTRATION)
-def _check_unclean_registration_has_left_every_isr(answer: Answer) -> str | None:
+@register_check("C7", "answered", ApiKey.BROKER_REGISTRATION)
+def _check_broker_is_in_no_isr_after_unclean_restart(answer: ResponseEvent) -> str | None:
     """A broker that reports no clean shutdown is in no ISR and no ELR once it is registered."""
     if answer.response["error_code"]:
         return None
@@ -116,8 +116,8 @@ def _check_unclean_registration_has_left_every_isr(answer: Answer) -> str | None
     return None
 
 
-@check("C10", "answered", ApiKey.ALLOCATE_PRODUCER_IDS)
-def _check_producer_ids_are_given_once(answer: Answer) -> str | None:
+@register_check("C10", "answered", ApiKey.ALLOCATE_PRODUCER_IDS)
+def _check_producer_ids_are_given_once(answer: ResponseEvent) -> str | None:
     """No two blocks of producer ids have an id in common (KIP-730)."""
     if answer.response["error_code"]:
         return None

@@ -18,7 +18,7 @@ from minikafka.core.metadata.metadata_records import (
     TopicCreated,
 )
 from minikafka.sim.model.partition_model import LAST_KNOWN_LEADER
-from minikafka.sim.rules.invariants import Replica, check
+from minikafka.sim.rules.invariants import ReplicaEvent, register_check
 
 if TYPE_CHECKING:
     from minikafka.core.metadata.image import MetadataImage
@@ -26,13 +26,13 @@ if TYPE_CHECKING:
     from minikafka.sim.model.metadata_history import MetadataRecordEvent
 
 
-@check("C1", "recorded")
+@register_check("C1", "recorded")
 def _check_epochs_increase_by_one(metadata_event: MetadataRecordEvent) -> str | None:
     """Each change increases the partition epoch by one.
 
     The leader epoch increases by one exactly if the leader changes or a replica is removed.
     """
-    change = metadata_event.change()
+    change = metadata_event.partition_before_and_after()
     if change is None:
         return None
     name, old, new = change
@@ -49,7 +49,7 @@ def _check_epochs_increase_by_one(metadata_event: MetadataRecordEvent) -> str | 
     return None
 
 
-@check("C4", "recorded")
+@register_check("C4", "recorded")
 def _check_one_leader_per_epoch(metadata_event: MetadataRecordEvent) -> str | None:
     """A leader epoch of a partition has one leader, or none, and this never changes."""
     record = metadata_event.record
@@ -65,8 +65,8 @@ def _check_one_leader_per_epoch(metadata_event: MetadataRecordEvent) -> str | No
     return None
 
 
-@check("C4", "led")
-def _check_one_acting_leader_per_epoch(replica: Replica) -> str | None:
+@register_check("C4", "led")
+def _check_one_acting_leader_per_epoch(replica: ReplicaEvent) -> str | None:
     """Only one broker acts as leader in a leader epoch. The quorum has its own rule, K1."""
     expected = replica.expected
     if expected.internal or replica.epoch < 0:
@@ -80,7 +80,7 @@ def _check_one_acting_leader_per_epoch(replica: Replica) -> str | None:
     return None
 
 
-@check("C6", "recorded")
+@register_check("C6", "recorded")
 def _check_clean_leaders_come_from_isr_or_elr(
     metadata_event: MetadataRecordEvent,
 ) -> str | None:
@@ -90,7 +90,7 @@ def _check_clean_leaders_come_from_isr_or_elr(
     of its ISR and is marked as recovering. The topic's config or a request permits the
     election, or the broker is the last known leader (KIP-966).
     """
-    change = metadata_event.change()
+    change = metadata_event.partition_before_and_after()
     if change is None:
         return None
     name, old, new = change
@@ -99,7 +99,8 @@ def _check_clean_leaders_come_from_isr_or_elr(
     living = [
         member
         for member in (*old.isr, *old.elr)
-        if _stays_alive(metadata_event, member) and member in (*new.replicas, new.leader)
+        if _broker_stays_active(metadata_event, member)
+        and member in (*new.replicas, new.leader)
     ]
     if new.leader in old.isr or _reassignment_removes_leader(old, new):
         return None
@@ -114,7 +115,7 @@ def _check_clean_leaders_come_from_isr_or_elr(
             else None
         )
     reason = _unclean_election_reason(metadata_event, name, old, new)
-    _record_unclean_reason(metadata_event, new, reason or "nobody")
+    _record_unclean_election_reason(metadata_event, new, reason or "nobody")
     if reason is None or living or new.isr != (new.leader,) or not new.recovering:
         return (
             f"{name}: {new.leader} was elected from outside the ISR, permitted by {reason or 'nothing'}, "
@@ -168,17 +169,17 @@ def _registers_after_unclean_shutdown(
     return metadata_event.model.unclean_starts.get(after.incarnation_id, False)
 
 
-def _record_unclean_reason(
+def _record_unclean_election_reason(
     metadata_event: MetadataRecordEvent, new: PartitionImage, reason: str
 ) -> None:
     record = metadata_event.record
     assert isinstance(record, PartitionChanged)
-    expected = metadata_event.model.find(record.topic_id, record.partition)
+    expected = metadata_event.model.find_partition(record.topic_id, record.partition)
     if expected is not None:
         expected.unclean_elections[new.leader_epoch] = reason
 
 
-def _stays_alive(metadata_event: MetadataRecordEvent, broker_id: BrokerId) -> bool:
+def _broker_stays_active(metadata_event: MetadataRecordEvent, broker_id: BrokerId) -> bool:
     """Return True if a broker is alive before and after the decision, in one broker epoch."""
     before = metadata_event.before.brokers.get(broker_id)
     after = metadata_event.after_batch.brokers.get(broker_id)
@@ -192,7 +193,7 @@ def _stays_alive(metadata_event: MetadataRecordEvent, broker_id: BrokerId) -> bo
     )
 
 
-@check("C7", "recorded")
+@register_check("C7", "recorded")
 def _check_one_incarnation_at_a_time(metadata_event: MetadataRecordEvent) -> str | None:
     """Broker epochs increase. A new incarnation registers after the previous one is fenced."""
     record = metadata_event.record
@@ -225,12 +226,12 @@ def _check_one_incarnation_at_a_time(metadata_event: MetadataRecordEvent) -> str
     return None
 
 
-@check("R18", "recorded")
+@register_check("R18", "recorded")
 def _check_unclean_broker_leaves_isr_and_elr(metadata_event: MetadataRecordEvent) -> str | None:
     """After an unclean shutdown a broker is in no ISR and no ELR when it is registered."""
     record = metadata_event.record
     if isinstance(record, PartitionChanged):
-        _record_isr_join(metadata_event)
+        _clear_unclean_shutdown_on_isr_join(metadata_event)
     if not isinstance(record, BrokerRegistered):
         return None
     former = metadata_event.before.brokers.get(record.broker_id)
@@ -249,17 +250,17 @@ def _check_unclean_broker_leaves_isr_and_elr(metadata_event: MetadataRecordEvent
     return None
 
 
-def _record_isr_join(metadata_event: MetadataRecordEvent) -> None:
+def _clear_unclean_shutdown_on_isr_join(metadata_event: MetadataRecordEvent) -> None:
     """Stop counting the unclean shutdown of a broker that joins the ISR.
 
     The leader has verified the broker's log by then.
     """
-    change = metadata_event.change()
+    change = metadata_event.partition_before_and_after()
     record = metadata_event.record
     if change is None or not isinstance(record, PartitionChanged):
         return
     _, old, new = change
-    expected = metadata_event.model.find(record.topic_id, record.partition)
+    expected = metadata_event.model.find_partition(record.topic_id, record.partition)
     if expected is not None and new.leader not in expected.unclean:
         for member in new.isr:
             # A member does not count if the registration is still that of its previous process.
@@ -269,12 +270,12 @@ def _record_isr_join(metadata_event: MetadataRecordEvent) -> None:
                 expected.unclean.pop(member, None)
 
 
-@check("C9", "recorded")
+@register_check("C9", "recorded")
 def _check_reassignment_ends_when_awaited_replicas_are_in_sync(
     metadata_event: MetadataRecordEvent,
 ) -> str | None:
     """A reassignment ends with the added replicas in the ISR, or all if fewer remain (KIP-455)."""
-    change = metadata_event.change()
+    change = metadata_event.partition_before_and_after()
     if change is None:
         return None
     name, old, new = change
@@ -295,7 +296,7 @@ def _check_reassignment_ends_when_awaited_replicas_are_in_sync(
     return None
 
 
-@check("C11", "recorded")
+@register_check("C11", "recorded")
 def _check_topic_ids_are_new(metadata_event: MetadataRecordEvent) -> str | None:
     """A topic id is used once (KIP-516)."""
     record = metadata_event.record
@@ -307,8 +308,8 @@ def _check_topic_ids_are_new(metadata_event: MetadataRecordEvent) -> str | None:
     return None
 
 
-@check("C11", "led")
-def _check_log_directory_matches_topic_id(replica: Replica) -> str | None:
+@register_check("C11", "led")
+def _check_log_directory_matches_topic_id(replica: ReplicaEvent) -> str | None:
     """A leader serves a log only from a directory with its topic's id (KIP-516)."""
     log = replica.log
     if replica.expected.internal:

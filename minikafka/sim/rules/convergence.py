@@ -18,7 +18,7 @@ from minikafka.core.log.partition_log import PartitionLog
 from minikafka.core.metadata.image import MetadataImage
 from minikafka.core.metadata.image_parts import PartitionImage
 from minikafka.core.records.batch import Batch
-from minikafka.sim.model.compacted_records import newest_values
+from minikafka.sim.model.compacted_records import newest_values_by_key
 from minikafka.sim.model.log_chains import damaged_files
 from minikafka.sim.model.partition_model import ClusterModel, PartitionModel
 from minikafka.sim.rules.subjects import Problem
@@ -36,14 +36,14 @@ _FETCH_TIMEOUTS = 2
 
 
 def first_unmet_rule(
-    simulation: Simulation, core: Sequence[int] | None = None
+    simulation: Simulation, healthy_brokers: Sequence[int] | None = None
 ) -> UnmetRule | None:
     """Return the first unmet rule with a reason, or None.
 
     Args:
-        core: ids of the healthy brokers; None for all brokers.
+        healthy_brokers: ids of the healthy brokers; None for all brokers.
     """
-    healthy = simulation.cluster.brokers if core is None else tuple(core)
+    healthy = simulation.cluster.brokers if healthy_brokers is None else tuple(healthy_brokers)
     model = simulation.invariants.model
     image = model.image
     if image is None:
@@ -125,16 +125,16 @@ def _check_partition_recovered(
         return "L4", where
     if len(state.isr) > len(wanted):
         return "L4", f"{where}; not all of the ISR are healthy"
-    return _check_offsets_equal(model, image, name, state, wanted, where)
+    return _check_replica_end_offsets_equal(model, image, name, state, wanted, where)
 
 
-def _check_offsets_equal(
+def _check_replica_end_offsets_equal(
     model: ClusterModel,
     image: MetadataImage,
     name: TopicPartition,
     state: PartitionImage,
-    wanted: Sequence[int],
-    where: str,
+    replicas: Sequence[int],
+    message_prefix: str,
 ) -> UnmetRule | None:
     """The healthy replicas have one log end offset, and their high watermarks are at it (L4).
 
@@ -143,14 +143,14 @@ def _check_offsets_equal(
     if model.groups.busy and name.topic in (OFFSETS_TOPIC, SHARE_STATE_TOPIC):
         return None
     offsets = []
-    for broker in wanted:
+    for broker in replicas:
         log = _replica_log(model.brokers[broker], name)
         if log is None:
-            return "L4", f"{where}; broker {broker} has no log"
+            return "L4", f"{message_prefix}; broker {broker} has no log"
         if log.awaits_copy:
             return (
                 "L4",
-                f"{where}; broker {broker} waits for a copy of the {log.holes[0]}",
+                f"{message_prefix}; broker {broker} waits for a copy of the {log.holes[0]}",
             )
         offsets.append((log.high_watermark, log.log_end_offset))
     min_isr = image.topic_config(name.topic).min_insync_replicas
@@ -158,7 +158,10 @@ def _check_offsets_equal(
         # The high watermark must not advance below min.insync.replicas (KAFKA-15583).
         offsets = [(end, end) for _, end in offsets]
     if any(pair != (offsets[0][1], offsets[0][1]) for pair in offsets):
-        return "L4", f"{where}; (high watermark, log end offset) of the replicas: {offsets}"
+        return (
+            "L4",
+            f"{message_prefix}; (high watermark, log end offset) of the replicas: {offsets}",
+        )
     return None
 
 
@@ -197,7 +200,7 @@ def check_replicas_equal(simulation: Simulation) -> UnmetRule | None:
     image = model.image
     assert image is not None
     for name, state in _all_partitions(image):
-        partition = model.find(image.topics[name.topic].topic_id, name.partition)
+        partition = model.find_partition(image.topics[name.topic].topic_id, name.partition)
         logs = [
             (broker, _replica_log(model.brokers[broker], name)) for broker in state.replicas
         ]
@@ -242,13 +245,17 @@ def check_replicas_equal(simulation: Simulation) -> UnmetRule | None:
 
 def _newest_values_from(log: PartitionLog, start: Offset) -> dict[bytes, tuple[Offset, bytes]]:
     """Return the newest value of each key, with its offset, from `start` on."""
-    return {key: newest for key, newest in newest_values(log).items() if newest[0] >= start}
+    return {
+        key: newest for key, newest in newest_values_by_key(log).items() if newest[0] >= start
+    }
 
 
 def _check_committed_records_exist(partition_model: PartitionModel) -> str | None:
     """Return the problem if no replica has all committed records (R20), or None."""
     last = partition_model.last_committed_batch_below(partition_model.surviving_committed_end)
-    if last is None or any(chain.holds(last) for chain in partition_model.chains.values()):
+    if last is None or any(
+        chain.matches_through(last) for chain in partition_model.chains.values()
+    ):
         return None
     return (
         f"{partition_model.name}: no replica has all committed records up to {last.next_offset}"

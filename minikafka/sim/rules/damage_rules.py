@@ -13,13 +13,13 @@ from minikafka.sim.rules.invariants import (
     ApplyEvent,
     OpenEvent,
     RepairEvent,
-    Replica,
+    ReplicaEvent,
     StartEvent,
-    check,
+    register_check,
 )
 
 
-@check("S6", "opened")
+@register_check("S6", "opened")
 def _check_damage_shortens_no_log(open_event: OpenEvent) -> str | None:
     """After a clean shutdown a log has its end offset, whatever has happened to its files.
 
@@ -34,8 +34,8 @@ def _check_damage_shortens_no_log(open_event: OpenEvent) -> str | None:
     return None
 
 
-@check("S6", "started")
-def _check_damage_leaves_a_shutdown_clean(start_event: StartEvent) -> str | None:
+@register_check("S6", "started")
+def _check_log_damage_does_not_count_as_unclean_shutdown(start_event: StartEvent) -> str | None:
     """A broker with a damaged log registers as after the clean shutdown that it had.
 
     Otherwise it leaves the ELR of its intact partitions, whose last good copy it may have.
@@ -51,7 +51,7 @@ def _check_damage_leaves_a_shutdown_clean(start_event: StartEvent) -> str | None
     return None
 
 
-@check("S6", "filled")
+@register_check("S6", "filled")
 def _check_repair_restores_the_same_batches(repair_event: RepairEvent) -> str | None:
     """A repair copies the batches that the log had, and none of another history."""
     for batch in repair_event.batches:
@@ -59,14 +59,14 @@ def _check_repair_restores_the_same_batches(repair_event: RepairEvent) -> str | 
         if not repair_event.chain.has_batch(batch, is_compacted=is_compacted):
             return (
                 f"broker {repair_event.broker} repairs {repair_event.expected.name} with {batch!r}, but had "
-                f"{repair_event.chain.at(batch.base_offset)}"
+                f"{repair_event.chain.entry_at(batch.base_offset)}"
             )
     return None
 
 
-@check("S7", "applied")
-@check("S7", "truncated")
-def _check_user_files_are_not_deleted(event: ApplyEvent | Replica) -> str | None:
+@register_check("S7", "applied")
+@register_check("S7", "truncated")
+def _check_user_files_are_not_deleted(event: ApplyEvent | ReplicaEvent) -> str | None:
     """A broker deletes and changes only files that it has written."""
     for name, (size, present_size) in event.model.user_files.get(event.broker, {}).items():
         if present_size() != size:
@@ -77,8 +77,8 @@ def _check_user_files_are_not_deleted(event: ApplyEvent | Replica) -> str | None
     return None
 
 
-@check("S8", "truncated")
-def _check_removed_records_are_set_aside(replica: Replica) -> str | None:
+@register_check("S8", "truncated")
+def _check_truncated_records_are_kept_on_disk(replica: ReplicaEvent) -> str | None:
     """The batches that a truncation removes are still on the disk, unless they had expired."""
     disk = replica.model.files.get(replica.broker)
     expected = replica.expected
@@ -96,30 +96,38 @@ def _check_removed_records_are_set_aside(replica: Replica) -> str | None:
         range(batch.base_offset, batch.next_offset) for batch in kept if is_placeholder(batch)
     ]
 
-    def is_missing(entry: Entry) -> bool:
+    def is_missing_from_disk(entry: Entry) -> bool:
         is_in_hole = any(entry.base_offset in hole for hole in holes)
         return (entry.base_offset, entry.epoch) not in whole and not is_in_hole
 
     if not replica.log.size_bytes:  # the model does not know where this log had started
-        removed = list(dropwhile(is_missing, removed)) or removed
-    if missing := next(filter(is_missing, removed), None):
+        removed = list(dropwhile(is_missing_from_disk, removed)) or removed
+    if missing := next(filter(is_missing_from_disk, removed), None):
         return (
             f"broker {replica.broker} destroys offset {missing.base_offset} of {expected.name}"
         )
     return None
 
 
-@check("S9", "led")
-def _check_replica_restored_from_backup_does_not_lead(replica: Replica) -> str | None:
+@register_check("S9", "led")
+def _check_replica_restored_from_backup_does_not_lead(replica: ReplicaEvent) -> str | None:
     """A broker with an old backup leads only with the committed records that other replicas have."""
     expected = replica.expected
     chain = replica.chain
     model = replica.model
     is_last_resort = expected.unclean_elections.get(replica.epoch) == LAST_KNOWN_LEADER
-    if not is_last_resort or expected.may_have_lost or not model.is_restored(replica.broker):
+    if (
+        not is_last_resort
+        or expected.may_have_lost
+        or not model.has_started_from_backup(replica.broker)
+    ):
         return None
     for other, copy in expected.chains.items():
         last = expected.last_committed_batch_below(copy.end)
-        if last is not None and copy.holds(last) and not (chain.holds(last) or copy.log.holes):
+        if (
+            last is not None
+            and copy.matches_through(last)
+            and not (chain.matches_through(last) or copy.log.holes)
+        ):
             return f"broker {replica.broker} leads {expected.name} with less than broker {other} has"
     return None

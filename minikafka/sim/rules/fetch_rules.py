@@ -15,14 +15,14 @@ from minikafka.core.base.ids import CLUSTER_METADATA_TOPIC_ID, TopicId, TopicPar
 from minikafka.core.replication.follower import COPY_EPOCH
 from minikafka.core.wire.fetch import FetchPartition, FetchPartitionResponse
 from minikafka.core.wire.versions import ApiKey
-from minikafka.sim.rules.invariants import Answer, check
+from minikafka.sim.rules.invariants import ResponseEvent, register_check
 
 LATEST = -1
 CONSUMER = -1
 
 
-@check("R8", "answered", ApiKey.LIST_OFFSETS)
-def _check_latest_offset_never_falls(answer: Answer) -> str | None:
+@register_check("R8", "answered", ApiKey.LIST_OFFSETS)
+def _check_latest_offset_never_falls(answer: ResponseEvent) -> str | None:
     """ListOffsets never returns a lower latest offset than in the same or an earlier epoch.
 
     Later epochs do not count, because a deposed leader may still return its stale offset. A new
@@ -32,7 +32,7 @@ def _check_latest_offset_never_falls(answer: Answer) -> str | None:
         return None
     for partition, offset in _latest_offsets(answer):
         leader = partition.leader
-        expected = answer.model.partition(partition.log)
+        expected = answer.model.get_or_create_partition(partition.log)
         if leader is None or leader.leader_epoch < expected.generation:
             continue
         start = leader.leader_epoch_start_offset
@@ -55,7 +55,7 @@ def _check_latest_offset_never_falls(answer: Answer) -> str | None:
     return None
 
 
-def _latest_offsets(answer: Answer) -> Iterator[tuple[Partition, int]]:
+def _latest_offsets(answer: ResponseEvent) -> Iterator[tuple[Partition, int]]:
     """Yield the partitions and latest offsets in a ListOffsets response."""
     asked = {
         (topic.name, partition.partition_index): partition.timestamp
@@ -79,7 +79,7 @@ class FollowerSession:
     def __init__(self) -> None:
         self.partitions: dict[tuple[TopicId | None, int], FetchPartition] = {}
 
-    def record(self, request: Any) -> None:
+    def apply_fetch_request(self, request: Any) -> None:
         """Apply a fetch request. The first request of a session replaces all partitions."""
         if request.session_epoch <= 0:
             self.partitions.clear()
@@ -91,8 +91,8 @@ class FollowerSession:
                 self.partitions[topic.topic_id, asked.index] = asked
 
 
-@check("R16", "answered", ApiKey.FETCH)
-def _check_fetched_batches_continue_follower_log(answer: Answer) -> str | None:
+@register_check("R16", "answered", ApiKey.FETCH)
+def _check_fetched_batches_continue_follower_log(answer: ResponseEvent) -> str | None:
     """A follower receives records only in its leader epoch, and if its log has not diverged."""
     if answer.request.replica_id < 0:
         return None
@@ -105,7 +105,7 @@ def _check_fetched_batches_continue_follower_log(answer: Answer) -> str | None:
     if known is None:
         known = sessions[key] = FollowerSession()
     if request.topics or request.forgotten or request.session_epoch <= 0:
-        known.record(request)
+        known.apply_fetch_request(request)
     for topic in answer.response.topics:
         for result in topic.partitions:
             if result.batches and topic.topic_id != CLUSTER_METADATA_TOPIC_ID:
@@ -121,7 +121,7 @@ def _check_fetched_batches_continue_follower_log(answer: Answer) -> str | None:
 
 
 def _find_follower_log_mismatch(
-    answer: Answer,
+    answer: ResponseEvent,
     topic_id: TopicId,
     fetch_partition: FetchPartition,
     result: FetchPartitionResponse,
@@ -137,7 +137,7 @@ def _find_follower_log_mismatch(
             f"records of {name}-{result.index} from broker {answer.broker.node_id}, which is "
             "not the leader"
         )
-    expected = answer.model.partition(partition.log)
+    expected = answer.model.get_or_create_partition(partition.log)
     sent = f"{result.batches[0]!r} of {expected.name} from broker {answer.broker.node_id}"
     if fetch_partition.current_leader_epoch != leader.leader_epoch:
         return (
@@ -148,7 +148,7 @@ def _find_follower_log_mismatch(
         # The preceding record and its epoch are deleted. A follower that led in an epoch
         # without records sends that epoch, and has nothing to truncate.
         return None
-    before = expected.chains[answer.broker.node_id].at(fetch_partition.fetch_offset - 1)
+    before = expected.chains[answer.broker.node_id].entry_at(fetch_partition.fetch_offset - 1)
     if before is not None and fetch_partition.last_fetched_epoch not in (before.epoch, -1):
         return (
             f"{sent}, where offset {fetch_partition.fetch_offset} follows epoch {before.epoch}; in "
@@ -157,15 +157,15 @@ def _find_follower_log_mismatch(
     return None
 
 
-@check("W3", "answered", ApiKey.PRODUCE, ApiKey.FETCH)
-def _check_only_the_named_leader_responds(answer: Answer) -> str | None:
+@register_check("W3", "answered", ApiKey.PRODUCE, ApiKey.FETCH)
+def _check_only_leader_in_metadata_serves_requests(answer: ResponseEvent) -> str | None:
     """A broker serves Produce and Fetch as leader only if its applied metadata names it."""
     if answer.response is None:
         return None
     broker = answer.broker
     if answer.model.applied_ms.get(broker.node_id) == broker.clock.monotonic_ms():
         return None  # its partitions may not have the metadata that it has just applied
-    for topic_partition, result in answer.results():
+    for topic_partition, result in answer.partition_results():
         wrong = (
             None
             if result.error_code
@@ -176,7 +176,7 @@ def _check_only_the_named_leader_responds(answer: Answer) -> str | None:
     return None
 
 
-def _check_leader_matches_metadata(answer: Answer, name: TopicPartition) -> str | None:
+def _check_leader_matches_metadata(answer: ResponseEvent, name: TopicPartition) -> str | None:
     partition = answer.broker.replicas.partition(name)
     broker = answer.broker
     if partition is None or partition.internal or partition.leader is None:

@@ -14,9 +14,9 @@ from minikafka.core.groups.group_commands import CommitOffsets, Heartbeat, JoinG
 from minikafka.core.groups.records.group_records import OffsetCommitted
 from minikafka.core.groups.state.classic_group import ClassicGroup, GroupState
 from minikafka.core.groups.state.group_table import NEW_MEMBER_JOIN_TIMEOUT_MS
-from minikafka.sim.model.consumer_group_model import modern_group
+from minikafka.sim.model.consumer_group_model import find_consumer_or_streams_group
 from minikafka.sim.model.group_model import SeenGroup, SeenMember
-from minikafka.sim.rules.invariants import CommandEvent, GroupEvent, check
+from minikafka.sim.rules.invariants import CommandEvent, GroupEvent, register_check
 from minikafka.sim.rules.subjects import Problem
 
 LATE_MS = 10_000
@@ -31,7 +31,7 @@ def _groups_before_and_after(event: GroupEvent) -> Iterator[tuple[SeenGroup, Cla
             yield before, group
 
 
-@check("G1", "coordinated")
+@register_check("G1", "coordinated")
 def _check_generations_only_grow(event: GroupEvent) -> str | None:
     """Each rebalance ends in a later generation.
 
@@ -53,7 +53,7 @@ def _check_generations_only_grow(event: GroupEvent) -> str | None:
                 group=group.group_id,
             )
     for group in event.groups.coordinator.groups():
-        synced = event.offsets.history(group.group_id).synced
+        synced = event.offsets.group_history(group.group_id).synced
         if group.group_id not in event.offsets.seen and group.generation_id < synced:
             return Problem(
                 f"group {group.group_id}: a new coordinator starts with generation "
@@ -63,7 +63,7 @@ def _check_generations_only_grow(event: GroupEvent) -> str | None:
     return None
 
 
-@check("G3", "commanded")
+@register_check("G3", "commanded")
 def _check_only_the_present_generation_commits(event: CommandEvent) -> str | None:
     """Only members of the current generation commit offsets.
 
@@ -73,7 +73,10 @@ def _check_only_the_present_generation_commits(event: CommandEvent) -> str | Non
     command = event.command
     if not isinstance(command, CommitOffsets) or not event.latest:
         return None
-    if modern_group(event.groups.coordinator.table, command.group_id) is not None:
+    if (
+        find_consumer_or_streams_group(event.groups.coordinator.table, command.group_id)
+        is not None
+    ):
         return None  # `consumer_group_rules` checks this group
     group = event.groups.coordinator.group(command.group_id)
     who = f"group {command.group_id}: {command.member_id!r} commits"
@@ -81,7 +84,7 @@ def _check_only_the_present_generation_commits(event: CommandEvent) -> str | Non
         if command.producer is None and group is not None and group.members:
             return f"{who} without a generation although the group has members"
         return None
-    synced = event.offsets.history(command.group_id).synced
+    synced = event.offsets.group_history(command.group_id).synced
     present = -1 if group is None else group.generation_id
     if command.generation_id != present or command.generation_id < synced:
         return (
@@ -93,7 +96,7 @@ def _check_only_the_present_generation_commits(event: CommandEvent) -> str | Non
     return None
 
 
-@check("G5", "coordinated")
+@register_check("G5", "coordinated")
 def _check_members_have_joined_their_generation(event: GroupEvent) -> str | None:
     """Each member of a new generation has joined it, and so has revoked its partitions.
 
@@ -119,7 +122,7 @@ def _check_members_have_joined_their_generation(event: GroupEvent) -> str | None
     return None
 
 
-@check("G6", "coordinated")
+@register_check("G6", "coordinated")
 def _check_members_are_not_removed_early(event: GroupEvent) -> str | None:
     """A member is removed only if its session expired, or it did not join or sync in time."""
     if not event.latest:
@@ -179,8 +182,8 @@ def _explain_early_removal(
     )
 
 
-@check("G7", "coordinated")
-def _check_instance_ids_have_one_holder(event: GroupEvent) -> str | None:
+@register_check("G7", "coordinated")
+def _check_group_instance_ids_are_unique(event: GroupEvent) -> str | None:
     """No two members have the same group.instance.id (KIP-345)."""
     if not event.latest:
         return None
@@ -200,7 +203,7 @@ def _check_instance_ids_have_one_holder(event: GroupEvent) -> str | None:
     return None
 
 
-@check("G7", "commanded")
+@register_check("G7", "commanded")
 def _check_replaced_members_are_fenced(event: CommandEvent) -> str | None:
     """The coordinator rejects heartbeats and commits of an instance id's previous holder."""
     command = event.command
@@ -215,8 +218,8 @@ def _check_replaced_members_are_fenced(event: CommandEvent) -> str | None:
     return None
 
 
-@check("G8", "coordinated")
-def _check_offsets_of_members_do_not_expire(event: GroupEvent) -> str | None:
+@register_check("G8", "coordinated")
+def _check_subscribed_offsets_do_not_expire(event: GroupEvent) -> str | None:
     """A group with members loses no offset of a subscribed topic, and none in a rebalance."""
     if event.decision is None or not event.latest:
         return None
@@ -239,7 +242,7 @@ def _check_offsets_of_members_do_not_expire(event: GroupEvent) -> str | None:
     return None
 
 
-@check("G8", "coordinated")
+@register_check("G8", "coordinated")
 def _check_offsets_stay_for_their_retention(event: GroupEvent) -> str | None:
     """Offsets expire only after their group has been empty for the retention time (KIP-211)."""
     decision = event.decision
@@ -270,7 +273,7 @@ def _check_offsets_stay_for_their_retention(event: GroupEvent) -> str | None:
     return None
 
 
-@check("L7", "coordinated")
+@register_check("L7", "coordinated")
 def _check_assignments_arrive_in_time(event: GroupEvent) -> str | None:
     """A generation gets its assignment within the rebalance timeout (KAFKA-12890)."""
     if not event.latest or event.groups.waiting_count:

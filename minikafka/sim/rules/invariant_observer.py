@@ -18,14 +18,16 @@ from minikafka.core.metadata.metadata_records import decode_record
 from minikafka.core.quorum.batches import committed_batches
 from minikafka.core.records.batch import Batch
 from minikafka.core.wire.versions import ApiKey
-from minikafka.sim.model.compacted_records import lacks_any_offset, removed_newest_records
-from minikafka.sim.model.consumer_group_model import modern_groups
+from minikafka.sim.model.compacted_records import (
+    lacks_any_offset,
+    newest_records_lost_in_compaction,
+)
+from minikafka.sim.model.consumer_group_model import consumer_and_streams_groups
 from minikafka.sim.model.group_model import OffsetsModel
-from minikafka.sim.model.log_chains import Chain, Entry, readable_batches
+from minikafka.sim.model.log_chains import BatchHashChain, Entry, read_batches_until_damage
 from minikafka.sim.model.metadata_history import record_unclean_election
 from minikafka.sim.model.partition_model import PartitionModel
 from minikafka.sim.rules.invariants import (
-    Answer,
     ApplyEvent,
     CommandEvent,
     CompactedLog,
@@ -33,11 +35,12 @@ from minikafka.sim.rules.invariants import (
     GroupEvent,
     Hook,
     Invariants,
-    IsrConsidered,
+    IsrProposalEvent,
     OpenEvent,
     ProduceEvent,
     RepairEvent,
-    Replica,
+    ReplicaEvent,
+    ResponseEvent,
     SnapshotEvent,
     StartEvent,
     TransactionEvent,
@@ -81,7 +84,7 @@ class InvariantObserver:
         self._broker = broker
         self._model.brokers[self._id] = broker
         self._model.disks[self._id] = broker.directory_id
-        self._model.record_start(self._id, broker.lifecycle.incarnation_id)
+        self._model.record_broker_start(self._id, broker.lifecycle.incarnation_id)
         self._run_checks("started", StartEvent(broker, self._model))
         self._model.damaged.pop(self._id, None)
 
@@ -91,16 +94,16 @@ class InvariantObserver:
 
     def opened(self, log: PartitionLog) -> None:
         """Compare the log on the disk with the log before the crash."""
-        partition_model = self._model.partition(log)
+        partition_model = self._model.get_or_create_partition(log)
         old = partition_model.chains.get(self._id)
         start = log.segments[0].base_offset
-        root_hash = partition_model.root_hash(start, old)
+        root_hash = partition_model.hash_before_log_start(start, old)
         losses = self._model.disk_losses(self._id)
-        chain = partition_model.chains[self._id] = Chain(log, start, root_hash, losses)
+        chain = partition_model.chains[self._id] = BatchHashChain(log, start, root_hash, losses)
         if old is not None:
             chain.earlier_watermark = max(old.earlier_watermark, old.log.high_watermark)
-        batches, damaged = readable_batches(log)
-        self._append_and_check(log, partition_model, chain, batches, old)
+        batches, damaged = read_batches_until_damage(log)
+        self._append_to_chain_and_run_checks(log, partition_model, chain, batches, old)
         if damaged and old is not None:
             # The log still stands for the damaged records: the broker copies them later.
             chain.restore_unreadable_entries(old, log.log_end_offset)
@@ -109,16 +112,16 @@ class InvariantObserver:
         self._run_checks("opened", OpenEvent(self._id, log, partition_model, chain, old))
         partition_model.kept.pop(self._id, None)
         if old is not None and chain.end < old.end:
-            partition_model.note_loss(self._id, chain.end, old.end)
+            partition_model.record_disk_loss(self._id, chain.end, old.end)
         if (
             old is not None
             and losses > old.disk_losses
             and _may_lack_earlier_records(log, old.log)
         ):
-            partition_model.note_loss(self._id, 0, old.end)
+            partition_model.record_disk_loss(self._id, 0, old.end)
         if losses and (disk := self._model.files.get(self._id)) is not None:
             if disk.content(missing_records_marker_name(log.name)):
-                partition_model.note_loss(
+                partition_model.record_disk_loss(
                     self._id, 0, chain.end
                 )  # as a follower, it starts again
             for hole in log.holes[:1]:
@@ -129,12 +132,16 @@ class InvariantObserver:
 
     def appended(self, log: PartitionLog, batches: Sequence[Batch]) -> None:
         """Add new batches to the model and check them."""
-        partition_model = self._model.partition(log)
+        partition_model = self._model.get_or_create_partition(log)
         chain = partition_model.chains[self._id]
         before = chain.end
         had_any = bool(chain.entries)
-        self._append_and_check(
-            log, partition_model, chain, batches, self._leaders_chain(log, partition_model)
+        self._append_to_chain_and_run_checks(
+            log,
+            partition_model,
+            chain,
+            batches,
+            self._hash_chain_of_leader(log, partition_model),
         )
         if had_any and lacks_any_offset(partition_model.forgotten, batches, before, chain.end):
             partition_model.revived = True
@@ -144,13 +151,13 @@ class InvariantObserver:
         ):
             del partition_model.losses[self._id]
 
-    def _append_and_check(
+    def _append_to_chain_and_run_checks(
         self,
         log: PartitionLog,
         partition_model: PartitionModel,
-        chain: Chain,
+        chain: BatchHashChain,
         batches: Sequence[Batch],
-        source: Chain | None,
+        source: BatchHashChain | None,
     ) -> None:
         if batches:
             before = chain.end
@@ -164,9 +171,9 @@ class InvariantObserver:
                 self._build_replica_event(log, partition_model, chain, entries, before),
             )
 
-    def _leaders_chain(
+    def _hash_chain_of_leader(
         self, log: PartitionLog, partition_model: PartitionModel
-    ) -> Chain | None:
+    ) -> BatchHashChain | None:
         """Return the log that a follower copies; None for a leader."""
         partition = self._model.hosted_partition(self._id, log)
         follower = None if partition is None else partition.follower
@@ -174,14 +181,14 @@ class InvariantObserver:
 
     def truncated(self, log: PartitionLog, old_end: Offset) -> None:
         """Remove truncated batches from the model and check the truncation."""
-        partition_model = self._model.partition(log)
+        partition_model = self._model.get_or_create_partition(log)
         chain = partition_model.chains[self._id]
         removed = chain.truncate(log.log_end_offset)
         if not log.size_bytes and (chain.entries or chain.end != log.log_end_offset):
             # A snapshot replaces the previous log, and may reach beyond it.
             start = log.log_end_offset
-            source = self._leaders_chain(log, partition_model)
-            chain.restart(start, partition_model.root_hash(start, source))
+            source = self._hash_chain_of_leader(log, partition_model)
+            chain.reset_to_offset(start, partition_model.hash_before_log_start(start, source))
         self._run_checks(
             "truncated",
             self._build_replica_event(log, partition_model, chain, removed, old_end),
@@ -189,7 +196,7 @@ class InvariantObserver:
 
     def watermark_moved(self, log: PartitionLog, old_watermark: Offset) -> None:
         """Add newly committed batches to the model and check the high watermark."""
-        partition_model = self._model.partition(log)
+        partition_model = self._model.get_or_create_partition(log)
         chain = partition_model.chains[self._id]
         replica = self._build_replica_event(log, partition_model, chain, (), old_watermark)
         later = max(partition_model.unclean_elections, default=0)
@@ -198,26 +205,29 @@ class InvariantObserver:
             partition_model.generation = later
         if 0 <= replica.epoch < partition_model.generation:
             partition_model.permit_deposed_leader_losses(
-                chain.between(old_watermark, log.high_watermark)
+                chain.entries_between(old_watermark, log.high_watermark)
             )
         self._run_checks("watermark", replica)
-        if replica.leads and log.high_watermark > partition_model.surviving_committed_end:
+        if (
+            replica.is_current_leader
+            and log.high_watermark > partition_model.surviving_committed_end
+        ):
             self._record_min_isr(partition_model, log)
-            partition_model.committed += chain.between(
+            partition_model.committed += chain.entries_between(
                 partition_model.surviving_committed_end, log.high_watermark
             )
             try:
                 self._replay_coordinator_log(
-                    _log_without_holes(log, partition_model),
+                    _prefer_undamaged_replica_log(log, partition_model),
                     partition_model,
                     is_lossy=partition_model.may_have_lost,
                 )
             except DamagedRecords:  # the only copy of these records
                 self._replay_coordinator_log(log, partition_model, is_lossy=True)
         if log.partition == METADATA_PARTITION:
-            self._update_metadata_at_commit(log)
+            self._record_committed_metadata_if_apply_is_delayed(log)
 
-    def _update_metadata_at_commit(self, log: PartitionLog) -> None:
+    def _record_committed_metadata_if_apply_is_delayed(self, log: PartitionLog) -> None:
         """Store and check metadata at its commit, if the broker applies it after a delay."""
         broker = self._broker
         if broker is None or not broker.config.metadata_apply_delay_ms:
@@ -229,7 +239,9 @@ class InvariantObserver:
             records = [
                 decode_record(payload) for batch in batches for payload in batch.payloads
             ]
-            self._update_metadata(broker, *known.apply(records, end, batches[-1].epoch))
+            self._record_and_check_metadata(
+                broker, *known.apply(records, end, batches[-1].epoch)
+            )
 
     def _replay_coordinator_log(
         self, log: PartitionLog, partition_model: PartitionModel, *, is_lossy: bool
@@ -239,12 +251,12 @@ class InvariantObserver:
         topic = log.partition.topic
         end = partition_model.surviving_committed_end
         if topic == OFFSETS_TOPIC:
-            model.groups.apply_committed(log, end, may_have_lost=is_lossy)
+            model.groups.apply_committed_records(log, end, may_have_lost=is_lossy)
         elif topic == SHARE_STATE_TOPIC:
-            model.shares.apply_committed(log, end, may_have_lost=is_lossy)
+            model.shares.apply_committed_records(log, end, may_have_lost=is_lossy)
         elif topic == TRANSACTIONS_TOPIC:
-            model.transactions.note_loss(may_have_lost=is_lossy)
-            for step in model.transactions.apply_committed(log, end):
+            model.transactions.record_possible_state_loss(may_have_lost=is_lossy)
+            for step in model.transactions.apply_committed_records(log, end):
                 self._run_checks("transacted", TransactionEvent(*step[:4], model, step.idle_ms))
 
     def _record_min_isr(self, partition_model: PartitionModel, log: PartitionLog) -> None:
@@ -261,7 +273,7 @@ class InvariantObserver:
         self, log: PartitionLog, sources: Sequence[Segment], batches: Sequence[Batch]
     ) -> None:
         """Check a compaction of the segments `sources`."""
-        partition_model = self._model.partition(log)
+        partition_model = self._model.get_or_create_partition(log)
         start = sources[0].base_offset
         end = sources[-1].next_offset
         partition_model.compacted_below = max(partition_model.compacted_below, end)
@@ -269,14 +281,14 @@ class InvariantObserver:
         chain.mark_compacted(start, end, [batch.base_offset for batch in batches])
         assert self._broker is not None, "only a running broker compacts"
         partition_model.forgotten += [
-            record.offset for _, record in removed_newest_records(log, sources)
+            record.offset for _, record in newest_records_lost_in_compaction(log, sources)
         ]
         event = CompactedLog(self._id, log, sources, batches, self._broker.clock, chain)
         self._run_checks("compacted", event)
 
     def filled(self, log: PartitionLog, start: Offset, end: Offset) -> None:
         """Check the copy that a repair has taken from a replica, which may have compacted it."""
-        partition_model = self._model.partition(log)
+        partition_model = self._model.get_or_create_partition(log)
         chain = partition_model.chains[self._id]
         segment = next(segment for segment in log.segments if segment.next_offset > start)
         inside = takewhile(lambda batch: batch.base_offset < end, segment.batches_from(start))
@@ -287,7 +299,7 @@ class InvariantObserver:
 
     def deleted(self, log: PartitionLog) -> None:
         """Remove a replica that was reassigned. If it returns, it starts with an empty log."""
-        self._forget_replica(self._model.partition(log))
+        self._forget_replica(self._model.get_or_create_partition(log))
 
     def stray_logs_deleted(self, names: Sequence[str]) -> None:
         """Remove replicas that were reassigned while the broker was down."""
@@ -316,7 +328,7 @@ class InvariantObserver:
     def led(self, partition: Partition) -> None:
         """Check a new leader."""
         log = partition.log
-        partition_model = self._model.partition(log)
+        partition_model = self._model.get_or_create_partition(log)
         chain = partition_model.chains[self._id]
         replica = self._build_replica_event(log, partition_model, chain, (), log.log_end_offset)
         partition_model.leaders.setdefault(replica.epoch, self._id)
@@ -325,15 +337,17 @@ class InvariantObserver:
         partition_model.begun.setdefault(replica.epoch, partition_model.surviving_committed_end)
         if log.partition.topic == TRANSACTIONS_TOPIC:
             # A new coordinator acts on its loaded state before the high watermark moves again.
-            self._model.transactions.note_loss(may_have_lost=partition_model.may_have_lost)
+            self._model.transactions.record_possible_state_loss(
+                may_have_lost=partition_model.may_have_lost
+            )
 
     def applied(self, image: MetadataImage, delta: MetadataDelta) -> None:
         """Store the newest committed metadata and check it."""
         assert self._broker is not None, "only a running broker applies metadata"
         self._model.applied_ms[self._id] = self._broker.clock.monotonic_ms()
-        self._update_metadata(self._broker, image, delta)
+        self._record_and_check_metadata(self._broker, image, delta)
 
-    def _update_metadata(
+    def _record_and_check_metadata(
         self, broker: Broker, image: MetadataImage, delta: MetadataDelta
     ) -> None:
         known = self._model.image
@@ -344,7 +358,9 @@ class InvariantObserver:
             if known is None or known.epoch != image.epoch:
                 model.controller_since_ms = broker.clock.monotonic_ms()
         log = model.metadata_log(self._id)
-        for recorded in self._invariants.history.read(model, self._id, log, image):
+        for recorded in self._invariants.history.replay_new_records(
+            model, self._id, log, image
+        ):
             record_unclean_election(recorded)
             self._run_checks("recorded", recorded)
         self._run_checks(
@@ -365,8 +381,8 @@ class InvariantObserver:
         now_ms: int,
     ) -> None:
         """Check the ISR that a leader requests."""
-        partition_model = self._model.partition(partition.log)
-        event = IsrConsidered(self._id, partition_model, leader, change, now_ms, self._model)
+        partition_model = self._model.get_or_create_partition(partition.log)
+        event = IsrProposalEvent(self._id, partition_model, leader, change, now_ms, self._model)
         self._run_checks("isr", event)
 
     def end_asked(self, command: EndTransaction) -> None:
@@ -382,7 +398,7 @@ class InvariantObserver:
         now: Moment,
     ) -> None:
         """Check a command that a group coordinator accepts, and store it for the next step."""
-        offsets, latest, _ = self._coordinator_status(groups)
+        offsets, latest, _ = self._register_group_coordinator(groups)
         self._run_checks(
             "commanded", CommandEvent(self._id, groups, offsets, command, now.ms, latest)
         )
@@ -398,7 +414,7 @@ class InvariantObserver:
         """Check a step of a group coordinator."""
         if groups.loading:
             return
-        offsets, latest, first = self._coordinator_status(groups)
+        offsets, latest, first = self._register_group_coordinator(groups)
         assert self._broker is not None
         now_ms = self._broker.clock.monotonic_ms()
         leader = groups.partition.leader
@@ -413,21 +429,25 @@ class InvariantObserver:
         if latest:
             # The coordinator decided before it wrote the records, and the disk may be slow.
             began_ms = self._began_ms()
-            offsets.observe(groups.coordinator.groups(), began_ms)
-            offsets.consumers.observe(modern_groups(groups.coordinator.table), began_ms)
+            offsets.snapshot_groups(groups.coordinator.groups(), began_ms)
+            offsets.consumers.snapshot_groups(
+                consumer_and_streams_groups(groups.coordinator.table), began_ms
+            )
             if decision is not None:
                 offsets.command = None
 
-    def _coordinator_status(
+    def _register_group_coordinator(
         self, groups: CoordinatorRunner[GroupCoordinator]
     ) -> tuple[OffsetsModel, bool, bool]:
         """Return the model, whether the coordinator is the latest, and whether it is new."""
         partition = groups.partition
-        offsets = self._model.groups.for_partition(partition.topic_partition.partition)
-        if self._model.partition(partition.log).may_have_lost:
+        offsets = self._model.groups.offsets_partition_model(
+            partition.topic_partition.partition
+        )
+        if self._model.get_or_create_partition(partition.log).may_have_lost:
             offsets.may_have_lost = True
         before = offsets.tenure
-        latest = partition.leader is not None and offsets.register_coordinator(
+        latest = partition.leader is not None and offsets.register_coordinator_if_latest(
             groups.tenure, partition.leader.leader_epoch
         )
         return offsets, latest and not offsets.may_have_lost, offsets.tenure is not before
@@ -446,7 +466,7 @@ class InvariantObserver:
         ):
             return  # the request changes no partition, and the response is empty
         assert self._broker is not None, "only a running broker responds"
-        answer = Answer(
+        answer = ResponseEvent(
             self._broker,
             self._model,
             api_key,
@@ -465,20 +485,20 @@ class InvariantObserver:
         self._run_checks("failed", FailureEvent(self._id, api_key, error))
 
     def _run_checks(self, hook: Hook, event: object) -> None:
-        self._invariants.run(hook, event)
+        self._invariants.run_hook_checks(hook, event)
 
     def _build_replica_event(
         self,
         log: PartitionLog,
         partition_model: PartitionModel,
-        chain: Chain,
+        chain: BatchHashChain,
         entries: Sequence[Entry],
         before: Offset,
-    ) -> Replica:
+    ) -> ReplicaEvent:
         partition = self._partition_of_log(log)
         leader = None if partition is None else partition.leader
         epoch = -1 if leader is None else leader.leader_epoch
-        return Replica(
+        return ReplicaEvent(
             self._id,
             log,
             partition_model,
@@ -498,11 +518,13 @@ class InvariantObserver:
         return None if partition is None or partition.log is not log else partition
 
 
-def _log_without_holes(log: PartitionLog, partition_model: PartitionModel) -> PartitionLog:
+def _prefer_undamaged_replica_log(
+    log: PartitionLog, partition_model: PartitionModel
+) -> PartitionLog:
     """Return the log; if it has holes, that of another replica with the committed records."""
     if log.holes and partition_model.committed:
         for chain in partition_model.chains.values():
-            if not chain.log.holes and chain.holds(partition_model.committed[-1]):
+            if not chain.log.holes and chain.matches_through(partition_model.committed[-1]):
                 return chain.log
     return log
 

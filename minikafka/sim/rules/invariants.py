@@ -20,10 +20,10 @@ from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import BrokerId, LeaderEpoch, Offset, TopicPartition
 from minikafka.sim.engine.sim_errors import SimError
 from minikafka.sim.model.group_model import OffsetsModel
-from minikafka.sim.model.log_chains import Chain, Entry, LogView
+from minikafka.sim.model.log_chains import BatchHashChain, Entry, LogView
 from minikafka.sim.model.metadata_history import MetadataHistory
 from minikafka.sim.model.partition_model import ClusterModel, PartitionModel
-from minikafka.sim.rules.subjects import Problem, Subject, subject_of
+from minikafka.sim.rules.subjects import Problem, Subject, violation_subject_of
 
 if TYPE_CHECKING:
     from minikafka.broker.broker import Broker
@@ -90,7 +90,7 @@ class Violation(SimError):
 _NO_MODEL = ClusterModel()
 
 
-class Replica(NamedTuple):
+class ReplicaEvent(NamedTuple):
     """One replica at an event. The model includes the event already.
 
     Args:
@@ -105,7 +105,7 @@ class Replica(NamedTuple):
     broker: BrokerId
     log: PartitionLog
     expected: PartitionModel
-    chain: Chain
+    chain: BatchHashChain
     epoch: LeaderEpoch
     entries: Sequence[Entry] = ()
     before: Offset = 0
@@ -114,7 +114,7 @@ class Replica(NamedTuple):
     model: ClusterModel = _NO_MODEL
 
     @property
-    def leads(self) -> bool:
+    def is_current_leader(self) -> bool:
         """True if its broker is leader in the current history of the partition."""
         return self.epoch >= self.expected.generation
 
@@ -132,7 +132,7 @@ class CompactedLog:
     sources: Sequence[Segment]
     batches: Sequence[Batch]
     clock: Clock
-    chain: Chain | None = None
+    chain: BatchHashChain | None = None
 
 
 @dataclass(frozen=True)
@@ -141,7 +141,7 @@ class RepairEvent:
 
     broker: BrokerId
     expected: PartitionModel
-    chain: Chain
+    chain: BatchHashChain
     batches: Sequence[Batch]
 
 
@@ -164,8 +164,8 @@ class OpenEvent:
     broker: BrokerId
     log: PartitionLog
     expected: PartitionModel
-    chain: Chain
-    old: Chain | None
+    chain: BatchHashChain
+    old: BatchHashChain | None
 
 
 @dataclass(frozen=True)
@@ -178,7 +178,7 @@ class ProduceEvent:
 
 
 @dataclass(frozen=True)
-class IsrConsidered:
+class IsrProposalEvent:
     """The ISR that a leader is about to request; `change` is None if it requests no change."""
 
     broker: BrokerId
@@ -260,7 +260,7 @@ class TransactionEvent(NamedTuple):
     idle_ms: int = 0
 
 
-class Answer(msgspec.Struct, frozen=True):
+class ResponseEvent(msgspec.Struct, frozen=True):
     """A response that a broker is about to send."""
 
     broker: Broker
@@ -272,7 +272,7 @@ class Answer(msgspec.Struct, frozen=True):
     from_broker: bool
     history: MetadataHistory = msgspec.field(default_factory=MetadataHistory)
 
-    def results(self) -> Iterator[tuple[TopicPartition, Any]]:
+    def partition_results(self) -> Iterator[tuple[TopicPartition, Any]]:
         """Yield each partition of a known topic in a Produce or Fetch response, with its result."""
         for topic in self.response.topics:
             name = topic.name
@@ -283,19 +283,21 @@ class Answer(msgspec.Struct, frozen=True):
                     yield TopicPartition(name, result.index), result
 
 
-class Responder(NamedTuple):
+class RespondingCoordinator(NamedTuple):
     """The coordinator that sends a response: its partition's model and its leader epoch."""
 
     offsets: OffsetsModel
     epoch: LeaderEpoch
 
     @property
-    def latest(self) -> bool:
+    def is_latest(self) -> bool:
         """True if no coordinator has acted in a later epoch."""
         return self.epoch >= self.offsets.epoch
 
 
-def responding_coordinator(answer: Answer, group_id: str) -> Responder | None:
+def responding_coordinator(
+    answer: ResponseEvent, group_id: str
+) -> RespondingCoordinator | None:
     """Return the coordinator that responds for a group.
 
     Return None if the broker has no replica of the group's partition, or after a permitted
@@ -304,11 +306,11 @@ def responding_coordinator(answer: Answer, group_id: str) -> Responder | None:
     broker = answer.broker
     index = broker.groups.partition_for(group_id)
     partition = broker.replicas.partition(TopicPartition(OFFSETS_TOPIC, index))
-    offsets = answer.model.groups.for_partition(index)
-    if partition is None or answer.model.partition(partition.log).may_have_lost:
+    offsets = answer.model.groups.offsets_partition_model(index)
+    if partition is None or answer.model.get_or_create_partition(partition.log).may_have_lost:
         return None
     epoch = -1 if partition.leader is None else partition.leader.leader_epoch
-    return None if offsets.may_have_lost else Responder(offsets, epoch)
+    return None if offsets.may_have_lost else RespondingCoordinator(offsets, epoch)
 
 
 class MaintenanceEvent(NamedTuple):
@@ -332,7 +334,7 @@ class FailureEvent(NamedTuple):
     error: Exception
 
 
-def check(name: str, hook: Hook, *api_keys: int) -> Callable[[Check], Check]:
+def register_check(name: str, hook: Hook, *api_keys: int) -> Callable[[Check], Check]:
     """Register a check under the name of its rule.
 
     Args:
@@ -362,19 +364,19 @@ class Invariants:
         self.hooks: dict[Hook, list[tuple[str, Check]]] = {
             hook: list(checks) for hook, checks in REGISTERED.items()
         }
-        self.on_answer: list[Callable[[Answer], None]] = []
+        self.on_answer: list[Callable[[ResponseEvent], None]] = []
         self._by_api: dict[int, list[tuple[str, Check]]] = {}
         self._sorted_in = 0
 
-    def add(self, name: str, hook: Hook, function: Check) -> None:
+    def add_check(self, name: str, hook: Hook, function: Check) -> None:
         """Run an additional check in this run."""
         self.hooks[hook].append((name, function))
 
-    def run(self, hook: Hook, event: object) -> None:
+    def run_hook_checks(self, hook: Hook, event: object) -> None:
         """Run the checks of a hook."""
         self._run_checks(self.hooks[hook], event)
 
-    def check_response(self, answer: Answer) -> None:
+    def check_response(self, answer: ResponseEvent) -> None:
         """Run the checks for a response of its API."""
         checks = self.hooks["answered"]
         if self._sorted_in != len(checks):
@@ -396,7 +398,9 @@ class Invariants:
                 # A check may be the first reader of damaged records.
                 text = None if _is_disk_error(error) else f"the check itself failed: {error!r}"
             if text is not None:
-                subject = text.subject if isinstance(text, Problem) else subject_of(event)
+                subject = (
+                    text.subject if isinstance(text, Problem) else violation_subject_of(event)
+                )
                 self.report(name, text, subject)
 
 

@@ -15,12 +15,18 @@ from minikafka.core.records.batch import check_crc
 from minikafka.core.wire.versions import ApiKey
 from minikafka.sim.model.log_chains import Entry
 from minikafka.sim.model.partition_model import LAST_KNOWN_LEADER
-from minikafka.sim.rules.invariants import Answer, IsrConsidered, OpenEvent, Replica, check
+from minikafka.sim.rules.invariants import (
+    IsrProposalEvent,
+    OpenEvent,
+    ReplicaEvent,
+    ResponseEvent,
+    register_check,
+)
 from minikafka.sim.rules.subjects import Problem
 
 
-@check("R1", "appended")
-def _check_log_matching(replica: Replica) -> str | None:
+@register_check("R1", "appended")
+def _check_same_offset_and_epoch_imply_same_prefix(replica: ReplicaEvent) -> str | None:
     """An offset and an epoch identify one batch and all batches before it, on all replicas."""
     known = replica.expected.entries
     for entry in replica.entries:
@@ -37,8 +43,8 @@ def _check_log_matching(replica: Replica) -> str | None:
     return None
 
 
-@check("R14", "appended")
-def _check_gapless_offsets(replica: Replica) -> str | None:
+@register_check("R14", "appended")
+def _check_gapless_offsets(replica: ReplicaEvent) -> str | None:
     """Offsets have no gaps except from compaction. Leader epochs never decrease along a log."""
     entries = replica.chain.entries
     first = len(entries) - len(replica.entries)
@@ -56,15 +62,15 @@ def _check_gapless_offsets(replica: Replica) -> str | None:
     return None
 
 
-@check("R2", "watermark")
-def _check_committed_prefix_agreement(replica: Replica) -> str | None:
+@register_check("R2", "watermark")
+def _check_committed_prefix_agreement(replica: ReplicaEvent) -> str | None:
     """Below its high watermark, a replica's log equals the committed log."""
-    if not replica.leads and not _is_current_follower(replica):
+    if not replica.is_current_leader and not _is_current_follower(replica):
         return None
     expected = replica.expected
     watermark = replica.log.high_watermark
     agreed = expected.last_committed_batch_below(watermark)
-    if agreed is not None and not replica.chain.holds(agreed):
+    if agreed is not None and not replica.chain.matches_through(agreed):
         return Problem(
             f"broker {replica.broker} moves the high watermark of {expected.name} to "
             f"{watermark}, but its log differs from the committed log below "
@@ -76,7 +82,7 @@ def _check_committed_prefix_agreement(replica: Replica) -> str | None:
     return None
 
 
-def _is_current_follower(replica: Replica) -> bool:
+def _is_current_follower(replica: ReplicaEvent) -> bool:
     """Return True if a replica follows in the partition's current history.
 
     The metadata log and replicas with a disk loss do not count.
@@ -92,10 +98,10 @@ def _is_current_follower(replica: Replica) -> bool:
     )
 
 
-@check("R7", "watermark")
-@check("R7", "truncated")
-@check("R7", "appended")
-def _check_offsets_in_order(replica: Replica) -> str | None:
+@register_check("R7", "watermark")
+@register_check("R7", "truncated")
+@register_check("R7", "appended")
+def _check_watermark_is_between_log_start_and_end(replica: ReplicaEvent) -> str | None:
     """Log start offset <= high watermark <= log end offset."""
     log = replica.log
     if not log.log_start_offset <= log.high_watermark <= log.log_end_offset:
@@ -107,10 +113,10 @@ def _check_offsets_in_order(replica: Replica) -> str | None:
     return None
 
 
-@check("R7", "watermark")
-def _check_leader_watermark_never_falls(replica: Replica) -> str | None:
+@register_check("R7", "watermark")
+def _check_leader_watermark_never_falls(replica: ReplicaEvent) -> str | None:
     """In one leader epoch the leader's high watermark only grows."""
-    if not replica.leads:
+    if not replica.is_current_leader:
         return None
     watermarks = replica.expected.watermarks
     epoch = replica.log.last_epoch
@@ -125,8 +131,8 @@ def _check_leader_watermark_never_falls(replica: Replica) -> str | None:
     return None
 
 
-@check("R3", "led")
-def _check_leader_completeness(replica: Replica) -> str | None:
+@register_check("R3", "led")
+def _check_new_leader_has_all_committed_records(replica: ReplicaEvent) -> str | None:
     """A new leader has every committed record, unless the loss is permitted.
 
     A permitted loss needs an unclean election: a leader from the ISR or the ELR loses nothing
@@ -138,20 +144,20 @@ def _check_leader_completeness(replica: Replica) -> str | None:
     chain = replica.chain
     if expected.unclean_epoch is not None and replica.epoch >= expected.unclean_epoch:
         expected.unclean_epoch = None
-        expected.drop_lost_commits(chain, replica.epoch)
+        expected.drop_lost_committed_batches(chain, replica.epoch)
         return None
-    # `Chain.holds` is True for records before the log's start, even if a disk has lost them.
+    # A chain matches the records before the log's start, even if a disk has lost them.
     first = expected.batches_lost_with_first_segment(replica.broker)
     if first and _loss_is_permitted(replica, first):
-        expected.permit_loss(first)
+        expected.record_permitted_loss(first)
     # A broker that applies its election after the next one lacks the later leader's records.
     watermark = expected.committed_end_at_epoch(replica.epoch)
     last = expected.last_committed_batch_below(watermark)
-    if last is None or chain.holds(last) or not replica.leads:
+    if last is None or chain.matches_through(last) or not replica.is_current_leader:
         return None
-    missing = [entry for entry in expected.committed if not chain.holds(entry)]
+    missing = [entry for entry in expected.committed if not chain.matches_through(entry)]
     if _loss_is_permitted(replica, missing):
-        expected.drop_lost_commits(chain, replica.epoch)
+        expected.drop_lost_committed_batches(chain, replica.epoch)
         return None
     return Problem(
         f"broker {replica.broker} leads {expected.name}, but its log ends at "
@@ -162,7 +168,7 @@ def _check_leader_completeness(replica: Replica) -> str | None:
     )
 
 
-def _loss_is_permitted(replica: Replica, missing: Sequence[Entry]) -> bool:
+def _loss_is_permitted(replica: ReplicaEvent, missing: Sequence[Entry]) -> bool:
     """Return True if the loss of the committed entries that a new leader lacks is permitted."""
     expected = replica.expected
     # A broker may never apply its unclean election, and then be elected again cleanly.
@@ -179,8 +185,8 @@ def _loss_is_permitted(replica: Replica, missing: Sequence[Entry]) -> bool:
     return all(expected.failures_until_loss_permitted(entry) <= 0 for entry in missing)
 
 
-@check("R13", "truncated")
-def _check_truncation_keeps_committed_records(replica: Replica) -> str | None:
+@register_check("R13", "truncated")
+def _check_truncation_keeps_committed_records(replica: ReplicaEvent) -> str | None:
     """A truncation removes no committed record, unless the disk had lost data.
 
     In the metadata log it may remove records that were committed in a later epoch than the
@@ -195,7 +201,7 @@ def _check_truncation_keeps_committed_records(replica: Replica) -> str | None:
     committed = expected.surviving_committed_end
     if expected.internal and living is not None:
         committed = expected.committed_end_at_epoch(living.quorum.machine.epoch)
-    if end <= committed and expected.committed_hash(end) == first.prefix_hash:
+    if end <= committed and expected.committed_prefix_hash(end) == first.prefix_hash:
         log_start = max(chain.log.log_start_offset for chain in expected.chains.values())
         if (
             replica.log.log_end_offset < log_start
@@ -209,8 +215,8 @@ def _check_truncation_keeps_committed_records(replica: Replica) -> str | None:
     return None
 
 
-@check("R22", "answered", ApiKey.DELETE_RECORDS)
-def _record_low_watermark(answer: Answer) -> None:
+@register_check("R22", "answered", ApiKey.DELETE_RECORDS)
+def _record_low_watermark(answer: ResponseEvent) -> None:
     """Store the confirmed low watermark for the in-sync replicas that it waited for."""
     for topic in answer.response["topics"]:
         for result in topic["partitions"]:
@@ -219,11 +225,11 @@ def _record_low_watermark(answer: Answer) -> None:
                 continue
             for broker in filter(answer.broker.image.is_active, led.leader.isr):
                 promise = result["low_watermark"], answer.model.disk_losses(broker)
-                answer.model.partition(led.log).deleted_below[broker] = promise
+                answer.model.get_or_create_partition(led.log).deleted_below[broker] = promise
 
 
-@check("R22", "led")
-def _check_deleted_records_stay_deleted(replica: Replica) -> str | None:
+@register_check("R22", "led")
+def _check_deleted_records_stay_deleted(replica: ReplicaEvent) -> str | None:
     """A new leader does not start below a deletion that was confirmed while it was in sync."""
     expected = replica.expected
     start = replica.log.log_start_offset
@@ -236,25 +242,25 @@ def _check_deleted_records_stay_deleted(replica: Replica) -> str | None:
     )
 
 
-@check("R15", "truncated")
-@check("R15", "led")
-def _check_epoch_cache_matches_batches(replica: Replica) -> str | None:
+@register_check("R15", "truncated")
+@register_check("R15", "led")
+def _check_epoch_cache_matches_batches(replica: ReplicaEvent) -> str | None:
     """The epoch cache matches the batches. Only a leader's last epoch may have no batch."""
-    return _check_epoch_cache(replica.broker, replica.log, led=replica.epoch >= 0)
+    return _check_epoch_cache(replica.broker, replica.log, is_leader=replica.epoch >= 0)
 
 
-@check("R15", "appended")
-def _check_new_epochs_enter_epoch_cache(replica: Replica) -> str | None:
+@register_check("R15", "appended")
+def _check_new_epochs_enter_epoch_cache(replica: ReplicaEvent) -> str | None:
     """The first batch of an epoch adds the epoch and its start offset to the epoch cache."""
     first = len(replica.chain.entries) - len(replica.entries)
     before = replica.chain.entries[first - 1].epoch if first else -1
     if replica.entries[-1].epoch == before or replica.partition is None:
         return None
-    return _check_epoch_cache(replica.broker, replica.log, led=replica.epoch >= 0)
+    return _check_epoch_cache(replica.broker, replica.log, is_leader=replica.epoch >= 0)
 
 
-@check("R15", "isr")
-def _check_leaders_know_their_epoch(event: IsrConsidered) -> str | None:
+@register_check("R15", "isr")
+def _check_leader_epoch_is_in_epoch_cache(event: IsrProposalEvent) -> str | None:
     """A leader has its epoch in the epoch cache, also before its first batch (KAFKA-7415)."""
     leader = event.leader
     if leader.log.last_epoch == leader.leader_epoch:
@@ -265,13 +271,13 @@ def _check_leaders_know_their_epoch(event: IsrConsidered) -> str | None:
     )
 
 
-@check("R15", "opened")
-def _check_epochs_are_recovered(open_event: OpenEvent) -> str | None:
+@register_check("R15", "opened")
+def _check_recovered_epoch_cache_matches_batches(open_event: OpenEvent) -> str | None:
     """The epoch cache of a recovered log matches its batches."""
-    return _check_epoch_cache(open_event.broker, open_event.log, led=False)
+    return _check_epoch_cache(open_event.broker, open_event.log, is_leader=False)
 
 
-def _check_epoch_cache(broker: BrokerId, log: PartitionLog, *, led: bool) -> str | None:
+def _check_epoch_cache(broker: BrokerId, log: PartitionLog, *, is_leader: bool) -> str | None:
     try:
         offsets = log.log_start_offset, log.log_end_offset, log.gaps_below
         check_epochs(log.epochs, log.segments, *offsets)
@@ -280,7 +286,7 @@ def _check_epoch_cache(broker: BrokerId, log: PartitionLog, *, led: bool) -> str
     entries = log.epochs.entries
     if log.log_start_offset == log.log_end_offset > 0:
         return None  # DeleteRecords leaves the epoch of the last record, without the record
-    if not led and entries and entries[-1][1] >= log.log_end_offset:
+    if not is_leader and entries and entries[-1][1] >= log.log_end_offset:
         return (
             f"broker {broker} does not lead {log.partition}, but has leader epochs that "
             f"start at the log end offset {log.log_end_offset}: {entries}"
@@ -288,7 +294,7 @@ def _check_epoch_cache(broker: BrokerId, log: PartitionLog, *, led: bool) -> str
     return None
 
 
-@check("R7", "opened")
+@register_check("R7", "opened")
 def _check_restart_does_not_raise_watermark(open_event: OpenEvent) -> str | None:
     """A restart does not raise the high watermark of a replica.
 
@@ -300,7 +306,7 @@ def _check_restart_does_not_raise_watermark(open_event: OpenEvent) -> str | None
     last = open_event.expected.last_committed_batch_below(
         min(log.high_watermark, open_event.chain.earlier_watermark)
     )
-    if last is not None and open_event.chain.holds(last):
+    if last is not None and open_event.chain.matches_through(last):
         known = max(known, last.next_offset)
     if log.high_watermark > max(known, log.log_start_offset):
         return (
@@ -310,7 +316,7 @@ def _check_restart_does_not_raise_watermark(open_event: OpenEvent) -> str | None
     return None
 
 
-@check("C11", "opened")
+@register_check("C11", "opened")
 def _check_opened_log_matches_topic_id(open_event: OpenEvent) -> str | None:
     """A broker opens only records that it has written under the same topic id (KIP-516)."""
     if open_event.old is None and open_event.chain.entries:
@@ -322,7 +328,7 @@ def _check_opened_log_matches_topic_id(open_event: OpenEvent) -> str | None:
     return None
 
 
-@check("S2", "opened")
+@register_check("S2", "opened")
 def _check_recovered_batches_are_valid(open_event: OpenEvent) -> str | None:
     """A broker loads no torn or corrupt batch from its disk."""
     for segment in open_event.log.segments:
@@ -337,7 +343,7 @@ def _check_recovered_batches_are_valid(open_event: OpenEvent) -> str | None:
     return None
 
 
-@check("S3", "opened")
+@register_check("S3", "opened")
 def _check_written_batches_survive_a_restart(open_event: OpenEvent) -> str | None:
     """A process that ends loses nothing it has written, unless its disk does."""
     old = open_event.old

@@ -9,13 +9,13 @@ from minikafka.core.base.ids import NO_LEADER, BrokerId, TopicPartition
 from minikafka.core.metadata.image import MetadataImage
 from minikafka.core.metadata.image_parts import PartitionImage
 from minikafka.core.metadata.metadata_records import PartitionChanged, PartitionCreated
-from minikafka.sim.rules.invariants import ApplyEvent, check
+from minikafka.sim.rules.invariants import ApplyEvent, register_check
 
 if TYPE_CHECKING:
     from minikafka.sim.model.metadata_history import MetadataRecordEvent
 
 
-@check("C2", "recorded")
+@register_check("C2", "recorded")
 def _check_leader_isr_and_elr_are_consistent(metadata_event: MetadataRecordEvent) -> str | None:
     """The leader, if any, is in the ISR. ISR and ELR are disjoint subsets of the replicas.
 
@@ -50,10 +50,10 @@ def _check_leader_isr_and_elr_are_consistent(metadata_event: MetadataRecordEvent
     return None
 
 
-@check("C3", "applied")
+@register_check("C3", "applied")
 def _check_isr_members_are_alive(apply_event: ApplyEvent) -> str | None:
     """No member of an ISR is fenced or shutting down, not even the last one."""
-    for name, partition in _partitions_to_check(apply_event):
+    for name, partition in _affected_partitions(apply_event):
         dead = [member for member in partition.isr if not _is_alive(apply_event.image, member)]
         if dead:
             return (
@@ -63,7 +63,7 @@ def _check_isr_members_are_alive(apply_event: ApplyEvent) -> str | None:
     return None
 
 
-def _partitions_to_check(
+def _affected_partitions(
     apply_event: ApplyEvent,
 ) -> Iterator[tuple[TopicPartition, PartitionImage]]:
     """Yield the partitions that changed; all partitions if a broker changed."""

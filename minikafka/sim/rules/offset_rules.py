@@ -21,10 +21,10 @@ from minikafka.core.wire.shapes import field_or_default
 from minikafka.core.wire.versions import ApiKey
 from minikafka.sim.model.group_model import OffsetsModel
 from minikafka.sim.rules.invariants import (
-    Answer,
     GroupEvent,
-    Responder,
-    check,
+    RespondingCoordinator,
+    ResponseEvent,
+    register_check,
     responding_coordinator,
 )
 from minikafka.sim.rules.subjects import Problem
@@ -35,30 +35,32 @@ _INDEX = struct.Struct(">i")
 # --- generations ---------------------------------------------------------------------------
 
 
-@check("G1", "answered", ApiKey.SYNC_GROUP)
-def _record_synced_generation(answer: Answer) -> str | None:
+@register_check("G1", "answered", ApiKey.SYNC_GROUP)
+def _record_synced_generation(answer: ResponseEvent) -> str | None:
     """Store the generation of a delivered assignment. The group must not fall below it."""
-    responder = _successful_sync_responder(answer)
+    responder = _coordinator_of_successful_sync_group(answer)
     if responder is not None:
-        history = responder.offsets.history(answer.request.group_id)
+        history = responder.offsets.group_history(answer.request.group_id)
         history.synced = max(history.synced, answer.request.generation_id)
     return None
 
 
-def _successful_sync_responder(answer: Answer) -> Responder | None:
+def _coordinator_of_successful_sync_group(
+    answer: ResponseEvent,
+) -> RespondingCoordinator | None:
     """Return the coordinator that sends an assignment; None for any other response."""
     if answer.response["error_code"] != ErrorCode.NONE:
         return None
     return responding_coordinator(answer, answer.request.group_id)
 
 
-@check("G2", "answered", ApiKey.SYNC_GROUP)
-def _check_partitions_have_one_owner(answer: Answer) -> str | None:
+@register_check("G2", "answered", ApiKey.SYNC_GROUP)
+def _check_partitions_have_one_owner(answer: ResponseEvent) -> str | None:
     """Each member receives the assignment from the group's leader, and no partition is shared.
 
     The rule holds within one generation.
     """
-    responder = _successful_sync_responder(answer)
+    responder = _coordinator_of_successful_sync_group(answer)
     if responder is None:
         return None
     request = answer.request
@@ -66,7 +68,7 @@ def _check_partitions_have_one_owner(answer: Answer) -> str | None:
     instance_id = field_or_default(request, "group_instance_id", None)
     member = instance_id or request.member_id
     generation = request.generation_id
-    history = responder.offsets.history(request.group_id)
+    history = responder.offsets.group_history(request.group_id)
     where = f"group {request.group_id}, generation {generation}: {member}"
     if history.given.setdefault((generation, member), assignment) != assignment:
         return (
@@ -78,7 +80,7 @@ def _check_partitions_have_one_owner(answer: Answer) -> str | None:
         if owner != member:
             return f"{where} receives {topic}-{index}, which {owner} has"
     seen = responder.offsets.seen.get(request.group_id)
-    if seen is None or not responder.latest or seen.generation != generation:
+    if seen is None or not responder.is_latest or seen.generation != generation:
         return None
     sent = seen.sent.get((generation, request.member_id))
     if sent is not None and sent != assignment:
@@ -104,8 +106,8 @@ def assigned_partitions(assignment: bytes) -> Iterator[tuple[str, int]]:
         return
 
 
-@check("G9", "answered", ApiKey.JOIN_GROUP)
-def _check_leader_knows_all_members(answer: Answer) -> str | None:
+@register_check("G9", "answered", ApiKey.JOIN_GROUP)
+def _check_group_leader_receives_all_members(answer: ResponseEvent) -> str | None:
     """A generation has one leader, which receives the list of all members that joined it.
 
     Static members are exempt: one that rejoins gets the previous leader, whose list has its
@@ -118,7 +120,7 @@ def _check_leader_knows_all_members(answer: Answer) -> str | None:
     responder = responding_coordinator(answer, request.group_id)
     if responder is None or field_or_default(request, "group_instance_id", None) is not None:
         return None
-    history = responder.offsets.history(request.group_id)
+    history = responder.offsets.group_history(request.group_id)
     label = (responder.epoch, response["generation_id"])
     where = f"group {request.group_id}, generation {label[1]}"
     leader = history.leaders.setdefault(label, response["leader"])
@@ -137,8 +139,8 @@ def _check_leader_knows_all_members(answer: Answer) -> str | None:
     return None
 
 
-@check("G16", "answered", ApiKey.JOIN_GROUP)
-def _check_subscriptions_belong_to_a_generation(answer: Answer) -> str | None:
+@register_check("G16", "answered", ApiKey.JOIN_GROUP)
+def _check_subscription_change_starts_new_generation(answer: ResponseEvent) -> str | None:
     """A member with a changed subscription gets a new generation, whose leader receives it."""
     request = answer.request
     response = answer.response
@@ -154,14 +156,14 @@ def _check_subscriptions_belong_to_a_generation(answer: Answer) -> str | None:
         if protocol.name == response["protocol_name"]
     }
     listed = [(member["member_id"], member["metadata"]) for member in response["members"]]
-    known = responder.offsets.history(request.group_id).subscribed
+    known = responder.offsets.group_history(request.group_id).subscribed
     for member, metadata in ((response["member_id"], own), *listed):
         if known.setdefault((responder.epoch, generation, member), metadata) != metadata:
             return f"group {request.group_id}: {member} has two subscriptions in generation {generation}"
     return None
 
 
-def _has_static_members(responder: Responder, group_id: str) -> bool:
+def _has_static_members(responder: RespondingCoordinator, group_id: str) -> bool:
     seen = responder.offsets.seen.get(group_id)
     return seen is None or any(
         member.instance_id is not None for member in seen.members.values()
@@ -171,7 +173,7 @@ def _has_static_members(responder: Responder, group_id: str) -> bool:
 # --- offsets -------------------------------------------------------------------------------
 
 
-@check("G4", "coordinated")
+@register_check("G4", "coordinated")
 def _check_new_coordinator_loads_committed_offsets(event: GroupEvent) -> str | None:
     """A new coordinator has loaded exactly the offsets of the committed log."""
     if not event.first or not event.latest:
@@ -190,7 +192,7 @@ def _check_new_coordinator_loads_committed_offsets(event: GroupEvent) -> str | N
     )
 
 
-@check("G4", "coordinated")
+@register_check("G4", "coordinated")
 def _check_only_committed_offsets_are_visible(event: GroupEvent) -> str | None:
     """The offsets that a coordinator would return now are in the committed log."""
     if not event.latest or event.decision is None or not event.decision.records:
@@ -201,7 +203,7 @@ def _check_only_committed_offsets_are_visible(event: GroupEvent) -> str | None:
     ids = [group.group_id for group in coordinator.groups()]
     for group_id in (*ids, *coordinator.table.consumers, *coordinator.table.streams):
         for partition, value in coordinator.committed_offsets_of(group_id).items():
-            if _offset_as_stored(value, release) not in event.offsets.commits.get(
+            if _drop_topic_id_if_not_stored(value, release) not in event.offsets.commits.get(
                 (group_id, partition), ()
             ):
                 return Problem(
@@ -213,13 +215,13 @@ def _check_only_committed_offsets_are_visible(event: GroupEvent) -> str | None:
     return None
 
 
-def _offset_as_stored(value: CommittedOffset, release: str) -> CommittedOffset:
+def _drop_topic_id_if_not_stored(value: CommittedOffset, release: str) -> CommittedOffset:
     """Return an offset as the log has it: older formats of the record have no topic id."""
     has_topic_id = value.expire_timestamp_ms < 0 and release >= TOPIC_ID_RELEASE
     return value if has_topic_id else replace(value, topic_id=ZERO_ID)
 
 
-@check("G4", "coordinated")
+@register_check("G4", "coordinated")
 def _check_responses_wait_for_commit(event: GroupEvent) -> str | None:
     """A successful response waits until the log is committed up to its decision."""
     answer = event.answer
@@ -236,8 +238,8 @@ def _check_responses_wait_for_commit(event: GroupEvent) -> str | None:
     )
 
 
-@check("G4", "answered", ApiKey.OFFSET_COMMIT)
-def _check_acknowledged_offsets_are_committed(answer: Answer) -> str | None:
+@register_check("G4", "answered", ApiKey.OFFSET_COMMIT)
+def _check_acknowledged_offsets_are_committed(answer: ResponseEvent) -> str | None:
     """An offset that OffsetCommit acknowledges is in the committed log."""
     request = answer.request
     responder = responding_coordinator(answer, request.group_id)
@@ -252,8 +254,8 @@ def _check_acknowledged_offsets_are_committed(answer: Answer) -> str | None:
                 continue
             label = (request.group_id, TopicPartition(name, wanted.partition_index))
             shown = (wanted.committed_offset, wanted.committed_metadata or "")
-            if not _record_seen_offset(
-                responder.offsets, label, shown, ordered=responder.latest
+            if not _record_seen_offset_if_valid(
+                responder.offsets, label, shown, ordered=responder.is_latest
             ):
                 return Problem(
                     f"{label}: the commit of {shown} was acknowledged but is not committed",
@@ -264,8 +266,8 @@ def _check_acknowledged_offsets_are_committed(answer: Answer) -> str | None:
     return None
 
 
-@check("G4", "answered", ApiKey.OFFSET_FETCH)
-def _check_offset_fetch_returns_last_commit(answer: Answer) -> str | None:
+@register_check("G4", "answered", ApiKey.OFFSET_FETCH)
+def _check_offset_fetch_returns_last_commit(answer: ResponseEvent) -> str | None:
     """OffsetFetch returns a committed offset, not older than any returned or acknowledged one.
 
     A deposed coordinator may still return an older committed offset.
@@ -281,8 +283,8 @@ def _check_offset_fetch_returns_last_commit(answer: Answer) -> str | None:
                     continue
                 label = (group_id, TopicPartition(name, partition["partition_index"]))
                 shown = (partition["committed_offset"], partition["metadata"] or "")
-                if not _record_seen_offset(
-                    responder.offsets, label, shown, ordered=responder.latest
+                if not _record_seen_offset_if_valid(
+                    responder.offsets, label, shown, ordered=responder.is_latest
                 ):
                     return Problem(
                         f"{label}: broker {answer.broker.node_id} returns {shown}, but the last commits "
@@ -294,7 +296,9 @@ def _check_offset_fetch_returns_last_commit(answer: Answer) -> str | None:
     return None
 
 
-def _offset_fetch_groups(answer: Answer) -> Iterator[tuple[str, Sequence[Mapping[str, Any]]]]:
+def _offset_fetch_groups(
+    answer: ResponseEvent,
+) -> Iterator[tuple[str, Sequence[Mapping[str, Any]]]]:
     """Yield each group of an OffsetFetch response with its topics."""
     response = answer.response
     if "groups" not in response:
@@ -304,7 +308,7 @@ def _offset_fetch_groups(answer: Answer) -> Iterator[tuple[str, Sequence[Mapping
         yield group["group_id"], group["topics"]
 
 
-def _record_seen_offset(
+def _record_seen_offset_if_valid(
     offsets: OffsetsModel,
     label: tuple[str, TopicPartition],
     shown: tuple[int, str],

@@ -18,7 +18,12 @@ from minikafka.core.records.transaction_markers import decode_marker
 from minikafka.core.wire.versions import ApiKey
 from minikafka.sim.model.partition_model import PartitionModel
 from minikafka.sim.rules.answer_rules import acknowledged_batches
-from minikafka.sim.rules.invariants import Answer, OpenEvent, Replica, check
+from minikafka.sim.rules.invariants import (
+    OpenEvent,
+    ReplicaEvent,
+    ResponseEvent,
+    register_check,
+)
 
 WINDOW = 5
 """The number of a producer's latest batches whose duplicates a leader recognizes."""
@@ -57,7 +62,7 @@ class _Producer:
         if batch.is_transactional and self.opened is None:
             self.opened = batch.base_offset
 
-    def state_since(self, start: Offset) -> tuple[object, ...]:
+    def comparable_state_from_offset(self, start: Offset) -> tuple[object, ...]:
         """Return the state from `start` on. A broker need not have the state before it."""
         opened = None if self.opened is None else max(self.opened, start)
         batches = [kept for kept in self.batches if kept[2] >= start]
@@ -79,7 +84,7 @@ def _rebuild_producer_states(batches: Iterable[Batch]) -> dict[int, _Producer]:
     return {key: producer for key, producer in producers.items() if producer.last_offset >= 0}
 
 
-def earlier_batches(log: PartitionLog, batch: Batch) -> Iterator[Batch]:
+def earlier_batches_of_producer(log: PartitionLog, batch: Batch) -> Iterator[Batch]:
     """Yield the earlier batches of a batch's producer, newest first."""
     for segment in reversed(log.segments):
         for earlier in reversed(list(segment.all_batches())):
@@ -94,14 +99,16 @@ def earlier_batches(log: PartitionLog, batch: Batch) -> Iterator[Batch]:
                 yield earlier
 
 
-def unexpired_batches(replica: Replica, batch: Batch) -> Iterator[Batch]:
-    """Yield the `earlier_batches` back to the last time that the producer may have expired.
+def earlier_batches_since_producer_expiry(
+    replica: ReplicaEvent, batch: Batch
+) -> Iterator[Batch]:
+    """Yield a producer's earlier batches, back to the last time that it may have expired.
 
     As in Kafka, a leader then no longer knows the epochs of the producer and of its coordinator.
     """
     model = replica.model
     later = batch
-    for earlier in earlier_batches(replica.log, batch):
+    for earlier in earlier_batches_of_producer(replica.log, batch):
         is_open = earlier.is_transactional and not earlier.is_control
         if model.image is not None and model.may_expire_producers and not is_open:
             silent_ms = later.max_timestamp_ms - earlier.max_timestamp_ms
@@ -111,7 +118,7 @@ def unexpired_batches(replica: Replica, batch: Batch) -> Iterator[Batch]:
         later = earlier
 
 
-def _appended_producer_batch(replica: Replica) -> Batch | None:
+def _appended_producer_batch(replica: ReplicaEvent) -> Batch | None:
     """Return the batch that a leader has just appended, if the batch has a producer id."""
     if replica.epoch < 0 or replica.expected.internal:
         return None
@@ -119,8 +126,8 @@ def _appended_producer_batch(replica: Replica) -> Batch | None:
     return batch if batch.producer_id >= 0 else None
 
 
-@check("P1", "appended")
-def _check_sequences_have_no_gaps(replica: Replica) -> str | None:
+@register_check("P1", "appended")
+def _check_sequences_have_no_gaps(replica: ReplicaEvent) -> str | None:
     """A leader appends the next sequence of a producer epoch, or sequence 0 of a new epoch.
 
     So no batch is in the log twice.
@@ -129,7 +136,11 @@ def _check_sequences_have_no_gaps(replica: Replica) -> str | None:
     if batch is None or batch.is_control or batch.base_sequence < 0:
         return None
     before = next(
-        (earlier for earlier in earlier_batches(replica.log, batch) if not earlier.is_control),
+        (
+            earlier
+            for earlier in earlier_batches_of_producer(replica.log, batch)
+            if not earlier.is_control
+        ),
         None,
     )
     if before is None or batch.producer_epoch < before.producer_epoch:
@@ -146,11 +157,15 @@ def _check_sequences_have_no_gaps(replica: Replica) -> str | None:
     )
 
 
-@check("P3", "appended")
-def _check_producer_epochs_never_fall(replica: Replica) -> str | None:
+@register_check("P3", "appended")
+def _check_producer_epochs_never_fall(replica: ReplicaEvent) -> str | None:
     """No older epoch of a producer id follows a newer one, in data batches or markers."""
     batch = _appended_producer_batch(replica)
-    before = None if batch is None else next(unexpired_batches(replica, batch), None)
+    before = (
+        None
+        if batch is None
+        else next(earlier_batches_since_producer_expiry(replica, batch), None)
+    )
     if batch is None or before is None or batch.producer_epoch >= before.producer_epoch:
         return None
     return (
@@ -160,17 +175,17 @@ def _check_producer_epochs_never_fall(replica: Replica) -> str | None:
     )
 
 
-@check("P4", "led")
-@check("P4", "truncated")
-def _check_producer_state_matches_log(replica: Replica) -> str | None:
+@register_check("P4", "led")
+@register_check("P4", "truncated")
+def _check_producer_state_matches_log(replica: ReplicaEvent) -> str | None:
     """The producer state of a new leader, or of a truncated replica, matches its log."""
     if replica.expected.internal or replica.model.may_expire_producers:
         return None
     return _check_producer_state(replica.broker, replica.log, replica.expected)
 
 
-@check("P4", "opened")
-def _check_producers_are_recovered(open_event: OpenEvent) -> str | None:
+@register_check("P4", "opened")
+def _check_recovered_producer_state_matches_log(open_event: OpenEvent) -> str | None:
     """The producer state of a recovered log matches its batches."""
     if open_event.expected.internal:
         return None
@@ -205,7 +220,11 @@ def _check_producer_state(
         if is_first_transaction and have.opened is not None and have.opened < start:
             logged.opened = have.opened  # retention has deleted the start of the transaction
         marked = logged.coordinator_epoch in (-1, have.coordinator_epoch)
-        if have.state_since(start) != logged.state_since(start) or not marked:
+        if (
+            have.comparable_state_from_offset(start)
+            != logged.comparable_state_from_offset(start)
+            or not marked
+        ):
             return (
                 f"broker {broker} has the state {have} for producer {producer_id} in "
                 f"{log.partition}, but the log has {logged}"
@@ -220,8 +239,8 @@ def _check_producer_state(
     return None
 
 
-@check("P5", "answered", ApiKey.PRODUCE)
-def _check_acked_batch_matches_sent_batch(answer: Answer) -> str | None:
+@register_check("P5", "answered", ApiKey.PRODUCE)
+def _check_acked_batch_matches_sent_batch(answer: ResponseEvent) -> str | None:
     """The offset in a produce response holds the producer's batch, or the first copy of it."""
     if answer.response is None:
         return None
@@ -230,7 +249,7 @@ def _check_acked_batch_matches_sent_batch(answer: Answer) -> str | None:
             continue
         sent = Batch(data)
         log = partition.log
-        expected = answer.model.partition(log)
+        expected = answer.model.get_or_create_partition(log)
         leader = partition.leader
         late = leader is None or leader.leader_epoch < expected.generation
         if sent.producer_id < 0 or late or log.config.has_compact_policy:
@@ -255,8 +274,8 @@ def _batch_identity(batch: Batch) -> tuple[int, int, int, int]:
     return batch.producer_id, batch.producer_epoch, batch.base_sequence, batch.record_count
 
 
-@check("P7", "answered", ApiKey.INIT_PRODUCER_ID)
-def _check_producer_id_and_epoch_are_unique(answer: Answer) -> str | None:
+@register_check("P7", "answered", ApiKey.INIT_PRODUCER_ID)
+def _check_producer_id_and_epoch_are_unique(answer: ResponseEvent) -> str | None:
     """No two producers get the same id and epoch, except after a permitted loss."""
     if answer.response["error_code"]:
         return None

@@ -20,18 +20,18 @@ from minikafka.core.quorum.snapshots import SnapshotStore, snapshot_payloads
 from minikafka.core.quorum.voters import Voter, VoterSet
 from minikafka.core.wire.versions import ApiKey
 from minikafka.sim.rules.invariants import (
-    Answer,
     ApplyEvent,
     OpenEvent,
-    Replica,
+    ReplicaEvent,
+    ResponseEvent,
     SnapshotEvent,
     StartEvent,
-    check,
+    register_check,
 )
 
 
-@check("K1", "led")
-def _check_one_leader_in_an_epoch(replica: Replica) -> str | None:
+@register_check("K1", "led")
+def _check_one_leader_in_an_epoch(replica: ReplicaEvent) -> str | None:
     """Two nodes never lead in one epoch."""
     if not replica.expected.internal:
         return None
@@ -45,8 +45,8 @@ def _check_one_leader_in_an_epoch(replica: Replica) -> str | None:
     return None
 
 
-@check("K10", "led")
-def _check_no_epoch_is_led_by_two_processes(replica: Replica) -> str | None:
+@register_check("K10", "led")
+def _check_no_epoch_is_led_by_two_processes(replica: ReplicaEvent) -> str | None:
     """A restarted node never leads in an epoch that its previous process led (KAFKA-10527)."""
     if not replica.expected.internal:
         return None
@@ -59,8 +59,8 @@ def _check_no_epoch_is_led_by_two_processes(replica: Replica) -> str | None:
     return None
 
 
-@check("K6", "watermark")
-def _check_committed_records_are_durable_on_majority(replica: Replica) -> str | None:
+@register_check("K6", "watermark")
+def _check_committed_records_are_durable_on_majority(replica: ReplicaEvent) -> str | None:
     """The leader's high watermark passes only records that a majority has on disk.
 
     The last record below the high watermark is from the leader's own epoch.
@@ -79,7 +79,7 @@ def _check_committed_records_are_durable_on_majority(replica: Replica) -> str | 
             f"node {replica.broker} commits metadata below {watermark}, but only {holders} "
             f"of the voters {voters.ids} have it on disk"
         )
-    entry = replica.chain.at(watermark - 1)
+    entry = replica.chain.entry_at(watermark - 1)
     if entry is not None and entry.epoch != replica.epoch:
         return (
             f"node {replica.broker} in epoch {replica.epoch} commits offset {watermark - 1} "
@@ -88,7 +88,7 @@ def _check_committed_records_are_durable_on_majority(replica: Replica) -> str | 
     return None
 
 
-def _durable_end_of_voter(replica: Replica, voter: Voter) -> Offset:
+def _durable_end_of_voter(replica: ReplicaEvent, voter: Voter) -> Offset:
     """Return the end of a voter's durable metadata; for a replaced disk, its last end."""
     replaced = replica.model.replaced.get(voter.directory_id)
     if replaced is not None:
@@ -97,8 +97,8 @@ def _durable_end_of_voter(replica: Replica, voter: Voter) -> Offset:
     return 0 if chain is None else chain.log.durable_end_offset
 
 
-@check("K7", "answered", ApiKey.VOTE)
-def _check_one_durable_vote_in_an_epoch(answer: Answer) -> str | None:
+@register_check("K7", "answered", ApiKey.VOTE)
+def _check_one_durable_vote_in_an_epoch(answer: ResponseEvent) -> str | None:
     """A node votes once in an epoch, and stores the vote on its disk before it responds."""
     granted = _granted_vote_request(answer)
     machine = answer.broker.quorum.machine
@@ -120,8 +120,8 @@ def _check_one_durable_vote_in_an_epoch(answer: Answer) -> str | None:
     return None
 
 
-@check("K8", "answered", ApiKey.VOTE)
-def _check_votes_go_to_complete_logs(answer: Answer) -> str | None:
+@register_check("K8", "answered", ApiKey.VOTE)
+def _check_vote_requires_up_to_date_candidate_log(answer: ResponseEvent) -> str | None:
     """A candidate gets a vote only if its log is not behind the voter's."""
     granted = _granted_vote_request(answer)
     if granted is None:
@@ -137,8 +137,8 @@ def _check_votes_go_to_complete_logs(answer: Answer) -> str | None:
     return None
 
 
-@check("K12", "answered", ApiKey.VOTE)
-def _check_no_pre_vote_against_a_live_leader(answer: Answer) -> str | None:
+@register_check("K12", "answered", ApiKey.VOTE)
+def _check_no_pre_vote_against_a_live_leader(answer: ResponseEvent) -> str | None:
     """A leader, or a follower with a live leader, grants no pre-vote (KIP-996).
 
     No node stores a pre-vote.
@@ -162,8 +162,8 @@ def _check_no_pre_vote_against_a_live_leader(answer: Answer) -> str | None:
     return None
 
 
-@check("K13", "appended")
-def _check_voters_change_one_at_a_time(replica: Replica) -> str | None:
+@register_check("K13", "appended")
+def _check_voters_change_one_at_a_time(replica: ReplicaEvent) -> str | None:
     """Voters change one at a time, and each change is committed before the next (KIP-853).
 
     No change comes before a record of the leader's own epoch is committed. The check uses the
@@ -177,7 +177,7 @@ def _check_voters_change_one_at_a_time(replica: Replica) -> str | None:
     history = machine.history
     if leadership is None or machine.log is not replica.log:
         return None
-    for offset, voters in _new_voters(replica):
+    for offset, voters in _appended_voter_sets(replica):
         replica.model.voter_records[offset, machine.epoch] = voters
         committed = replica.log.high_watermark
         if offset - leadership.epoch_start_offset <= 2 and voters == history.latest:
@@ -194,15 +194,15 @@ def _check_voters_change_one_at_a_time(replica: Replica) -> str | None:
     return None
 
 
-def _new_voters(replica: Replica) -> Iterator[tuple[Offset, VoterSet]]:
+def _appended_voter_sets(replica: ReplicaEvent) -> Iterator[tuple[Offset, VoterSet]]:
     for entry in replica.entries:
         result = replica.log.read(entry.base_offset, 1, entry.next_offset, at_least_one=True)
         for batch in result.batches:
             yield from voter_sets(batch)
 
 
-@check("K17", "watermark")
-def _check_voters_are_those_of_the_log(replica: Replica) -> str | None:
+@register_check("K17", "watermark")
+def _check_node_uses_latest_voter_set_in_log(replica: ReplicaEvent) -> str | None:
     """A node uses the last voters in its log, whether they are committed or not (KIP-853)."""
     living = replica.model.brokers.get(replica.broker)
     records = replica.model.voter_records
@@ -212,7 +212,7 @@ def _check_voters_are_those_of_the_log(replica: Replica) -> str | None:
     if machine.log is not replica.log:
         return None
     for offset, epoch in sorted(records, reverse=True):
-        entry = replica.chain.at(offset)
+        entry = replica.chain.entry_at(offset)
         if entry is None or entry.epoch != epoch:
             continue  # the record is not in this node's log, or no longer
         voters = records[offset, epoch]
@@ -225,7 +225,7 @@ def _check_voters_are_those_of_the_log(replica: Replica) -> str | None:
     return None
 
 
-@check("K14", "snapshot")
+@register_check("K14", "snapshot")
 def _check_snapshot_matches_its_records(snapshot_event: SnapshotEvent) -> str | None:
     """A snapshot ends between log start offset and high watermark.
 
@@ -250,8 +250,8 @@ def _check_snapshot_matches_its_records(snapshot_event: SnapshotEvent) -> str | 
     return None
 
 
-@check("K14", "watermark")
-def _check_log_begins_with_a_snapshot(replica: Replica) -> str | None:
+@register_check("K14", "watermark")
+def _check_log_starts_at_zero_or_snapshot_end(replica: ReplicaEvent) -> str | None:
     """A log that does not start at 0 starts exactly at the end of a snapshot (KAFKA-14618)."""
     living = replica.model.brokers.get(replica.broker)
     if not replica.expected.internal or living is None:
@@ -269,8 +269,8 @@ def _check_log_begins_with_a_snapshot(replica: Replica) -> str | None:
     return None
 
 
-@check("K14", "opened")
-def _check_snapshots_are_whole(open_event: OpenEvent) -> str | None:
+@register_check("K14", "opened")
+def _check_snapshot_files_are_complete(open_event: OpenEvent) -> str | None:
     """After any crash, a file with the name of a snapshot is a complete snapshot."""
     log = open_event.log
     if not open_event.expected.internal:
@@ -286,8 +286,8 @@ def _check_snapshots_are_whole(open_event: OpenEvent) -> str | None:
     return None
 
 
-@check("K15", "answered")
-def _check_leaders_have_fetches_from_a_majority(answer: Answer) -> str | None:
+@register_check("K15", "answered")
+def _check_leaders_have_fetches_from_a_majority(answer: ResponseEvent) -> str | None:
     """A leader resigns if no majority has fetched from it for 1.5 fetch timeouts."""
     leadership = answer.broker.quorum.machine.leadership
     if leadership is None:
@@ -303,8 +303,8 @@ def _check_leaders_have_fetches_from_a_majority(answer: Answer) -> str | None:
     return None
 
 
-@check("K16", "answered")
-def _check_leader_is_a_voter(answer: Answer) -> str | None:
+@register_check("K16", "answered")
+def _check_leader_is_a_voter(answer: ResponseEvent) -> str | None:
     """The leader is a voter, unless its own removal is not committed yet (KIP-853)."""
     machine = answer.broker.quorum.machine
     if machine.leadership is None or machine.is_voter:
@@ -318,7 +318,7 @@ def _check_leader_is_a_voter(answer: Answer) -> str | None:
     return None
 
 
-@check("K9", "started")
+@register_check("K9", "started")
 def _check_epochs_survive_restarts(start_event: StartEvent) -> str | None:
     """A node does not restart in a lower epoch than it has reported."""
     machine = start_event.broker.quorum.machine
@@ -328,8 +328,8 @@ def _check_epochs_survive_restarts(start_event: StartEvent) -> str | None:
     return None
 
 
-@check("K9", "answered", ApiKey.VOTE)
-def _check_epochs_never_fall(answer: Answer) -> str | None:
+@register_check("K9", "answered", ApiKey.VOTE)
+def _check_epochs_never_fall(answer: ResponseEvent) -> str | None:
     """A node's epoch never falls below an epoch that it has reported."""
     machine = answer.broker.quorum.machine
     known = answer.model.quorum_epochs.get(machine.node_id, 0)
@@ -338,7 +338,7 @@ def _check_epochs_never_fall(answer: Answer) -> str | None:
     return None
 
 
-@check("C8", "applied")
+@register_check("C8", "applied")
 def _check_applied_metadata_is_committed(apply_event: ApplyEvent) -> str | None:
     """Brokers act on committed metadata only."""
     living = apply_event.model.brokers.get(apply_event.broker)
@@ -353,7 +353,7 @@ def _check_applied_metadata_is_committed(apply_event: ApplyEvent) -> str | None:
     return None
 
 
-def _granted_vote_request(answer: Answer) -> Any:
+def _granted_vote_request(answer: ResponseEvent) -> Any:
     """Return the partition of a granted Vote request; None for any other request."""
     if not answer.response.get("topics"):
         return None

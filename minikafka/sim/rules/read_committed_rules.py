@@ -16,7 +16,7 @@ from minikafka.core.records.batch import Batch
 from minikafka.core.records.transaction_markers import decode_marker
 from minikafka.core.wire.fetch import FetchPartitionResponse
 from minikafka.core.wire.versions import ApiKey
-from minikafka.sim.rules.invariants import Answer, check
+from minikafka.sim.rules.invariants import ResponseEvent, register_check
 from minikafka.sim.rules.subjects import Problem
 
 READ_COMMITTED = 1
@@ -76,25 +76,25 @@ def scan_transactions(log: PartitionLog) -> ScannedTransactions:
 
 
 def _read_committed_results(
-    answer: Answer,
+    answer: ResponseEvent,
 ) -> Iterator[tuple[Partition, FetchPartitionResponse]]:
     """Yield each partition that has producers, with its part of a read_committed response."""
     request = answer.request
     if request.isolation_level != READ_COMMITTED or request.replica_id != CONSUMER:
         return
-    for topic_partition, result in answer.results():
+    for topic_partition, result in answer.partition_results():
         partition = (
             None if result.error_code else answer.broker.replicas.partition(topic_partition)
         )
         if partition is None or not partition.log.producers.entries:
             continue
         # A broker may still know the markers that a user has given up.
-        if not answer.model.partition(partition.log).given_up:
+        if not answer.model.get_or_create_partition(partition.log).given_up:
             yield partition, result
 
 
-@check("T6", "answered", ApiKey.FETCH)
-def _check_reads_stop_at_last_stable_offset(answer: Answer) -> str | None:
+@register_check("T6", "answered", ApiKey.FETCH)
+def _check_reads_stop_at_last_stable_offset(answer: ResponseEvent) -> str | None:
     """A read_committed consumer reads only below the last stable offset.
 
     That is the first offset of a transaction that is open, or whose marker is not committed.
@@ -123,8 +123,8 @@ def _check_reads_stop_at_last_stable_offset(answer: Answer) -> str | None:
     return None
 
 
-@check("T7", "answered", ApiKey.FETCH)
-def _check_aborted_transactions_are_listed(answer: Answer) -> str | None:
+@register_check("T7", "answered", ApiKey.FETCH)
+def _check_aborted_transactions_are_listed(answer: ResponseEvent) -> str | None:
     """A response lists all aborted transactions of its records, and none that did not abort."""
     for partition, result in _read_committed_results(answer):
         end = _fetched_end_offset(result)

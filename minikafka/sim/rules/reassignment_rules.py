@@ -12,7 +12,7 @@ from typing import TypeAlias
 from minikafka.core.base.ids import BrokerId, TopicPartition
 from minikafka.core.metadata.image_parts import PartitionImage
 from minikafka.sim.model.partition_model import PartitionModel
-from minikafka.sim.rules.invariants import ApplyEvent, check
+from minikafka.sim.rules.invariants import ApplyEvent, register_check
 
 _Step: TypeAlias = tuple[TopicPartition, PartitionImage, PartitionImage, PartitionModel | None]
 """The name of a partition, its old and its new state, and its model."""
@@ -31,7 +31,7 @@ def _partition_changes(apply_event: ApplyEvent) -> Iterator[_Step]:
         if old is None or new is None or topic is None or known is None:
             continue
         if topic.topic_id == known.topic_id and new.partition_epoch == old.partition_epoch + 1:
-            yield name, old, new, model.find(topic.topic_id, name.partition)
+            yield name, old, new, model.find_partition(topic.topic_id, name.partition)
 
 
 def _lacks_committed_records(partition_model: PartitionModel | None, broker: BrokerId) -> bool:
@@ -48,10 +48,10 @@ def _lacks_committed_records(partition_model: PartitionModel | None, broker: Bro
     ):
         return False
     chain = partition_model.chains.get(broker)
-    return chain is None or not chain.holds(last)
+    return chain is None or not chain.matches_through(last)
 
 
-@check("C9", "applied")
+@register_check("C9", "applied")
 def _check_reassignments_keep_committed_records(apply_event: ApplyEvent) -> str | None:
     """A reassignment ends with the awaited replicas in sync, and keeps every committed record."""
     for name, old, new, expected in _partition_changes(apply_event):
@@ -75,7 +75,7 @@ def _check_reassignments_keep_committed_records(apply_event: ApplyEvent) -> str 
     return None
 
 
-@check("R9", "applied")
+@register_check("R9", "applied")
 def _check_new_isr_members_have_committed_records(apply_event: ApplyEvent) -> str | None:
     """A new member of the ISR has every committed record, unless its disk has lost it since."""
     for name, old, new, expected in _partition_changes(apply_event):

@@ -13,10 +13,10 @@ from minikafka.sim.model.log_chains import Entry
 from minikafka.sim.model.partition_model import ClusterModel, PartitionModel
 from minikafka.sim.rules.invariants import (
     ApplyEvent,
-    IsrConsidered,
+    IsrProposalEvent,
     ProduceEvent,
-    Replica,
-    check,
+    ReplicaEvent,
+    register_check,
 )
 from minikafka.sim.rules.subjects import Problem
 
@@ -27,7 +27,7 @@ def _lacks_entry(partition_model: PartitionModel, broker: BrokerId, entry: Entry
     """Return True if a replica lacks an entry that its disk has not lost."""
     chain = partition_model.chains.get(broker)
     return not partition_model.has_disk_lost_batch(broker, entry) and (
-        chain is None or not chain.holds(entry)
+        chain is None or not chain.matches_through(entry)
     )
 
 
@@ -40,21 +40,21 @@ def _is_current_broker_epoch(model: ClusterModel, broker: BrokerId, broker_epoch
     return living is not None and living.lifecycle.broker_epoch == broker_epoch >= 0
 
 
-@check("R4", "watermark")
-def _check_isr_and_elr_hold_newly_committed_records(replica: Replica) -> str | None:
+@register_check("R4", "watermark")
+def _check_isr_and_elr_hold_newly_committed_records(replica: ReplicaEvent) -> str | None:
     """Every member of ISR and ELR has the records that the high watermark passes."""
-    if not replica.leads or replica.expected.internal:
+    if not replica.is_current_leader or replica.expected.internal:
         return None
     expected = replica.expected
     log = replica.log
-    state = replica.model.state(log.topic_id, log.partition.partition)
-    reached = replica.chain.between(replica.before, log.high_watermark)
+    state = replica.model.committed_partition_state(log.topic_id, log.partition.partition)
+    reached = replica.chain.entries_between(replica.before, log.high_watermark)
     if state is None or not reached:
         return None
     return _check_isr_and_elr_have_entry(expected, state, reached[-1])
 
 
-@check("R4", "applied")
+@register_check("R4", "applied")
 def _check_isr_and_elr_hold_committed_records(apply_event: ApplyEvent) -> str | None:
     """After a change of a partition, every member of ISR and ELR has every committed record."""
     if not apply_event.newest:
@@ -64,7 +64,7 @@ def _check_isr_and_elr_hold_committed_records(apply_event: ApplyEvent) -> str | 
         topic = apply_event.image.topics.get(name.topic)
         expected = None
         if topic is not None:
-            expected = apply_event.model.find(topic.topic_id, name.partition)
+            expected = apply_event.model.find_partition(topic.topic_id, name.partition)
         if state is None or expected is None or state.leader_epoch not in expected.leaders:
             # The leader has not started yet. R3 decides whether its missing records are a
             # permitted loss.
@@ -94,30 +94,30 @@ def _check_isr_and_elr_have_entry(
 
 
 def _current_leader_and_state(
-    replica: Replica,
+    replica: ReplicaEvent,
 ) -> tuple[PartitionLeader, PartitionImage] | None:
     """Return the leader and the committed partition state; None if their epochs differ."""
     partition = replica.partition
     log = replica.log
     leader = None if partition is None else partition.leader
-    state = replica.model.state(log.topic_id, log.partition.partition)
+    state = replica.model.committed_partition_state(log.topic_id, log.partition.partition)
     if leader is None or state is None or replica.expected.internal:
         return None
     return (leader, state) if state.leader_epoch == leader.leader_epoch else None
 
 
-@check("R5", "watermark")
-def _check_replication_quorum_covers_election_quorum(replica: Replica) -> str | None:
+@register_check("R5", "watermark")
+def _check_maximal_isr_covers_electable_replicas_at_commit(replica: ReplicaEvent) -> str | None:
     """When the high watermark moves, the maximal ISR contains every electable replica."""
     current = _current_leader_and_state(replica)
     if current is None:
         return None
     leader, state = current
-    return _check_maximal_isr_covers_candidates(replica.expected, leader, state)
+    return _check_maximal_isr_covers_electable_replicas(replica.expected, leader, state)
 
 
-@check("R5", "applied")
-def _check_maximal_isr_covers_new_candidates(apply_event: ApplyEvent) -> str | None:
+@register_check("R5", "applied")
+def _check_maximal_isr_covers_newly_electable_replicas(apply_event: ApplyEvent) -> str | None:
     """The controller makes no replica electable that is outside the leader's maximal ISR."""
     if not apply_event.newest:
         return None
@@ -129,17 +129,17 @@ def _check_maximal_isr_covers_new_candidates(apply_event: ApplyEvent) -> str | N
             continue
         partition = living.replicas.partition(name)
         leader = None if partition is None else partition.leader
-        expected = apply_event.model.find(topic.topic_id, name.partition)
+        expected = apply_event.model.find_partition(topic.topic_id, name.partition)
         if partition is None or leader is None or expected is None:
             continue
         if partition.topic_id == topic.topic_id and leader.leader_epoch == state.leader_epoch:
-            wrong = _check_maximal_isr_covers_candidates(expected, leader, state)
+            wrong = _check_maximal_isr_covers_electable_replicas(expected, leader, state)
             if wrong is not None:
                 return wrong
     return None
 
 
-def _check_maximal_isr_covers_candidates(
+def _check_maximal_isr_covers_electable_replicas(
     partition_model: PartitionModel, leader: PartitionLeader, state: PartitionImage
 ) -> str | None:
     counted = leader.maximal_isr
@@ -156,8 +156,8 @@ def _check_maximal_isr_covers_candidates(
     return None
 
 
-@check("R6", "watermark")
-def _check_watermark_is_held_by_the_maximal_isr(replica: Replica) -> str | None:
+@register_check("R6", "watermark")
+def _check_maximal_isr_has_records_below_watermark(replica: ReplicaEvent) -> str | None:
     """The high watermark passes only records that every member of the maximal ISR has.
 
     It moves only while the ISR has at least min.insync.replicas members.
@@ -166,7 +166,7 @@ def _check_watermark_is_held_by_the_maximal_isr(replica: Replica) -> str | None:
     expected = replica.expected
     log = replica.log
     leader = None if partition is None else partition.leader
-    if leader is None or expected.internal or not replica.leads:
+    if leader is None or expected.internal or not replica.is_current_leader:
         return None
     if len(leader.isr) < min(log.config.min_insync_replicas, len(leader.replicas)):
         return (
@@ -174,10 +174,10 @@ def _check_watermark_is_held_by_the_maximal_isr(replica: Replica) -> str | None:
             f"{log.high_watermark} with the ISR {leader.isr}, which is too small for "
             "acks=all"
         )
-    reached = replica.chain.between(replica.before, log.high_watermark)
+    reached = replica.chain.entries_between(replica.before, log.high_watermark)
     if not reached:
         return None
-    state = replica.model.state(log.topic_id, log.partition.partition)
+    state = replica.model.committed_partition_state(log.topic_id, log.partition.partition)
     deleted = state is None and replica.model.image is not None
     for member in leader.maximal_isr:
         if deleted or (state is not None and member not in state.replicas):
@@ -195,11 +195,11 @@ def _check_watermark_is_held_by_the_maximal_isr(replica: Replica) -> str | None:
                 reached[-1].base_offset,
                 replica.broker,
             )
-    return _check_follower_broker_epochs(replica, leader)
+    return _check_follower_broker_epochs_are_not_stale(replica, leader)
 
 
 def _lacks_entry_despite_fetching(
-    replica: Replica, leader: PartitionLeader, member: BrokerId, entry: Entry
+    replica: ReplicaEvent, leader: PartitionLeader, member: BrokerId, entry: Entry
 ) -> bool:
     """Return True if a member lacks an entry although its latest process has fetched."""
     progress = leader.progress.get(member)
@@ -208,11 +208,13 @@ def _lacks_entry_despite_fetching(
         progress is not None
         and chain is not None
         and _is_current_broker_epoch(replica.model, member, progress.broker_epoch)
-        and not chain.holds(entry)
+        and not chain.matches_through(entry)
     )
 
 
-def _check_follower_broker_epochs(replica: Replica, leader: PartitionLeader) -> str | None:
+def _check_follower_broker_epochs_are_not_stale(
+    replica: ReplicaEvent, leader: PartitionLeader
+) -> str | None:
     """A member's position comes from its registered process, or from a newer one."""
     partition = replica.partition
     living = replica.model.brokers.get(replica.broker)
@@ -234,8 +236,8 @@ def _check_follower_broker_epochs(replica: Replica, leader: PartitionLeader) -> 
     return None
 
 
-@check("R9", "isr")
-def _check_new_isr_members_have_caught_up(event: IsrConsidered) -> str | None:
+@register_check("R9", "isr")
+def _check_new_isr_members_have_caught_up(event: IsrProposalEvent) -> str | None:
     """A new ISR member has all records up to the high watermark and the epoch's start."""
     change = event.change
     leader = event.leader
@@ -246,8 +248,8 @@ def _check_new_isr_members_have_caught_up(event: IsrConsidered) -> str | None:
     needed = max(leader.log.high_watermark, leader.leader_epoch_start_offset)
     living = event.model.brokers[event.broker]
     log = leader.log
-    state = event.model.state(log.topic_id, log.partition.partition)
-    last = own.between(own.root, needed)
+    state = event.model.committed_partition_state(log.topic_id, log.partition.partition)
+    last = own.entries_between(own.root, needed)
     for member, epoch in zip(change.isr, change.broker_epochs, strict=True):
         if member in leader.isr:
             continue
@@ -266,7 +268,7 @@ def _check_new_isr_members_have_caught_up(event: IsrConsidered) -> str | None:
         returned = chain is not None and _is_current_broker_epoch(event.model, member, epoch)
         if last and (
             _lacks_entry(expected, member, last[-1])
-            or (returned and chain is not None and not chain.holds(last[-1]))
+            or (returned and chain is not None and not chain.matches_through(last[-1]))
         ):
             return (
                 f"broker {event.broker} requests an ISR with broker {member} for "
@@ -277,8 +279,8 @@ def _check_new_isr_members_have_caught_up(event: IsrConsidered) -> str | None:
     return None
 
 
-@check("R10", "isr")
-def _check_only_lagging_followers_leave_the_isr(event: IsrConsidered) -> str | None:
+@register_check("R10", "isr")
+def _check_only_lagging_followers_leave_the_isr(event: IsrProposalEvent) -> str | None:
     """The leader removes a follower exactly if it was behind for replica.lag.time.max.ms."""
     leader = event.leader
     change = event.change
@@ -318,8 +320,8 @@ def _check_only_lagging_followers_leave_the_isr(event: IsrConsidered) -> str | N
     return None
 
 
-@check("R10", "isr")
-def _check_leader_isr_matches_metadata_log(event: IsrConsidered) -> str | None:
+@register_check("R10", "isr")
+def _check_leader_isr_matches_metadata_log(event: IsrProposalEvent) -> str | None:
     """A leader's ISR changes only with a record of the controller."""
     living = event.model.brokers[event.broker]
     leader = event.leader
@@ -328,8 +330,8 @@ def _check_leader_isr_matches_metadata_log(event: IsrConsidered) -> str | None:
     )
 
 
-@check("R10", "watermark")
-def _check_watermark_uses_committed_isr(replica: Replica) -> str | None:
+@register_check("R10", "watermark")
+def _check_watermark_uses_committed_isr(replica: ReplicaEvent) -> str | None:
     """The ISR that moves the high watermark is the one that the controller has recorded."""
     partition = replica.partition
     living = replica.model.brokers.get(replica.broker)
@@ -352,7 +354,7 @@ def _check_isr_matches_metadata(
     return None
 
 
-@check("R12", "produced")
+@register_check("R12", "produced")
 def _check_nothing_is_written_under_min_isr(event: ProduceEvent) -> str | None:
     """With acks=all nothing is written while the ISR is under min.insync.replicas."""
     leader = event.leader
@@ -366,8 +368,8 @@ def _check_nothing_is_written_under_min_isr(event: ProduceEvent) -> str | None:
     return None
 
 
-@check("R17", "appended")
-def _check_followers_append_only_leader_batches(replica: Replica) -> str | None:
+@register_check("R17", "appended")
+def _check_followers_append_only_leader_batches(replica: ReplicaEvent) -> str | None:
     """A follower appends only batches that its leader has, in that leader epoch."""
     partition = replica.partition
     expected = replica.expected
@@ -378,7 +380,7 @@ def _check_followers_append_only_leader_batches(replica: Replica) -> str | None:
         return None
     last = replica.entries[-1]
     own = expected.chains[follower.leader_id]
-    if own.holds(last) and last.epoch <= follower.leader_epoch:
+    if own.matches_through(last) and last.epoch <= follower.leader_epoch:
         return None
     return (
         f"broker {replica.broker} follows broker {follower.leader_id} in epoch "
@@ -388,7 +390,7 @@ def _check_followers_append_only_leader_batches(replica: Replica) -> str | None:
 
 
 def _leads_in_epoch(
-    model: ClusterModel, replica: Replica, broker: BrokerId, epoch: int
+    model: ClusterModel, replica: ReplicaEvent, broker: BrokerId, epoch: int
 ) -> bool:
     partition = model.hosted_partition(broker, replica.log)
     leader = None if partition is None else partition.leader

@@ -20,7 +20,7 @@ from minikafka.core.shares.share_state_records import ShareKey
 from minikafka.core.wire.fetch import FINAL_EPOCH, next_session_epoch
 from minikafka.core.wire.versions import ApiKey
 from minikafka.sim.model.share_model import CommittedSharePartition, Lease
-from minikafka.sim.rules.invariants import Answer, check
+from minikafka.sim.rules.invariants import ResponseEvent, register_check
 from minikafka.sim.rules.subjects import Problem
 
 if TYPE_CHECKING:
@@ -48,10 +48,10 @@ class _AcquiredRecord(NamedTuple):
     deadline_ms: int
 
 
-def _acquired_records(answer: Answer) -> Iterator[_AcquiredRecord]:
+def _acquired_records(answer: ResponseEvent) -> Iterator[_AcquiredRecord]:
     """Yield the records that the latest leader delivers; none after a permitted loss."""
     request = answer.request
-    if answer.api_key != ApiKey.SHARE_FETCH or answer.model.may_have_lost_group(
+    if answer.api_key != ApiKey.SHARE_FETCH or answer.model.may_have_lost_share_group_state(
         request.group_id
     ):
         return
@@ -66,7 +66,7 @@ def _acquired_records(answer: Answer) -> Iterator[_AcquiredRecord]:
             live = _current_share_partition(answer, key)
             if live is None or live.share is None:
                 continue
-            share = answer.model.shares.for_key(key)
+            share = answer.model.shares.get_or_create_share_partition(key)
             for batch in partition["acquired_records"]:
                 for offset in range(batch["first_offset"], batch["last_offset"] + 1):
                     holder = live.share.lock_holder(offset)
@@ -75,18 +75,20 @@ def _acquired_records(answer: Answer) -> Iterator[_AcquiredRecord]:
                         yield _AcquiredRecord(key, share, live, offset, count, holder[1])
 
 
-def _current_share_partition(answer: Answer, key: ShareKey) -> SharePartitionRunner | None:
+def _current_share_partition(
+    answer: ResponseEvent, key: ShareKey
+) -> SharePartitionRunner | None:
     """Return the broker's share-partition; None if deposed, or after a permitted loss."""
     model = answer.model
-    partition = model.find(key.topic_id, key.partition)
-    state = model.state(key.topic_id, key.partition)
+    partition = model.find_partition(key.topic_id, key.partition)
+    state = model.committed_partition_state(key.topic_id, key.partition)
     live = answer.broker.shares.find(key)
     if partition is None or partition.may_have_lost or state is None or live is None:
         return None
     return live if live.leader_epoch >= state.leader_epoch else None
 
 
-def _find_session(answer: Answer, member_id: str) -> ShareSession | None:
+def _find_session(answer: ResponseEvent, member_id: str) -> ShareSession | None:
     key = SessionKey(answer.request.group_id, member_id)
     try:
         return answer.broker.shares.sessions.find(key, FINAL_EPOCH)
@@ -94,7 +96,9 @@ def _find_session(answer: Answer, member_id: str) -> ShareSession | None:
         return None
 
 
-def _problem_for_record(answer: Answer, text: str, key: ShareKey, offset: Offset) -> Problem:
+def _problem_for_record(
+    answer: ResponseEvent, text: str, key: ShareKey, offset: Offset
+) -> Problem:
     """Return a problem whose subject is one record of a share group."""
     topic = answer.broker.image.topic_names.get(key.topic_id)
     partition = None if topic is None else TopicPartition(topic, key.partition)
@@ -104,15 +108,17 @@ def _problem_for_record(answer: Answer, text: str, key: ShareKey, offset: Offset
 # --- delivering ----------------------------------------------------------------------------
 
 
-@check("G11", "answered", ApiKey.SHARE_FETCH)
-def _check_done_records_are_not_delivered(answer: Answer) -> str | None:
+@register_check("G11", "answered", ApiKey.SHARE_FETCH)
+def _check_accepted_or_rejected_records_are_not_redelivered(
+    answer: ResponseEvent,
+) -> str | None:
     """A record that a member has accepted or rejected is never delivered again.
 
     The rule applies once the acknowledgement is committed, even if the member got no response.
     """
     for record in _acquired_records(answer):
         why = record.share.confirmed.get(record.offset)
-        if why is None and record.share.is_done(record.offset):
+        if why is None and record.share.is_acknowledged_or_archived(record.offset):
             why = "is committed as done"
         if why is not None:
             text = f"{record.key}: {answer.request.member_id} is given {record.offset}, which {why}"
@@ -120,8 +126,8 @@ def _check_done_records_are_not_delivered(answer: Answer) -> str | None:
     return None
 
 
-@check("G12", "answered", ApiKey.SHARE_FETCH)
-def _check_records_have_one_holder(answer: Answer) -> str | None:
+@register_check("G12", "answered", ApiKey.SHARE_FETCH)
+def _check_records_are_acquired_by_one_member(answer: ResponseEvent) -> str | None:
     """One member holds a record until it acknowledges it, or its lock or its session ends."""
     if answer.request.group_id not in answer.model.shares.outspoken:
         return None
@@ -147,8 +153,8 @@ def _check_records_have_one_holder(answer: Answer) -> str | None:
     return None
 
 
-@check("G12", "answered", ApiKey.SHARE_ACKNOWLEDGE)
-def _record_lock_renewals(answer: Answer) -> None:
+@register_check("G12", "answered", ApiKey.SHARE_ACKNOWLEDGE)
+def _record_lock_renewals(answer: ResponseEvent) -> None:
     """Expect a renewed lock to last as long as a new one (KIP-1222).
 
     The workload renews locks in separate requests, which do not wait for the share coordinator.
@@ -158,7 +164,7 @@ def _record_lock_renewals(answer: Answer) -> None:
     now_ms = answer.broker.clock.monotonic_ms()
     lock_ms = answer.response["acquisition_lock_timeout"]
     for key, offset, kind in share_acknowledgements(answer):
-        holds = answer.model.shares.for_key(key).holds
+        holds = answer.model.shares.get_or_create_share_partition(key).holds
         known = holds.get(offset)
         if (
             kind == RENEW
@@ -168,8 +174,8 @@ def _record_lock_renewals(answer: Answer) -> None:
             holds[offset] = known._replace(deadline_ms=now_ms + lock_ms)
 
 
-@check("G12", "answered", *_ABOUT)
-def _check_ended_sessions_hold_no_records(answer: Answer) -> str | None:
+@register_check("G12", "answered", *_ABOUT)
+def _check_ended_sessions_hold_no_records(answer: ResponseEvent) -> str | None:
     """The end of a share session releases the records that its member holds."""
     if answer.request.share_session_epoch != FINAL_EPOCH:
         return None
@@ -192,8 +198,8 @@ def _check_ended_sessions_hold_no_records(answer: Answer) -> str | None:
     return None
 
 
-@check("G13", "answered", ApiKey.SHARE_FETCH)
-def _check_deliveries_are_counted(answer: Answer) -> str | None:
+@register_check("G13", "answered", ApiKey.SHARE_FETCH)
+def _check_delivery_count_grows_within_limit(answer: ResponseEvent) -> str | None:
     """Each delivery has a higher delivery count than the committed one, up to the limit."""
     # A group can lower its limit after a delivery, so only a higher limit counts.
     own = answer.broker.image.configs.get((GROUP_RESOURCE, answer.request.group_id), {})
@@ -202,7 +208,7 @@ def _check_deliveries_are_counted(answer: Answer) -> str | None:
         int(own.get("share.delivery.count.limit", 0)),
     )
     for record in _acquired_records(answer):
-        written = record.share.count(record.offset)
+        written = record.share.delivery_count(record.offset)
         if not written < record.deliveries <= limit:
             text = (
                 f"{record.key}: delivery {record.deliveries} of offset {record.offset}, but {written} "
@@ -212,24 +218,28 @@ def _check_deliveries_are_counted(answer: Answer) -> str | None:
     return None
 
 
-@check("G15", "answered", *_ABOUT)
-def _check_no_delivery_is_left_uncounted(answer: Answer) -> str | None:
+@register_check("G15", "answered", *_ABOUT)
+def _check_delivery_counts_are_unique_and_committed(answer: ResponseEvent) -> str | None:
     """One leader never repeats a delivery count, and a confirmed release commits the count.
 
     With G13, this limits how often members really receive a record.
     """
-    if answer.model.may_have_lost_group(answer.request.group_id):
+    if answer.model.may_have_lost_share_group_state(answer.request.group_id):
         return None
     member_id = answer.request.member_id
     for key, offset, kind in share_acknowledgements(answer):
-        share = answer.model.shares.for_key(key)
+        share = answer.model.shares.get_or_create_share_partition(key)
         live, holder, count = share.deliveries.get(offset, (None, "", 0))
         is_last = (
             kind == _RELEASE
             and holder == member_id
             and live is _current_share_partition(answer, key)
         )
-        if is_last and share.count(offset) < count and not share.is_done(offset):
+        if (
+            is_last
+            and share.delivery_count(offset) < count
+            and not share.is_acknowledged_or_archived(offset)
+        ):
             text = f"{key}: offset {offset} is released without its {count} deliveries"
             return _problem_for_record(answer, text, key, offset)
     for given in _acquired_records(answer):
@@ -244,17 +254,17 @@ def _check_no_delivery_is_left_uncounted(answer: Answer) -> str | None:
 # --- stored state --------------------------------------------------------------------------
 
 
-@check("G14", "answered", *_ABOUT)
-def _check_acknowledgements_are_committed(answer: Answer) -> str | None:
+@register_check("G14", "answered", *_ABOUT)
+def _check_acknowledgements_are_committed(answer: ResponseEvent) -> str | None:
     """A confirmed accept or reject is committed, so it survives a change of the leader."""
-    if answer.model.may_have_lost_group(answer.request.group_id):
+    if answer.model.may_have_lost_share_group_state(answer.request.group_id):
         return None
     for key, offset, kind in share_acknowledgements(answer):
-        partition = answer.model.find(key.topic_id, key.partition)
+        partition = answer.model.find_partition(key.topic_id, key.partition)
         if partition is None or partition.may_have_lost or kind not in ENDING_TYPES:
             continue
-        share = answer.model.shares.for_key(key)
-        if not share.is_done(offset):
+        share = answer.model.shares.get_or_create_share_partition(key)
+        if not share.is_acknowledged_or_archived(offset):
             text = (
                 f"{key}: the acknowledgement of offset {offset} by {answer.request.member_id} "
                 f"was confirmed, but the committed state is {share.states.get(offset)}"
@@ -266,7 +276,7 @@ def _check_acknowledgements_are_committed(answer: Answer) -> str | None:
     return None
 
 
-def share_acknowledgements(answer: Answer) -> Iterator[tuple[ShareKey, Offset, int]]:
+def share_acknowledgements(answer: ResponseEvent) -> Iterator[tuple[ShareKey, Offset, int]]:
     """Yield key, offset and type of each acknowledgement that a response confirms."""
     request = answer.request
     response = answer.response
@@ -298,18 +308,18 @@ def _acknowledge_error_codes(
     }
 
 
-@check("G14", "answered", *_ABOUT, ApiKey.WRITE_SHARE_GROUP_STATE)
-def _check_share_state_never_regresses(answer: Answer) -> str | None:
+@register_check("G14", "answered", *_ABOUT, ApiKey.WRITE_SHARE_GROUP_STATE)
+def _check_share_state_never_regresses(answer: ResponseEvent) -> str | None:
     """Start offsets and epochs never decrease, and no confirmed acknowledgement is reverted."""
     shares = answer.model.shares
     if not shares.wrong:
         return None
     wrong = shares.wrong.pop(0)
     for key in shares.shares:
-        partition = answer.model.find(key.topic_id, key.partition)
+        partition = answer.model.find_partition(key.topic_id, key.partition)
         if wrong.startswith(f"{key}:") and (
             (partition is not None and partition.may_have_lost)
-            or answer.model.may_have_lost_group(key.group_id)
+            or answer.model.may_have_lost_share_group_state(key.group_id)
         ):
             return None
     return wrong

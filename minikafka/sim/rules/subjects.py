@@ -1,6 +1,6 @@
 """The subject of a violation: the record, broker, group or transaction that it concerns.
 
-A check returns a text. `subject_of` finds the subject in the event of the check. A check that
+A check returns a text. `violation_subject_of` finds the subject in its event. A check that
 has a more precise subject returns a `Problem`: a text with its subject.
 """
 
@@ -54,7 +54,7 @@ class Problem(str):
         return self
 
 
-def subject_of(event: Any) -> Subject:
+def violation_subject_of(event: Any) -> Subject:
     """Return the subject of an event, as far as the event itself shows it."""
     broker = getattr(event, "broker", -1)
     if not isinstance(broker, int):

@@ -15,8 +15,16 @@ from minikafka.core.transactions.metadata import PREPARED, TransactionMetadata, 
 from minikafka.core.wire.versions import ApiKey
 from minikafka.sim.model.partition_model import ClusterModel
 from minikafka.sim.model.transaction_model import DecidedTxn
-from minikafka.sim.rules.invariants import Answer, Replica, TransactionEvent, check
-from minikafka.sim.rules.producer_rules import earlier_batches, unexpired_batches
+from minikafka.sim.rules.invariants import (
+    ReplicaEvent,
+    ResponseEvent,
+    TransactionEvent,
+    register_check,
+)
+from minikafka.sim.rules.producer_rules import (
+    earlier_batches_of_producer,
+    earlier_batches_since_producer_expiry,
+)
 
 _S = TransactionState
 _FOLLOWS = {
@@ -33,7 +41,7 @@ _FOLLOWS = {
 # --- committed decisions -------------------------------------------------------------------
 
 
-@check("T1", "transacted")
+@register_check("T1", "transacted")
 def _check_state_transitions_are_valid(step: TransactionEvent) -> str | None:
     """The committed states of a transactional id follow the valid transitions."""
     before = step.before
@@ -49,7 +57,7 @@ def _check_state_transitions_are_valid(step: TransactionEvent) -> str | None:
     return f"{step.transactional_id} changes from {before} to {after}"
 
 
-@check("T2", "transacted")
+@register_check("T2", "transacted")
 def _check_commits_follow_end_txn_request(step: TransactionEvent) -> str | None:
     """A transaction commits only if its producer requested the commit."""
     after = step.after
@@ -58,7 +66,7 @@ def _check_commits_follow_end_txn_request(step: TransactionEvent) -> str | None:
     return f"{step.transactional_id} is committed, but no client requested this: {after}"
 
 
-@check("T11", "transacted")
+@register_check("T11", "transacted")
 def _check_forced_aborts_fence_the_producer(step: TransactionEvent) -> str | None:
     """An abort that the producer did not request increases its epoch (KAFKA-6119)."""
     before = step.before
@@ -70,7 +78,7 @@ def _check_forced_aborts_fence_the_producer(step: TransactionEvent) -> str | Non
     return f"{step.transactional_id} is aborted, but its producer is not fenced: {after}"
 
 
-@check("T9", "transacted")
+@register_check("T9", "transacted")
 def _check_epochs_never_fall(step: TransactionEvent) -> str | None:
     """The epoch of a producer id never decreases, and increases by at most one.
 
@@ -86,8 +94,8 @@ def _check_epochs_never_fall(step: TransactionEvent) -> str | None:
     return f"{step.transactional_id} changes from {before} to {after}"
 
 
-@check("T10", "answered", ApiKey.INIT_PRODUCER_ID)
-def _check_init_producer_id_waits_for_transaction_end(answer: Answer) -> str | None:
+@register_check("T10", "answered", ApiKey.INIT_PRODUCER_ID)
+def _check_init_producer_id_waits_for_transaction_end(answer: ResponseEvent) -> str | None:
     """InitProducerId returns only an epoch that is committed with no transaction open."""
     request = answer.request
     response = answer.response
@@ -105,19 +113,19 @@ def _check_init_producer_id_waits_for_transaction_end(answer: Answer) -> str | N
 # --- appended batches ----------------------------------------------------------------------
 
 
-def _appended_marker(replica: Replica) -> Batch | None:
+def _appended_marker(replica: ReplicaEvent) -> Batch | None:
     """Return the batch of `_appended_transactional_batch` if it is a marker, or None."""
     batch = _appended_transactional_batch(replica)
     return batch if batch is not None and batch.is_control else None
 
 
-def _appended_transactional_batch(replica: Replica) -> Batch | None:
+def _appended_transactional_batch(replica: ReplicaEvent) -> Batch | None:
     """Return the transactional batch that the latest leader has just appended, or None.
 
     Deposed leaders do not count, because their writes are lost.
     """
     latest = max(replica.expected.leaders, default=0)
-    if replica.expected.internal or not replica.leads or replica.epoch < latest:
+    if replica.expected.internal or not replica.is_current_leader or replica.epoch < latest:
         return None
     if replica.model.transactions.may_have_lost:
         return None
@@ -125,8 +133,8 @@ def _appended_transactional_batch(replica: Replica) -> Batch | None:
     return batch if batch.producer_id >= 0 and batch.is_transactional else None
 
 
-@check("T2", "appended")
-def _check_markers_match_their_decision(replica: Replica) -> str | None:
+@register_check("T2", "appended")
+def _check_markers_match_commit_or_abort_decision(replica: ReplicaEvent) -> str | None:
     """A marker is written only after its decision is committed, and matches it."""
     batch = _appended_marker(replica)
     marker = None if batch is None else decode_marker(batch)
@@ -142,14 +150,14 @@ def _check_markers_match_their_decision(replica: Replica) -> str | None:
     return None
 
 
-def _decision_for_marker(replica: Replica, batch: Batch) -> DecidedTxn | None:
+def _decision_for_marker(replica: ReplicaEvent, batch: Batch) -> DecidedTxn | None:
     """Return the committed decision about the transaction that a marker ends, or None."""
     identity = batch.producer_id, batch.producer_epoch
     return replica.model.transactions.decided.get(identity)
 
 
-@check("T4", "appended")
-def _check_markers_stay_in_their_partitions(replica: Replica) -> str | None:
+@register_check("T4", "appended")
+def _check_markers_go_only_to_transaction_partitions(replica: ReplicaEvent) -> str | None:
     """A marker is written only to partitions of its transaction."""
     batch = _appended_marker(replica)
     decided = None if batch is None else _decision_for_marker(replica, batch)
@@ -161,14 +169,14 @@ def _check_markers_stay_in_their_partitions(replica: Replica) -> str | None:
     )
 
 
-@check("T8", "appended")
-def _check_marker_coordinator_epochs_never_fall(replica: Replica) -> str | None:
+@register_check("T8", "appended")
+def _check_marker_coordinator_epochs_never_fall(replica: ReplicaEvent) -> str | None:
     """No marker of a previous coordinator follows a marker of a later one (KAFKA-9144)."""
     batch = _appended_marker(replica)
     marker = None if batch is None else decode_marker(batch)
     if batch is None or marker is None:
         return None
-    for earlier in unexpired_batches(replica, batch):
+    for earlier in earlier_batches_since_producer_expiry(replica, batch):
         known = decode_marker(earlier) if earlier.is_control else None
         if known is not None:
             if known.coordinator_epoch <= marker.coordinator_epoch:
@@ -177,8 +185,8 @@ def _check_marker_coordinator_epochs_never_fall(replica: Replica) -> str | None:
     return None
 
 
-@check("T5", "appended")
-def _check_batches_are_part_of_a_transaction(replica: Replica) -> str | None:
+@register_check("T5", "appended")
+def _check_batches_are_part_of_a_transaction(replica: ReplicaEvent) -> str | None:
     """A transactional batch is written only while its transaction is open in the partition.
 
     Otherwise no marker would end the transaction (KIP-890).
@@ -188,7 +196,7 @@ def _check_batches_are_part_of_a_transaction(replica: Replica) -> str | None:
         return None
     transactions = replica.model.transactions
     partition = replica.log.partition
-    known = transactions.owner(batch.producer_id)
+    known = transactions.metadata_for_producer(batch.producer_id)
     where = f"{replica.expected.name}: {batch!r} is appended"
     if known is None or partition not in known.topic_partitions:
         return f"{where}, but the partition is in no transaction: {known}"
@@ -196,12 +204,14 @@ def _check_batches_are_part_of_a_transaction(replica: Replica) -> str | None:
         fenced = batch.producer_epoch != known.producer_epoch
         return f"{where}, but its producer is fenced: {known}" if fenced else None
     decided = transactions.decided.get((known.producer_id, known.producer_epoch))
-    if known.state in PREPARED and not _has_its_marker(replica.log, batch, decided):
+    if known.state in PREPARED and not _has_marker_before_batch(replica.log, batch, decided):
         return None  # the marker will follow this batch
     return f"{where} after the end of its transaction: {known}"
 
 
-def _has_its_marker(log: PartitionLog, batch: Batch, decided: DecidedTxn | None) -> bool:
+def _has_marker_before_batch(
+    log: PartitionLog, batch: Batch, decided: DecidedTxn | None
+) -> bool:
     """Return True if a log has the decision's marker before `batch`.
 
     The marker of a previous leader may be lost if it was not committed.
@@ -209,11 +219,11 @@ def _has_its_marker(log: PartitionLog, batch: Batch, decided: DecidedTxn | None)
     marker_position = None if decided is None else decided.marked.get(log.partition)
     return marker_position is not None and any(
         marker_position == (earlier.base_offset, earlier.leader_epoch)
-        for earlier in earlier_batches(log, batch)
+        for earlier in earlier_batches_of_producer(log, batch)
     )
 
 
-@check("T3", "transacted")
+@register_check("T3", "transacted")
 def _check_completed_transactions_have_all_markers(step: TransactionEvent) -> str | None:
     """A complete transaction's marker is its producer's last batch in each partition."""
     before = step.before
@@ -243,7 +253,7 @@ def _current_leader_log(
         return None
     if partition.leader.leader_epoch != state.leader_epoch:
         return None
-    return None if model.partition(partition.log).may_have_lost else partition.log
+    return None if model.get_or_create_partition(partition.log).may_have_lost else partition.log
 
 
 def _check_last_batch_is_marker(log: PartitionLog, decided: TransactionMetadata) -> str | None:

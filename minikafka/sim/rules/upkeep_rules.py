@@ -5,11 +5,11 @@ Retention and expiry may remove only data that has exceeded its limit.
 
 from __future__ import annotations
 
-from minikafka.sim.rules.invariants import MaintenanceEvent, TransactionEvent, check
+from minikafka.sim.rules.invariants import MaintenanceEvent, TransactionEvent, register_check
 from minikafka.sim.rules.subjects import Problem
 
 
-@check("S5", "upkept")
+@register_check("S5", "upkept")
 def _check_retention_deletes_only_segments_over_limit(event: MaintenanceEvent) -> str | None:
     """A segment is deleted only if it is too old, or if retention.bytes remain without it."""
     log = event.before.log
@@ -35,7 +35,7 @@ def _check_retention_deletes_only_segments_over_limit(event: MaintenanceEvent) -
     return None
 
 
-@check("P8", "upkept")
+@register_check("P8", "upkept")
 def _check_only_idle_producers_expire(event: MaintenanceEvent) -> str | None:
     """A producer expires only after producer.id.expiration.ms without a write.
 
@@ -58,7 +58,7 @@ def _check_only_idle_producers_expire(event: MaintenanceEvent) -> str | None:
     return None
 
 
-@check("T14", "transacted")
+@register_check("T14", "transacted")
 def _check_transactional_ids_expire_when_they_are_unused(step: TransactionEvent) -> str | None:
     """A transactional id expires after transactional.id.expiration.ms without a step."""
     image = step.model.image

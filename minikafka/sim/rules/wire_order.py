@@ -51,7 +51,7 @@ class _Connection:
         self.waiting: deque[int] = deque()
 
 
-class WireOrder:
+class ResponseOrderChecker:
     """Checks the connections to brokers.
 
     Args:
@@ -136,7 +136,7 @@ class WireOrder:
         """Store one request; return its length with prefix, or 0 if more bytes are needed."""
         here = len(data) - start
         if here < _REQUEST.size:
-            return _check_partial_frame(data, start, _REQUEST.size)
+            return _validate_partial_frame_length(data, start, _REQUEST.size)
         length, api_key, version, correlation_id = _REQUEST.unpack_from(data, start)
         total = _validate_frame_length(length, _REQUEST.size)
         if api_key == _PRODUCE:
@@ -154,7 +154,7 @@ class WireOrder:
     def _check_response(self, connection: _Connection, data: bytes, start: int) -> int:
         """Check one response; return its length with prefix, or 0 if more bytes are needed."""
         if len(data) - start < _RESPONSE.size:
-            return _check_partial_frame(data, start, _RESPONSE.size)
+            return _validate_partial_frame_length(data, start, _RESPONSE.size)
         length, correlation_id = _RESPONSE.unpack_from(data, start)
         total = _validate_frame_length(length, _RESPONSE.size)
         waiting = connection.waiting
@@ -170,7 +170,7 @@ class WireOrder:
 
 
 def _try_single_frame_fast_path(
-    seen_member: _Connection, side: int, data: bytes, size: int
+    connection: _Connection, side: int, data: bytes, size: int
 ) -> bool:
     """Handle the common write and return True; return False for any other write.
 
@@ -180,7 +180,7 @@ def _try_single_frame_fast_path(
         if size < _RESPONSE.size:
             return False
         length, correlation_id = _RESPONSE.unpack_from(data)
-        waiting = seen_member.waiting
+        waiting = connection.waiting
         if length + LENGTH_BYTES != size or not waiting or waiting[0] != correlation_id:
             return False
         waiting.popleft()
@@ -190,11 +190,11 @@ def _try_single_frame_fast_path(
     length, api_key, _, correlation_id = _REQUEST.unpack_from(data)
     if length + LENGTH_BYTES != size or api_key in (_PRODUCE, _SASL_HANDSHAKE):
         return False
-    seen_member.waiting.append(correlation_id)
+    connection.waiting.append(correlation_id)
     return True
 
 
-def _check_partial_frame(data: bytes, start: int, min_length: int) -> int:
+def _validate_partial_frame_length(data: bytes, start: int, min_length: int) -> int:
     """Reject a frame that is too short as soon as its length has arrived; return 0."""
     if len(data) - start >= LENGTH_BYTES:
         _validate_frame_length(

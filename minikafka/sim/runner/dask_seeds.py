@@ -49,18 +49,18 @@ def run_seeds_on_dask(job: Job, seeds: Sequence[int], scheduler: str) -> Generat
         WorkerFailed: the package `distributed` is missing, the scheduler cannot be reached, or a
             worker cannot run the job.
     """
-    with dask_cluster(scheduler) as cluster:
+    with connect_to_dask(scheduler) as cluster:
         size = min(max(1, len(seeds) // (cluster.threads * SHARES)), SHARE_SEEDS_MAX)
         parts = [list(seeds[start : start + size]) for start in range(0, len(seeds), size)]
         # Dask would store a large keyword argument under its name, for the jobs of all clients.
         task = partial(_run_seed_chunk, job=asdict(job), path=_caller_import_paths())
-        with closing(cluster.map(task, parts)) as results:
+        with closing(cluster.map_unordered(task, parts)) as results:
             for _, reports in results:
                 yield from map(Report.from_dict, reports)
 
 
 @contextmanager
-def dask_cluster(scheduler: str) -> Iterator[DaskCluster]:
+def connect_to_dask(scheduler: str) -> Iterator[DaskCluster]:
     """Connect to a Dask cluster.
 
     Raises:
@@ -95,7 +95,7 @@ class DaskCluster:
         if not self.threads:
             raise WorkerFailed(f"the Dask cluster at {scheduler} has no workers")
 
-    def check_workers(self) -> None:
+    def raise_if_no_workers(self) -> None:
         """Raise `WorkerFailed` if no worker is left. Dask would wait for one without a limit."""
         now_s = time.monotonic()  # noqa: TID251
         if now_s - self._seen_s < POLL_S:
@@ -112,7 +112,7 @@ class DaskCluster:
                 "start a worker, and run the command again"
             )
 
-    def map(
+    def map_unordered(
         self, task: Callable[[Any], Any], items: Sequence[Any]
     ) -> Generator[tuple[int, Any]]:
         """Yield the index and the result of each item when it is ready; closing cancels the rest."""
@@ -125,7 +125,7 @@ class DaskCluster:
             while waiting:
                 with suppress(TimeoutError, CancelledError), self.client.as_current():
                     distributed.wait(list(waiting), POLL_S, "FIRST_COMPLETED")
-                self.check_workers()
+                self.raise_if_no_workers()
                 for future in [future for future in waiting if future.done()]:
                     yield waiting.pop(future), self.result(future)
         finally:
@@ -142,7 +142,7 @@ class DaskCluster:
                 # The worker that has the result may be gone.
                 with suppress(TimeoutError):
                     return future.result(RETURN_S)
-                self.check_workers()
+                self.raise_if_no_workers()
         except (JobRefused, WorkerFailed):
             raise
         except Exception as error:

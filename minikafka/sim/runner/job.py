@@ -41,7 +41,7 @@ class Job:
     check: str | None = None
     imports: Sequence[str] = ()
 
-    def prepare(self) -> None:
+    def import_modules_and_check_options(self) -> None:
         """Import the modules that a run needs, and check the options.
 
         Raises:
@@ -50,7 +50,7 @@ class Job:
         """
         for name in self.imports:
             importlib.import_module(name)
-        self.load()
+        self.import_target()
         if self.check is None:
             return
         check = _import_object(self.check)
@@ -62,18 +62,18 @@ class Job:
 
     def run(self, seed: int, trace_file: str | None = None) -> Report:
         """Run one seed in this process."""
-        target = self.load()
+        target = self.import_target()
         call = getattr(target, "run_seed", target)
         report: Report = call(seed, trace_file=trace_file, **self.options)
         return report
 
-    def load(self) -> Any:
+    def import_target(self) -> Any:
         """Import the target."""
         return _import_object(self.target, self.file)
 
 
-def _import_object(where: str, file: str | None = None) -> Any:
-    name, _, attribute = where.partition(":")
+def _import_object(import_path: str, file: str | None = None) -> Any:
+    name, _, attribute = import_path.partition(":")
     module = sys.modules.get(name)
     if module is None and file is not None:
         module = _import_file(name, file)
@@ -135,7 +135,7 @@ class Report:
         """`ok`, or `violation:` and the names."""
         return "ok" if self.ok else "violation:" + ",".join(self.violations)
 
-    def line(self) -> str:
+    def summary_line(self) -> str:
         """Return the report in one line, as `minikafka trial` prints it last."""
         return (
             f"trial seed={self.seed} verdict={self.verdict} hash={self.hash} "
@@ -143,7 +143,7 @@ class Report:
             f"faults={self.faults}"
         )
 
-    def versions_line(self) -> str:
+    def format_versions(self) -> str:
         """Return the versions in one line, e.g. `python 3.11.7, aiokafka 0.14.0`."""
         return ", ".join(f"{name} {number}" for name, number in self.versions.items())
 

@@ -34,7 +34,7 @@ class Replay:
     difference: str = ""
     timeline: str = ""
 
-    def line(self) -> str:
+    def describe_outcome(self) -> str:
         """Return the result as a sentence."""
         if self.identical is None:
             return not_replayed_message()
@@ -43,7 +43,7 @@ class Replay:
         return f"replayed: NOT the same run\n{self.difference}"
 
 
-def replay(job: Job, failed: Report, *, timeline_lines: int = 0) -> Replay:
+def replay_failed_seed(job: Job, failed: Report, *, timeline_lines: int = 0) -> Replay:
     """Run a seed again in another process, and compare.
 
     Args:
@@ -104,9 +104,9 @@ def _format_last_events(report: Report, trace_file: Path, lines: int) -> str:
     if not lines or not trace_file.exists():
         return ""
     # Imported late: most failures need no timeline, and the module imports every API.
-    from minikafka.sim.runner.timeline import timeline
+    from minikafka.sim.runner.timeline import format_timeline
 
-    parts = [timeline(read_trace(str(trace_file)), last=lines), report.details]
+    parts = [format_timeline(read_trace(str(trace_file)), last=lines), report.details]
     return "\n\n".join(filter(None, parts))
 
 

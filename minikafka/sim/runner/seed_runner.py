@@ -20,7 +20,7 @@ from typing import Any
 from minikafka import system
 from minikafka.sim.runner.job import Job, JobRefused, Report
 from minikafka.sim.runner.spawned_seeds import SpawnedSeed
-from minikafka.sim.runner.template import WorkerProcess, environment
+from minikafka.sim.runner.template import WorkerProcess, worker_environment
 from minikafka.sim.runner.worker import read_line
 
 WALL_LIMIT_S = 120.0
@@ -62,17 +62,19 @@ def run_seeds(
     asked = {"trace_file": trace_file, "wall_limit_s": wall_limit_s}
     waiting = iter(seeds)
     order = {
-        "environment": environment(),
+        "environment": worker_environment(),
         "path": [str(entry) for entry in (sys.path if path is None else path)],
         "job": asdict(job),
     }
     pool = _ForkingPool(job) if system.can_fork() else _SpawningPool(job)
     try:
-        pool.start(order)
+        pool.load_job(order)
         while True:
-            while pool.size < at_once and (seed := next(waiting, None)) is not None:
-                pool.run({"seed": seed, **asked})
-            if not pool.size:
+            while (
+                pool.running_seed_count < at_once and (seed := next(waiting, None)) is not None
+            ):
+                pool.start_seed({"seed": seed, **asked})
+            if not pool.running_seed_count:
                 return
             yield from pool.poll_reports()
     finally:
@@ -106,15 +108,15 @@ class _SpawningPool:
         self._ended: SimpleQueue[SpawnedSeed] = SimpleQueue()
 
     @property
-    def size(self) -> int:
+    def running_seed_count(self) -> int:
         """The number of running seeds."""
         return len(self._running)
 
-    def start(self, job_request: dict[str, Any]) -> None:
+    def load_job(self, job_request: dict[str, Any]) -> None:
         """Store the description of the job."""
         self._order = job_request
 
-    def run(self, seed_request: dict[str, Any]) -> None:
+    def start_seed(self, seed_request: dict[str, Any]) -> None:
         """Run one seed."""
         self._running.append(SpawnedSeed(self._order, seed_request, self._ended.put))
 
@@ -151,20 +153,20 @@ class _ForkingPool:
             self._process = WorkerProcess(theirs)
 
     @property
-    def size(self) -> int:
+    def running_seed_count(self) -> int:
         """The number of running seeds."""
         return len(self._running)
 
-    def start(self, job_request: dict[str, Any]) -> None:
+    def load_job(self, job_request: dict[str, Any]) -> None:
         """Wait until the worker has imported the target."""
-        self._write(json.dumps(job_request).encode() + b"\n")
+        self._write_to_worker(json.dumps(job_request).encode() + b"\n")
         line = read_line(self._control)
         if not line:
             raise self._reap_dead_worker()
         _raise_if_job_failed(self._job, line)
         self._ready = True
 
-    def run(self, seed_request: dict[str, Any]) -> None:
+    def start_seed(self, seed_request: dict[str, Any]) -> None:
         """Run one seed."""
         ours, theirs = socket.socketpair()
         self._running[ours] = seed_request["seed"], bytearray()
@@ -172,9 +174,9 @@ class _ForkingPool:
         ours.sendall(json.dumps(seed_request).encode() + b"\n")
         self._sent[ours] = theirs  # until the supervisor has it, and writes an empty line
         system.send_descriptors(self._control, [theirs.fileno()])
-        self._write(b"+")
+        self._write_to_worker(b"+")
 
-    def _write(self, data: bytes) -> None:
+    def _write_to_worker(self, data: bytes) -> None:
         try:
             while data:
                 data = data[self._process.stdin.write(data) or 0 :]

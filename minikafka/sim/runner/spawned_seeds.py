@@ -21,11 +21,11 @@ from typing import Any
 from minikafka import system
 from minikafka.sim.runner.job import Report
 from minikafka.sim.runner.worker import (
-    accept_job,
     build_crash_report,
     build_timeout_report,
     kill_timeout_s,
-    run_seed,
+    load_job_and_reply,
+    run_seed_and_exit,
 )
 
 
@@ -127,14 +127,14 @@ def main() -> None:
         os.read(lines.fileno(), 1)
         os._exit(1)
 
-    def send(data: bytes) -> None:
+    def send_to_runner(data: bytes) -> None:
         reports.write(data)
         reports.flush()
 
     threading.Thread(target=exit_when_runner_exits, daemon=True).start()
-    job = accept_job(order, send)
+    job = load_job_and_reply(order, send_to_runner)
     if job is not None:
-        run_seed(job, send, **asked)
+        run_seed_and_exit(job, send_to_runner, **asked)
     sys.stdout.flush()
     os._exit(0)  # Windows cannot close a pipe from which a thread reads
 

@@ -29,7 +29,7 @@ from pathlib import Path
 from typing import IO, NoReturn
 
 from minikafka import system
-from minikafka.sim.runner.worker import serve_job, wait_readable
+from minikafka.sim.runner.worker import load_job_and_run_seeds, wait_readable
 
 _KILLED = -9
 _SIMULATOR = "minikafka.sim.scenario"
@@ -52,16 +52,16 @@ def main() -> None:
         with contextlib.suppress(ImportError):
             import_module(name)
     for name in sys.argv[2:3]:
-        import_module(name).prepare()
+        import_module(name).warm_up_simulator()
     # Let the kernel reap the children: waiting for them would change this process's memory.
     system.reap_children(by_kernel=True)
     chance = sys.modules.get("minikafka.sim.engine.plug_chance")
     if chance is not None:
-        chance.find_import_time_generators()
+        chance.find_import_time_rngs()
     gc.collect()
     gc.freeze()
     if chance is not None:
-        chance.exclude_frozen_objects()
+        chance.exclude_gc_frozen_objects_from_rng_search()
     while os.read(0, 1):
         if not system.fork():
             _fork_and_supervise_worker(control)
@@ -81,7 +81,7 @@ def _fork_and_supervise_worker(control: socket.socket) -> NoReturn:
             os.dup2(descriptor, number)
         os.close(job_input)
         os.close(output)
-        serve_job(socket.socket(fileno=job_control))
+        load_job_and_run_seeds(socket.socket(fileno=job_control))
         sys.stdout.flush()
         sys.stderr.flush()
         os._exit(0)
@@ -94,8 +94,8 @@ def _fork_and_supervise_worker(control: socket.socket) -> NoReturn:
     os._exit(0)
 
 
-class _Template:
-    """The template of this process."""
+class _ForkServer:
+    """The template process, from which the workers of this process are forked."""
 
     def __init__(self, variables: dict[str, str], simulates: bool) -> None:
         self.variables = variables
@@ -133,13 +133,13 @@ class _Template:
         self.process.wait()
 
 
-def _modules_to_preload(simulates: bool) -> list[str]:
+def _modules_to_preload(uses_simulator: bool) -> list[str]:
     """Return the modules that the template imports.
 
     The list is fixed for runs with pytest and for runs without. If it followed the runner's
     imports, the same seed would get other object addresses.
     """
-    if not simulates:
+    if not uses_simulator:
         return []
     if "pytest" not in sys.modules:
         return [_SIMULATOR]
@@ -147,38 +147,40 @@ def _modules_to_preload(simulates: bool) -> list[str]:
 
 
 _lock = threading.Lock()
-_started: list[_Template] = []
+_started: list[_ForkServer] = []
 """The templates of this process, the newest one last."""
 
 _TEMPLATES_MAX = 2
 """One for the usual environment, and one for a test that changes it."""
 
 
-def current_template() -> _Template:
+def get_or_start_fork_server() -> _ForkServer:
     """Return the template for this environment; start it if there is none."""
-    variables = environment()
+    variables = worker_environment()
     simulates = _SIMULATOR in sys.modules
     for template in _started:
-        suits = _startup_variables(template.variables) == _startup_variables(variables)
+        suits = _env_vars_read_at_startup(template.variables) == _env_vars_read_at_startup(
+            variables
+        )
         if suits and template.simulates >= simulates and template.is_running:
             return template
     while len(_started) >= _TEMPLATES_MAX:
         _started.pop(0).close()
-    _started.append(_Template(variables, simulates))
+    _started.append(_ForkServer(variables, simulates))
     return _started[-1]
 
 
-def _startup_variables(variables: dict[str, str]) -> dict[str, str]:
+def _env_vars_read_at_startup(variables: dict[str, str]) -> dict[str, str]:
     return {name: value for name, value in variables.items() if name.startswith(_READ_AT_START)}
 
 
 @atexit.register
-def _end_templates() -> None:
+def _stop_fork_servers() -> None:
     while _started:
         _started.pop().close()
 
 
-def environment() -> dict[str, str]:
+def worker_environment() -> dict[str, str]:
     """Return this process's environment, with a fixed hash seed and this package's path."""
     home = str(Path(__file__).resolve().parents[3])
     paths = [path for path in (os.environ.get("PYTHONPATH"), home) if path]
@@ -203,7 +205,7 @@ class WorkerProcess:
         self._lines = b""
         try:
             with _lock:
-                template = current_template()
+                template = get_or_start_fork_server()
                 given = [control.fileno(), theirs, 2, status]
                 system.send_descriptors(template.control, given)
                 assert template.process.stdin is not None

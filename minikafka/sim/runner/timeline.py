@@ -246,20 +246,20 @@ class _Connection:
         self.is_kafka = True
 
 
-def timeline(events: Sequence[TraceEvent], *, last: int = 80) -> str:
+def format_timeline(events: Sequence[TraceEvent], *, last: int = 80) -> str:
     """Return the last lines of a run's timeline.
 
     Args:
         events: events of a run that kept its trace.
         last: number of lines.
     """
-    reader = _Reader()
+    reader = _TimelineBuilder()
     for event in events:
         reader.add_event(event)
     return "\n".join(_format_last_lines(reader.all_lines(), last))
 
 
-class _Reader:
+class _TimelineBuilder:
     """A parser that splits a trace into lines."""
 
     def __init__(self) -> None:
@@ -271,7 +271,7 @@ class _Reader:
         kind = event.kind
         if kind == "tx":
             if event.data:
-                self._on_write(event)
+                self._add_lines_for_socket_write(event)
         elif kind == "syn":
             words = event.text.split(" ")
             if len(words) > 2:
@@ -299,7 +299,7 @@ class _Reader:
             self._lines.sort(key=lambda line: line.at_ns)
         return self._lines
 
-    def _on_write(self, event: TraceEvent) -> None:
+    def _add_lines_for_socket_write(self, event: TraceEvent) -> None:
         number, _, end = event.text.partition(".")
         side = 1 if end == "1" else 0
         connection = self._connections.get(number)
@@ -312,7 +312,9 @@ class _Reader:
             stream.at_ns = event.at_ns
             try:
                 for frame in stream.split_frames(event.data):
-                    asked = (_match_response if side else _track_request)(connection, frame)
+                    asked = (_pop_request_for_response if side else _track_request)(
+                        connection, frame
+                    )
                     self._lines.append(_Line(event.at_ns, way, frame, asked, side))
                 return
             except _NoFrameError:
@@ -338,7 +340,7 @@ def _track_request(connection: _Connection, frame: _Span) -> _SentRequest | None
     return asked
 
 
-def _match_response(connection: _Connection, frame: _Span) -> _SentRequest | None:
+def _pop_request_for_response(connection: _Connection, frame: _Span) -> _SentRequest | None:
     """Return the request that a response belongs to; None if the request is unknown."""
     data, start, end = frame
     if end - start < _CORRELATION_ID.size:
@@ -361,16 +363,16 @@ def _format_last_lines(lines: list[_Line], line_count: int) -> list[str]:
         if text is None:
             folded += 1
             continue
-        _prepend_idle_count(shown, folded)
+        _prepend_idle_request_count(shown, folded)
         folded = 0
         shown.appendleft(f"{line.at_ns / 1e9:12.6f}  {text}")
-    _prepend_idle_count(shown, folded)
+    _prepend_idle_request_count(shown, folded)
     while len(shown) > line_count:
         shown.popleft()
     return list(shown)
 
 
-def _prepend_idle_count(shown_lines: deque[str], count: int) -> None:
+def _prepend_idle_request_count(shown_lines: deque[str], count: int) -> None:
     if count:
         shown_lines.appendleft(f"{'':12}  ... {count} idle fetches and heartbeats")
 

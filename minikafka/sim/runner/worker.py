@@ -50,7 +50,7 @@ _processor_s = partial(time.process_time)
 """A run replaces the clocks that a module refers to, but not the one in this object."""
 
 
-def serve_job(control: socket.socket) -> None:
+def load_job_and_run_seeds(control: socket.socket) -> None:
     """Import the target, report this, and fork until the runner has no more seeds."""
     control.set_inheritable(False)
     # Read byte by byte: the bytes after the line are requests for seeds.
@@ -59,17 +59,19 @@ def serve_job(control: socket.socket) -> None:
         if not byte:
             return  # the runner has ended
         line += byte
-    job = accept_job(json.loads(line), control.sendall)
+    job = load_job_and_reply(json.loads(line), control.sendall)
     if job is not None:
-        _fork_supervisors(job, control)
+        _fork_supervisor_per_seed(job, control)
 
 
-def accept_job(job_request: dict[str, Any], send: Callable[[bytes], object]) -> Job | None:
+def load_job_and_reply(
+    job_request: dict[str, Any], send: Callable[[bytes], object]
+) -> Job | None:
     """Import the target, and send the answer; return None if the job cannot run."""
     _set_environment(job_request["environment"])
     sys.path[:] = job_request["path"]
     job = Job(**job_request["job"])
-    answer = _prepare_job(job)
+    answer = _prepare_job_or_describe_error(job)
     send(json.dumps(answer).encode() + b"\n")
     return None if answer else job
 
@@ -80,20 +82,20 @@ def _set_environment(variables: dict[str, str]) -> None:
     os.environ.update(variables)
 
 
-def _prepare_job(job: Job) -> dict[str, str]:
+def _prepare_job_or_describe_error(job: Job) -> dict[str, str]:
     """Import and prepare the job; return the reason if that fails, else an empty dict."""
     try:
-        job.prepare()
-        prepare = getattr(job.load(), "prepare", None)
+        job.import_modules_and_check_options()
+        prepare = getattr(job.import_target(), "prepare", None)
         # If the job runs clusters, build the protocol's schemas here and not in each child.
         run = sys.modules.get("minikafka.sim.scenario")
         if prepare is None and run is not None:
-            prepare = run.prepare
+            prepare = run.warm_up_simulator
         if prepare is not None:
             prepare()
         chance = sys.modules.get("minikafka.sim.engine.plug_chance")
         if chance is not None:
-            chance.find_import_time_generators()  # else each child would search
+            chance.find_import_time_rngs()  # else each child would search
     except JobRefused as error:
         return {"refused": str(error)}
     except BaseException as error:  # noqa: BLE001 - a test module may raise anything
@@ -102,7 +104,7 @@ def _prepare_job(job: Job) -> dict[str, str]:
     return {}
 
 
-def _fork_supervisors(job: Job, control: socket.socket) -> None:
+def _fork_supervisor_per_seed(job: Job, control: socket.socket) -> None:
     """Fork a supervisor for each byte."""
     sys.stdout.flush()
     sys.stderr.flush()
@@ -113,7 +115,7 @@ def _fork_supervisors(job: Job, control: socket.socket) -> None:
     gc.freeze()
     while os.read(0, 1):
         if not system.fork():
-            _supervise(job, control)
+            _run_seed_in_supervised_child(job, control)
     with contextlib.suppress(ChildProcessError):
         os.waitpid(-1, 0)  # until the last one has ended
 
@@ -140,7 +142,7 @@ def read_line(stream: socket.socket) -> bytes:
     return bytes(line)
 
 
-def _supervise(job: Job, control: socket.socket) -> NoReturn:
+def _run_seed_in_supervised_child(job: Job, control: socket.socket) -> NoReturn:
     """Fetch a seed and run it in a child; send a report if the child dies or hangs."""
     system.reap_children(by_kernel=False)
     with open(os.devnull, "rb") as nothing:
@@ -157,19 +159,21 @@ def _supervise(job: Job, control: socket.socket) -> NoReturn:
         child = system.fork()
         if child == 0:
             os.close(ended)
-            run_seed(job, stream.sendall, **asked)
+            run_seed_and_exit(job, stream.sendall, **asked)
         os.close(running)
         with contextlib.suppress(ConnectionError):
-            _wait_for_child(stream, child, ended, asked["seed"], asked["wall_limit_s"])
+            _wait_for_child_and_report_failure(
+                stream, child, ended, asked["seed"], asked["wall_limit_s"]
+            )
     os._exit(0)
 
 
-def _wait_for_child(
-    stream: socket.socket, child: int, ended: int, seed: int, wall_limit_s: float
+def _wait_for_child_and_report_failure(
+    stream: socket.socket, child: int, exit_pipe: int, seed: int, wall_limit_s: float
 ) -> None:
     # Wait until the child ends, the runner closes the socket, or the time is over.
-    events = wait_readable(ended, stream, timeout_s=kill_timeout_s(wall_limit_s))
-    if ended not in events:
+    events = wait_readable(exit_pipe, stream, timeout_s=kill_timeout_s(wall_limit_s))
+    if exit_pipe not in events:
         system.kill_process(child)
     _, status = os.waitpid(child, 0)
     code = os.waitstatus_to_exitcode(status)
@@ -201,7 +205,7 @@ def encode_report_line(report: Report) -> bytes:
     return b"\n" + json.dumps(report.as_dict()).encode() + b"\n"
 
 
-def run_seed(
+def run_seed_and_exit(
     job: Job,
     send: Callable[[bytes], object],
     seed: int,
@@ -219,7 +223,7 @@ def run_seed(
         sys.stderr.flush()
         os._exit(0)
 
-    def on_alarm(frame: FrameType | None) -> None:
+    def exit_if_over_time_limit(frame: FrameType | None) -> None:
         nonlocal alarms
         alarms += 1
         if alarms < _LIMITS_REAL and _processor_s() - began_s < wall_limit_s:
@@ -232,7 +236,7 @@ def run_seed(
         report_and_exit(Report(seed, violations=["wall-clock"], text=text))
 
     gc.disable()
-    end_alarms = system.set_alarm(wall_limit_s, on_alarm)
+    end_alarms = system.set_alarm(wall_limit_s, exit_if_over_time_limit)
     try:
         report = job.run(seed, trace_file)
     except BaseException as error:  # noqa: BLE001 - the child must report and exit

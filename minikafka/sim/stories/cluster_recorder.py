@@ -29,12 +29,12 @@ from minikafka.core.wire.versions import ApiKey
 from minikafka.faults import BrokerFault, Crash, Exit, FailedStart, Fault, Restart, TopicChange
 from minikafka.sim.rules.answer_rules import acknowledged_batches
 from minikafka.sim.rules.invariants import (
-    Answer,
     ApplyEvent,
     GroupEvent,
     Invariants,
     OpenEvent,
-    Replica,
+    ReplicaEvent,
+    ResponseEvent,
     TransactionEvent,
 )
 from minikafka.sim.rules.share_rules import ENDING_TYPES, share_acknowledgements
@@ -111,7 +111,7 @@ class ClusterStep(NamedTuple):
     text: str = ""
     fault: Fault | None = None
 
-    def concerns(self, offset: Offset) -> bool:
+    def concerns_offset(self, offset: Offset) -> bool:
         """Return True if the step concerns the record at `offset`, or all of its partition."""
         return self.start < 0 or self.kind == "offset" or self.start <= offset < self.end
 
@@ -134,14 +134,14 @@ class ClusterRecorder:
         self._partitions: dict[TopicPartition, PartitionImage] = {}
         self._groups: dict[str, str] = {}
         loop.network.on_fault.append(self._record_fault)
-        invariants.add("recorder", "appended", self._record_append)
-        invariants.add("recorder", "truncated", self._record_truncation)
-        invariants.add("recorder", "watermark", self._record_commit)
-        invariants.add("recorder", "opened", self._record_loss_at_restart)
-        invariants.add("recorder", "led", self._record_new_leader)
-        invariants.add("recorder", "applied", self._record_partition_changes)
-        invariants.add("recorder", "coordinated", self._record_group_changes)
-        invariants.add("recorder", "transacted", self._record_transaction_state)
+        invariants.add_check("recorder", "appended", self._record_append)
+        invariants.add_check("recorder", "truncated", self._record_truncation)
+        invariants.add_check("recorder", "watermark", self._record_high_watermark_advance)
+        invariants.add_check("recorder", "opened", self._record_loss_at_restart)
+        invariants.add_check("recorder", "led", self._record_new_leader)
+        invariants.add_check("recorder", "applied", self._record_partition_changes)
+        invariants.add_check("recorder", "coordinated", self._record_group_changes)
+        invariants.add_check("recorder", "transacted", self._record_transaction_state)
         invariants.on_answer.append(self._record_response)
 
     # --- logs --------------------------------------------------------------------------------
@@ -149,7 +149,7 @@ class ClusterRecorder:
     def _add_step(self, kind: StepKind, broker: BrokerId = _NO_BROKER, **details: Any) -> None:
         self.steps.append(ClusterStep(self._loop.time(), kind, broker, **details))
 
-    def _record_append(self, event: Replica) -> None:
+    def _record_append(self, event: ReplicaEvent) -> None:
         partition = event.partition
         if partition is None:
             return  # a restarted broker is loading its log
@@ -168,13 +168,13 @@ class ClusterRecorder:
             epoch=event.entries[-1].epoch,
         )
 
-    def _record_truncation(self, event: Replica) -> None:
+    def _record_truncation(self, event: ReplicaEvent) -> None:
         end = event.log.log_end_offset
         if end >= event.before:
             return
         follower = None if event.partition is None else event.partition.follower
         leader = None if follower is None else event.expected.chains.get(follower.leader_id)
-        lost = leader is None or not all(map(leader.holds, event.entries[:1]))
+        lost = leader is None or not all(map(leader.matches_through, event.entries[:1]))
         self._add_step(
             "truncated",
             event.broker,
@@ -185,8 +185,8 @@ class ClusterRecorder:
             other=_NO_BROKER if follower is None else follower.leader_id,
         )
 
-    def _record_commit(self, event: Replica) -> None:
-        if event.leads and event.epoch >= 0:
+    def _record_high_watermark_advance(self, event: ReplicaEvent) -> None:
+        if event.is_current_leader and event.epoch >= 0:
             self._add_step(
                 "committed",
                 event.broker,
@@ -210,7 +210,7 @@ class ClusterRecorder:
 
     # --- leaders -----------------------------------------------------------------------------
 
-    def _record_new_leader(self, event: Replica) -> None:
+    def _record_new_leader(self, event: ReplicaEvent) -> None:
         self._add_step(
             "led",
             event.broker,
@@ -277,7 +277,7 @@ class ClusterRecorder:
 
     # --- responses ---------------------------------------------------------------------------
 
-    def _record_response(self, answer: Answer) -> None:
+    def _record_response(self, answer: ResponseEvent) -> None:
         if answer.from_broker or answer.response is None:
             return
         if answer.api_key == ApiKey.PRODUCE:
@@ -297,7 +297,7 @@ class ClusterRecorder:
                     name=answer.request.group_id,
                 )
 
-    def _record_produce_acks(self, answer: Answer) -> None:
+    def _record_produce_acks(self, answer: ResponseEvent) -> None:
         for partition, base_offset, data in acknowledged_batches(answer):
             self._add_step(
                 "acknowledged",
@@ -308,7 +308,7 @@ class ClusterRecorder:
                 text="all" if answer.request.acks == -1 else str(answer.request.acks),
             )
 
-    def _record_fetch(self, answer: Answer) -> None:
+    def _record_fetch(self, answer: ResponseEvent) -> None:
         for topic in answer.response.topics:
             name = topic.name or answer.broker.image.topic_names.get(topic.topic_id)
             for result in topic.partitions:
@@ -321,7 +321,7 @@ class ClusterRecorder:
                         end=result.batches[-1].next_offset,
                     )
 
-    def _record_share_response(self, answer: Answer) -> None:
+    def _record_share_response(self, answer: ResponseEvent) -> None:
         """Record the records that a member of a share group acquires, accepts or rejects."""
         request = answer.request
         names = answer.broker.image.topic_names
@@ -371,12 +371,12 @@ def build_fault_step(at_s: float, fault: Fault) -> ClusterStep:
     return ClusterStep(at_s, kind, fault.broker, fault=fault)
 
 
-def _format_members(ids: Iterable[str], before: str = "the members ") -> str:
+def _format_members(ids: Iterable[str], prefix: str = "the members ") -> str:
     """Return the members of a group by the names that clients give them."""
     names = sorted(_LONG_ID.sub("", member_id) for member_id in ids)
     if len(names) > _MEMBERS_MAX:
         return f"{len(names)} members"
-    return f"{before}{' and '.join(names)}" if names else "no members"
+    return f"{prefix}{' and '.join(names)}" if names else "no members"
 
 
 def _count_records(data: memoryview) -> int:
@@ -384,7 +384,7 @@ def _count_records(data: memoryview) -> int:
     return sum(batch.next_offset - batch.base_offset for batch in split_batches(data))
 
 
-def _committed_offsets(answer: Answer) -> Iterator[tuple[TopicPartition, Offset]]:
+def _committed_offsets(answer: ResponseEvent) -> Iterator[tuple[TopicPartition, Offset]]:
     """Yield the offsets that a coordinator has committed."""
     names_by_id = answer.broker.image.topic_names
     topics = zip(answer.request.topics, answer.response["topics"], strict=True)

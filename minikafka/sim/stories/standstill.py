@@ -22,20 +22,23 @@ WORKS = "all brokers are running, and all replicas are in sync"
 """The only line if nothing is wrong with the cluster."""
 
 
-def explain_standstill(
-    troubles: Mapping[BrokerId, str | None],
+def describe_cluster_problems(
+    broker_problems: Mapping[BrokerId, str | None],
     model: ClusterModel,
-    cuts: Iterable[Sequence[Endpoint]],
+    cut_links: Iterable[Sequence[Endpoint]],
 ) -> list[str]:
     """Return a line for each problem of the cluster, or only `WORKS` if it has none.
 
     Args:
-        troubles: why each broker does not work, as in "is down since 3.2 s"; None if it does.
-        cuts: pairs of hosts whose link is cut.
+        broker_problems: why each broker does not work, as in "is down since 3.2 s";
+            None if it does.
+        cut_links: pairs of hosts whose link is cut.
     """
-    running = [broker for broker, trouble in troubles.items() if trouble is None]
-    lines = [f"broker {broker} {trouble}" for broker, trouble in troubles.items() if trouble]
-    lines += _describe_cut_links(cuts)
+    running = [broker for broker, trouble in broker_problems.items() if trouble is None]
+    lines = [
+        f"broker {broker} {trouble}" for broker, trouble in broker_problems.items() if trouble
+    ]
+    lines += _describe_cut_links(cut_links)
     if not running:
         lines.append(NONE_WORKS)
     else:

@@ -24,10 +24,10 @@ _TEXT_MAX = 240
 _ENDED = ("Complete", "Empty")
 
 
-def story(
+def describe_relevant_steps(
     steps: Sequence[ClusterStep],
     subject: Subject,
-    ending: Iterable[str],
+    closing_lines: Iterable[str],
     *,
     down: Sequence[BrokerId] = (),
     names: Mapping[tuple[TopicPartition, Offset], str] | None = None,
@@ -36,17 +36,19 @@ def story(
 
     Args:
         steps: the steps of the whole run.
-        ending: the last lines, which have no time.
+        closing_lines: the last lines, which have no time.
         down: brokers that do not work at the end, if that is the problem.
         names: the names of the records whose values are text.
     """
-    last = [clip_text(line, _TEXT_MAX) for line in ending][:STORY_LINES_MAX]
+    last = [clip_text(line, _TEXT_MAX) for line in closing_lines][:STORY_LINES_MAX]
     room = STORY_LINES_MAX - len(last)
     position = subject.partition, subject.offset
     record = "a record"
     if subject.partition is not None:
         record = (names or {}).get((subject.partition, subject.offset), record)
-    ranked = _rank_and_merge_steps(steps, _choose_ranker(steps, subject, down), position)
+    ranked = _rank_and_merge_steps(
+        steps, _choose_relevance_ranker(steps, subject, down), position
+    )
     while subject.offset >= 0 and ranked and ranked[-1].rank > 1:
         ranked.pop()  # drop context after the record's last step
     chosen = _top_ranked_steps(ranked, room)
@@ -72,23 +74,23 @@ def find_ack_of_lost_record(steps: Sequence[ClusterStep]) -> ClusterStep | None:
 # --- which steps matter ------------------------------------------------------------------------
 
 
-def _choose_ranker(
+def _choose_relevance_ranker(
     steps: Sequence[ClusterStep], subject: Subject, down: Sequence[BrokerId]
 ) -> StepRanker:
     if down:
-        return _outage_ranker(steps, down)
+        return _make_outage_relevance_ranker(steps, down)
     if subject.partition is not None and subject.offset >= 0:
-        return _RecordStepRanker(steps, subject).rank
+        return _RecordRelevanceRanker(steps, subject).rank
     if subject.group is not None:
-        return _group_ranker(steps, subject)
+        return _make_group_relevance_ranker(steps, subject)
     if subject.transactional_id is not None:
-        return _transaction_ranker(steps, subject.transactional_id)
+        return _make_transaction_relevance_ranker(steps, subject.transactional_id)
     if subject.partition is not None:
-        return _partition_ranker(subject.partition)
-    return _rank_cluster_step
+        return _make_partition_relevance_ranker(subject.partition)
+    return _rank_relevance_to_cluster
 
 
-def _rank_cluster_step(step: ClusterStep) -> int | None:
+def _rank_relevance_to_cluster(step: ClusterStep) -> int | None:
     """Rank leaders of the topics of clients, lost records, and what happened to brokers."""
     if step.partition is not None and step.partition.topic.startswith("__"):
         return 1 if _is_new_controller(step) else None
@@ -99,7 +101,7 @@ def _rank_cluster_step(step: ClusterStep) -> int | None:
     return 2 if _isolates_brokers(step) else None
 
 
-def _partition_ranker(partition: TopicPartition) -> StepRanker:
+def _make_partition_relevance_ranker(partition: TopicPartition) -> StepRanker:
     def rank(step: ClusterStep) -> int | None:
         if step.partition == partition:
             kinds = ("elected", "isr", "missing", "truncated")
@@ -111,7 +113,7 @@ def _partition_ranker(partition: TopicPartition) -> StepRanker:
     return rank
 
 
-def _group_ranker(steps: Sequence[ClusterStep], subject: Subject) -> StepRanker:
+def _make_group_relevance_ranker(steps: Sequence[ClusterStep], subject: Subject) -> StepRanker:
     """Rank generations, commits, the group's coordinators, and the faults of all machines."""
     offsets_partitions = {
         step.partition: None
@@ -133,9 +135,11 @@ def _group_ranker(steps: Sequence[ClusterStep], subject: Subject) -> StepRanker:
     return rank
 
 
-def _transaction_ranker(steps: Sequence[ClusterStep], transactional_id: str) -> StepRanker:
+def _make_transaction_relevance_ranker(
+    steps: Sequence[ClusterStep], transactional_id: str
+) -> StepRanker:
     """Rank the states of the last transaction, and the faults of all machines meanwhile."""
-    start_s = _transaction_start(steps, transactional_id)
+    start_s = _previous_transaction_end_s(steps, transactional_id)
 
     def rank(step: ClusterStep) -> int | None:
         if step.at_s < start_s:
@@ -151,7 +155,7 @@ def _transaction_ranker(steps: Sequence[ClusterStep], transactional_id: str) -> 
     return rank
 
 
-def _transaction_start(
+def _previous_transaction_end_s(
     steps: Sequence[ClusterStep], transactional_id: str, until_s: float = math.inf
 ) -> float:
     """Return when the transaction before the last one ended: the last one starts after that."""
@@ -165,14 +169,17 @@ def _transaction_start(
     return next((step.at_s for step in reversed(own) if step.text.startswith(_ENDED)), 0.0)
 
 
-def _outage_ranker(steps: Sequence[ClusterStep], down: Sequence[BrokerId]) -> StepRanker:
+def _make_outage_relevance_ranker(
+    steps: Sequence[ClusterStep], down: Sequence[BrokerId]
+) -> StepRanker:
     """Rank the crash or halt that began each broker's outage, and the steps after it."""
     wanted: dict[int, int] = {}
     for broker in down:
         own = [
             step
             for step in steps
-            if step.broker == broker and (step.kind in PROCESS_KINDS or _is_lost_metadata(step))
+            if step.broker == broker
+            and (step.kind in PROCESS_KINDS or _is_metadata_log_loss(step))
         ]
         first = _outage_start_index(own)
         seen: dict[str, None] = {}
@@ -199,7 +206,7 @@ def _outage_start_index(broker_steps: Sequence[ClusterStep]) -> int:
     return first
 
 
-class _RecordStepRanker:
+class _RecordRelevanceRanker:
     """Ranks the steps of one record, its partition's leaders, and the brokers that had it."""
 
     def __init__(self, steps: Sequence[ClusterStep], subject: Subject) -> None:
@@ -211,7 +218,7 @@ class _RecordStepRanker:
         self._holders = {step.broker: None for step in own if step.kind in ("stored", "copied")}
         self._holders[subject.broker] = None
         self._transactions = {
-            step.name: _transaction_start(steps, step.name, step.at_s)
+            step.name: _previous_transaction_end_s(steps, step.name, step.at_s)
             for step in own
             if step.kind == "stored" and step.name
         }
@@ -223,7 +230,7 @@ class _RecordStepRanker:
             step.partition == self._partition
             and step.kind not in ("offset", "group")
             and step.start >= 0
-            and step.concerns(self._offset)
+            and step.concerns_offset(self._offset)
         )
 
     def _crashes_before_election_or_loss(self, steps: Sequence[ClusterStep]) -> dict[int, None]:
@@ -257,7 +264,9 @@ class _RecordStepRanker:
         if self._in_group and _is_process_fault(step):
             return 2
         return (
-            2 if _is_network_cut_or_pause(step) and self._involves_record_holder(step) else None
+            2
+            if _is_network_cut_or_pause(step) and self._affects_broker_with_record(step)
+            else None
         )
 
     def _rank_record_step(self, step: ClusterStep) -> int | None:
@@ -269,8 +278,8 @@ class _RecordStepRanker:
             return 1 if first else None
         return 1 if step.kind in ("copied", "committed", "given") else 0
 
-    def _involves_record_holder(self, step: ClusterStep) -> bool:
-        return any(broker in self._holders for broker in _brokers_in(step))
+    def _affects_broker_with_record(self, step: ClusterStep) -> bool:
+        return any(broker in self._holders for broker in _brokers_affected_by_fault(step))
 
 
 def _is_new_controller(step: ClusterStep) -> bool:
@@ -286,7 +295,7 @@ def _is_metadata_log_step(step: ClusterStep) -> bool:
     return step.partition is not None and step.partition.topic == CLUSTER_METADATA_TOPIC
 
 
-def _is_lost_metadata(step: ClusterStep) -> bool:
+def _is_metadata_log_loss(step: ClusterStep) -> bool:
     return step.kind == "missing" and _is_metadata_log_step(step)
 
 
@@ -295,14 +304,14 @@ def _is_network_cut_or_pause(step: ClusterStep) -> bool:
 
 
 def _isolates_brokers(step: ClusterStep) -> bool:
-    return _is_network_cut_or_pause(step) and bool(_brokers_in(step))
+    return _is_network_cut_or_pause(step) and bool(_brokers_affected_by_fault(step))
 
 
 def _is_process_fault(step: ClusterStep) -> bool:
     return isinstance(step.fault, Crash | Pause | Restart)
 
 
-def _brokers_in(step: ClusterStep) -> list[int]:
+def _brokers_affected_by_fault(step: ClusterStep) -> list[int]:
     endpoints = () if step.fault is None else step.fault.endpoints
     return [endpoint for endpoint in endpoints if isinstance(endpoint, int)]
 
@@ -333,7 +342,7 @@ def _rank_and_merge_steps(
             _is_network_cut_or_pause(step) and last[str(step.fault)] != id(step)
         ):
             continue  # keep only the last of equal faults
-        if ranked and _is_repeated(ranked[-1].step, step):
+        if ranked and _repeats_transaction_state(ranked[-1].step, step):
             continue
         if step.kind == "missing" and ranked and ranked[-1].step.kind == "restarted":
             ranked.pop()  # the line for "missing" includes the restart
@@ -353,7 +362,7 @@ def _rank_and_merge_steps(
     return ranked
 
 
-def _is_repeated(previous_step: ClusterStep, step: ClusterStep) -> bool:
+def _repeats_transaction_state(previous_step: ClusterStep, step: ClusterStep) -> bool:
     """Return True for a step that adds only a partition to a transaction."""
     return step.kind == "transaction" and previous_step._replace(at_s=step.at_s) == step
 

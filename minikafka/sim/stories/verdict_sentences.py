@@ -174,22 +174,22 @@ ANOMALIES: dict[str, str] = {
 """The anomaly of each violation, by name. Other violations have not caused an anomaly yet."""
 
 
-def verdict_sentence(name: str, text: str, subject: Subject) -> str:
+def summarize_violation(rule_name: str, text: str, subject: Subject) -> str:
     """Return the meaning of a violation in one sentence, with the name of its rule.
 
     Args:
         text: the text of the violation. Its first line is used if the rule has no sentence
             here.
     """
-    sentence = SENTENCES.get(name)
+    sentence = SENTENCES.get(rule_name)
     said = (
         text.splitlines()[0]
         if sentence is None
         else sentence.format(**_placeholder_values(subject))
     )
-    anomaly = ANOMALIES.get(name)
+    anomaly = ANOMALIES.get(rule_name)
     whole = said if anomaly is None else f"{anomaly}: {said}"
-    return f"{whole[0].upper()}{whole[1:]} ({name})"
+    return f"{whole[0].upper()}{whole[1:]} ({rule_name})"
 
 
 def _placeholder_values(subject: Subject) -> dict[str, str]:

@@ -16,7 +16,7 @@ def test_every_shrinking_edit_produces_a_test_that_compiles(profile: str) -> Non
         test = build_test_from_trial(seed, seconds=30, profile=profile)
         for edit in EDITS:
             test = edit(test) or test
-            compile(test.source(), "written", "exec")
+            compile(test.render_source(), "written", "exec")
         assert list(test.cluster["topics"].items()) == [("orders", 1)]
         assert not {"acks", "consumers", "groups", "transactions"} & set(test.clients)
 

@@ -83,7 +83,9 @@ def test_custom_invariant_violation_stops_the_run() -> None:
     reached: list[str] = []
 
     async def scenario(s: Simulation) -> None:
-        s.invariants.add("X1", "appended", lambda replica: "seen" if replica.leads else None)
+        s.invariants.add_check(
+            "X1", "appended", lambda replica: "seen" if replica.is_current_leader else None
+        )
         await s.cluster.client().produce("t", 0, [b"x"])
         await s.sleep(1)
         reached.append("went on")

@@ -23,7 +23,7 @@ def simulation(test: Any) -> Any:
 def failure(test: Any, **options: object) -> str:
     """Return the message with which a simulated test fails."""
     with pytest.raises(SimTestFailed) as caught:
-        simulation(test).check(**options)
+        simulation(test).assert_seeds_pass(**options)
     return str(caught.value)
 
 
@@ -70,7 +70,7 @@ def test_failure_message_includes_the_timeline_on_request() -> None:
 @pytest.mark.realtime
 def test_seed_count_can_be_overridden() -> None:
     """One seed, the even 0, passes where the decorator's four do not."""
-    simulation(sim_scenarios.evens_only).check(seeds=1)
+    simulation(sim_scenarios.evens_only).assert_seeds_pass(seeds=1)
 
 
 def test_sim_test_accepts_a_list_of_seeds() -> None:
@@ -82,7 +82,7 @@ def test_sim_test_accepts_a_list_of_seeds() -> None:
 
     assert simulation(local).seeds == [4, 7]
     with pytest.raises(LookupError, match="4"):
-        simulation(local).check_in_process()
+        simulation(local).assert_seed_passes_in_process()
 
 
 @pytest.mark.realtime
@@ -99,9 +99,9 @@ def test_nondeterminism_is_reported_with_the_first_differing_event(
 def test_in_process_simulation_reraises_the_scenarios_exception_with_a_replay_note() -> None:
     """A debugger ends up in the scenario; the message is a note of the exception."""
     checked = simulation(sim_scenarios.evens_only)
-    checked.check_in_process(seed=2)
+    checked.assert_seed_passes_in_process(seed=2)
     with pytest.raises(AssertionError, match="3 is odd") as caught:
-        checked.check_in_process(seed=3, test_id="tests/a b.py::test_x")
+        checked.assert_seed_passes_in_process(seed=3, test_id="tests/a b.py::test_x")
     assert caught.traceback[-1].name == "evens_only"
     (note,) = caught.value.__notes__
     assert "seed 3: violation:error:AssertionError" in note
@@ -130,5 +130,5 @@ def test_sim_test_fails_if_a_sometimes_assertion_holds_in_none_of_its_runs() -> 
         "none of 2 runs reached: a high seed, a late minute. "
         "Run more seeds, or make the scenario reach it more often."
     )
-    simulation(sim_scenarios.reaches_some).check(seed=0)
+    simulation(sim_scenarios.reaches_some).assert_seeds_pass(seed=0)
     sim.sometimes(False, "outside a simulation")

@@ -5,9 +5,9 @@ An adapter patches its library only if the library is imported before the run st
 
 from __future__ import annotations
 
-from minikafka.sim.engine.adapters.aiohttp import plug_aiohttp
-from minikafka.sim.engine.adapters.aiokafka import plug_aiokafka
+from minikafka.sim.engine.adapters.aiohttp import clear_aiohttp_date_cache
+from minikafka.sim.engine.adapters.aiokafka import make_aiokafka_deterministic
 
 __all__ = ["ADAPTERS"]
 
-ADAPTERS = (plug_aiokafka, plug_aiohttp)
+ADAPTERS = (make_aiokafka_deterministic, clear_aiohttp_date_cache)

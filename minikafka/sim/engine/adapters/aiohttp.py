@@ -10,9 +10,9 @@ if TYPE_CHECKING:
     from minikafka.sim.engine.plugs import Patches
 
 
-def plug_aiohttp(loop: SimLoop, patches: Patches) -> None:
+def clear_aiohttp_date_cache(loop: SimLoop, patches: Patches) -> None:
     """Clear aiohttp's cached date, which may come from another run."""
     helpers = sys.modules.get("aiohttp.helpers")
     if helpers is not None:
-        patches.set(helpers, "_cached_current_datetime", None)
-        patches.set(helpers, "_cached_formatted_datetime", "")
+        patches.patch_attribute(helpers, "_cached_current_datetime", None)
+        patches.patch_attribute(helpers, "_cached_formatted_datetime", "")

@@ -15,7 +15,7 @@ if TYPE_CHECKING:
     from minikafka.sim.engine.plugs import Patches
 
 
-def plug_aiokafka(loop: SimLoop, patches: Patches) -> None:
+def make_aiokafka_deterministic(loop: SimLoop, patches: Patches) -> None:
     """Give records virtual timestamps, and give sets of aiokafka's tuples a fixed order."""
     _patch_record_timestamps(loop, patches)
     structs = sys.modules.get("aiokafka.structs")
@@ -23,14 +23,14 @@ def plug_aiokafka(loop: SimLoop, patches: Patches) -> None:
         if sys.flags.hash_randomization:
             # Sets of partitions iterate in the order of salted string hashes. Without salt, as
             # in a worker, the order is fixed already, and the built-in hash is faster.
-            patches.set(structs.TopicPartition, "__hash__", _partition_hash)
+            patches.patch_attribute(structs.TopicPartition, "__hash__", _partition_hash)
         # `ClusterMetadata.brokers()` is a set of these tuples. Their rack may be None, and the
         # hash of None is an address before Python 3.12.
-        patches.set(structs.BrokerMetadata, "__hash__", _broker_hash)
+        patches.patch_attribute(structs.BrokerMetadata, "__hash__", _broker_hash)
     producer = sys.modules.get("aiokafka.producer.producer")
     if producer is not None:
         # aiokafka builds client ids from this counter, which is global to the process.
-        patches.set(producer.AIOKafkaProducer, "_PRODUCER_CLIENT_ID_SEQUENCE", 0)
+        patches.patch_attribute(producer.AIOKafkaProducer, "_PRODUCER_CLIENT_ID_SEQUENCE", 0)
 
 
 def mark_clients_closed(loop: SimLoop) -> None:
@@ -61,12 +61,12 @@ def _patch_record_timestamps(loop: SimLoop, patches: Patches) -> None:
         return
     real = module.BatchBuilder.append
 
-    def append(self: Any, *, timestamp: int | None, **kw: Any) -> Any:
+    def append_with_virtual_timestamp(self: Any, *, timestamp: int | None, **kw: Any) -> Any:
         if timestamp is None:
             timestamp = loop.wall_ns() // 1_000_000
         return real(self, timestamp=timestamp, **kw)
 
-    patches.set(module.BatchBuilder, "append", append)
+    patches.patch_attribute(module.BatchBuilder, "append", append_with_virtual_timestamp)
 
 
 _topic_hashes: dict[str, int] = {}

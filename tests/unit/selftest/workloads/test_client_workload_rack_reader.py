@@ -7,7 +7,7 @@ from typing import Any
 from minikafka.core.replication.selector import RACK_AWARE
 from minikafka.core.wire.versions import ApiKey
 from minikafka.selftest.workloads.client_workload import fetch_from_preferred_replicas
-from minikafka.sim.rules.invariants import Answer
+from minikafka.sim.rules.invariants import ResponseEvent
 from minikafka.sim.scenario import run
 from minikafka.sim.simulation import Simulation
 
@@ -17,7 +17,7 @@ def test_rack_aware_consumer_fetches_from_the_broker_in_its_rack() -> None:
     served: list[int] = []
 
     async def scenario(simulation: Simulation) -> None:
-        def hear(answer: Answer) -> None:
+        def hear(answer: ResponseEvent) -> None:
             if answer.api_key == ApiKey.FETCH and not answer.from_broker:
                 told: Any = answer.response.topics[0].partitions[0]
                 if told.batches:

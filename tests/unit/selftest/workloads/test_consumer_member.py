@@ -10,7 +10,7 @@ import pytest
 from minikafka.core.wire.versions import ApiKey
 from minikafka.selftest.profiles import CONSUMER_TIMES, GroupPlan
 from minikafka.selftest.workloads.group_workload import GroupWorkload
-from minikafka.sim.rules.invariants import Answer
+from minikafka.sim.rules.invariants import ResponseEvent
 from minikafka.sim.scenario import run
 from minikafka.sim.simulation import Simulation
 
@@ -84,7 +84,7 @@ def _heartbeats(act: Callable[[Simulation, GroupWorkload], Any]) -> list[tuple[i
     seen: list[tuple[int, Any, Any]] = []
 
     async def scenario(simulation: Simulation) -> None:
-        def hear(answer: Answer) -> None:
+        def hear(answer: ResponseEvent) -> None:
             if answer.api_key == ApiKey.CONSUMER_GROUP_HEARTBEAT:
                 request = answer.request
                 code = int(answer.response.get("error_code", 0))

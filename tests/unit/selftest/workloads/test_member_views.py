@@ -27,7 +27,7 @@ class World:
         model = ClusterModel()
         broker = SimpleNamespace(groups=SimpleNamespace(partition_for=lambda group_id: 0))
         model.brokers[1] = cast("Any", broker)
-        self.offsets = model.groups.for_partition(0)
+        self.offsets = model.groups.offsets_partition_model(0)
         for member_id in "ab":
             value = StoredAssignment(1, 0, 0, {}, {})
             self.offsets.consumers.apply_record(CurrentAssignment("g", member_id, value))

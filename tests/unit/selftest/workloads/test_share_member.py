@@ -9,7 +9,7 @@ import pytest
 from minikafka.core.wire.versions import ApiKey
 from minikafka.selftest.profiles import SHARE_CONFIG, GroupPlan
 from minikafka.selftest.workloads.group_workload import GroupWorkload
-from minikafka.sim.rules.invariants import Answer
+from minikafka.sim.rules.invariants import ResponseEvent
 from minikafka.sim.scenario import run
 from minikafka.sim.simulation import Simulation
 
@@ -27,7 +27,7 @@ async def produce(simulation: Simulation, count: int) -> None:
 def test_share_members_receive_and_acknowledge_all_records_despite_crashes() -> None:
     kinds: dict[int, None] = {}
 
-    def hear(answer: Answer) -> None:
+    def hear(answer: ResponseEvent) -> None:
         if answer.api_key in (ApiKey.SHARE_FETCH, ApiKey.SHARE_ACKNOWLEDGE):
             request: Any = answer.request
             for topic in request.topics:

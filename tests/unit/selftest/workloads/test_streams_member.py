@@ -10,7 +10,7 @@ from minikafka.core.wire.versions import ApiKey
 from minikafka.selftest.profiles import STREAMS_CONFIG, GroupPlan
 from minikafka.selftest.workloads.group_workload import GroupWorkload
 from minikafka.selftest.workloads.streams_member import StreamsGroupClient
-from minikafka.sim.rules.invariants import Answer
+from minikafka.sim.rules.invariants import ResponseEvent
 from minikafka.sim.scenario import run
 from minikafka.sim.simulation import Simulation
 
@@ -40,7 +40,7 @@ def test_streams_threads_process_every_record_despite_a_kill_and_report_their_ta
     reported: dict[str, None] = {}
     plan = GroupPlan("g0", 3, "", True, static, 3_000, "streams")
 
-    def hear(answer: Answer) -> None:
+    def hear(answer: ResponseEvent) -> None:
         if answer.api_key == ApiKey.STREAMS_GROUP_HEARTBEAT:
             request: Any = answer.request
             for name in ("topology", "active_tasks", "standby_tasks", "task_offsets"):

@@ -176,8 +176,8 @@ def test_signal_handlers_do_not_survive_a_restart() -> None:
         log: list[object] = []
 
         async def install() -> None:
-            here = loop.here
-            loop.add_signal_handler(15, lambda: log.append(loop.here is here))
+            here = loop.running_incarnation
+            loop.add_signal_handler(15, lambda: log.append(loop.running_incarnation is here))
 
         host = loop.network.host("h")
         await host.spawn(install())

@@ -177,7 +177,7 @@ def test_slow_callback_delays_only_its_own_host() -> None:
         slow, other = loop.network.host("slow"), loop.network.host("other")
 
         async def work() -> float:
-            loop.spend(1_000_000_000)
+            loop.spend_virtual_time(1_000_000_000)
             inside = loop.time()
             await asyncio.sleep(0)
             assert loop.time() >= inside

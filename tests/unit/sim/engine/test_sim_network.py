@@ -151,7 +151,7 @@ def test_later_segment_waits_for_the_retransmission_of_a_lost_one() -> None:
                 writer.write(data)
                 await asyncio.sleep(pause_s)
             loop.network.partition("client", "server")
-            loop.at_ns(loop.now_ns + 200_000_000, loop.network.heal)
+            loop.schedule_at_ns(loop.now_ns + 200_000_000, loop.network.heal)
             await asyncio.sleep(20)
 
         seen = serve(loop)
@@ -190,7 +190,7 @@ def test_connect_during_a_network_partition_succeeds_after_it_heals() -> None:
     async def main(loop: SimLoop) -> float:
         serve(loop)
         loop.network.partition("client", "server")
-        loop.at_ns(6_000_000_000, loop.network.heal)
+        loop.schedule_at_ns(6_000_000_000, loop.network.heal)
 
         async def connect() -> float:
             await dial()

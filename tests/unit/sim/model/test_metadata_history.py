@@ -12,7 +12,7 @@ def test_history_reports_each_metadata_record_once_with_images_before_and_after(
     seen: list[MetadataRecordEvent] = []
 
     async def scenario(s: Simulation) -> None:
-        s.invariants.add("none", "recorded", seen.append)
+        s.invariants.add_check("none", "recorded", seen.append)
         await s.cluster.create_topic("u", partitions=2)
         await s.sleep(1)
         history, image = s.invariants.history, s.invariants.model.image

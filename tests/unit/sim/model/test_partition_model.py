@@ -9,7 +9,7 @@ import pytest
 from minikafka.core.records.batch import Batch, assign_offset_and_epoch
 from minikafka.core.records.batch_builder import build_batch
 from minikafka.core.records.record_parser import DecodedRecord
-from minikafka.sim.model.log_chains import Chain
+from minikafka.sim.model.log_chains import BatchHashChain
 from minikafka.sim.model.partition_model import PartitionModel
 
 
@@ -21,9 +21,9 @@ def batch(base_offset: int, count: int = 1, epoch: int = 0, value: bytes = b"v")
     return made
 
 
-def chain(*batches: Batch) -> Chain:
+def chain(*batches: Batch) -> BatchHashChain:
     """Return the chain of a log with these batches."""
-    made = Chain(cast("Any", None))
+    made = BatchHashChain(cast("Any", None))
     for each in batches:
         made.append(each)
     return made
@@ -33,12 +33,12 @@ def test_same_batches_have_the_same_hashes() -> None:
     """Two logs agree up to an offset exactly if their entries there do."""
     one, other = chain(batch(0), batch(1, 3)), chain(batch(0), batch(1, 3))
     assert one.entries == other.entries
-    assert one.holds(other.entries[-1])
+    assert one.matches_through(other.entries[-1])
 
 
 def test_same_batch_after_a_different_prefix_has_a_different_hash() -> None:
     one, other = chain(batch(0, value=b"a"), batch(1)), chain(batch(0, value=b"b"), batch(1))
-    assert not one.holds(other.entries[-1])
+    assert not one.matches_through(other.entries[-1])
 
 
 def test_truncation_inside_a_batch_removes_the_whole_batch() -> None:
@@ -72,7 +72,10 @@ def test_model_of_a_reopened_log_restores_the_entries_removed_by_compaction() ->
 @pytest.mark.parametrize("compacted_below", [3, 4])
 def test_log_may_start_inside_a_batch_that_compaction_has_removed(compacted_below: int) -> None:
     """The entry of that batch comes first, so that the chain has no gap."""
-    whole, rest = chain(batch(0), batch(1, 2), batch(3)), Chain(cast("Any", None), root=2)
+    whole, rest = (
+        chain(batch(0), batch(1, 2), batch(3)),
+        BatchHashChain(cast("Any", None), root=2),
+    )
     expected = PartitionModel("t-0", internal=False, compacted_below=compacted_below)
     expected.committed = list(whole.entries)
     assert expected.append_to_chain(rest, batch(3)) == whole.entries[1:]
@@ -80,19 +83,19 @@ def test_log_may_start_inside_a_batch_that_compaction_has_removed(compacted_belo
 
 def test_batch_in_the_log_model_is_found_by_any_of_its_offsets() -> None:
     log = chain(batch(0), batch(1, 3))
-    found = log.at(2)
+    found = log.entry_at(2)
     assert found is not None
     assert found.base_offset == 1
-    assert log.at(4) is None
+    assert log.entry_at(4) is None
 
 
 def test_entry_below_the_log_start_offset_does_not_count_as_missing() -> None:
     """Retention may have deleted it."""
     whole = chain(batch(0), batch(1))
-    rest = Chain(cast("Any", None), root=1, root_hash=whole.entries[0].prefix_hash)
+    rest = BatchHashChain(cast("Any", None), root=1, root_hash=whole.entries[0].prefix_hash)
     rest.append(batch(1))
-    assert rest.holds(whole.entries[0])
-    assert rest.holds(whole.entries[1])
+    assert rest.matches_through(whole.entries[0])
+    assert rest.matches_through(whole.entries[1])
 
 
 def test_tolerated_data_loss_removes_committed_and_consumed_offsets_from_the_model() -> None:
@@ -101,7 +104,7 @@ def test_tolerated_data_loss_removes_committed_and_consumed_offsets_from_the_mod
     log = chain(batch(0), batch(1), batch(2))
     expected.committed = list(log.entries)
     expected.exposed = {entry.base_offset: entry.prefix_hash for entry in log.entries}
-    assert expected.drop_lost_commits(chain(batch(0)), epoch=7) == 2
+    assert expected.drop_lost_committed_batches(chain(batch(0)), epoch=7) == 2
     assert expected.surviving_committed_end == 1
     assert list(expected.exposed) == [0]
     assert expected.permitted_losses == 2

@@ -12,7 +12,7 @@ import pytest
 from minikafka.cli import main
 from minikafka.core.base.ids import TopicPartition
 from minikafka.faults import Crash, Heal
-from minikafka.sim.picture.run_picture import render_run_picture
+from minikafka.sim.picture.run_picture import render_run_as_html
 from minikafka.sim.stories.cluster_recorder import ClusterStep, build_fault_step
 from tests.support import sim_scenarios
 
@@ -47,25 +47,25 @@ def test_run_diagram_selects_the_lost_record_by_default() -> None:
         stored(3.0, 2, 7, 1),
         stored(4.0, 2, 0, 1, partition=OTHER),
     ]
-    drawn = model(render_run_picture(steps, "Lost"))
+    drawn = model(render_run_as_html(steps, "Lost"))
     assert drawn["partitions"] == ["__consumer_offsets-3", "orders-0"]
     assert drawn["record"] == [1, 6]
     assert drawn["brokers"] == [1, 2]
     words = [step[-1] for step in drawn["steps"]]
     assert len(words) == 7
     assert words[2] == "broker 1 was killed"
-    assert model(render_run_picture(steps, "Lost", record=(ORDERS, 7)))["record"] == [1, 7]
-    assert model(render_run_picture(steps[:1], ""))["record"] == [0, 6]
+    assert model(render_run_as_html(steps, "Lost", record=(ORDERS, 7)))["record"] == [1, 7]
+    assert model(render_run_as_html(steps[:1], ""))["record"] == [0, 6]
 
 
 def test_picture_is_drawn_for_a_run_without_records() -> None:
-    assert model(render_run_picture([], "Empty"))["record"] is None
-    assert model(render_run_picture([build_fault_step(0.0, Heal())], ""))["steps"]
+    assert model(render_run_as_html([], "Empty"))["record"] is None
+    assert model(render_run_as_html([build_fault_step(0.0, Heal())], ""))["steps"]
 
 
 def test_picture_escapes_user_text_and_loads_no_external_resources() -> None:
     evil = "</script><script>alert(1)</script>"
-    page = render_run_picture([build_fault_step(0.0, Crash(evil))], evil, text=evil)
+    page = render_run_as_html([build_fault_step(0.0, Crash(evil))], evil, text=evil)
     assert evil not in page
     assert model(page)["title"] == evil
     assert "src=" not in page
@@ -87,5 +87,5 @@ def test_trial_command_and_sim_test_write_a_picture_file(
     assert "--picture must be a file in an existing directory" in capsys.readouterr().err
     file = tmp_path / "test.html"
     with pytest.raises(AssertionError):
-        sim_scenarios.evens_only.simulation.check(picture_file=str(file))  # type: ignore[attr-defined]
+        sim_scenarios.evens_only.simulation.assert_seeds_pass(picture_file=str(file))  # type: ignore[attr-defined]
     assert "is odd" in model(file.read_text("utf-8"))["text"]

@@ -30,7 +30,7 @@ def result(*kinds: Callable[..., Any], until: float = 3.0) -> Result:
 
 def recorded(*kinds: Callable[..., Any], whole: bool = False) -> list[RecordedFaultRun]:
     """Return the faults of such a run, which must be the same run."""
-    with record_faults(whole=lambda _: whole) as faults:
+    with record_faults(is_recorded_as_call=lambda _: whole) as faults:
         found = result(*kinds)
     assert found.error is None
     assert found.hash == result(*kinds).hash
@@ -65,7 +65,7 @@ def test_fault_that_uses_clients_is_recorded_as_one_function_call() -> None:
 
 @pytest.mark.long
 def test_replaying_recorded_faults_takes_the_same_virtual_time() -> None:
-    with record_faults(whole=lambda _: False) as faults:
+    with record_faults(is_recorded_as_call=lambda _: False) as faults:
         original = result(sim.kill, sim.slow_link, sim.disk_error, until=8)
 
     async def scenario(s: sim.Simulation) -> None:

@@ -10,8 +10,8 @@ from typing import Any
 import pytest
 
 from minikafka.sim.reduction.candidate_runs import Budget
-from minikafka.sim.reduction.shrinking import NotRepeated, shrink
-from minikafka.sim.reduction.written_test import WrittenTest
+from minikafka.sim.reduction.shrinking import NotRepeated, shrink_failing_run
+from minikafka.sim.reduction.written_test import GeneratedTest
 from minikafka.sim.runner.job import Job, Report
 from minikafka.sim.runner.seed_runner import run_seeds
 from minikafka.sim.testing import SimTestFailed
@@ -43,7 +43,7 @@ def test_shrinking_keeps_only_the_fault_that_makes_the_test_fail(tmp_path: Path)
     file = tmp_path / "test_written.py"
     scenario: Any = sim_scenarios.keeps_torn_batches
     with pytest.raises(SimTestFailed) as caught:
-        scenario.simulation.check(shrink_s=600, write_to=str(file))
+        scenario.simulation.assert_seeds_pass(shrink_s=600, write_to=str(file))
     text = str(caught.value).rpartition("Shrunk from 9 faults to 1")[2]
     assert "broker 1 lost power" in text
     assert f"pytest {file}" in text
@@ -56,13 +56,14 @@ def test_shrinking_keeps_only_the_fault_that_makes_the_test_fail(tmp_path: Path)
 @pytest.mark.long
 def test_shrinking_with_a_run_budget_is_independent_of_the_job_count() -> None:
     scenario: Any = sim_scenarios.keeps_torn_batches
-    job = scenario.simulation.job()
+    job = scenario.simulation.build_worker_job()
     failed = report(job, 73)
     options = {"brokers": 1, "topics": {"orders": 1}, "mutate": "M40", "random_faults": False}
     place = sim_scenarios.__name__, "keeps_torn_batches"
-    frame = WrittenTest(73, options, (), scenario=place)
+    frame = GeneratedTest(73, options, (), scenario=place)
     one, other = (
-        shrink(job, failed, frame, budget=Budget(600, runs=4), jobs=jobs) for jobs in (1, 2)
+        shrink_failing_run(job, failed, frame, budget=Budget(600, runs=4), jobs=jobs)
+        for jobs in (1, 2)
     )
     assert not one.is_complete
     assert one.runs == other.runs == 4
@@ -72,7 +73,9 @@ def test_shrinking_with_a_run_budget_is_independent_of_the_job_count() -> None:
 def test_shrinking_reports_a_failure_that_it_cannot_reproduce() -> None:
     job = Job("tests.support.trial_targets:steady", {"bad": [7]})
     with pytest.raises(NotRepeated, match="seed 7 does not fail in the same way"):
-        shrink(job, report(job, 7), WrittenTest(7, {"brokers": 1}, (), {"seconds": 1}))
+        shrink_failing_run(
+            job, report(job, 7), GeneratedTest(7, {"brokers": 1}, (), {"seconds": 1})
+        )
 
 
 @pytest.mark.nightly
@@ -82,7 +85,7 @@ def test_shrinking_reduces_hundreds_of_faults_to_five(tmp_path: Path) -> None:
     file = tmp_path / "test_written.py"
     scenario: Any = sim_scenarios.commits_on_restart
     with pytest.raises(SimTestFailed, match=r"Shrunk from 238 faults to [1-5] in"):
-        scenario.simulation.check(shrink_s=1_000, write_to=str(file))
+        scenario.simulation.assert_seeds_pass(shrink_s=1_000, write_to=str(file))
     assert len(file.read_text().splitlines()) <= 60
     with pytest.raises(SimTestFailed, match="violation:R7"):
         written_test(file)()

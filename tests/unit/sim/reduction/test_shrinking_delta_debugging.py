@@ -7,7 +7,7 @@ from random import Random
 
 import pytest
 
-from minikafka.sim.reduction.shrinking import minimize
+from minikafka.sim.reduction.shrinking import minimize_failing_items
 
 
 class Failure:
@@ -33,20 +33,20 @@ def test_minimizing_keeps_exactly_the_items_that_cause_the_failure(count: int) -
     for _ in range(20):
         causes = draws.sample(range(count), draws.randint(0, min(count, 4)))
         failure = Failure(*causes)
-        assert set(minimize(range(count), failure.first)) == set(causes)
+        assert set(minimize_failing_items(range(count), failure.first)) == set(causes)
 
 
 def test_minimizing_finds_a_failing_last_item_in_two_runs() -> None:
     """Most causes are at the end of the list."""
     failure = Failure(199)
-    assert list(minimize(range(200), failure.first)) == [199]
+    assert list(minimize_failing_items(range(200), failure.first)) == [199]
     assert failure.count == 2
 
 
 def test_minimizing_200_items_to_three_takes_fewer_than_60_runs() -> None:
     """The number of tests grows with the logarithm of the list."""
     failure = Failure(20, 90, 150)
-    minimize(range(200), failure.first)
+    minimize_failing_items(range(200), failure.first)
     assert failure.count < 60
 
 
@@ -54,7 +54,7 @@ def test_result_is_minimal_even_if_the_failure_is_not_monotonic() -> None:
     def first(lists: Sequence[Sequence[int]]) -> int | None:
         return next((at for at, items in enumerate(lists) if sum(items) % 7 == 3), None)
 
-    found = minimize([1, 2, 3, 4, 5, 6, 7, 3], first)
+    found = minimize_failing_items([1, 2, 3, 4, 5, 6, 7, 3], first)
     assert sum(found) % 7 == 3
     rests = [[*found[:at], *found[at + 1 :]] for at in range(len(found))]
     assert first(rests) is None

@@ -10,7 +10,7 @@ from minikafka.sim.reduction.recorded_faults import (
     RecordedFaultRun,
     TimedFault,
 )
-from minikafka.sim.reduction.written_test import WrittenTest
+from minikafka.sim.reduction.written_test import GeneratedTest
 
 FAULTS = (
     RecordedFaultRun("kill", (TimedFault(2.0, Crash(1, "power")),)),
@@ -20,7 +20,7 @@ FAULTS = (
 
 def test_generated_test_imports_the_scenario_and_schedules_its_faults() -> None:
     """The calls are ordered by time, and the imports by name."""
-    test = WrittenTest(
+    test = GeneratedTest(
         5,
         {"brokers": 1, "random_faults": False},
         FAULTS,
@@ -28,7 +28,7 @@ def test_generated_test_imports_the_scenario_and_schedules_its_faults() -> None:
         why='AssertionError: "lost"',
     )
     assert (
-        test.source(time_limit_s=9)
+        test.render_source(time_limit_s=9)
         == '''\
 """Seed 5 fails: AssertionError: 'lost'"""
 
@@ -50,7 +50,9 @@ async def test_seed_5(s: sim.Simulation) -> None:
 
 def test_long_failure_message_is_wrapped_and_truncated() -> None:
     """The docstring has at most four lines for the failure, and further paragraphs."""
-    source = WrittenTest(1, {}, (), {"seconds": 3}, why="word " * 200 + "\n\nMore.").source()
+    source = GeneratedTest(
+        1, {}, (), {"seconds": 3}, why="word " * 200 + "\n\nMore."
+    ).render_source()
     lines = source.splitlines()
     assert lines[0].startswith('"""Seed 1 fails: word')
     assert lines[4:7] == ["", "More.", '"""']
@@ -63,7 +65,7 @@ def test_generated_source_is_valid_for_any_failure_text() -> None:
     """A failure may quote the bytes of a record, and a config may have any character."""
     for width in range(70, 90):
         text = "x" * width + '\x00 """ \\N \udc80 \r \x1b[2J \\'
-        test = WrittenTest(1, {"config": {"a": text}}, (), scenario=("m", "f"), why=text)
-        tree = ast.parse(test.source().encode())
+        test = GeneratedTest(1, {"config": {"a": text}}, (), scenario=("m", "f"), why=text)
+        tree = ast.parse(test.render_source().encode())
         assert "\\x00" in (ast.get_docstring(tree) or "").replace("\n", "")
         assert text in [node.value for node in ast.walk(tree) if isinstance(node, ast.Constant)]

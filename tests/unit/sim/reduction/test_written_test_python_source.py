@@ -41,7 +41,7 @@ def test_long_call_is_wrapped_as_a_formatter_does() -> None:
         SourceCall("s.at", (1.25, SourceName("s.network.set_link"), "b" * 51)), depth=1
     )
     assert [len(line) - len(line.lstrip()) for line in lines] == [4, 8, 4]
-    lines = format_source(SourceCall("sim.test", (), {"config": LONG}), before="@")
+    lines = format_source(SourceCall("sim.test", (), {"config": LONG}), prefix="@")
     assert lines[:3] == [
         "@sim.test(",
         "    config={",

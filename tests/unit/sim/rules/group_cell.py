@@ -13,10 +13,16 @@ from minikafka.core.groups.records.consumer_group_records import ConsumerRecord
 from minikafka.core.groups.records.streams_group_records import StreamsRecord
 from minikafka.core.groups.streams.streams_commands import MemberCommand
 from minikafka.core.wire.versions import ApiKey
-from minikafka.sim.model.consumer_group_model import modern_groups
+from minikafka.sim.model.consumer_group_model import consumer_and_streams_groups
 from minikafka.sim.model.group_model import OffsetsModel
 from minikafka.sim.model.partition_model import ClusterModel
-from minikafka.sim.rules.invariants import ABOUT, REGISTERED, Answer, CommandEvent, GroupEvent
+from minikafka.sim.rules.invariants import (
+    ABOUT,
+    REGISTERED,
+    CommandEvent,
+    GroupEvent,
+    ResponseEvent,
+)
 from minikafka.sim.simulation import Simulation
 from tests.unit.core.groups.desk import Desk
 
@@ -76,8 +82,10 @@ class GroupCell:
             self.model,
         )
         self._run("coordinated", event)
-        self.offsets.observe(self.desk.coordinator.groups(), now_ms)
-        self.offsets.consumers.observe(modern_groups(self.desk.coordinator.table), now_ms)
+        self.offsets.snapshot_groups(self.desk.coordinator.groups(), now_ms)
+        self.offsets.consumers.snapshot_groups(
+            consumer_and_streams_groups(self.desk.coordinator.table), now_ms
+        )
         self.offsets.command = None
         self.first = False
 
@@ -96,7 +104,7 @@ class GroupCell:
         told = {"error_code": 0, **response}
         self._run(
             "answered",
-            Answer(cast("Any", broker), self.model, int(key), 3, asked, told, False),
+            ResponseEvent(cast("Any", broker), self.model, int(key), 3, asked, told, False),
         )
 
     def _fold(self) -> None:

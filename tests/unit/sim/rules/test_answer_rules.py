@@ -5,7 +5,7 @@ from __future__ import annotations
 from minikafka.core.wire.versions import ApiKey
 from minikafka.selftest.mutations.all_mutations import mutated
 from minikafka.sim.model.partition_model import PartitionModel
-from minikafka.sim.rules.invariants import Answer
+from minikafka.sim.rules.invariants import ResponseEvent
 from minikafka.sim.simulation import Simulation
 from tests.support.rule_runs import broken
 
@@ -39,7 +39,7 @@ def test_acknowledged_record_missing_on_an_isr_member_is_reported_as_violation_r
         leader = await produced(s)
         follower = next(broker for broker in (1, 2, 3) if broker != leader)
 
-        def forget(answer: Answer) -> None:
+        def forget(answer: ResponseEvent) -> None:
             if answer.api_key == ApiKey.PRODUCE:
                 expected(s).chains[follower].truncate(0)
 
@@ -67,7 +67,7 @@ def test_out_of_sync_preferred_read_replica_is_reported_as_violation_r16() -> No
     async def scenario(s: Simulation) -> None:
         await produced(s)
 
-        def send_elsewhere(answer: Answer) -> None:
+        def send_elsewhere(answer: ResponseEvent) -> None:
             if answer.api_key == ApiKey.FETCH and not answer.from_broker:
                 answer.response.topics[0].partitions[0].preferred_read_replica = 9
 

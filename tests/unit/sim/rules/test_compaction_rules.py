@@ -10,10 +10,10 @@ from minikafka.core.records.batch_builder import rebuild_with_records
 from minikafka.core.records.record_parser import decode_records
 from minikafka.sim.model.compacted_records import (
     lacks_any_offset,
-    newest_values,
-    removed_newest_records,
+    newest_records_lost_in_compaction,
+    newest_values_by_key,
 )
-from minikafka.sim.model.log_chains import Chain
+from minikafka.sim.model.log_chains import BatchHashChain
 from minikafka.sim.rules.invariants import REGISTERED, CompactedLog
 from tests.unit.core.log.test_compaction import compacted_log, put
 
@@ -43,7 +43,7 @@ def test_compaction_removing_superseded_records_violates_no_invariant() -> None:
     put(log, ("a", "1"))
     put(log, ("a", "2"))
     assert wrong(log) == []
-    assert newest_values(log) == {b"a": (1, b"2")}
+    assert newest_values_by_key(log) == {b"a": (1, b"2")}
 
 
 def test_tombstone_removed_before_its_delete_horizon_is_reported_as_violation_s4() -> None:
@@ -83,7 +83,7 @@ def test_compaction_changing_unrelated_batches_is_reported_as_violation_s4() -> 
     log = compacted_log()
     put(log, ("a", "1"))
     put(log, ("a", "2"))
-    source, chain = log.segments[0], Chain(log)
+    source, chain = log.segments[0], BatchHashChain(log)
     for batch in log.batches():
         chain.append(batch)
     assert log.replace([source], [])
@@ -102,7 +102,9 @@ def test_fetched_batches_that_skip_a_removed_tombstone_are_detected() -> None:
     put(log, ("b", "1"))
     source, batches = log.segments[1], list(log.batches())
     log.replace([source], [])
-    forgotten = [record.offset for _, record in removed_newest_records(log, [source])]
+    forgotten = [
+        record.offset for _, record in newest_records_lost_in_compaction(log, [source])
+    ]
     assert forgotten == [1]
     assert lacks_any_offset(forgotten, batches[2:], 1, 3)
     assert not lacks_any_offset(forgotten, batches[1:], 1, 3)

@@ -170,7 +170,9 @@ def test_partition_owned_by_two_members_is_reported_as_violation_g5() -> None:
         cell.change("b", **wanted)
         cell.look()
         cell.change("b", assigned={T: (2, 3)}, pending_revocation={})
-        cell.offsets.consumers.observe(cell.table.coordinator.table.consumers.values(), 0)
+        cell.offsets.consumers.snapshot_groups(
+            cell.table.coordinator.table.consumers.values(), 0
+        )
     assert cell.wrong == ["G5", "G5"]
 
 

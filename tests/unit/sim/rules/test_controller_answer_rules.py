@@ -14,7 +14,7 @@ from minikafka.core.wire.versions import ApiKey
 from minikafka.sim.model.metadata_history import MetadataHistory
 from minikafka.sim.model.partition_model import ClusterModel
 from minikafka.sim.rules import controller_answer_rules
-from minikafka.sim.rules.invariants import ABOUT, REGISTERED, Answer
+from minikafka.sim.rules.invariants import ABOUT, REGISTERED, ResponseEvent
 from tests.unit.sim.rules.test_controller_rules import ID, image, state
 
 
@@ -29,7 +29,7 @@ def wrong(
     """Return the names of the rules that an answer breaks."""
     broker = cast("Any", None)
     asked = SimpleNamespace(**request)
-    answer = Answer(
+    answer = ResponseEvent(
         broker,
         model or ClusterModel(),
         int(key),

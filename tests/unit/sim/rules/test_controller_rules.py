@@ -22,11 +22,11 @@ from minikafka.core.metadata.metadata_records import (
     PartitionChanged,
     TopicCreated,
 )
-from minikafka.sim.model.log_chains import Chain
+from minikafka.sim.model.log_chains import BatchHashChain
 from minikafka.sim.model.metadata_history import MetadataRecordEvent, record_unclean_election
 from minikafka.sim.model.partition_model import LAST_KNOWN_LEADER, ClusterModel, PartitionModel
 from minikafka.sim.rules import controller_rules  # noqa: F401 - registers the rules
-from minikafka.sim.rules.invariants import REGISTERED, Replica
+from minikafka.sim.rules.invariants import REGISTERED, ReplicaEvent
 
 ID = UUID(int=5)
 
@@ -162,7 +162,7 @@ def test_two_brokers_that_lead_in_one_epoch_are_reported_as_violation_c4() -> No
     claim_directory(log.storage, "t-0", ID)
 
     def led(broker: int, epoch: int) -> list[str]:
-        event = Replica(broker, log, partition, Chain(log), epoch)
+        event = ReplicaEvent(broker, log, partition, BatchHashChain(log), epoch)
         return [name for name, rule in REGISTERED["led"] if name[0] == "C" and rule(event)]
 
     assert led(1, 5) == led(2, 6) == led(2, 6) == []
@@ -309,17 +309,17 @@ def test_leader_in_another_topics_directory_is_reported_as_violation_c11() -> No
     storage = MemoryStorage()
     claim_directory(storage, "t-0", UUID(int=7))
     log = cast("Any", SimpleNamespace(topic_id=ID, name="t-0", storage=storage))
-    event = Replica(1, log, PartitionModel("t-0", internal=False), Chain(log), 0)
+    event = ReplicaEvent(1, log, PartitionModel("t-0", internal=False), BatchHashChain(log), 0)
     broken = [name for name, rule in REGISTERED["led"] if name[0] == "C" and rule(event)]
     assert broken == ["C11"]
 
 
 def test_recorded_partition_change_gives_the_partition_name_and_old_and_new_state() -> None:
     recorded = change(state(1, (1, 2, 3)), 1, (1, 2))
-    found = recorded.change()
+    found = recorded.partition_before_and_after()
     assert found is not None
     assert (found[0], found[1].isr, found[2].isr) == ("t-0", (1, 2, 3), (1, 2))
-    assert replace(recorded, record=registered()).change() is None
+    assert replace(recorded, record=registered()).partition_before_and_after() is None
 
 
 @pytest.mark.parametrize(("unclean", "broken"), [(True, []), (False, ["C6"])])
@@ -339,12 +339,12 @@ def test_last_known_leader_may_lead_after_the_last_elr_member_restarts_uncleanly
 def test_start_counts_as_unclean_only_after_an_unclean_shutdown() -> None:
     model = ClusterModel()
     partition = model.partitions[ID, 0] = PartitionModel("t-0", internal=False)
-    partition.chains[1] = Chain(cast("Any", None), 7)
+    partition.chains[1] = BatchHashChain(cast("Any", None), 7)
     lives = [UUID(int=number) for number in range(4)]
-    model.record_start(1, lives[0])
+    model.record_broker_start(1, lives[0])
     model.record_clean_shutdown(1)
-    model.record_start(1, lives[1])
+    model.record_broker_start(1, lives[1])
     assert partition.unclean == {}
-    model.record_start(1, lives[2])
+    model.record_broker_start(1, lives[2])
     assert partition.unclean == {1: 7}
     assert [model.unclean_starts[life] for life in lives[:3]] == [False, False, True]

@@ -184,9 +184,11 @@ def test_compacted_replicas_may_differ_only_after_tolerated_data_loss() -> None:
         log._observer = None  # the rules of compaction would end the run
         log.roll()
         assert log.replace(log.segments[:1], [])
-        s.invariants.model.partition(log).unclean_count = 1  # an election without a loss
+        s.invariants.model.get_or_create_partition(
+            log
+        ).unclean_count = 1  # an election without a loss
         before = name(check_replicas_equal(s))
-        s.invariants.model.partition(log).permitted_losses = 1
+        s.invariants.model.get_or_create_partition(log).permitted_losses = 1
         return before, check_replicas_equal(s)
 
     assert found(scenario) == ("R21", None)
@@ -208,7 +210,7 @@ def test_replicas_with_different_producer_state_are_reported_as_violation_r21() 
 
 def test_committed_record_on_no_disk_is_reported_as_violation_r20() -> None:
     async def scenario(s: Simulation) -> Any:
-        expected = s.invariants.model.partition(hosted(s, 1).log)
+        expected = s.invariants.model.get_or_create_partition(hosted(s, 1).log)
         expected.committed.append(Entry(1, 2, 0, 4711))
         seen = name(check_replicas_equal(s))
         expected.committed.pop()

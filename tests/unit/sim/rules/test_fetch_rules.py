@@ -10,7 +10,7 @@ from minikafka.broker.partition import Partition
 from minikafka.broker.replicas.record_deletion import delete_records
 from minikafka.core.wire.fetch import FetchPartition
 from minikafka.core.wire.versions import ApiKey
-from minikafka.sim.rules.invariants import Answer
+from minikafka.sim.rules.invariants import ResponseEvent
 from minikafka.sim.simulation import Simulation
 from tests.support.rule_runs import broken, led
 
@@ -22,7 +22,7 @@ async def produced(simulation: Simulation) -> Partition:
     return led(simulation)
 
 
-def before_answers(simulation: Simulation, change: Callable[[Answer], None]) -> None:
+def before_answers(simulation: Simulation, change: Callable[[ResponseEvent], None]) -> None:
     """Have something happen before the rules look at an answer."""
     simulation.invariants.hooks["answered"].insert(0, ("none", change))  # type: ignore[arg-type]
 
@@ -40,7 +40,7 @@ def test_normal_list_offsets_and_fetch_responses_violate_no_invariant() -> None:
 def test_decreasing_latest_offset_is_reported_as_violation_r8() -> None:
     async def scenario(s: Simulation) -> None:
         partition = await produced(s)
-        s.invariants.model.partition(partition.log).latest[0] = 9
+        s.invariants.model.get_or_create_partition(partition.log).latest[0] = 9
         await s.cluster.client().list_offsets("t", 0, -1)
 
     assert broken(scenario) == "R8"
@@ -53,7 +53,7 @@ def test_latest_offset_served_too_early_by_a_new_leader_is_reported_as_violation
         partition = await produced(s)
         assert partition.leader is not None
 
-        def begin_later(answer: Answer) -> None:
+        def begin_later(answer: ResponseEvent) -> None:
             if answer.api_key == ApiKey.LIST_OFFSETS:
                 assert partition.leader is not None
                 partition.leader.leader_epoch_start_offset = 5

@@ -61,7 +61,7 @@ def test_rebalance_that_ends_in_the_same_generation_is_reported_as_violation_g1(
 def test_loaded_generation_older_than_the_last_synced_one_is_reported_as_violation_g1() -> None:
     """The generation is in the log before anybody has its assignment."""
     cell = GroupCell()
-    cell.offsets.history("g").synced = 2
+    cell.offsets.group_history("g").synced = 2
     cell.stable(None)
     assert cell.wrong == ["G1"]
 
@@ -77,7 +77,7 @@ def test_commit_with_a_wrong_generation_is_reported_as_violation_g3() -> None:
 def test_commit_accepted_from_a_superseded_generation_is_reported_as_violation_g3() -> None:
     cell = GroupCell()
     [joined] = cell.stable(None)
-    cell.offsets.history("g").synced = 2
+    cell.offsets.group_history("g").synced = 2
     cell.desk.commit(5, joined)
     assert cell.wrong == ["G3"]
 
@@ -216,6 +216,6 @@ def test_sync_wait_beyond_the_rebalance_timeout_is_reported_as_violation_l7() ->
 def test_group_invariants_ignore_a_deposed_coordinator() -> None:
     """A deposed coordinator is ignored, because it cannot commit anything."""
     offsets = GroupCell().offsets
-    assert offsets.register_coordinator("new", 5)
-    assert not offsets.register_coordinator("old", 4)
+    assert offsets.register_coordinator_if_latest("new", 5)
+    assert not offsets.register_coordinator_if_latest("old", 4)
     assert offsets.tenure == "new"

@@ -24,7 +24,7 @@ def test_follower_copy_of_a_compacted_log_is_checked_against_the_leaders_log() -
         follower.replace_disk()
         sources = log.segments[:1]
         assert log.replace(sources, sources[0].batches[-1:])
-        s.invariants.model.partition(log).committed.clear()
+        s.invariants.model.get_or_create_partition(log).committed.clear()
         follower.restart()
         await s.converged()
 

@@ -7,15 +7,17 @@ from typing import Any
 from minikafka.core.wire.versions import ApiKey
 from minikafka.sim import simulation
 from minikafka.sim.model.partition_model import ClusterModel
-from minikafka.sim.rules.invariants import ABOUT, Answer, Check, Invariants
+from minikafka.sim.rules.invariants import ABOUT, Check, Invariants, ResponseEvent
 
 assert simulation.Simulation, "importing it registers the rules"
 
 
-def answer(api_key: int) -> Answer:
+def answer(api_key: int) -> ResponseEvent:
     """Return an answer of which a check may look at nothing but its API."""
     nothing: Any = None
-    return Answer(nothing, ClusterModel(), api_key, 0, nothing, nothing, from_broker=False)
+    return ResponseEvent(
+        nothing, ClusterModel(), api_key, 0, nothing, nothing, from_broker=False
+    )
 
 
 def test_response_is_checked_by_the_invariants_for_its_api_in_registration_order() -> None:
@@ -24,7 +26,7 @@ def test_response_is_checked_by_the_invariants_for_its_api_in_registration_order
     invariants.hooks["answered"] = []
 
     def note(name: str) -> Check:
-        def function(given: Answer) -> None:
+        def function(given: ResponseEvent) -> None:
             seen.append((name, given.api_key))
 
         return function
@@ -32,8 +34,8 @@ def test_response_is_checked_by_the_invariants_for_its_api_in_registration_order
     only_votes = note("votes")
     ABOUT[only_votes] = (ApiKey.VOTE,)
     try:
-        invariants.add("X1", "answered", only_votes)
-        invariants.add("X2", "answered", note("all"))
+        invariants.add_check("X1", "answered", only_votes)
+        invariants.add_check("X2", "answered", note("all"))
         invariants.check_response(answer(ApiKey.FETCH))
         invariants.check_response(answer(ApiKey.VOTE))
         invariants.hooks["answered"].insert(0, ("X3", note("late")))

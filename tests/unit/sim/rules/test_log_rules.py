@@ -11,7 +11,7 @@ from minikafka.core.log.epoch_cache import EpochCache
 from minikafka.core.records.batch import Batch, assign_offset_and_epoch
 from minikafka.core.records.batch_builder import build_batch
 from minikafka.core.records.record_parser import DecodedRecord
-from minikafka.sim.model.log_chains import Chain
+from minikafka.sim.model.log_chains import BatchHashChain
 from minikafka.sim.model.partition_model import (
     LAST_KNOWN_LEADER,
     ClusterModel,
@@ -19,7 +19,7 @@ from minikafka.sim.model.partition_model import (
     PartitionModel,
 )
 from minikafka.sim.rules import log_rules
-from minikafka.sim.rules.invariants import REGISTERED, Hook, OpenEvent, Replica
+from minikafka.sim.rules.invariants import REGISTERED, Hook, OpenEvent, ReplicaEvent
 from minikafka.sim.scenario import run
 from minikafka.sim.simulation import Simulation
 
@@ -31,7 +31,7 @@ def batch(base_offset: int, epoch: int = 0, value: bytes = b"v") -> Batch:
     return made
 
 
-def wrong(hook: Hook, replica: Replica) -> list[str]:
+def wrong(hook: Hook, replica: ReplicaEvent) -> list[str]:
     """Return the names of the rules that an event breaks."""
     rules = [each for each in REGISTERED[hook] if each[1].__module__ == log_rules.__name__]
     return [name for name, rule in rules if rule(replica) is not None]
@@ -49,7 +49,7 @@ class World:
     def __init__(self) -> None:
         self.expected = PartitionModel("t-0", internal=False)
 
-    def log(self, broker: int, *batches: Batch) -> Chain:
+    def log(self, broker: int, *batches: Batch) -> BatchHashChain:
         """Give a broker a log with these batches, known to all."""
         log = SimpleNamespace(
             log_start_offset=0,
@@ -62,7 +62,7 @@ class World:
             segments=[SimpleNamespace(batches=batches, all_batches=lambda: iter(batches))],
             epochs=EpochCache([(0, 0)] if batches else ()),
         )
-        chain = self.expected.chains[broker] = Chain(cast("Any", log))
+        chain = self.expected.chains[broker] = BatchHashChain(cast("Any", log))
         for each in batches:
             entry = chain.append(each)
             self.expected.entries.setdefault(
@@ -72,14 +72,14 @@ class World:
 
     def event(
         self, broker: int, *, leads: bool = False, new: int = 0, before: int = 0, **offsets: int
-    ) -> Replica:
+    ) -> ReplicaEvent:
         """Return an event of a broker; the last `new` batches are what it is about."""
         chain = self.expected.chains[broker]
         for name, value in offsets.items():
             setattr(chain.log, name, value)
         entries = chain.entries[len(chain.entries) - new :]
         epoch = 0 if leads else -1
-        return Replica(broker, chain.log, self.expected, chain, epoch, entries, before)
+        return ReplicaEvent(broker, chain.log, self.expected, chain, epoch, entries, before)
 
 
 def test_same_offset_and_epoch_with_another_batch_is_reported_as_violation_r1() -> None:
@@ -131,7 +131,7 @@ def test_stale_leader_may_lack_records_committed_by_its_successor() -> None:
     assert wrong("led", world.event(2)._replace(epoch=1)) == ["R3"]
 
 
-def lost(reason: str | None, min_isr: int = 1, *failed: int) -> tuple[World, Replica]:
+def lost(reason: str | None, min_isr: int = 1, *failed: int) -> tuple[World, ReplicaEvent]:
     """Return broker 2, elected in epoch 7 without the last of two committed records.
 
     Args:
@@ -183,11 +183,14 @@ def test_losing_the_first_segment_is_tolerated_only_after_an_unclean_election(
     """The leader has the last committed record, but its log starts after the first one."""
     world, event = lost(reason)
     first, last = world.expected.committed
-    event.chain.restart(1, first.prefix_hash)
+    event.chain.reset_to_offset(1, first.prefix_hash)
     event.chain.extend([last])
     world.expected.losses[2] = Loss(2, 0, 2)
     assert wrong("led", event) == []
-    assert [world.expected.may_have_lost_at(offset) for offset in (0, 1)] == [permitted, False]
+    assert [world.expected.may_have_lost_record_at(offset) for offset in (0, 1)] == [
+        permitted,
+        False,
+    ]
 
 
 def test_data_loss_is_tolerated_after_fewer_failures_once_replicas_are_removed() -> None:
@@ -291,7 +294,7 @@ def test_epoch_cache_entries_contradicting_the_log_are_reported_as_violation_r15
     assert not broken("R15", "led", world.event(1, leads=True))
 
 
-def opened(world: World, broker: int, old: Chain | None = None) -> OpenEvent:
+def opened(world: World, broker: int, old: BatchHashChain | None = None) -> OpenEvent:
     """Return the event that a broker finds its log."""
     chain = world.expected.chains[broker]
     return OpenEvent(broker, chain.log, world.expected, chain, old)

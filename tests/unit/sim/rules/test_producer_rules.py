@@ -6,7 +6,7 @@ import pytest
 
 from minikafka.core.log.producer_state import ProducerStates
 from minikafka.core.wire.versions import ApiKey
-from minikafka.sim.rules.invariants import Answer
+from minikafka.sim.rules.invariants import ResponseEvent
 from minikafka.sim.simulation import Simulation
 from tests.support.builders import producer_batch
 from tests.support.rule_runs import broken, led
@@ -115,7 +115,7 @@ def test_batch_acknowledged_with_a_wrong_offset_is_reported_as_violation_p5() ->
         await send(s, 0)
         await send(s, 1)
 
-        def mislead(answer: Answer) -> None:
+        def mislead(answer: ResponseEvent) -> None:
             if answer.api_key == ApiKey.PRODUCE:
                 answer.response.topics[0].partitions[0].base_offset = 0
 

@@ -14,7 +14,7 @@ from minikafka.core.quorum.snapshots import SnapshotId, SnapshotStore, encode_sn
 from minikafka.core.quorum.state_store import ElectionState
 from minikafka.core.quorum.voters import static_voters
 from minikafka.core.wire.versions import ApiKey
-from minikafka.sim.model.log_chains import Chain
+from minikafka.sim.model.log_chains import BatchHashChain
 from minikafka.sim.model.partition_model import ClusterModel, PartitionModel
 from minikafka.sim.rules import quorum_rules
 from minikafka.sim.rules.invariants import ABOUT, REGISTERED, Hook, OpenEvent
@@ -144,7 +144,7 @@ def test_uncommitted_metadata_that_is_applied_is_reported_as_violation_c8() -> N
 def led(node: QuorumMachine, model: ClusterModel, broker: int = 1, epoch: int = 1) -> Any:
     """Return the event of a node that leads, or commits."""
     partition = PartitionModel("__cluster_metadata-0", internal=True)
-    chain = partition.chains[broker] = Chain(node.log)
+    chain = partition.chains[broker] = BatchHashChain(node.log)
     for batch in node.log.batches():
         chain.append(batch)
     model.brokers[broker] = living(node)
@@ -170,7 +170,7 @@ def test_commit_without_a_durable_majority_is_reported_as_violation_k6(
     event = led(node, model)
     other = leading().log
     other.durable_end_offset = durable
-    event.expected.chains[2] = Chain(other)
+    event.expected.chains[2] = BatchHashChain(other)
     assert wrong("watermark", event) == broken
 
 
@@ -179,7 +179,7 @@ def test_commit_without_a_record_of_the_current_epoch_is_reported_as_violation_k
     node, model = leading(), ClusterModel()
     node.log.advance_high_watermark(1)
     event = led(node, model, epoch=2)
-    event.expected.chains[2] = Chain(leading().log)
+    event.expected.chains[2] = BatchHashChain(leading().log)
     assert wrong("watermark", event) == ["K6"]
 
 
@@ -220,7 +220,7 @@ def test_snapshot_that_a_crash_has_torn_is_reported_as_violation_k14(kept: int) 
     storage, snapshot = MemoryStorage(), SnapshotId(1, 1)
     log = open_log(storage)
     expected = PartitionModel("__cluster_metadata-0", internal=True)
-    event = OpenEvent(1, log, expected, Chain(log), None)
+    event = OpenEvent(1, log, expected, BatchHashChain(log), None)
     store = SnapshotStore(storage, str(log.partition))
     store.write(snapshot, encode_snapshot([b"x"], snapshot, 0))
     assert wrong("opened", event) == []
@@ -233,7 +233,7 @@ def test_log_that_begins_with_a_snapshot_that_is_gone_is_reported_as_violation_k
     log = open_log(MemoryStorage())
     log.truncate_fully(3)
     expected = PartitionModel("__cluster_metadata-0", internal=True)
-    assert wrong("opened", OpenEvent(1, log, expected, Chain(log), None)) == ["K14"]
+    assert wrong("opened", OpenEvent(1, log, expected, BatchHashChain(log), None)) == ["K14"]
 
 
 def test_decreasing_quorum_epoch_is_reported_as_violation_k9() -> None:

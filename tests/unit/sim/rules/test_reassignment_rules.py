@@ -15,7 +15,7 @@ from minikafka.core.metadata.image_parts import MetadataDelta, PartitionImage, T
 from minikafka.core.records.batch import assign_offset_and_epoch
 from minikafka.core.records.batch_builder import build_batch
 from minikafka.core.records.record_parser import DecodedRecord
-from minikafka.sim.model.log_chains import Chain
+from minikafka.sim.model.log_chains import BatchHashChain
 from minikafka.sim.model.partition_model import ClusterModel, Loss, PartitionModel
 from minikafka.sim.rules import reassignment_rules
 from minikafka.sim.rules.invariants import REGISTERED, ApplyEvent
@@ -50,7 +50,7 @@ def model(*holders: int, lost: tuple[int, ...] = ()) -> ClusterModel:
     batch = build_batch([DecodedRecord(0, 0, None, b"v", ())])
     assign_offset_and_epoch(batch, 0, 0)
     for broker in (1, 2, 3, 4):
-        chain = partition.chains[broker] = Chain(cast("Any", SimpleNamespace()))
+        chain = partition.chains[broker] = BatchHashChain(cast("Any", SimpleNamespace()))
         if broker in holders:
             partition.committed = [chain.append(batch)]
     partition.losses = {broker: Loss(broker, 0) for broker in lost}

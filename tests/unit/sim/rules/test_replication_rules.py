@@ -12,16 +12,16 @@ from minikafka.core.records.batch import Batch, assign_offset_and_epoch
 from minikafka.core.records.batch_builder import build_batch
 from minikafka.core.records.record_parser import DecodedRecord
 from minikafka.core.replication.leader import IsrRequest
-from minikafka.sim.model.log_chains import Chain
+from minikafka.sim.model.log_chains import BatchHashChain
 from minikafka.sim.model.partition_model import ClusterModel, Loss, PartitionModel
 from minikafka.sim.rules import replication_rules
 from minikafka.sim.rules.invariants import (
     REGISTERED,
     ApplyEvent,
     Hook,
-    IsrConsidered,
+    IsrProposalEvent,
     ProduceEvent,
-    Replica,
+    ReplicaEvent,
 )
 
 TOPIC_ID = uuid.UUID(int=7)
@@ -101,7 +101,7 @@ class World:
         self.state = state
         self.image.topics["t"].partitions[0] = state
 
-    def log(self, broker: int, *batches: Batch) -> Chain:
+    def log(self, broker: int, *batches: Batch) -> BatchHashChain:
         """Give a broker a log with these batches."""
         log = SimpleNamespace(
             topic_id=TOPIC_ID,
@@ -111,7 +111,7 @@ class World:
             log_end_offset=len(batches),
             config=SimpleNamespace(min_insync_replicas=2),
         )
-        chain = self.expected.chains[broker] = Chain(cast("Any", log))
+        chain = self.expected.chains[broker] = BatchHashChain(cast("Any", log))
         for each in batches:
             chain.append(each)
         return chain
@@ -120,7 +120,7 @@ class World:
         """Return what a move of the leader's watermark from 0 breaks."""
         chain = self.expected.chains[1]
         chain.log.high_watermark = watermark
-        replica = Replica(
+        replica = ReplicaEvent(
             1, chain.log, self.expected, chain, 0, (), 0, (), self.partition, self.model
         )
         return wrong("watermark", replica)
@@ -134,7 +134,7 @@ class World:
         """Return what is broken when the leader asks for an ISR; for none if it is empty."""
         epochs = tuple(10 + broker for broker in isr)
         wish = IsrRequest(isr, epochs, 0, 0) if isr else None
-        event = IsrConsidered(1, self.expected, self.leader, wish, now_ms, self.model)
+        event = IsrProposalEvent(1, self.expected, self.leader, wish, now_ms, self.model)
         return wrong("isr", event)
 
 
@@ -275,7 +275,7 @@ def test_replicated_records_that_the_leader_lacks_are_reported_as_violation_r17(
     world = World()
     chain = world.log(2, batch(0), batch(1), batch(2, b"late"))
     follower = SimpleNamespace(leader=None, follower=world.follower)
-    event = Replica(
+    event = ReplicaEvent(
         2,
         chain.log,
         world.expected,

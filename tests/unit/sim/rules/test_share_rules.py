@@ -28,7 +28,7 @@ from minikafka.core.shares.state_batches import StateBatch
 from minikafka.core.wire.fetch import FINAL_EPOCH
 from minikafka.core.wire.versions import ApiKey
 from minikafka.sim.model.partition_model import ClusterModel, PartitionModel
-from minikafka.sim.rules.invariants import ABOUT, REGISTERED, Answer
+from minikafka.sim.rules.invariants import ABOUT, REGISTERED, ResponseEvent
 from minikafka.sim.simulation import Simulation
 
 assert Simulation is not None, "importing it registers the rules"
@@ -53,7 +53,7 @@ class ShareCell:
         self.partition = self.model.partitions[TOPIC, 0] = PartitionModel("t-0", internal=False)
         self.leader_epoch = 3
         state = SimpleNamespace(leader_epoch=3)
-        setattr(self.model, "state", lambda topic_id, index: state)  # noqa: B010 - a stub
+        setattr(self.model, "committed_partition_state", lambda topic_id, index: state)  # noqa: B010 - a stub
         self.now_ms = 0
         self.configs: dict[Any, dict[str, str]] = {}
         self.sessions: dict[str, SimpleNamespace] = {}
@@ -85,7 +85,7 @@ class ShareCell:
 
     def say(self, member_id: str, offset: int, kind: int, *, written: bool = True) -> None:
         """Let a member acknowledge a record, and have it written down."""
-        self.model.shares.release_leases(KEY, [offset])
+        self.model.shares.release_acquisition_locks(KEY, [offset])
         said = [AcknowledgementBatch(offset, offset, (kind,))]
         transition = self.share.acknowledge(member_id, said)
         self.share.complete_transition(transition, ok=True)
@@ -141,7 +141,7 @@ class ShareCell:
             ],
         }
         response = {"responses": [{"topic_id": TOPIC, "partitions": [told]}]}
-        event = Answer(
+        event = ResponseEvent(
             cast("Any", self._broker()), self.model, int(key), 1, request, response, False
         )
         for name, rule in REGISTERED["answered"]:
@@ -251,7 +251,7 @@ def test_record_may_be_redelivered_after_acknowledgement_new_session_or_new_lead
     cell.share.expire(LOCK_MS)
     match way:
         case "spoke":
-            cell.model.shares.release_leases(KEY, [0])
+            cell.model.shares.release_acquisition_locks(KEY, [0])
         case "session":
             cell.sessions["a"] = SimpleNamespace(epoch=2)
         case _:
@@ -300,7 +300,7 @@ def test_delivery_count_not_incremented_or_over_the_limit_is_reported_as_violati
     cell.give("a", 0, 0)
     assert cell.wrong == ["G13"]
     cell.give("a", 1, 1)
-    cell.model.shares.for_key(KEY).holds.clear()
+    cell.model.shares.get_or_create_share_partition(KEY).holds.clear()
     cell.told("a", [(1, 1, LIMIT + 1)])
     assert cell.wrong == ["G13", "G13"]
 
@@ -313,7 +313,7 @@ def test_deliveries_within_a_groups_raised_limit_violate_no_invariant(
     cell = ShareCell()
     cell.configs[GROUP_RESOURCE, "g"] = {"share.delivery.count.limit": str(LIMIT + 1)}
     cell.give("a", 0, 0)
-    cell.model.shares.for_key(KEY).holds.clear()
+    cell.model.shares.get_or_create_share_partition(KEY).holds.clear()
     cell.told("a", [(0, 0, count)])
     assert cell.wrong == wrong
 
@@ -345,7 +345,7 @@ def test_regressing_share_partition_state_is_reported_as_violation_g14(
     cell = ShareCell()
     done = StateBatch(6, 6, 2, 1)
     cell.fold(ShareSnapshot(KEY, StoredShare(0, 1, 3, 5, 0, 0, (done,))))
-    cell.model.shares.for_key(KEY).confirmed[6] = "a has said is done"
+    cell.model.shares.get_or_create_share_partition(KEY).confirmed[6] = "a has said is done"
     cell.written()
     assert cell.wrong == []
     cell.fold(record)

@@ -16,7 +16,7 @@ from minikafka.core.transactions.metadata import TransactionMetadata, Transactio
 from minikafka.core.wire.versions import ApiKey
 from minikafka.sim.model.partition_model import ClusterModel
 from minikafka.sim.model.transaction_model import DecidedTxn
-from minikafka.sim.rules.invariants import REGISTERED, Answer, TransactionEvent
+from minikafka.sim.rules.invariants import REGISTERED, ResponseEvent, TransactionEvent
 from minikafka.sim.simulation import Simulation
 from tests.support.builders import producer_batch
 from tests.support.rule_runs import broken, led
@@ -145,7 +145,7 @@ def test_normally_committed_transaction_violates_no_invariant() -> None:
         model = s.invariants.model
         before, after = at(S.PREPARE_COMMIT, 3, PLACE), at(S.COMPLETE_COMMIT)
         step = TransactionEvent("shop", before, after, asked=True, model=model)
-        s.invariants.run("transacted", step)
+        s.invariants.run_hook_checks("transacted", step)
 
     assert broken(scenario) is None
 
@@ -186,7 +186,7 @@ def test_completed_transaction_with_a_missing_marker_is_reported_as_violation_t3
             written(s, batch())
         before, after = at(S.PREPARE_COMMIT, 3, PLACE), at(S.COMPLETE_COMMIT)
         step = TransactionEvent("shop", before, after, True, s.invariants.model)
-        s.invariants.run("transacted", step)
+        s.invariants.run_hook_checks("transacted", step)
         await s.sleep(0.1)
 
     assert broken(scenario) == "T3"
@@ -240,7 +240,9 @@ def test_returning_an_uncommitted_producer_id_and_epoch_is_reported_as_violation
         response = {"error_code": 0, "producer_id": 1, "producer_epoch": 3}
         broker, model = s.invariants.model.brokers[1], s.invariants.model
         key = ApiKey.INIT_PRODUCER_ID
-        s.invariants.check_response(Answer(broker, model, key, 4, request, response, False))
+        s.invariants.check_response(
+            ResponseEvent(broker, model, key, 4, request, response, False)
+        )
         await s.sleep(0.1)
 
     assert broken(scenario) == "T10"

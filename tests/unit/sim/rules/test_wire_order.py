@@ -19,7 +19,7 @@ from minikafka.core.wire.produce import (
 )
 from minikafka.core.wire.shapes import Shape, build_request, build_response
 from minikafka.core.wire.versions import SERVED, ApiKey
-from minikafka.sim.rules.wire_order import WireOrder, parse_produce_acks
+from minikafka.sim.rules.wire_order import ResponseOrderChecker, parse_produce_acks
 from tests.support.work import worked
 
 PORT = 9092
@@ -79,7 +79,9 @@ def described(correlation_id: int) -> bytes:
 def violations(requests: bytes, answers: bytes, cuts: tuple[int, ...] = ()) -> list[str]:
     """Return the violations found when the bytes are written in chunks of these sizes."""
     found: list[str] = []
-    order = WireOrder(lambda name, text: found.append(f"{name} {text}"), ports=(PORT,))
+    order = ResponseOrderChecker(
+        lambda name, text: found.append(f"{name} {text}"), ports=(PORT,)
+    )
     order.on_connect(3, PORT)
     for side, data in enumerate((requests, answers)):
         start = number = 0
@@ -200,7 +202,7 @@ def test_response_frame_too_short_for_a_correlation_id_is_reported_as_violation_
 
 def test_response_order_is_tracked_per_connection() -> None:
     found: list[str] = []
-    order = WireOrder(lambda name, text: found.append(text), ports=(80, PORT))
+    order = ResponseOrderChecker(lambda name, text: found.append(text), ports=(80, PORT))
     for connection in (1, 2):
         order.on_connect(connection, PORT)
         order.on_write(connection, 0, metadata(connection)[:9])
@@ -212,7 +214,7 @@ def test_response_order_is_tracked_per_connection() -> None:
 
 def test_connections_to_non_kafka_ports_are_not_checked() -> None:
     found: list[str] = []
-    order = WireOrder(lambda name, text: found.append(name), ports=(PORT,))
+    order = ResponseOrderChecker(lambda name, text: found.append(name), ports=(PORT,))
     order.on_connect(4, 80)
     order.on_write(4, 1, described(1))
     order.on_write(5, 1, described(1))
@@ -221,7 +223,7 @@ def test_connections_to_non_kafka_ports_are_not_checked() -> None:
 
 def test_large_frame_body_is_skipped_quickly() -> None:
     """Bytes behind the head are counted: neither joined nor copied at each write."""
-    order = WireOrder(lambda name, text: None, ports=(PORT,))
+    order = ResponseOrderChecker(lambda name, text: None, ports=(PORT,))
     order.on_connect(1, PORT)
     frame = produce(1, -1, size=50_000_000)
     order.on_write(1, 0, frame[:5])

@@ -150,7 +150,7 @@ def test_job_fails_after_losing_its_last_dask_worker(monkeypatch: pytest.MonkeyP
     cluster = dask_seeds.DaskCluster(SimpleNamespace(nthreads=lambda: workers), "a:1")
     workers.clear()
     now_s = dask_seeds.RETURN_S
-    cluster.check_workers()
+    cluster.raise_if_no_workers()
     now_s += 1
     with pytest.raises(WorkerFailed, match="has lost its last worker"):
-        cluster.check_workers()
+        cluster.raise_if_no_workers()

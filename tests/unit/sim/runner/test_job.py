@@ -37,7 +37,7 @@ def test_run_verdict_names_the_violated_invariant() -> None:
 
 def test_report_summary_line_has_the_documented_format() -> None:
     report = Report(7, "0123456789abcdef", virtual_s=60.04, wall_s=0.712, ops=2113, faults=34)
-    assert report.line() == (
+    assert report.summary_line() == (
         "trial seed=7 verdict=ok hash=0123456789abcdef virtual_s=60.0 wall_s=0.71 ops=2113 "
         "faults=34"
     )
@@ -46,7 +46,7 @@ def test_report_summary_line_has_the_documented_format() -> None:
 def test_report_lists_versions_on_one_line() -> None:
     """A replay needs them besides the seed."""
     report = Report(1, versions={"python": "3.11.7", "aiokafka": "0.14.0"})
-    assert report.versions_line() == "python 3.11.7, aiokafka 0.14.0"
+    assert report.format_versions() == "python 3.11.7, aiokafka 0.14.0"
 
 
 def test_trace_round_trips_through_a_file(tmp_path: Path) -> None:
@@ -77,17 +77,19 @@ def test_job_target_given_as_a_file_is_imported_under_its_module_name(
 @pytest.mark.parametrize("target", ["no_such_module:f", f"{TARGETS}:gone", f"{TARGETS}:Shop.x"])
 def test_missing_job_target_raises_import_error(target: str) -> None:
     with pytest.raises(ImportError, match=r"no_such_module|no gone in|no Shop\.x in"):
-        Job(target).prepare()
+        Job(target).import_modules_and_check_options()
 
 
 def test_job_options_are_validated_by_its_check_function() -> None:
     options = {"taste": "sour", "price": 3}
     job = Job(f"{TARGETS}:steady", options, check=f"{TARGETS}:check_taste")
     with pytest.raises(JobRefused, match="no taste 'sour'"):
-        job.prepare()
-    Job(f"{TARGETS}:steady", {"taste": "sweet"}, check=f"{TARGETS}:check_taste").prepare()
+        job.import_modules_and_check_options()
+    Job(
+        f"{TARGETS}:steady", {"taste": "sweet"}, check=f"{TARGETS}:check_taste"
+    ).import_modules_and_check_options()
 
 
 def test_missing_job_import_fails_before_any_seed_runs() -> None:
     with pytest.raises(ModuleNotFoundError, match="no_such_client"):
-        Job(f"{TARGETS}:steady", imports=["no_such_client"]).prepare()
+        Job(f"{TARGETS}:steady", imports=["no_such_client"]).import_modules_and_check_options()

@@ -9,7 +9,7 @@ import sys
 import pytest
 
 from minikafka.sim.runner.job import Job, Report
-from minikafka.sim.runner.replay import Replay, replay
+from minikafka.sim.runner.replay import Replay, replay_failed_seed
 from minikafka.sim.runner.seed_runner import run_seeds
 from tests.house.tree import ROOT
 
@@ -23,13 +23,13 @@ def replayed(target: str, **options: object) -> Replay:
     job = Job(f"{TARGETS}:{target}", dict(options))
     (failed,) = run_seeds(job, [2])
     assert not failed.ok
-    return replay(job, failed)
+    return replay_failed_seed(job, failed)
 
 
 def test_deterministic_failure_replays_identically() -> None:
     again = replayed("steady", bad=[2])
     assert again.identical
-    assert again.line() == "replayed: identical"
+    assert again.describe_outcome() == "replayed: identical"
     assert again.report.text == "timeline of 3 events"
 
 
@@ -37,7 +37,7 @@ def test_deterministic_failure_replays_identically() -> None:
 def test_nondeterministic_replay_shows_the_first_differing_event() -> None:
     again = replayed("leaking")
     assert not again.identical
-    lines = again.line().splitlines()
+    lines = again.describe_outcome().splitlines()
     assert lines[0] == "replayed: NOT the same run"
     assert "the two replays part at event 1:" in lines
     first, second = lines[-2:]
@@ -49,20 +49,20 @@ def test_nondeterministic_replay_shows_the_first_differing_event() -> None:
 def test_differing_hashes_are_reported_even_without_a_trace() -> None:
     again = replayed("leaking_hash")
     assert not again.identical
-    assert "left no trace" in again.line()
+    assert "left no trace" in again.describe_outcome()
 
 
 def test_replay_is_not_identical_if_tracing_changes_the_run() -> None:
     again = replayed("shy_of_traces")
     assert not again.identical
-    assert "the first run was not" in again.line()
+    assert "the first run was not" in again.describe_outcome()
 
 
 def test_replay_with_a_different_verdict_is_not_identical() -> None:
     again = replayed("unsure")
     assert not again.identical
-    assert "first: violation:R1" in again.line()
-    assert "second: violation:R2" in again.line()
+    assert "first: violation:R1" in again.describe_outcome()
+    assert "second: violation:R2" in again.describe_outcome()
 
 
 def test_process_crash_replays_identically() -> None:
@@ -74,9 +74,9 @@ def test_process_crash_replays_identically() -> None:
 def test_timed_out_run_is_not_replayed() -> None:
     """It would take as long again."""
     job = Job(f"{TARGETS}:no_such_target")  # would fail
-    again = replay(job, Report(2, violations=["wall-clock"], text="it was here"))
+    again = replay_failed_seed(job, Report(2, violations=["wall-clock"], text="it was here"))
     assert not again.identical
-    assert "not tried" in again.line()
+    assert "not tried" in again.describe_outcome()
     assert again.report.text == "it was here"
 
 

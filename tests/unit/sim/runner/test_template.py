@@ -15,18 +15,18 @@ pytestmark = [pytest.mark.long, pytest.mark.realtime]
 
 FORKS = """
 import os
-from minikafka.sim.runner.template import current_template
+from minikafka.sim.runner.template import get_or_start_fork_server
 
-ours = current_template()
+ours = get_or_start_fork_server()
 child = os.fork()
 if child == 0:
-    os._exit(current_template() is not ours)
+    os._exit(get_or_start_fork_server() is not ours)
 _, status = os.waitpid(child, 0)
 assert status == 0, "the forked process has started a template of its own"
-assert current_template() is ours
+assert get_or_start_fork_server() is ours
 ours.process.kill()
 ours.process.wait()
-assert current_template() is not ours
+assert get_or_start_fork_server() is not ours
 """
 
 

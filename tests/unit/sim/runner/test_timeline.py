@@ -31,7 +31,7 @@ from minikafka.core.wire.produce import (
 from minikafka.core.wire.shapes import build_request, build_response
 from minikafka.core.wire.versions import SERVED, ApiKey
 from minikafka.sim.engine.trace import TraceEvent
-from minikafka.sim.runner.timeline import timeline
+from minikafka.sim.runner.timeline import format_timeline
 from tests.support.work import worked
 from tests.unit.core.wire.entities import EVERY_API, binary, examples
 
@@ -100,13 +100,13 @@ def written(*writes: tuple[int, bytes]) -> list[TraceEvent]:
 
 def texts(events: Sequence[TraceEvent], last: int = 80) -> list[str]:
     """Return the lines without their times."""
-    return [line[14:] for line in timeline(events, last=last).splitlines()]
+    return [line[14:] for line in format_timeline(events, last=last).splitlines()]
 
 
 def test_timeline_shows_each_request_and_response_with_its_time() -> None:
     events = written((0, produce(17)), (1, produced(17)), (0, fetch(18, (5, 6))))
     events += [TraceEvent(4_000_000_001, "tx", "7.1", fetched(18, batch(41), 5))]
-    assert timeline(events).splitlines() == [
+    assert format_timeline(events).splitlines() == [
         "    1.000000  c0 -> b2  Produce v11 #17  orders-0 [0..2] 3 records acks=-1",
         "    2.000000  b2 -> c0  Produce #17  orders-0 offset 41",
         "    3.000000  c0 -> b2  Fetch v12 #18  orders-0@41 session 5 epoch 6",
@@ -241,8 +241,8 @@ def test_timeline_is_limited_to_the_last_lines() -> None:
 
 @given(st.lists(st.tuples(st.integers(0, 1), st.binary(max_size=60)), max_size=8))
 def test_timeline_never_raises_on_random_bytes(writes: list[tuple[int, bytes]]) -> None:
-    timeline(written(*writes))
-    timeline(written(*writes)[1:])
+    format_timeline(written(*writes))
+    format_timeline(written(*writes)[1:])
 
 
 def _damaged() -> Iterable[tuple[bytes, bytes]]:
@@ -260,7 +260,7 @@ def test_timeline_never_raises_on_corrupt_frames(pair: tuple[bytes, bytes]) -> N
             for _ in range(chance.randint(0, 4)):
                 frame[chance.randrange(4, len(frame))] = chance.randrange(256)
             damaged.append(bytes(frame))
-        timeline(written((0, damaged[0]), (1, damaged[1])))
+        format_timeline(written((0, damaged[0]), (1, damaged[1])))
 
 
 @EVERY_API
@@ -302,6 +302,6 @@ def test_timeline_of_30000_events_takes_under_a_second(idle: bool) -> None:
         events += [
             TraceEvent(number, "tx", f"7.{side}", data) for side, data in enumerate(pair)
         ]
-    seconds, shown = worked(lambda: timeline(events))
+    seconds, shown = worked(lambda: format_timeline(events))
     assert shown
     assert seconds < 1

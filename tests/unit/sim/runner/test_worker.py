@@ -14,7 +14,7 @@ import pytest
 from minikafka import system
 from minikafka.sim.runner.job import Job, Report
 from minikafka.sim.runner.seed_runner import run_seeds
-from minikafka.sim.runner.template import current_template
+from minikafka.sim.runner.template import get_or_start_fork_server
 
 pytestmark = pytest.mark.realtime
 
@@ -49,13 +49,13 @@ def test_worker_scans_for_random_instances_before_running_any_seed() -> None:
 
 def test_runs_see_current_environment_variables(monkeypatch: pytest.MonkeyPatch) -> None:
     """A variable that a test sets reaches the run. It does not cost another import."""
-    template = current_template()
+    template = get_or_start_fork_server()
     for value in ("hello", "héllo"):
         monkeypatch.setenv("GREETING", value)
         assert reports("greeting", range(1))[0].hash == value
     monkeypatch.delenv("GREETING")
     assert reports("greeting", range(1))[0].hash == "none"
-    assert current_template() is template
+    assert get_or_start_fork_server() is template
 
 
 def test_runner_with_thousands_of_open_files_runs_seeds() -> None:

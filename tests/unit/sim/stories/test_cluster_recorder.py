@@ -32,7 +32,9 @@ async def _produced(s: Simulation) -> None:
 def record_steps(recorder, offset):
     """Return the steps of the record at an offset, and those of its partition's leaders."""
     return [
-        step for step in recorder.steps if step.partition == PLACE and step.concerns(offset)
+        step
+        for step in recorder.steps
+        if step.partition == PLACE and step.concerns_offset(offset)
     ]
 
 

@@ -9,7 +9,7 @@ from minikafka.faults import Crash, FailedStart, Pause, Restart
 from minikafka.harness.story import STORY_LINES_MAX
 from minikafka.sim.rules.subjects import Subject
 from minikafka.sim.stories.cluster_recorder import ClusterStep, StepKind, build_fault_step
-from minikafka.sim.stories.story import find_ack_of_lost_record, story
+from minikafka.sim.stories.story import describe_relevant_steps, find_ack_of_lost_record
 
 PLACE = TopicPartition("orders", 0)
 OTHER = TopicPartition("orders", 1)
@@ -43,7 +43,9 @@ LIFE = [
 
 def test_event_history_of_a_record_shows_only_the_steps_that_affected_it() -> None:
     """Other records, repeated deliveries and what came later are left out."""
-    lines = story(LIFE, Subject(PLACE, 7), ["it is gone"], names={(PLACE, 7): "order-7"})
+    lines = describe_relevant_steps(
+        LIFE, Subject(PLACE, 7), ["it is gone"], names={(PLACE, 7): "order-7"}
+    )
     assert lines == [
         "  1.000 s  broker 1 stored order-7 as orders-0@7",
         "  1.100 s  brokers 2 and 3 copied it",
@@ -62,7 +64,7 @@ def test_event_history_keeps_only_the_last_of_repeated_identical_faults() -> Non
         build_fault_step(2.0, Pause(1)),
         build_fault_step(3.0, Pause(2)),
     ]
-    lines = story(pauses, Subject(PLACE), [])
+    lines = describe_relevant_steps(pauses, Subject(PLACE), [])
     assert lines == [f"  2.000 s  {Pause(1)}", f"  3.000 s  {Pause(2)}"]
 
 
@@ -72,7 +74,7 @@ def test_long_event_history_is_shortened_to_its_beginning_and_end() -> None:
         step(5.0 + number, "elected", number % 2 + 1, partition=PLACE, epoch=number + 2)
         for number in range(100)
     ]
-    lines = story([*LIFE, *elections], Subject(PLACE, 7), ["it is gone"])
+    lines = describe_relevant_steps([*LIFE, *elections], Subject(PLACE, 7), ["it is gone"])
     assert len(lines) == STORY_LINES_MAX
     assert lines[0].endswith("broker 1 stored a record as orders-0@7")
     assert lines[-2].startswith("104.000 s")
@@ -102,7 +104,7 @@ def test_event_history_of_a_down_broker_starts_at_its_final_outage() -> None:
         build_fault_step(6.0, FailedStart(1, "damaged")),
         build_fault_step(7.0, Crash(2)),
     ]
-    assert story(steps, Subject(), ["no broker is running"], down=[1, 2]) == [
+    assert describe_relevant_steps(steps, Subject(), ["no broker is running"], down=[1, 2]) == [
         "  3.000 s  broker 1 lost power",
         "  4.000 s  broker 1 could not start: damaged",
         "  5.000 s  broker 1 was killed",
@@ -117,7 +119,7 @@ def test_event_history_of_a_transaction_starts_at_the_end_of_the_previous_one() 
         step(float(number), "transaction", name="app", text=f"{state}, epoch 0")
         for number, state in enumerate(states)
     ]
-    assert story(steps, Subject(transactional_id="app"), []) == [
+    assert describe_relevant_steps(steps, Subject(transactional_id="app"), []) == [
         "  3.000 s  transaction app: CompleteCommit, epoch 0",
         "  4.000 s  transaction app: Ongoing, epoch 0",
     ]
@@ -133,7 +135,7 @@ def test_history_of_a_group_shows_its_generations_and_commits_for_the_partition(
         step(3.0, "elected", 2, partition=place, epoch=1),
         build_fault_step(3.5, Crash("worker")),
     ]
-    assert story(steps, Subject(PLACE, group="g"), []) == [
+    assert describe_relevant_steps(steps, Subject(PLACE, group="g"), []) == [
         "  1.000 s  group g: generation 1 with no members",
         "  2.000 s  group g committed offset 4 of orders-0",
         "  3.000 s  broker 2 became the leader of __consumer_offsets-0",

@@ -7,7 +7,7 @@ import pytest
 from minikafka.core.base.ids import TopicPartition
 from minikafka.sim.rules.all_rules import ALL_RULES
 from minikafka.sim.rules.subjects import Subject
-from minikafka.sim.stories.verdict_sentences import ANOMALIES, SENTENCES, verdict_sentence
+from minikafka.sim.stories.verdict_sentences import ANOMALIES, SENTENCES, summarize_violation
 
 
 def test_every_invariant_has_a_user_facing_message() -> None:
@@ -19,7 +19,7 @@ def test_every_invariant_has_a_user_facing_message() -> None:
 
 @pytest.mark.parametrize("name", list(SENTENCES))
 def test_violation_message_is_complete_without_a_record_broker_or_group(name: str) -> None:
-    sentence = verdict_sentence(name, "text", Subject())
+    sentence = summarize_violation(name, "text", Subject())
     assert sentence[0].isupper()
     assert sentence.endswith(f"({name})")
     assert "{" not in sentence
@@ -27,10 +27,10 @@ def test_violation_message_is_complete_without_a_record_broker_or_group(name: st
 
 def test_violation_message_names_the_record_and_the_broker() -> None:
     subject = Subject(TopicPartition("orders", 1), 7, 3)
-    assert verdict_sentence("R13", "text", subject) == (
+    assert summarize_violation("R13", "text", subject) == (
         "Lost write: broker 3 truncated orders-1@7, which was committed (R13)"
     )
 
 
 def test_custom_violation_message_uses_the_first_line_of_its_text() -> None:
-    assert verdict_sentence("mine", "no invoice\nfor 7", Subject()) == "No invoice (mine)"
+    assert summarize_violation("mine", "no invoice\nfor 7", Subject()) == "No invoice (mine)"
