@@ -154,9 +154,11 @@ class BrokerFault(Fault, frozen=True):
 
     def apply(self, target: Any) -> Any:
         """Call the method of `target.broker(id)`."""
-        return getattr(self._target_handle(target), self.name)(*structs.astuple(self)[1:])
+        return getattr(self._affected_host_or_disk(target), self.name)(
+            *structs.astuple(self)[1:]
+        )
 
-    def _target_handle(self, target: Any) -> Any:
+    def _affected_host_or_disk(self, target: Any) -> Any:
         return (target.host if isinstance(self.broker, str) else target.broker)(self.broker)
 
     @property
@@ -186,7 +188,7 @@ class Crash(BrokerFault, frozen=True):
     mode: CrashMode = "kill"
 
     def __post_init__(self) -> None:
-        _normalize_choice(self, "mode", CrashMode)
+        _validate_and_lowercase_choice(self, "mode", CrashMode)
 
     def __str__(self) -> str:
         return f"{self._broker_name} {'lost power' if self.mode == 'power' else 'was killed'}"
@@ -209,7 +211,7 @@ class Restart(BrokerFault, frozen=True):
     def apply(self, target: Any) -> Any:
         """Call `restart` with the changes; the host of a client takes none."""
         changes = list(structs.asdict(self).items())[1:]
-        return self._target_handle(target).restart(
+        return self._affected_host_or_disk(target).restart(
             **{name: value for name, value in changes if value is not None}
         )
 
@@ -237,7 +239,7 @@ class Pause(BrokerFault, frozen=True):
     seconds: float | None = None
 
     def __post_init__(self) -> None:
-        _check_amount("seconds", self.seconds)
+        _require_number_in_range("seconds", self.seconds)
 
     def __str__(self) -> str:
         length = "" if self.seconds is None else f" for {_format_seconds(self.seconds)}"
@@ -306,7 +308,7 @@ class RotateCertificate(BrokerFault, frozen=True):
 
     def apply(self, target: Any) -> Any:
         """Call the method of `target.broker(id)`."""
-        return self._target_handle(target).rotate_certificate(
+        return self._affected_host_or_disk(target).rotate_certificate(
             expired=self.expired, trusted=self.trusted
         )
 
@@ -450,10 +452,10 @@ class SetLink(_Between, frozen=True):
         if isinstance(self.latency, tuple) and (len(self.latency) != 2 or None in self.latency):
             raise ValueError(f"latency must be a number or (least, greatest): {self.latency}")
         for bound in self.latency if isinstance(self.latency, tuple) else [self.latency]:
-            _check_amount("latency", bound, upper_limit=inf)
-        _check_amount("jitter", self.jitter, upper_limit=inf)
-        _check_amount("loss", self.loss, upper_limit=1)
-        _check_amount("bandwidth", self.bandwidth)
+            _require_number_in_range("latency", bound, upper_limit=inf)
+        _require_number_in_range("jitter", self.jitter, upper_limit=inf)
+        _require_number_in_range("loss", self.loss, upper_limit=1)
+        _require_number_in_range("bandwidth", self.bandwidth)
         if self.bandwidth == 0:
             raise ValueError("bandwidth must be above 0, not 0: use partition")
 
@@ -489,7 +491,7 @@ class Disconnect(LinkFault, frozen=True):
     def __post_init__(self) -> None:
         if not isinstance(self.client, str):
             raise TypeError(f"client must be a string, not {self.client!r}")
-        _normalize_choice(self, "how", Ending)
+        _validate_and_lowercase_choice(self, "how", Ending)
 
     @property
     def reason(self) -> str:
@@ -514,7 +516,7 @@ class DropIdle(LinkFault, frozen=True):
     after: float
 
     def __post_init__(self) -> None:
-        _check_amount("after", self.after)
+        _require_number_in_range("after", self.after)
         if not self.after:
             raise ValueError(f"after must be above 0 seconds, not {self.after}")
 
@@ -698,8 +700,8 @@ class DiskFault(BrokerFault, frozen=True):
 
     needs_simulation = True
 
-    def _target_handle(self, target: Any) -> Any:
-        return super()._target_handle(target).disk
+    def _affected_host_or_disk(self, target: Any) -> Any:
+        return super()._affected_host_or_disk(target).disk
 
 
 class FailNext(DiskFault, frozen=True):
@@ -859,7 +861,7 @@ def listed(names: Sequence[object]) -> str:
     return " and ".join(filter(None, [", ".join(words[:-1]), words[-1]])) if words else "none"
 
 
-def _normalize_choice(fault: Fault, field: str, choices: Any) -> None:
+def _validate_and_lowercase_choice(fault: Fault, field: str, choices: Any) -> None:
     """Check that a field has one of the words of a `Literal`, and write it in lower case."""
     given = getattr(fault, field)
     words = get_args(choices)
@@ -869,7 +871,7 @@ def _normalize_choice(fault: Fault, field: str, choices: Any) -> None:
     structs.force_setattr(fault, field, word)
 
 
-def _check_amount(field: str, amount: Any, upper_limit: float | None = None) -> None:
+def _require_number_in_range(field: str, amount: Any, upper_limit: float | None = None) -> None:
     """Accept None, or a number from 0 on. At `upper_limit`, a link would carry nothing."""
     if amount is None:
         return

@@ -33,9 +33,9 @@ import pytest
 
 from minikafka.pytest_support.names import (
     PluginOptions,
-    active_fixture,
+    fixture_value_if_set_up,
+    let_other_plugins_override_fixtures,
     options_of,
-    prefer_other_fixtures,
 )
 
 if TYPE_CHECKING:
@@ -78,7 +78,7 @@ _COMPARED = ("brokers", "config", "security", "defaults", "transport")
 _LOOP_SCOPES = ("function", "class", "module", "package", "session")
 
 
-class _UnchangedModules:
+class _NoAssertRewriteFinder:
     """Finds the modules of this package before pytest's own finder does.
 
     pytest rewrites the assert statements of every module in a distribution that has a plugin.
@@ -93,7 +93,7 @@ class _UnchangedModules:
         return PathFinder.find_spec(name, path) if name.startswith("minikafka.") else None
 
 
-sys.meta_path.insert(0, _UnchangedModules)
+sys.meta_path.insert(0, _NoAssertRewriteFinder)
 
 
 def pytest_configure(config: pytest.Config) -> None:
@@ -106,13 +106,13 @@ def pytest_configure(config: pytest.Config) -> None:
     if servers and getattr(config.option, "tx", None):
         config.option.dist, config.option.tx = "no", []  # pytest-xdist reads them later
     _add_asyncio_fixtures(config)
-    _update_container_hook(config)
-    if _replaces_containers(config) and find_spec("testcontainers") is None:
+    _install_or_remove_testcontainers_hook(config)
+    if _should_replace_testcontainers(config) and find_spec("testcontainers") is None:
         raise pytest.UsageError(
             "--kafka-testcontainers needs testcontainers: run pip install testcontainers"
         )
-    if _has_kafka_env(config):
-        _kafka_env_cluster(config)  # if a conftest.py has loaded this plugin
+    if _has_kafka_env_setting(config):
+        _get_or_start_cluster_for_kafka_env(config)  # if a conftest.py has loaded this plugin
 
 
 def pytest_report_header(config: pytest.Config) -> list[str]:
@@ -122,7 +122,7 @@ def pytest_report_header(config: pytest.Config) -> list[str]:
         lines.append(
             "--kafka-bootstrap: the tests run in one process, because they share topic names"
         )
-    if _replaces_containers(config):
+    if _should_replace_testcontainers(config):
         lines.append("minikafka serves KafkaContainer and RedpandaContainer instead of Docker")
     return lines
 
@@ -130,29 +130,29 @@ def pytest_report_header(config: pytest.Config) -> list[str]:
 def pytest_plugin_registered(plugin: object, manager: pytest.PytestPluginManager) -> None:
     """Give precedence to other plugins that have a fixture with one of our names."""
     if isinstance(plugin, ModuleType) and plugin.__name__ == __name__:
-        prefer_other_fixtures(manager, plugin)
+        let_other_plugins_override_fixtures(manager, plugin)
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
     """Add the command-line options and the settings of the configuration file."""
     options = PluginOptions(parser)
-    options.add_setting(
+    options.add_ini_setting(
         "kafka_env",
         "environment variables, as NAME={address}, for a Kafka cluster that starts before your "
         "code is imported",
         "linelist",
     )
-    options.add_setting(
+    options.add_ini_setting(
         "kafka_options",
         "arguments, as NAME=VALUE, for the shared cluster of kafka_env and kafka_session",
         "linelist",
     )
-    options.add_setting("kafka_testcontainers", "always use --kafka-testcontainers", "bool")
+    options.add_ini_setting("kafka_testcontainers", "always use --kafka-testcontainers", "bool")
     group = parser.getgroup("kafka", "Kafka clusters in tests (minikafka)")
-    _add_cluster_options(partial(options.add, group))
+    _add_cluster_options(partial(options.add_option, group))
     group = parser.getgroup("minikafka", "simulated Kafka clusters (minikafka.sim)")
-    _add_simulation_options(partial(options.add, group))
-    options.withdraw_on_conflict()
+    _add_simulation_options(partial(options.add_option, group))
+    options.withdraw_options_on_name_conflict()
 
 
 def _add_cluster_options(add: Callable[..., None]) -> None:
@@ -201,7 +201,7 @@ def _add_simulation_options(add: Callable[..., None]) -> None:
     )
     add(
         "--sim-write",
-        _check_output_file,
+        _validate_output_path,
         metavar="FILE",
         help="run --sim-shrink, and write a test that reproduces the failure to this file",
     )
@@ -213,36 +213,36 @@ def _add_simulation_options(add: Callable[..., None]) -> None:
     )
     add(
         "--sim-picture",
-        _check_output_file,
+        _validate_output_path,
         metavar="FILE.html",
         help="write a diagram of the failed seed, or of --sim-seed, to this file",
     )
 
 
 def _option(config: pytest.Config, flag: str) -> Any:
-    return options_of(config).value(config, flag)
+    return options_of(config).option_value(config, flag)
 
 
 def _ini_setting(config: pytest.Config, name: str) -> Any:
-    return options_of(config).setting(config, name)
+    return options_of(config).ini_value(config, name)
 
 
-def _replaces_containers(config: pytest.Config) -> bool:
+def _should_replace_testcontainers(config: pytest.Config) -> bool:
     return bool(
         _option(config, "--kafka-testcontainers")
         or _ini_setting(config, "kafka_testcontainers")
     )
 
 
-def _update_container_hook(config: pytest.Config) -> None:
+def _install_or_remove_testcontainers_hook(config: pytest.Config) -> None:
     """Install the hook for testcontainers, or remove it if the option is the project's own."""
     hook = vars(config).get("_minikafka_container_hook")
-    if hook is None and _replaces_containers(config):
+    if hook is None and _should_replace_testcontainers(config):
         from minikafka.pytest_support.container_hook import ContainerHook
 
         hook = vars(config)["_minikafka_container_hook"] = ContainerHook()
         config.add_cleanup(hook.close)
-    elif hook is not None and not _replaces_containers(config):
+    elif hook is not None and not _should_replace_testcontainers(config):
         hook.close()
 
 
@@ -274,7 +274,7 @@ def _read_client_settings(text: str) -> dict[str, str]:
     return settings
 
 
-def _check_output_file(text: str) -> str:
+def _validate_output_path(text: str) -> str:
     """Validate an output path now, so that a long run does not fail at its end."""
     if Path(text).is_dir() or not Path(text).parent.is_dir():
         raise ArgumentTypeError(f"must be a file in an existing directory, not {text!r}")
@@ -324,7 +324,7 @@ def _invalid_marker_error(problem: str) -> BaseException:
     return pytest.fail.Exception(_INVALID + problem, pytrace=False)
 
 
-def _read_marker(node: pytest.Item) -> tuple[dict[str, Any], _Topics]:
+def _read_marker_options_and_topics(node: pytest.Item) -> tuple[dict[str, Any], _Topics]:
     """Return the options of the cluster, and the topics to create."""
     options: dict[str, Any] = {}
     for marker in node.iter_markers("kafka"):
@@ -369,7 +369,7 @@ def _parse_topics(marker_topics: object) -> _Topics:
     }
 
 
-def _parse_topic(where: str, topic_options: object) -> dict[str, Any]:
+def _parse_topic(error_location: str, topic_options: object) -> dict[str, Any]:
     """Return the arguments of `create_topic`; a key with a dot is a topic config."""
     keys = (
         dict(topic_options)
@@ -380,18 +380,18 @@ def _parse_topic(where: str, topic_options: object) -> dict[str, Any]:
     config = keys.pop("config", None) or {}
     if not isinstance(partitions, int) or isinstance(partitions, bool) or partitions < 1:
         raise _invalid_marker_error(
-            f"{where} must be a number of partitions, not {partitions!r}"
+            f"{error_location} must be a number of partitions, not {partitions!r}"
         )
     if not isinstance(config, Mapping):
         raise _invalid_marker_error(
-            f"the config of {where} must be {{name: value}}, not {config!r}"
+            f"the config of {error_location} must be {{name: value}}, not {config!r}"
         )
     config = {**config, **{key: keys.pop(key) for key in tuple(keys) if "." in str(key)}}
     for key in keys:
         if key not in ("partitions", "replication_factor"):
             raise _invalid_marker_error(
-                f"{where} has no key {key!r}: use partitions, replication_factor, or a topic "
-                "config such as 'cleanup.policy'"
+                f"{error_location} has no key {key!r}: use partitions, replication_factor, "
+                "or a topic config such as 'cleanup.policy'"
             )
     return {**keys, "config": config}
 
@@ -408,12 +408,12 @@ def _missing_topics(cluster: Any, topics: _Topics, options: Mapping[str, Any]) -
     """Return the topics that the folder `data` lacks; fail if it has one with other settings."""
     if options.get("data") is None:
         return topics
-    from minikafka.cluster.stored_notes import topic_differences
+    from minikafka.cluster.stored_notes import describe_stored_topic_mismatch
 
     overview = cluster.overview()
     for name, arguments in topics.items():
         if name in overview.topics and (
-            differs := topic_differences(overview, name, **arguments)
+            differs := describe_stored_topic_mismatch(overview, name, **arguments)
         ):
             raise _invalid_marker_error(
                 f"the stored topic {name!r} has {differs}: use another folder for data"
@@ -450,7 +450,9 @@ def _report_topic_errors(cluster: object, topic: str) -> Iterator[None]:
 # --- an existing cluster -------------------------------------------------------------------
 
 
-def _existing_cluster(config: pytest.Config, options: Mapping[str, Any]) -> Any:
+def _existing_cluster_from_bootstrap_option(
+    config: pytest.Config, options: Mapping[str, Any]
+) -> Any:
     """Return the cluster of `--kafka-bootstrap`, or None; skip a test that it cannot run."""
     servers = _option(config, "--kafka-bootstrap")
     settings = _option(config, "--kafka-command-config")
@@ -474,7 +476,7 @@ def _is_existing_cluster(cluster: object) -> bool:
     return hasattr(type(cluster), "clean_up_after_test")
 
 
-def _clean_up_if_existing(cluster: Any) -> AbstractContextManager[object]:
+def _cleanup_context_for_existing_cluster(cluster: Any) -> AbstractContextManager[object]:
     """Delete the new topics and groups afterwards, if the cluster is an existing one."""
     return cluster.clean_up_after_test() if _is_existing_cluster(cluster) else nullcontext()
 
@@ -504,17 +506,19 @@ def kafka(request: pytest.FixtureRequest) -> Iterator[Cluster]:
     test overrides the same option on its class, and that overrides the module's. With the
     setting `kafka_env`, a test that sets only `topics` gets the cluster of that setting.
     """
-    options, topics = _read_marker(request.node)
-    if _has_kafka_env(request.config) and not options:
-        yield _kafka_env_cluster(request.config)  # `_kafka_session_state` restores it
+    options, topics = _read_marker_options_and_topics(request.node)
+    if _has_kafka_env_setting(request.config) and not options:
+        yield _get_or_start_cluster_for_kafka_env(
+            request.config
+        )  # `_kafka_session_state` restores it
         return
-    unstarted = _existing_cluster(request.config, options) or _create_cluster(
-        _cluster_class(), options
-    )
+    unstarted = _existing_cluster_from_bootstrap_option(
+        request.config, options
+    ) or _create_cluster(_cluster_class(), options)
     with (
         unstarted as cluster,
-        _report_on_failure(request.node, cluster),
-        _clean_up_if_existing(cluster),
+        _report_cluster_state_on_failure(request.node, cluster),
+        _cleanup_context_for_existing_cluster(cluster),
     ):
         _create_topics(cluster, _missing_topics(cluster, topics, options))
         yield cluster
@@ -534,21 +538,21 @@ def _build_async_kafka_fixture() -> Callable[
             asyncio.get_running_loop()
         except RuntimeError:
             pytest.skip("async_kafka needs asyncio, and this test runs on another event loop")
-        options, topics = _read_marker(request.node)
-        existing = _existing_cluster(request.config, options)
+        options, topics = _read_marker_options_and_topics(request.node)
+        existing = _existing_cluster_from_bootstrap_option(request.config, options)
         if existing is not None:
             from minikafka.cluster.remote.async_existing_cluster import AsyncExistingCluster
 
             with (
                 existing,
-                _report_on_failure(request.node, existing),
-                _clean_up_if_existing(existing),
+                _report_cluster_state_on_failure(request.node, existing),
+                _cleanup_context_for_existing_cluster(existing),
             ):
                 _create_topics(existing, topics)
                 yield AsyncExistingCluster(existing)  # type: ignore[misc]  # its methods are the same
             return
         async with _create_cluster(AsyncCluster, options) as cluster:
-            with _report_on_failure(request.node, cluster):
+            with _report_cluster_state_on_failure(request.node, cluster):
                 for name, arguments in _missing_topics(cluster, topics, options).items():
                     with _report_topic_errors(cluster, name):
                         await cluster.create_topic(name, **arguments)
@@ -626,7 +630,7 @@ def kafka_session(
     Session, module and class fixtures can also use it, and the reset keeps their data. With this
     fixture, `@pytest.mark.kafka` can only set `topics`.
     """
-    if not _has_kafka_env(request.config):
+    if not _has_kafka_env_setting(request.config):
         with _session_cluster(request.config, kafka_session_options) as cluster:
             # Set if a running test has asked for this fixture by its name.
             getattr(request.config, "_minikafka_isolate", lambda cluster: None)(cluster)
@@ -635,19 +639,21 @@ def kafka_session(
         message = "with kafka_env, move kafka_session_options to the setting kafka_options"
         pytest.fail(f"{message}: the cluster starts before any fixture", pytrace=False)
     else:
-        yield _kafka_env_cluster(request.config)
+        yield _get_or_start_cluster_for_kafka_env(request.config)
 
 
 @contextmanager
 def _session_cluster(
     config: pytest.Config, session_options: Mapping[str, Any]
 ) -> Iterator[Cluster]:
-    options = {**_configured_options(config), **session_options}
+    options = {**_cluster_options_from_ini(config), **session_options}
     topics = _parse_topics(options.pop("topics", None))
     _check_option_names(options)
     # `--kafka-bootstrap` replaces the cluster that the other options describe.
     needed = {name: options.get(name) for name in ("brokers", "config", "racks", "import_from")}
-    unstarted = _existing_cluster(config, needed) or _create_cluster(_cluster_class(), options)
+    unstarted = _existing_cluster_from_bootstrap_option(config, needed) or _create_cluster(
+        _cluster_class(), options
+    )
     if options.get("data") is not None and not _is_existing_cluster(unstarted):
         raise _invalid_marker_error(
             "the cluster of the session is reset after each test, so it cannot have `data`: "
@@ -655,7 +661,7 @@ def _session_cluster(
         )
     with (
         unstarted as cluster,
-        _clean_up_if_existing(cluster),
+        _cleanup_context_for_existing_cluster(cluster),
         pytest.MonkeyPatch.context() as patch,
     ):
         _create_topics(cluster, topics)
@@ -673,34 +679,36 @@ def _kafka_session_state(request: pytest.FixtureRequest) -> Iterator[None]:
     config = request.config
     cluster = getattr(config, "_minikafka_cluster", None)
     # The project may have a fixture of its own with this name, with or without a cluster.
-    requested = active_fixture(request, "kafka_session")
+    requested = fixture_value_if_set_up(request, "kafka_session")
     is_cluster = any(
         base.__module__.startswith("minikafka.cluster.") for base in type(requested).__mro__
     )
-    if is_cluster and not _has_kafka_env(config):
+    if is_cluster and not _has_kafka_env_setting(config):
         cluster = requested
     elif getattr(config, "_minikafka_pid", None) not in (None, os.getpid()):
         cluster = None  # a forked test cannot call the cluster, and has not asked for it
     with ExitStack() as stack:
 
-        def isolate(cluster: Cluster) -> None:
-            stack.enter_context(_isolate_test(request, cluster))
+        def isolate_current_test(cluster: Cluster) -> None:
+            stack.enter_context(_isolate_test_in_shared_cluster(request, cluster))
 
         if cluster is None:
-            vars(config)["_minikafka_isolate"] = isolate
+            vars(config)["_minikafka_isolate"] = isolate_current_test
             stack.callback(vars(config).pop, "_minikafka_isolate")
         else:
-            isolate(cluster)
+            isolate_current_test(cluster)
         yield
 
 
 @contextmanager
-def _isolate_test(request: pytest.FixtureRequest, cluster: Cluster) -> Iterator[None]:
+def _isolate_test_in_shared_cluster(
+    request: pytest.FixtureRequest, cluster: Cluster
+) -> Iterator[None]:
     """Create the topics of a test's marker, and undo the changes of the test."""
     names = request.fixturenames
-    is_exporting = _has_kafka_env(request.config)
+    is_exporting = _has_kafka_env_setting(request.config)
     ours = {"kafka_session", "kafka"} if is_exporting else {"kafka_session"}
-    options, topics = _read_marker(request.node)
+    options, topics = _read_marker_options_and_topics(request.node)
     if "kafka_session" not in names and (
         options or ({"kafka", "async_kafka"} - ours) & {*names}
     ):
@@ -711,33 +719,33 @@ def _isolate_test(request: pytest.FixtureRequest, cluster: Cluster) -> Iterator[
             "fixture kafka_session_options, or use the setting kafka_options"
         )
 
-    resets = _resets_for(request.config, cluster)
+    resets = _cluster_resetter_for(request.config, cluster)
 
     def was_used() -> object:
         # Most tests of a project have nothing to do with Kafka.
         if ours.intersection(request.fixturenames):
             return True
-        return is_exporting if _is_existing_cluster(cluster) else resets.has_changed()
+        return is_exporting if _is_existing_cluster(cluster) else resets.cluster_was_used()
 
     wider = _wider_scoped_fixtures(request.config)
     with (
         resets.clean_up_after_test(was_used),
-        _report_on_failure(request.node, cluster, was_used),
+        _report_cluster_state_on_failure(request.node, cluster, was_used),
     ):
-        _create_topics(cluster, wider.without_kept_topics(cluster, topics))
+        _create_topics(cluster, wider.without_topics_kept_for_fixtures(cluster, topics))
         with wider.track_running_test(resets, topics):
             yield
 
 
-def _resets_for(config: pytest.Config, cluster: Cluster) -> Any:
+def _cluster_resetter_for(config: pytest.Config, cluster: Cluster) -> Any:
     """Return the object that undoes the changes of tests in a shared cluster."""
     if _is_existing_cluster(cluster):
         return cluster
     resets = vars(config).get("_minikafka_resets")
     if resets is None or resets.cluster is not cluster:
-        from minikafka.pytest_support.resets import Resets
+        from minikafka.pytest_support.resets import ClusterResetter
 
-        resets = vars(config)["_minikafka_resets"] = Resets(cluster)
+        resets = vars(config)["_minikafka_resets"] = ClusterResetter(cluster)
     return resets
 
 
@@ -760,20 +768,22 @@ class _WiderScopedFixtures:
         self._resets = resets
         self._marked = marker_topics
         if self._is_setting_up:  # the fixture itself has asked for the cluster
-            self._end_keeping = resets.begin_keeping_changes()
+            self._end_keeping = resets.begin_exempting_changes_from_cleanup()
         try:
             yield
         finally:
             self._resets = None
 
     @contextmanager
-    def keep_fixture_changes(self) -> Iterator[None]:
+    def exempt_fixture_changes_from_cleanup(self) -> Iterator[None]:
         """Exempt the changes of a fixture from the reset after the running test."""
         if self._is_setting_up:
             yield
             return
         self._end_keeping = (
-            None if self._resets is None else self._resets.begin_keeping_changes()
+            None
+            if self._resets is None
+            else self._resets.begin_exempting_changes_from_cleanup()
         )
         self._is_setting_up = True
         try:
@@ -784,7 +794,7 @@ class _WiderScopedFixtures:
                 self._end_keeping()
                 self._maybe_kept.update(self._marked)
 
-    def without_kept_topics(self, cluster: Cluster, topics: _Topics) -> _Topics:
+    def without_topics_kept_for_fixtures(self, cluster: Cluster, topics: _Topics) -> _Topics:
         """Leave out the topics of a marker that have stayed because a fixture wrote to them."""
         if self._maybe_kept.isdisjoint(topics) or _is_existing_cluster(cluster):
             return topics
@@ -804,7 +814,7 @@ def pytest_fixture_setup(fixturedef: Any, request: pytest.FixtureRequest) -> Ite
     """Keep what a fixture with a wider scope than the test writes to the shared cluster."""
     is_wider = request.scope != "function" and fixturedef.func.__module__ != __name__
     with (
-        _wider_scoped_fixtures(request.config).keep_fixture_changes()
+        _wider_scoped_fixtures(request.config).exempt_fixture_changes_from_cleanup()
         if is_wider
         else nullcontext()
     ):
@@ -820,21 +830,21 @@ def pytest_load_initial_conftests(early_config: pytest.Config) -> None:
     # A conftest.py may define these settings for itself, with other kinds of values. So anything
     # that does not look like ours is left to `pytest_configure`.
     with suppress(TypeError, ValueError, pytest.UsageError):
-        _update_container_hook(early_config)
+        _install_or_remove_testcontainers_hook(early_config)
     try:
         variables = _parse_name_value_setting(early_config, "kafka_env", "")
         has_options = bool(_ini_setting(early_config, "kafka_options"))
     except (TypeError, pytest.UsageError):
         return
     if any(has_options or "{" in text for text in variables.values()):
-        _kafka_env_cluster(early_config)
+        _get_or_start_cluster_for_kafka_env(early_config)
 
 
-def _has_kafka_env(config: pytest.Config) -> bool:
+def _has_kafka_env_setting(config: pytest.Config) -> bool:
     return bool(_ini_setting(config, "kafka_env"))
 
 
-def _kafka_env_cluster(config: pytest.Config) -> Cluster:
+def _get_or_start_cluster_for_kafka_env(config: pytest.Config) -> Cluster:
     """Return the cluster of the setting `kafka_env`; the first call starts it."""
     cluster: Cluster | None = getattr(config, "_minikafka_cluster", None)
     if cluster is not None:
@@ -842,9 +852,9 @@ def _kafka_env_cluster(config: pytest.Config) -> Cluster:
     variables = _parse_name_value_setting(
         config, "kafka_env", "KAFKA_BOOTSTRAP_SERVERS={address}"
     )
-    from minikafka.cluster.runtime.system_threads import hide_new_threads
+    from minikafka.cluster.runtime.system_threads import hide_new_threads_from_gevent
 
-    with ExitStack() as stack, hide_new_threads():
+    with ExitStack() as stack, hide_new_threads_from_gevent():
         try:
             cluster = stack.enter_context(_session_cluster(config, {}))
         except (pytest.fail.Exception, pytest.skip.Exception, OSError, ValueError) as error:
@@ -874,7 +884,7 @@ def _parse_name_value_setting(
     return pairs
 
 
-def _configured_options(config: pytest.Config) -> dict[str, Any]:
+def _cluster_options_from_ini(config: pytest.Config) -> dict[str, Any]:
     """Return the setting `kafka_options`. A value is a literal of Python or JSON, or a word."""
     import ast
     import json
@@ -919,7 +929,7 @@ def _fill_placeholders(text: str, cluster: Cluster) -> str:
 
 
 @contextmanager
-def _report_on_failure(
+def _report_cluster_state_on_failure(
     node: pytest.Item, cluster: Any, was_used: Callable[[], object] = lambda: True
 ) -> Iterator[None]:
     """Include the cluster in the report if the test fails meanwhile."""

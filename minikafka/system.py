@@ -113,7 +113,7 @@ def frame_of_thread(ident: int) -> FrameType | None:
             gc.enable()
 
 
-def set_alarm(
+def start_repeating_alarm(
     seconds: float, handle: Callable[[FrameType | None], object]
 ) -> Callable[[], object]:
     """Call `handle` with the frame of the main thread, each time that the seconds have passed.
@@ -147,7 +147,7 @@ def describe_exit_code(code: int) -> str:
 # --- commands ----------------------------------------------------------------------------------
 
 
-def command_line(words: Iterable[str]) -> str:
+def join_shell_command(words: Iterable[str]) -> str:
     """Return the words as a line for the shell of this system."""
     if not IS_WINDOWS:
         import shlex
@@ -165,17 +165,17 @@ def command_line(words: Iterable[str]) -> str:
     )
 
 
-def quote_for_shell(value: str, before: str) -> str:
-    """Return text that the shell reads as exactly `value` when it follows the text `before`."""
-    quote = _unclosed_quote(before)
+def quote_for_shell(value: str, preceding_text: str) -> str:
+    """Return text that the shell reads as exactly `value` when it follows `preceding_text`."""
+    quote = _unclosed_quote(preceding_text)
     script = (
-        re.search(rf"\b(?:ba|da|k|z)?sh +-\w*c +{quote}([^{quote}]*)$", before)
+        re.search(rf"\b(?:ba|da|k|z)?sh +-\w*c +{quote}([^{quote}]*)$", preceding_text)
         if quote
         else None
     )
     if script and not IS_WINDOWS:  # a second shell reads the quoted text again
         value = quote_for_shell(value, script[1])
-    word = command_line([value])
+    word = join_shell_command([value])
     if word == value or (quote and IS_WINDOWS):
         return value
     return f"{quote}{word}{quote}"
@@ -206,12 +206,14 @@ def _unclosed_quote(line: str) -> str:
     return opened[-1] if opened[-1] in "'\"" else ""
 
 
-def delete_command(files: Iterable[str]) -> str:
+def shell_command_to_delete(files: Iterable[str]) -> str:
     """Return a line for the shell of this system that deletes files, given by relative paths."""
     if not IS_WINDOWS:
-        return command_line(["rm", "--", *files])
+        return join_shell_command(["rm", "--", *files])
     # cmd.exe needs backslashes. PowerShell needs commas, and reads `-x` as an option.
-    return "del " + ", ".join(command_line([f"./{name}".replace("/", "\\")]) for name in files)
+    return "del " + ", ".join(
+        join_shell_command([f"./{name}".replace("/", "\\")]) for name in files
+    )
 
 
 def split_command(line: str) -> list[str]:
@@ -293,7 +295,7 @@ class ProcessFamily:
     that it has inherited. A server that detaches and sets its title, as Redis does, has neither;
     on Linux it still has the family's number as an unused resource limit.
 
-    Call `start`, or start the command with `variables` and `options` and call `add`.
+    Call `start`, or start the command with `variables` and `options` and call `track_root_process`.
 
     Attributes:
         variables: to be added to the environment of the command.
@@ -320,7 +322,7 @@ class ProcessFamily:
         self._first: psutil.Process | None = None
 
     @staticmethod
-    def ignore_exited() -> suppress:
+    def suppress_exited_process_errors() -> suppress:
         """Return a context that ignores the errors of a process that has exited or is inaccessible.
 
         On Windows and macOS psutil also raises plain `OSError` for a process that is ending.
@@ -345,14 +347,14 @@ class ProcessFamily:
 
         words = resolve_command(command, environment, options.get("cwd"))
         process = Popen(words, env={**environment, **self.variables}, **self.options, **options)
-        self.add(process.pid)
+        self.track_root_process(process.pid)
         return process
 
-    def add(self, pid: int) -> None:
+    def track_root_process(self, pid: int) -> None:
         """Store the first process."""
         import psutil
 
-        with self.ignore_exited():
+        with self.suppress_exited_process_errors():
             self._first = self.known[pid] = psutil.Process(pid)
 
     def processes(self) -> list[psutil.Process]:
@@ -363,7 +365,7 @@ class ProcessFamily:
         self._foreign.intersection_update(numbers)
         for number in numbers:
             if number not in self.known and number not in self._foreign:
-                with self.ignore_exited():
+                with self.suppress_exited_process_errors():
                     self._track_if_member(psutil.Process(number))
         self.known = {
             number: process for number, process in self.known.items() if is_alive(process)
@@ -377,7 +379,7 @@ class ProcessFamily:
             self.known[process.pid] = process
             return
         if sys.platform == "linux":
-            with self.ignore_exited():
+            with self.suppress_exited_process_errors():
                 if process.rlimit(_RLIMIT_LOCKS)[0] == self._number:
                     self.known[process.pid] = process
                     return
@@ -393,16 +395,16 @@ class ProcessFamily:
         On Windows the console has already sent Ctrl-C and Ctrl-Break to all of its processes.
         """
         if self._first is not None and not IS_WINDOWS:
-            with self.ignore_exited():
+            with self.suppress_exited_process_errors():
                 self._first.send_signal(signal_number)
 
     def call_on_processes(
-        self, action: str, processes: Iterable[psutil.Process] | None = None
+        self, method_name: str, processes: Iterable[psutil.Process] | None = None
     ) -> None:
         """Call `suspend`, `resume`, `terminate` or `kill` of some processes, or of all."""
         for process in self.processes() if processes is None else processes:
-            with self.ignore_exited():
-                getattr(process, action)()
+            with self.suppress_exited_process_errors():
+                getattr(process, method_name)()
 
     def kill(self) -> None:
         """Kill all processes, without waiting for their end."""
@@ -426,7 +428,7 @@ class ProcessFamily:
 
 def is_alive(process: psutil.Process) -> bool:
     """Return True if a process has not ended."""
-    with ProcessFamily.ignore_exited():
+    with ProcessFamily.suppress_exited_process_errors():
         # The first thread of a process can be a zombie while its other threads still run.
         return bool(
             process.is_running() and (process.status() != "zombie" or process.num_threads() > 1)
@@ -450,7 +452,7 @@ def tcp_connections(process: psutil.Process) -> Any:
     return (getattr(process, "net_connections", None) or process.connections)("tcp")
 
 
-def written_files(process: psutil.Process) -> list[str]:
+def files_open_for_writing(process: psutil.Process) -> list[str]:
     """Return the files that a process has open for writing. Only Linux reports the mode."""
     return [file.path for file in process.open_files() if file.mode != "r"] if IS_LINUX else []
 
@@ -461,7 +463,7 @@ _ADDR_NO_RANDOMIZE = 0x0040000
 _ASK_ONLY = 0xFFFFFFFF
 
 
-def after_fork(work: Callable[[], object]) -> None:
+def register_after_fork_in_child(work: Callable[[], object]) -> None:
     """Call a function in each process that is forked from now on."""
     if sys.platform != "win32":
         os.register_at_fork(after_in_child=work)
@@ -478,7 +480,7 @@ def can_fork() -> bool:
 
 if sys.platform == "win32":
     _absent: Any = None
-    fork = start_session = kill_process = reap_children = _absent
+    fork = detach_from_terminal = kill_process = set_child_reaping = _absent
     send_descriptors = receive_descriptors = _absent
 else:
 
@@ -486,7 +488,7 @@ else:
         """Copy this process; return 0 in the copy, and the copy's id in this process."""
         return os.fork()
 
-    def start_session() -> None:
+    def detach_from_terminal() -> None:
         """Leave the terminal's process group, so that this process does not get its Ctrl-C."""
         os.setsid()
 
@@ -494,7 +496,7 @@ else:
         """Kill a process with SIGKILL."""
         os.kill(pid, signal.SIGKILL)
 
-    def reap_children(*, by_kernel: bool) -> None:
+    def set_child_reaping(*, by_kernel: bool) -> None:
         """Choose whether the kernel removes the children that have ended, or `os.waitpid`."""
         signal.signal(signal.SIGCHLD, signal.SIG_IGN if by_kernel else signal.SIG_DFL)
 
@@ -574,7 +576,7 @@ def user_state_folder() -> str:
     return named if os.path.isabs(named) else os.path.expanduser("~/.local/state")
 
 
-def is_private(folder: Path) -> bool:
+def is_private_to_user(folder: Path) -> bool:
     """Return True if a folder exists, and only this user can read or change it.
 
     On Windows, the folders in a user's profile are private.
@@ -651,8 +653,8 @@ def close_locked(descriptor: int) -> None:
     os.close(descriptor)
 
 
-def hold_shared_folder(folder: Path) -> int | None:
-    """Keep a folder that processes share until `release_shared_folder`; None if it is gone.
+def acquire_shared_folder_lock(folder: Path) -> int | None:
+    """Keep a folder that processes share until `release_shared_folder_lock`; None if it is gone.
 
     Raises:
         PermissionError: it belongs to another user.
@@ -676,8 +678,8 @@ def hold_shared_folder(folder: Path) -> int | None:
         return None
 
 
-def release_shared_folder(descriptor: int, folder: Path) -> None:
-    """End `hold_shared_folder`; remove the folder if no other process holds it."""
+def release_shared_folder_lock(descriptor: int, folder: Path) -> None:
+    """End `acquire_shared_folder_lock`; remove the folder if no other process holds it."""
     import shutil
 
     if sys.platform == "win32":
@@ -720,7 +722,7 @@ def allocate_prefaulted(size: int) -> memoryview | None:
     return None
 
 
-def machine_memory() -> int:
+def physical_memory_bytes() -> int:
     """Return the bytes of memory of this machine."""
     if sys.platform == "linux":
         return os.sysconf("SC_PAGE_SIZE") * os.sysconf("SC_PHYS_PAGES")

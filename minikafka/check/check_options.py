@@ -24,7 +24,7 @@ from minikafka.core.base.placeholders import (
 from minikafka.harness.input_sources import TOPIC
 from minikafka.harness.passwords import make_value_masker, password_mask
 from minikafka.harness.template import from_template
-from minikafka.system import command_line, split_command
+from minikafka.system import join_shell_command, split_command
 
 FAULTS: Mapping[str, str] = {
     "kill": "a kill",
@@ -312,7 +312,9 @@ class CheckOptions(Struct, frozen=True, kw_only=True):
         if self.program != stored.program:
             words += ["--", *self.program]
         mask = self.password_mask(is_shared=is_shared)
-        return mask(command_line(map(mask, words)))  # a flag and its password are two words
+        return mask(
+            join_shell_command(map(mask, words))
+        )  # a flag and its password are two words
 
 
 def read_options(

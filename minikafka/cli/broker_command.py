@@ -28,8 +28,8 @@ from minikafka.cli.up_options import BrokerArguments
 from minikafka.cluster.cluster_config import first_broker_id, resolve_config_providers
 from minikafka.cluster.importing.segment_files import ImportRefused
 from minikafka.cluster.listeners.cluster_listeners import (
-    listeners_for_address,
-    security_protocol,
+    override_listener_address,
+    parse_security_protocol,
 )
 from minikafka.cluster.nodes.hosting import DataDirectoryRefused
 from minikafka.cluster.standalone import (
@@ -164,8 +164,8 @@ def _resolve_listeners(
     ):
         # The listener that it gets here must not be a way around its TLS and SASL.
         configured = (link,)
-    protocol = security_protocol(arguments.security)
-    return listeners_for_address(*address, configured, arguments.advertised_host, protocol)
+    protocol = parse_security_protocol(arguments.security)
+    return override_listener_address(*address, configured, arguments.advertised_host, protocol)
 
 
 def _resolve_voters(
@@ -225,7 +225,7 @@ async def _discover_voters(
                 "the controller listener has no keystore, and brokers share the certificates of "
                 "minikafka by their voters: give --voters, --cluster-id or ssl.keystore.location"
             )
-        connect = () if security.opener is None else (security.opener.open,)
+        connect = () if security.opener is None else (security.opener.connect,)
         try:
             return replace(options, voters=await find_voters(servers, timeout_s, *connect))
         except TimeoutError as error:
@@ -287,7 +287,7 @@ def _format_ready_message(running: StandaloneBroker) -> str:
         return f"controller={running.options.node_id}\n"
     _, *others = running.node.addresses.items()
     lines = [f"bootstrap.servers.{name}={address}\n" for name, address in others]
-    lines.append(format_client_access(COMMAND, running.access))
+    lines.append(format_client_access(COMMAND, running.connection_details))
     return f"bootstrap.servers={running.address}\n{''.join(lines)}"
 
 

@@ -23,7 +23,7 @@ from minikafka.system import expand_home
 
 if TYPE_CHECKING:
     from minikafka.cli.image_variables import ImageSettings
-    from minikafka.cluster.security.client_settings import ClientAccess
+    from minikafka.cluster.security.client_settings import ConnectionDetails
 
 
 def read_properties(path: str, option: str = "--properties") -> dict[str, str]:
@@ -65,9 +65,9 @@ def broker_properties(
     """
     config: dict[str, str] = {}
     if "KAFKA_OPTS" in os.environ:
-        from minikafka.cluster.security.java_options import java_configs
+        from minikafka.cluster.security.java_options import configs_from_kafka_opts
 
-        config = java_configs(os.environ)
+        config = configs_from_kafka_opts(os.environ)
     config |= read_properties(path) if path else {}
     config |= variables or {}
     if has_address:
@@ -118,7 +118,7 @@ def show_warnings(command: str, lines: Iterable[str]) -> None:
         sys.stderr.write(f"{command}: {escape_control_characters(line)}\n")
 
 
-def format_client_access(command: str, access: ClientAccess) -> str:
+def format_client_access(command: str, access: ConnectionDetails) -> str:
     """Return the security settings of a Java client as lines of a properties file.
 
     If a client needs more to log in, write a line about that.

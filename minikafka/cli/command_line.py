@@ -36,7 +36,7 @@ from minikafka.cli.typer_commands import (
     with_options_of,
 )
 from minikafka.cli.up_options import BrokerArguments, UpOptions
-from minikafka.cluster.exposed_methods import CLUSTER_CALLS, WAIT_CALLS, command_name
+from minikafka.cluster.exposed_methods import CLUSTER_CALLS, WAIT_CALLS, cli_command_for_method
 from minikafka.faults import cluster_faults
 
 app = typer.Typer(
@@ -67,7 +67,7 @@ _CommandLineError: Any = _UsageError.__base__
 
 DEFAULT_SERVERS = "127.0.0.1:9092"
 _FAULT_COMMANDS = {
-    command_name(kind.name): kind for kind in (*cluster_faults(), *CLUSTER_CALLS)
+    cli_command_for_method(kind.name): kind for kind in (*cluster_faults(), *CLUSTER_CALLS)
 }
 
 HttpUrl = Annotated[
@@ -405,7 +405,9 @@ _HTTP_OPTIONS = (
 for _verb, _fault in _FAULT_COMMANDS.items():
     app.command(_verb)(build_fault_command(_fault, _HTTP_OPTIONS))
 for _wait in WAIT_CALLS:
-    wait_app.command(command_name(_wait.name))(build_fault_command(_wait, _HTTP_OPTIONS))
+    wait_app.command(cli_command_for_method(_wait.name))(
+        build_fault_command(_wait, _HTTP_OPTIONS)
+    )
     wait_app.command(_wait.name, hidden=True)(build_fault_command(_wait, _HTTP_OPTIONS))
 
 

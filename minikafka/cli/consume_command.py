@@ -147,13 +147,13 @@ async def _print_fetched_records(
     exit_at_end: bool,
 ) -> None:
     left = max_messages
-    if left == 0 or (exit_at_end and consumer.at_end):
+    if left == 0 or (exit_at_end and consumer.has_reached_initial_end_offsets):
         return
-    async with aclosing(consumer.fetches()) as fetches:
+    async with aclosing(consumer.fetch_forever()) as fetches:
         async for records in fetches:
             shown = records if left is None else records[:left]
             print_lines(await format_records(shown))
             if left is not None:
                 left -= len(shown)
-            if left == 0 or (exit_at_end and consumer.at_end):
+            if left == 0 or (exit_at_end and consumer.has_reached_initial_end_offsets):
                 return

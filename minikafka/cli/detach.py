@@ -22,7 +22,7 @@ from minikafka.system import (
     background_popen_options,
     close_locked,
     describe_exit_code,
-    is_private,
+    is_private_to_user,
     open_locked,
 )
 
@@ -68,7 +68,7 @@ def _create_folder(state: ProjectState) -> None:
         raise CommandFailed(
             COMMAND, f"cannot create {state.folder}: {error.strerror}; {fix}"
         ) from error
-    if not is_private(state.folder):
+    if not is_private_to_user(state.folder):
         raise CommandFailed(COMMAND, f"other users have access to {state.folder}; delete it")
 
 

@@ -16,7 +16,7 @@ from msgspec.structs import FieldInfo
 
 from minikafka.cli.failures import UsageFailed
 from minikafka.cli.parsing import parse_pairs
-from minikafka.cluster.exposed_methods import WaitCall, command_name
+from minikafka.cluster.exposed_methods import WaitCall, cli_command_for_method
 from minikafka.faults import BrokerFault, Crash, Endpoint, Fault
 
 HTTP_SECONDS = 60.0
@@ -38,7 +38,7 @@ def build_fault_command(
     Args:
         common: the options `http` and `timeout`. A wait has a `timeout` of its own.
     """
-    verb = command_name(fault_class.name)
+    verb = cli_command_for_method(fault_class.name)
     is_wait = issubclass(fault_class, WaitCall)
     words, common = (f"wait {verb}", common[:1]) if is_wait else (verb, common)
 

@@ -11,7 +11,7 @@ from typing import Any, TypeVar
 from minikafka.cli.failures import translate_errors
 from minikafka.cli.output import on_terminal, show_columns, show_lines, show_note
 from minikafka.cli.target import ClusterClients, ConnectionOptions
-from minikafka.cluster.admin.offset_reset import ResetTarget, plan_reset
+from minikafka.cluster.admin.offset_reset import ResetTarget, plan_offset_reset
 from minikafka.cluster.client.admin_client import EARLIEST, LATEST
 from minikafka.cluster.waits.group_view import Group, read_group, read_groups_of_coordinator
 from minikafka.core.base.errors import ErrorCode, KafkaError
@@ -40,11 +40,13 @@ class _GroupSource:
     def _run_in_loop(self, request: Coroutine[Any, Any, T]) -> T:
         return asyncio.run_coroutine_threadsafe(request, self._loop).result()
 
-    def ask(
+    def send_request(
         self, broker_id: int, key: ApiKey, shape: Shape, max_version: int | None = None
     ) -> Any:
         """Return a broker's response."""
-        return self._run_in_loop(self._cluster.send(broker_id, key, shape, max_version))
+        return self._run_in_loop(
+            self._cluster.send_admin_request(broker_id, key, shape, max_version)
+        )
 
     def group_coordinator(self, group_id: str) -> int:
         """Return the broker that coordinates a group."""
@@ -53,7 +55,7 @@ class _GroupSource:
     def offset_ranges(self, topic: str) -> Sequence[tuple[int, int] | None]:
         """Return log start and high watermark of each partition; None without a leader."""
         try:
-            leaders = self._run_in_loop(self._admin.leaders(topic))
+            leaders = self._run_in_loop(self._admin.leaders_by_partition(topic))
         except KafkaError as error:
             if error.code == ErrorCode.UNKNOWN_TOPIC_OR_PARTITION:
                 return ()
@@ -79,7 +81,9 @@ def list_groups(target: ConnectionOptions) -> int:
     """Show the groups, sorted by name; in a pipe only the names, one per line."""
 
     async def show(clients: ClusterClients) -> None:
-        offsets_topic = (await clients.cluster.topics([_OFFSETS_TOPIC]))[_OFFSETS_TOPIC]
+        offsets_topic = (await clients.cluster.describe_topics([_OFFSETS_TOPIC]))[
+            _OFFSETS_TOPIC
+        ]
         brokers = list(clients.cluster.brokers)
         if on_terminal():
             groups = await _GroupSource(clients).read(
@@ -186,14 +190,16 @@ def reset_group(
 
     async def reset_offsets(clients: ClusterClients) -> None:
         group = await _fetch_group(clients, name, must_exist=not topics)
-        partitions = {topic: list(await clients.admin.leaders(topic)) for topic in topics}
+        partitions = {
+            topic: list(await clients.admin.leaders_by_partition(topic)) for topic in topics
+        }
         for topic, number in () if topics else group.offsets:
             partitions.setdefault(topic, []).append(number)
         if not partitions:
             raise ValueError(f"the group {name!a} has no offsets; name a topic with --topic")
         offsets: dict[TopicPartition, int] = {}
         for topic, numbers in partitions.items():
-            offsets |= await plan_reset(clients.admin, group, topic, numbers, position)
+            offsets |= await plan_offset_reset(clients.admin, group, topic, numbers, position)
         if not dry_run:
             await clients.admin.commit_offsets(name, offsets)
             if group.state == "Dead":

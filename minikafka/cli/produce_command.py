@@ -19,7 +19,7 @@ from minikafka.cli.stdin_lines import read_numbered_lines
 from minikafka.cli.target import ClusterClients, ConnectionOptions
 from minikafka.cluster.client.cluster_connections import RemoteCluster
 from minikafka.cluster.client.producer import RemoteProducer
-from minikafka.cluster.client.values import Outgoing
+from minikafka.cluster.client.values import OutgoingRecord
 from minikafka.cluster.runtime.seed_and_clock import wall_ms
 from minikafka.core.base.errors import KafkaError
 from minikafka.core.records.compressors import Codec
@@ -104,16 +104,16 @@ def produce(
 
 def parse_line_as_record(
     line: bytes, separator: bytes | None, headers: tuple[tuple[str, bytes | None], ...]
-) -> Outgoing:
+) -> OutgoingRecord:
     """Return the record of a line; it has no key if the line has no separator."""
     if separator is not None:
         key, has_separator, value = line.partition(separator)
         if has_separator:
-            return Outgoing(key, value, headers)
-    return Outgoing(None, line, headers)
+            return OutgoingRecord(key, value, headers)
+    return OutgoingRecord(None, line, headers)
 
 
-def split_into_batches(records: Sequence[Outgoing]) -> Iterator[Sequence[Outgoing]]:
+def split_into_batches(records: Sequence[OutgoingRecord]) -> Iterator[Sequence[OutgoingRecord]]:
     """Split records into batches; a record above the size limit gets a batch of its own."""
     start = size = 0
     for position, record in enumerate(records):
@@ -143,7 +143,7 @@ class _LineFormat(Struct, frozen=True):
     encoded_parts: tuple[str, ...]
     encoder: LineEncoder | None
 
-    def parse_line(self, line_number: int, line: bytes) -> Outgoing | None:
+    def parse_line(self, line_number: int, line: bytes) -> OutgoingRecord | None:
         """Return the record of a line, or None for a blank line between JSON values.
 
         Raises:
@@ -160,7 +160,7 @@ class _LineFormat(Struct, frozen=True):
         except ValueError as error:
             raise InvalidInput(f"line {line_number}: {error}") from error
 
-    def _parse_json_line(self, where: str, line: bytes) -> Outgoing:
+    def _parse_json_line(self, where: str, line: bytes) -> OutgoingRecord:
         try:
             record = parse_record(line.decode(), where)
         except UnicodeDecodeError:
@@ -171,7 +171,7 @@ class _LineFormat(Struct, frozen=True):
                 option = "--key-schema" if part == "key" else "--schema"
                 fix = f"add {option} to encode it again, or consume without --decode"
                 raise InvalidInput(f"{where} has a decoded {part}; {fix}")
-        return Outgoing(
+        return OutgoingRecord(
             decoded.get("key", record.key),
             decoded.get("value", record.value),
             (*record.headers, *self.headers),
@@ -206,9 +206,9 @@ async def _send_input(producer: RemoteProducer, line_format: _LineFormat) -> int
 
 def _parse_lines(
     lines: Sequence[tuple[int, bytes]], line_format: _LineFormat
-) -> tuple[list[Outgoing], InvalidInput | None]:
+) -> tuple[list[OutgoingRecord], InvalidInput | None]:
     """Return the records up to the first invalid line, and the problem of that line."""
-    records: list[Outgoing] = []
+    records: list[OutgoingRecord] = []
     try:
         for number, line in lines:
             if (record := line_format.parse_line(number, line)) is not None:
@@ -233,7 +233,9 @@ async def _warn_about_expired_records(
 ) -> None:
     """Warn if retention may delete records at once, because they have kept an old timestamp."""
     with suppress(KafkaError):  # a producer need not be allowed to read configs
-        configs = {config.name: config.value or "" for config in await cluster.configs(topic)}
+        configs = {
+            config.name: config.value or "" for config in await cluster.describe_configs(topic)
+        }
         has_expired = 0 <= int(configs.get("retention.ms") or -1) < wall_ms() - oldest_ms
         if has_expired and "delete" in configs.get("cleanup.policy", ""):
             show_note(

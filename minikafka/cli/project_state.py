@@ -16,7 +16,7 @@ from typing import Any
 import msgspec
 from msgspec import Struct
 
-from minikafka.system import close_locked, is_private, open_locked, user_state_folder
+from minikafka.system import close_locked, is_private_to_user, open_locked, user_state_folder
 
 
 class DetachedCluster(Struct, frozen=True):
@@ -96,7 +96,7 @@ def current_project() -> ProjectState | None:
     except FileNotFoundError:
         return None
     for state in map(ProjectState.of, (here, *here.parents)):
-        if is_private(state.folder) and (state.is_active() or state.record.exists()):
+        if is_private_to_user(state.folder) and (state.is_active() or state.record.exists()):
             return state
     return None
 
@@ -107,7 +107,7 @@ def detached_clusters() -> list[DetachedCluster]:
         sorted(_state_root_folder().iterdir()) if os.path.isdir(_state_root_folder()) else []
     )
     clusters = (
-        ProjectState(folder).ready_cluster() for folder in folders if is_private(folder)
+        ProjectState(folder).ready_cluster() for folder in folders if is_private_to_user(folder)
     )
     return [cluster for cluster in clusters if cluster is not None]
 

@@ -9,7 +9,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 from minikafka.cli.output import show_note
-from minikafka.cluster.client.values import Outgoing
+from minikafka.cluster.client.values import OutgoingRecord
 from minikafka.cluster.views.partition_state import Record
 from minikafka.harness.registry_client import RegistryClient
 from minikafka.harness.schema_files import SchemaFiles
@@ -56,7 +56,7 @@ class LineEncoder:
                 raise ValueError(f"{option}: {error}") from error
         return cls(encoders)
 
-    def encode(self, record: Outgoing) -> Outgoing:
+    def encode(self, record: OutgoingRecord) -> OutgoingRecord:
         """Return the encoded record; raise ValueError if it does not fit its schemas."""
         return record._replace(
             key=self._encode_key_or_value("key", record.key),

@@ -153,7 +153,9 @@ def _cluster_environment(
 
 def client_properties(cluster: AsyncCluster, listener: str, command: str) -> str:
     """Return the settings of a Java client; nothing if the listener has neither TLS nor SASL."""
-    security = format_client_access(command, security_of(cluster).access(listener=listener))
+    security = format_client_access(
+        command, security_of(cluster).connection_details(listener=listener)
+    )
     return security and f"bootstrap.servers={cluster.addresses(listener)}\n{security}"
 
 

@@ -25,7 +25,7 @@ class ClusterClients:
         self, cluster: RemoteCluster, registry_url: str | None, timeout_s: float
     ) -> None:
         self.cluster = cluster
-        self.admin = AdminClient(cluster.send, retry_s=timeout_s)
+        self.admin = AdminClient(cluster.send_admin_request, retry_s=timeout_s)
         self._registry_url = registry_url
         self._timeout_s = timeout_s
 

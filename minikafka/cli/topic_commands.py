@@ -17,7 +17,7 @@ def list_topics(target: ConnectionOptions, *, internal: bool) -> int:
     """Show the topics, sorted by name; in a pipe only the names, one per line."""
 
     async def fetch_and_print(clients: ClusterClients) -> None:
-        by_name = await clients.cluster.topics()
+        by_name = await clients.cluster.describe_topics()
         shown = [
             topic for _, topic in sorted(by_name.items()) if internal or not topic.is_internal
         ]
@@ -76,7 +76,7 @@ def _ignore_error_code(code: ErrorCode | None) -> Iterator[None]:
 def empty_topic(target: ConnectionOptions, topic: str) -> int:
     """Delete all records of a topic."""
     return target.run(
-        "minikafka topics empty", lambda clients: clients.admin.empty_topic(topic)
+        "minikafka topics empty", lambda clients: clients.admin.delete_all_records(topic)
     )
 
 
@@ -93,7 +93,9 @@ def alter_topic(
             )
 
     async def apply_changes(clients: ClusterClients) -> None:
-        await clients.cluster.topic(topic)  # unlike the errors below, its error names the topic
+        await clients.cluster.describe_topic(
+            topic
+        )  # unlike the errors below, its error names the topic
         if pairs:
             if partitions is not None:
                 await clients.admin.add_partitions(topic, partitions, validate_only=True)
@@ -109,14 +111,14 @@ def describe_topics(target: ConnectionOptions, topic: str | None) -> int:
 
     async def fetch_and_print(clients: ClusterClients) -> None:
         if topic is None:
-            by_name = await clients.cluster.topics()
+            by_name = await clients.cluster.describe_topics()
             shown = [
                 metadata for _, metadata in sorted(by_name.items()) if not metadata.is_internal
             ]
         else:
-            shown = [await clients.cluster.topic(topic)]
+            shown = [await clients.cluster.describe_topic(topic)]
         for metadata in shown:
-            _show_topic(metadata, await clients.cluster.configs(metadata.name))
+            _show_topic(metadata, await clients.cluster.describe_configs(metadata.name))
 
     return target.run("minikafka topics describe", fetch_and_print)
 

@@ -21,7 +21,7 @@ from minikafka.sim.runner.replay import (
     run_in_process,
 )
 from minikafka.sim.runner.seed_runner import WorkerFailed, run_seeds
-from minikafka.system import command_line
+from minikafka.system import join_shell_command
 
 TARGET = "minikafka.selftest.trial:run_trial"
 CHECK = "minikafka.selftest.trial:check_profile_and_mutation_exist"
@@ -142,7 +142,7 @@ def _replay_command(job: Job, seed: int) -> str:
         words += ["--profile", options["profile"]]
     if options["mutate"] is not None:
         words += ["--mutate", options["mutate"]]
-    return command_line(words)
+    return join_shell_command(words)
 
 
 def _explain_violation(job: Job, report: Report, replay_result: Replay) -> None:

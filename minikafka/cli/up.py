@@ -29,7 +29,7 @@ from minikafka.cli.running import (
 from minikafka.cli.up_options import TOKEN_VARIABLE, UpOptions
 from minikafka.cluster.cluster import AsyncCluster
 from minikafka.cluster.importing.segment_files import ImportRefused
-from minikafka.cluster.internals import brokers_of, registry_of, security_of
+from minikafka.cluster.internals import brokers_of, schema_registry_of, security_of
 from minikafka.cluster.nodes.hosting import DataDirectoryRefused
 from minikafka.cluster.polling import cancel_and_wait
 from minikafka.core.base.addresses import LISTENER_CONFIGS, check_host
@@ -230,8 +230,8 @@ def _build_cluster(
             voters=options.voters,
             transport=cast("Transport", options.transport),
         )
-    registry_of(cluster).token = os.environ.get(TOKEN_VARIABLE) or None
-    registry_of(cluster).listen = partial(_listen_with_port_fallback, options)
+    schema_registry_of(cluster).token = os.environ.get(TOKEN_VARIABLE) or None
+    schema_registry_of(cluster).listen = partial(_listen_with_port_fallback, options)
     for warning in caught:
         show_note(f"{options.command}: {escape_control_characters(str(warning.message))}")
     if image and image.cluster_id:
@@ -242,9 +242,9 @@ def _build_cluster(
 def _broker_count(options: UpOptions, image: ImageSettings | None) -> int:
     """Return the number of brokers without `--brokers`."""
     if options.data:
-        from minikafka.cluster.nodes.file_hosting import stored_cluster
+        from minikafka.cluster.nodes.file_hosting import read_stored_cluster
 
-        if stored := stored_cluster(options.data):
+        if stored := read_stored_cluster(options.data):
             return len(stored.first_brokers)
     if options.racks:
         return len(options.racks.split(","))
@@ -338,7 +338,7 @@ def address_lines(started: StartedCluster) -> str:
 
         for name in cluster.listeners[1:]:
             lines += f"bootstrap.servers.{name}={cluster.addresses(name)}\n"
-        lines += format_client_access("minikafka up", security_of(cluster).access())
+        lines += format_client_access("minikafka up", security_of(cluster).connection_details())
     return lines
 
 

@@ -9,7 +9,7 @@ from msgspec.structs import replace
 
 from minikafka.cli.parsing import TopicSpec
 from minikafka.cluster.cluster import AsyncCluster
-from minikafka.cluster.internals import image_of
+from minikafka.cluster.internals import metadata_image_of
 from minikafka.cluster.views.partition_state import Record
 from minikafka.harness.input_sources import RECORDS, InputSource, RecordMaker, read_sources
 from minikafka.harness.record_reader import InputRecord
@@ -72,7 +72,7 @@ async def write_input(cluster: AsyncCluster, source: InputSource) -> None:
     """
     topic = str(source.topic)
     client = cluster.client()
-    image = image_of(cluster)
+    image = metadata_image_of(cluster)
     partitions = len(image.topics[topic].partitions)
     room = (
         min(BATCH_BYTES_MAX, image.topic_config(topic).max_message_bytes) - _BATCH_HEADER_BYTES

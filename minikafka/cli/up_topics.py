@@ -10,7 +10,7 @@ from minikafka.cli.failures import CommandFailed
 from minikafka.cli.output import show_note
 from minikafka.cli.parsing import TopicSpec
 from minikafka.cluster.cluster import AsyncCluster
-from minikafka.cluster.internals import brokers_of, image_of
+from minikafka.cluster.internals import brokers_of, metadata_image_of
 from minikafka.core.base.errors import KafkaError
 from minikafka.core.base.words import escape_control_characters
 
@@ -30,7 +30,7 @@ async def create_topics(
         specs: the topics of `--topic`.
     """
     files = brokers_of(cluster).files
-    stored = set() if files is None else set(image_of(cluster).topics)
+    stored = set() if files is None else set(metadata_image_of(cluster).topics)
     for spec in specs if initial_input is None else initial_input.topics:
         name = spec.name
         sources = (
@@ -54,7 +54,7 @@ async def create_topics(
                     fix = "delete the topic to fill it again"
                     show_note(f"{command}: {name!r} {has}, so its --input is left out; {fix}")
                     continue
-            exists = name in image_of(cluster).topics  # also from --import
+            exists = name in metadata_image_of(cluster).topics  # also from --import
             if not exists or (spec in specs and name not in stored):
                 keeps = (
                     {"retention.ms": "-1"}
@@ -92,7 +92,7 @@ def _save_input_progress(cluster: AsyncCluster, topic: str, *, is_unfinished: bo
         files.stored.unfinished_inputs[topic] = files.stored.runs
         if not is_unfinished:
             del files.stored.unfinished_inputs[topic]
-        files.save()
+        files.write_cluster_file()
 
 
 def _describe_preexisting_records(
@@ -114,8 +114,8 @@ def _describe_preexisting_records(
 
 def _describe_topic_differences(cluster: AsyncCluster, spec: TopicSpec) -> str:
     """Return the settings in which an existing topic differs from `--topic`."""
-    from minikafka.cluster.stored_notes import topic_differences
+    from minikafka.cluster.stored_notes import describe_stored_topic_mismatch
 
-    return topic_differences(
+    return describe_stored_topic_mismatch(
         cluster.overview(), spec.name, spec.partitions, spec.replication_factor, spec.config
     )

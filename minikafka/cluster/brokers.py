@@ -12,10 +12,10 @@ from minikafka.broker.net.connection_log import ConnectionLog
 from minikafka.broker.net.network import Network, Transport
 from minikafka.broker.requests.request_journal import ClientTraffic
 from minikafka.cluster.listeners.cluster_listeners import ClusterListeners
-from minikafka.cluster.nodes.hosting import BrokerLocation, Hosting
+from minikafka.cluster.nodes.hosting import BrokerEnvironment, Hosting
 from minikafka.cluster.nodes.local_hosting import LocalHosting
 from minikafka.cluster.nodes.node import Node
-from minikafka.cluster.polling import Changes
+from minikafka.cluster.polling import ChangeNotifier
 from minikafka.cluster.runtime.seed_and_clock import thread_time_s, wall_ms
 from minikafka.cluster.timing.loop_watch import LoopWatch
 from minikafka.cluster.views.observe import ClusterView
@@ -84,7 +84,7 @@ class Brokers:
         # A simulation starts its clients after the cluster.
         self._refuses_clients = not self.is_simulated
         self.view = ClusterView(self.nodes, self._are_connected)
-        self.changes = Changes(None if self.is_simulated else thread_time_s)
+        self.changes = ChangeNotifier(None if self.is_simulated else thread_time_s)
         self.starts: dict[int, int] = {}
         self.first_voters = VoterSet(())
         self.addresses: Mapping[str, str] = {}
@@ -105,7 +105,7 @@ class Brokers:
             raise RuntimeError(NOT_STARTED)
         return self._hosting
 
-    def open(self, transport: Transport, opener: Opener | None) -> None:
+    def set_up_hosting(self, transport: Transport, opener: Opener | None) -> None:
         """Create the network and the clock in the running loop."""
         if self.is_started:
             raise RuntimeError("a cluster can be started only once: create a new one")
@@ -122,7 +122,7 @@ class Brokers:
                 self.files = FileHosting(network, clock, self.seeds, self.data)
             self._hosting = self.files or LocalHosting(network, clock, self.seeds)
         if isinstance(self._hosting, LocalHosting):
-            self._hosting.attach(self.nodes, self.start_node, self.on_fault)
+            self._hosting.attach_to_cluster(self.nodes, self.start_node, self.on_fault)
 
     def choose_voters(self, voter_count: int | None) -> None:
         """Choose the initial voters. A stored cluster keeps its own voters and brokers."""
@@ -133,7 +133,9 @@ class Brokers:
             from minikafka.cluster.nodes.file_hosting import StoredCluster
 
             new = StoredCluster(self.cluster_id, self.ids, racks=self._racks())
-            stored = self.files.load(new, count, is_given=voter_count is not None)
+            stored = self.files.lock_and_load_cluster(
+                new, count, is_voter_count_explicit=voter_count is not None
+            )
             for broker, rack in stored.racks.items():
                 self.configs.setdefault(broker, self.config_of(broker, rack))
             self.ids = self.first_ids = tuple(stored.racks)
@@ -149,7 +151,7 @@ class Brokers:
         self.ids = tuple(ids)
         if self.files is not None:
             self.files.stored.racks = self._racks()
-            self.files.save()
+            self.files.write_cluster_file()
 
     def _racks(self) -> dict[int, str | None]:
         return {broker: self.configs[broker].broker_rack for broker in self.ids}
@@ -177,10 +179,10 @@ class Brokers:
             raise RuntimeError(down if broker in self.ids else f"there is no broker {broker}")
         return node
 
-    async def end_faults(self) -> None:
+    async def end_faults_before_close(self) -> None:
         """Resume paused brokers, and reset the connections to those that lost power."""
         if self._hosting is not None:
-            await self._hosting.end_faults()
+            await self._hosting.end_faults_before_close()
         for broker in sorted(self.nodes):
             self.nodes[broker].resume()
 
@@ -191,28 +193,30 @@ class Brokers:
         return self._hosting is None or self._hosting.are_connected(a, b)
 
     async def start_node(self, broker: int, previous_node: Node | None = None) -> Node:
-        """Start a broker in a new node, or in `previous_node` after `former.kill_broker()`."""
+        """Start a broker in a new node, or in a `previous_node` that has kept its listeners."""
         config = self.configs[broker]
         seeds = self.seeds_for_next_start(broker)
         self.starts[broker] = self.starts.get(broker, 0) + 1
-        location = self.hosting.locate_broker(broker, self.listeners)
-        node = previous_node or self._make_node(broker, seeds, location)
+        environment = self.hosting.prepare_broker_environment(broker, self.listeners)
+        node = previous_node or self._make_node(broker, seeds, environment)
         node.refuses_clients = self._refuses_clients
         try:
-            await node.run_in_context(
-                node.start_again(config, seeds, location) if previous_node else node.start()
+            await node.run_in_broker_context(
+                node.restart_on_kept_listeners(config, seeds, environment)
+                if previous_node
+                else node.start()
             )
         except BaseException as error:
             # The node's listener may be open already.
-            await node.run_in_context(node.stop(leave=False))
+            await node.run_in_broker_context(node.stop(controlled_shutdown=False))
             if self.files is not None:
-                self.files.raise_if_files_failed(broker, error)
+                self.files.raise_if_caused_by_storage(broker, error)
             raise
         node.use_tls_keys(self.rotated_keys.get(broker, {}))
         self.nodes[broker] = node
         self.bound_listeners[broker] = node.listeners
         if self.addresses:
-            self.publish_addresses()
+            self.update_bootstrap_addresses()
         node.broker.on_change(self.changes.notify)
         return node
 
@@ -223,7 +227,7 @@ class Brokers:
             for node in list(self.nodes.values()):
                 await node.admit_clients()
 
-    def publish_addresses(self) -> None:
+    def update_bootstrap_addresses(self) -> None:
         """Update `addresses` with the current addresses of the cluster's initial brokers."""
         by_listener: dict[str, list[str]] = {}
         for broker in self.first_ids:
@@ -240,9 +244,9 @@ class Brokers:
         given = self.given if rack is None else {**self.given, "broker.rack": rack}
         return BrokerConfig.parse(broker, given, self.release)
 
-    def _make_node(self, broker: int, seeds: Seeds, location: BrokerLocation) -> Node:
-        listeners = self.hosting.open_ports(
-            self.bound_listeners.get(broker, location.listeners)
+    def _make_node(self, broker: int, seeds: Seeds, environment: BrokerEnvironment) -> Node:
+        listeners = self.hosting.assign_listener_ports(
+            self.bound_listeners.get(broker, environment.listeners)
         )
         return self.new_node(
             broker,
@@ -250,7 +254,7 @@ class Brokers:
             cluster_id=self.cluster_id,
             voters=self.first_voters,
             seeds=seeds,
-            location=replace(location, listeners=listeners),
+            environment=replace(environment, listeners=listeners),
             traffic=self.traffic,
             connections=self.connections,
         )

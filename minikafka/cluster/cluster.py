@@ -24,18 +24,18 @@ from minikafka.cluster.admin.topics import TopicAdmin
 from minikafka.cluster.admin.voters import VoterAdmin
 from minikafka.cluster.brokers import NOT_STARTED, Brokers
 from minikafka.cluster.cluster_config import (
-    data_folder,
+    config_for_all_brokers,
+    emit_config_warnings,
     first_broker_id,
-    shared_config,
-    warn_about,
+    resolve_data_folder,
 )
 from minikafka.cluster.embedded_registry import EmbeddedRegistry
 from minikafka.cluster.faults.broker_faults import BrokerFaults, BrokerHandle
 from minikafka.cluster.faults.network_faults import ClusterNetwork
 from minikafka.cluster.faults.request_faults import RequestFaults
-from minikafka.cluster.forwarding import forward_to_part
+from minikafka.cluster.forwarding import delegate_to_component
 from minikafka.cluster.importing.importer import IMPORT_CONFIG, Importer, ImportSource
-from minikafka.cluster.listeners.cluster_listeners import listeners_of
+from minikafka.cluster.listeners.cluster_listeners import resolve_cluster_listeners
 from minikafka.cluster.load_balancer import LoadBalancer
 from minikafka.cluster.local_requests import CLIENT_ID
 from minikafka.cluster.nodes.hosting import Hosting
@@ -44,7 +44,7 @@ from minikafka.cluster.runtime.seed_and_clock import fresh_seed
 from minikafka.cluster.security_plan import SecurityPlan
 from minikafka.cluster.snapshots.restoring import Snapshots
 from minikafka.cluster.timing.cluster_clock import ClusterClock
-from minikafka.cluster.timing.fast_defaults import fast_defaults
+from minikafka.cluster.timing.fast_defaults import faster_timing_defaults
 from minikafka.cluster.views.observe import ClusterView
 from minikafka.cluster.waits.waits import Waits
 from minikafka.core.base.arguments import require_one_of, with_argument_type_checks
@@ -145,16 +145,16 @@ class AsyncCluster:
         self._registry = EmbeddedRegistry(schema_registry, host, hosts)
         self._voter_count = voters
         self._transport = require_one_of("transport", transport, _TRANSPORTS)
-        folder = data_folder(data, is_simulated=hosting is not None)
+        folder = resolve_data_folder(data, is_simulated=hosting is not None)
         self._importer = None if import_from is None else _create_importer(import_from, folder)
         release = NEWEST_RELEASE if version is None else normalize_kafka_version(version)
         first = first_broker_id(config)
-        config = shared_config(config or {})
+        config = config_for_all_brokers(config or {})
         self._config_names = tuple(config)
         self._has_default_factor = "default.replication.factor" in config
         given = {
             # Keep Kafka's failover timeouts in a simulation, in which waiting costs nothing.
-            **fast_defaults(config, defaults, failover=hosting is None),
+            **faster_timing_defaults(config, defaults, failover=hosting is None),
             **({} if import_from is None else IMPORT_CONFIG),
             **get_release(release).config,
             **config,
@@ -162,11 +162,11 @@ class AsyncCluster:
         seeds = Seeds(fresh_seed() if seed is None else seed)
         rack_by_broker = dict(enumerate(racks or [None] * brokers, first))
         self._brokers = own = Brokers(rack_by_broker, given, release, seeds, hosting, folder)
-        listeners = listeners_of(
+        listeners = resolve_cluster_listeners(
             own.configs[first], brokers, host, port, advertised_host, security
         )
         self._security = SecurityPlan(own, listeners, config, users, self._transport)
-        warn_about(self._security.warnings)
+        emit_config_warnings(self._security.warnings)
         self._create_components(own)
 
     def _create_components(self, brokers: Brokers) -> None:
@@ -211,17 +211,19 @@ class AsyncCluster:
             TimeoutError: a broker did not register within 30 seconds.
         """
         brokers = self._brokers
-        brokers.open(self._transport, self._security.link_opener())
+        brokers.set_up_hosting(self._transport, self._security.inter_broker_connection_opener())
         nodes: list[Node] = []
         try:
             brokers.choose_voters(self._voter_count)
             is_new = brokers.files is None or not brokers.files.stored.runs
             importer = self._importer if is_new else None
             if importer is not None:
-                importer.fill_disks(brokers, has_default_factor=self._has_default_factor)
+                importer.import_logs_into_brokers(
+                    brokers, has_default_factor=self._has_default_factor
+                )
             if brokers.files is not None:
                 brokers.files.stored.runs += 1
-                brokers.files.save()
+                brokers.files.write_cluster_file()
             if is_new:
                 # The first voter starts last: it asks the others for their votes at once.
                 for broker in reversed(brokers.ids):
@@ -229,17 +231,17 @@ class AsyncCluster:
             else:
                 from minikafka.cluster import stored_start
 
-                nodes = await stored_start.start_stored_nodes(brokers)
+                nodes = await stored_start.start_nodes_from_stored_data(brokers)
             deadline = brokers.hosting.time.time() + START_TIMEOUT_S
             if importer is not None:
                 nodes[0].broker.quorum.campaign()
             for node in nodes:
-                await node.run_in_context(node.wait_until_ready(deadline))
+                await node.run_in_broker_context(node.wait_until_ready(deadline))
             if importer is not None:
                 await importer.wait_for_leaders(self._view, self._waits)
             if not is_new:
                 await stored_start.wait_for_replicas(brokers, self._waits)
-                await stored_start.explain_stored_state(
+                await stored_start.warn_of_overridden_configs_and_expired_data(
                     brokers, self._waits, self._config_names
                 )
             await self._open_for_clients()
@@ -252,10 +254,10 @@ class AsyncCluster:
         brokers = self._brokers
         self._security.save_certificate_authority()
         await self._security.create_users()
-        brokers.publish_addresses()
+        brokers.update_bootstrap_addresses()
         if brokers.before_clients is not None:
             await brokers.before_clients()
-        await self._registry.open(self, brokers.hosting.publish)
+        await self._registry.start_if_enabled(self, brokers.hosting.notify_fault_callbacks)
         await brokers.admit_clients()
 
     def broker(self, broker: int) -> BrokerHandle:
@@ -299,7 +301,7 @@ class AsyncCluster:
         node = await self._brokers.start_node(broker)
         self._brokers.set_broker_ids((*self._brokers.ids, broker))
         deadline = self._brokers.hosting.time.time() + START_TIMEOUT_S
-        await node.run_in_context(node.wait_until_ready(deadline))
+        await node.run_in_broker_context(node.wait_until_ready(deadline))
         return broker
 
     async def retire_broker(self, broker: int) -> None:
@@ -330,7 +332,7 @@ class AsyncCluster:
 
     async def close(self) -> None:
         """Stop all brokers and release their ports. Further calls have no effect."""
-        await self._brokers.end_faults()
+        await self._brokers.end_faults_before_close()
         await self._registry.close()
         # Every node is stopped even if another one raises. The nodes skip the controlled
         # shutdown, because the last broker could not hand over its leaderships.
@@ -548,56 +550,58 @@ class AsyncCluster:
 
     # --- the methods of the parts --------------------------------------------------------
 
-    stop = forward_to_part(BrokerFaults.stop)
-    crash = forward_to_part(BrokerFaults.crash)
-    restart = forward_to_part(BrokerFaults.restart)
-    pause = forward_to_part(BrokerFaults.pause)
-    resume = forward_to_part(BrokerFaults.resume)
-    isolate = forward_to_part(BrokerFaults.isolate)
-    replace_disk = forward_to_part(BrokerFaults.replace_disk)
-    freeze_metadata = forward_to_part(BrokerFaults.freeze_metadata)
-    thaw_metadata = forward_to_part(BrokerFaults.thaw_metadata)
-    rotate_certificate = forward_to_part(BrokerFaults.rotate_certificate)
-    fail_next = forward_to_part(RequestFaults.fail_next)
-    lose_response = forward_to_part(RequestFaults.lose_response)
-    create_topic = forward_to_part(TopicAdmin.create_topic)
-    delete_topic = forward_to_part(TopicAdmin.delete_topic)
-    reassign = forward_to_part(TopicAdmin.reassign)
-    move_leader = forward_to_part(LeaderAdmin.move_leader)
-    coordinator = forward_to_part(LeaderAdmin.coordinator)
-    move_coordinator = forward_to_part(LeaderAdmin.move_coordinator)
-    compact = forward_to_part(TopicAdmin.compact)
-    leader = forward_to_part(with_argument_type_checks(ClusterView.leader))
-    controller = forward_to_part(ClusterView.controller)
-    isr = forward_to_part(with_argument_type_checks(ClusterView.isr))
-    describe = forward_to_part(with_argument_type_checks(ClusterView.describe))
-    records = forward_to_part(with_argument_type_checks(ClusterView.records))
-    log_bytes = forward_to_part(with_argument_type_checks(ClusterView.log_bytes))
-    status = forward_to_part(ClusterView.status)
-    group = forward_to_part(Waits.group)
-    groups = forward_to_part(Waits.groups)
-    summary = forward_to_part(Waits.summary)
-    wait_until = forward_to_part(Waits.wait_until)
-    wait_for_group = forward_to_part(Waits.wait_for_group)
-    wait_consumed = forward_to_part(Waits.wait_consumed)
-    wait_for_records = forward_to_part(Waits.wait_for_records)
-    wait_in_sync = forward_to_part(Waits.wait_in_sync)
-    next_change = forward_to_part(Waits.next_change)
-    snapshot = forward_to_part(Snapshots.snapshot)
-    restore = forward_to_part(Snapshots.restore)
-    add_voter = forward_to_part(VoterAdmin.add_voter)
-    remove_voter = forward_to_part(VoterAdmin.remove_voter)
-    allow = forward_to_part(AclAdmin.allow)
-    deny = forward_to_part(AclAdmin.deny)
-    set_quotas = forward_to_part(QuotaAdmin.set_quotas)
-    subscribe_client_metrics = forward_to_part(MetricsAdmin.subscribe_client_metrics)
-    client_metrics = forward_to_part(MetricsAdmin.client_metrics)
-    client_settings = forward_to_part(SecurityPlan.client_settings)
-    stop_schema_registry = forward_to_part(EmbeddedRegistry.stop_schema_registry)
-    start_schema_registry = forward_to_part(EmbeddedRegistry.start_schema_registry)
-    fail_schema_registry = forward_to_part(EmbeddedRegistry.fail_schema_registry)
-    heal_schema_registry = forward_to_part(EmbeddedRegistry.heal_schema_registry)
-    set_schema_registry_users = forward_to_part(EmbeddedRegistry.set_schema_registry_users)
+    stop = delegate_to_component(BrokerFaults.stop)
+    crash = delegate_to_component(BrokerFaults.crash)
+    restart = delegate_to_component(BrokerFaults.restart)
+    pause = delegate_to_component(BrokerFaults.pause)
+    resume = delegate_to_component(BrokerFaults.resume)
+    isolate = delegate_to_component(BrokerFaults.isolate)
+    replace_disk = delegate_to_component(BrokerFaults.replace_disk)
+    freeze_metadata = delegate_to_component(BrokerFaults.freeze_metadata)
+    thaw_metadata = delegate_to_component(BrokerFaults.thaw_metadata)
+    rotate_certificate = delegate_to_component(BrokerFaults.rotate_certificate)
+    fail_next = delegate_to_component(RequestFaults.fail_next)
+    lose_response = delegate_to_component(RequestFaults.lose_response)
+    create_topic = delegate_to_component(TopicAdmin.create_topic)
+    delete_topic = delegate_to_component(TopicAdmin.delete_topic)
+    reassign = delegate_to_component(TopicAdmin.reassign)
+    move_leader = delegate_to_component(LeaderAdmin.move_leader)
+    coordinator = delegate_to_component(LeaderAdmin.coordinator)
+    move_coordinator = delegate_to_component(LeaderAdmin.move_coordinator)
+    compact = delegate_to_component(TopicAdmin.compact)
+    leader = delegate_to_component(with_argument_type_checks(ClusterView.leader))
+    controller = delegate_to_component(ClusterView.controller)
+    isr = delegate_to_component(with_argument_type_checks(ClusterView.isr))
+    describe = delegate_to_component(with_argument_type_checks(ClusterView.describe))
+    records = delegate_to_component(with_argument_type_checks(ClusterView.records))
+    log_bytes = delegate_to_component(with_argument_type_checks(ClusterView.log_bytes))
+    status = delegate_to_component(ClusterView.status)
+    group = delegate_to_component(Waits.group)
+    groups = delegate_to_component(Waits.groups)
+    summary = delegate_to_component(Waits.summary)
+    wait_until = delegate_to_component(Waits.wait_until)
+    wait_for_group = delegate_to_component(Waits.wait_for_group)
+    wait_consumed = delegate_to_component(Waits.wait_consumed)
+    wait_for_records = delegate_to_component(Waits.wait_for_records)
+    wait_in_sync = delegate_to_component(Waits.wait_in_sync)
+    next_change = delegate_to_component(Waits.next_change)
+    snapshot = delegate_to_component(Snapshots.snapshot)
+    restore = delegate_to_component(Snapshots.restore)
+    add_voter = delegate_to_component(VoterAdmin.add_voter)
+    remove_voter = delegate_to_component(VoterAdmin.remove_voter)
+    allow = delegate_to_component(AclAdmin.allow)
+    deny = delegate_to_component(AclAdmin.deny)
+    set_quotas = delegate_to_component(QuotaAdmin.set_quotas)
+    subscribe_client_metrics = delegate_to_component(MetricsAdmin.subscribe_client_metrics)
+    client_metrics = delegate_to_component(MetricsAdmin.client_metrics)
+    client_settings = delegate_to_component(SecurityPlan.client_settings)
+    stop_schema_registry = delegate_to_component(EmbeddedRegistry.stop_schema_registry)
+    start_schema_registry = delegate_to_component(EmbeddedRegistry.start_schema_registry)
+    fail_schema_registry = delegate_to_component(EmbeddedRegistry.fail_schema_registry)
+    heal_schema_registry = delegate_to_component(EmbeddedRegistry.heal_schema_registry)
+    set_schema_registry_users = delegate_to_component(
+        EmbeddedRegistry.set_schema_registry_users
+    )
 
 
 def _create_importer(source: ImportSource, folder: str | None) -> Importer | None:
@@ -610,7 +614,7 @@ def _create_importer(source: ImportSource, folder: str | None) -> Importer | Non
 
 
 async def _stop_node(node: Node) -> None:
-    await node.run_in_context(node.stop(leave=False))
+    await node.run_in_broker_context(node.stop(controlled_shutdown=False))
 
 
 def _check_broker_counts(brokers: int, racks: Sequence[str] | None, voters: int | None) -> None:

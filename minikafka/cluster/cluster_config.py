@@ -43,7 +43,9 @@ def first_broker_id(user_config: Mapping[str, ConfigInput] | None) -> int:
     return given_ids[0] if given_ids else 1
 
 
-def data_folder(data: str | os.PathLike[str] | None, *, is_simulated: bool) -> str | None:
+def resolve_data_folder(
+    data: str | os.PathLike[str] | None, *, is_simulated: bool
+) -> str | None:
     """Return the argument `data` as a path that does not depend on the working directory."""
     if data == "":
         raise ValueError("data must not be empty; leave it out to keep the logs in memory")
@@ -52,7 +54,7 @@ def data_folder(data: str | os.PathLike[str] | None, *, is_simulated: bool) -> s
     return None if data is None else os.path.abspath(expand_home(data))
 
 
-def shared_config(user_config: Mapping[str, ConfigInput]) -> dict[str, ConfigInput]:
+def config_for_all_brokers(user_config: Mapping[str, ConfigInput]) -> dict[str, ConfigInput]:
     """Return the configs that apply to every broker, and warn about unknown names.
 
     The id of the first broker is left out; `first_broker_id` returns it.
@@ -73,7 +75,7 @@ def shared_config(user_config: Mapping[str, ConfigInput]) -> dict[str, ConfigInp
         unknown = unknown_configs_with_suggestions(user_config)
         if unknown:
             message = f"Kafka does not know these configs, so they have no effect: {', '.join(unknown)}"
-            warn_about([message])
+            emit_config_warnings([message])
     return dict(user_config)
 
 
@@ -91,7 +93,7 @@ def resolve_config_providers(user_config: Mapping[str, str]) -> dict[str, str]:
     return resolve_placeholders(user_config, os.environ, is_broker_config)
 
 
-def warn_about(problems: Iterable[str]) -> None:
+def emit_config_warnings(problems: Iterable[str]) -> None:
     """Give a `ConfigWarning` for each line, at the line that called minikafka."""
     for line in problems:
         warnings.warn(line, ConfigWarning, stacklevel=caller_stacklevel())

@@ -133,11 +133,11 @@ class EmbeddedRegistry:
             raise RuntimeError("the cluster is not started: call start() or use `with`")
         return self._registry
 
-    async def open(
-        self, cluster: SchemaCluster, publish: Callable[[faults.Fault], None]
+    async def start_if_enabled(
+        self, cluster: SchemaCluster, on_fault: Callable[[faults.Fault], None]
     ) -> None:
-        """Start the registry, if one is wanted. `publish` gets its faults."""
-        self._publish = publish
+        """Start the registry, if one is wanted. `on_fault` gets its faults."""
+        self._publish = on_fault
         if self._port is not None:
             from minikafka.schema_registry.registry_server import SchemaRegistryServer
 

@@ -100,10 +100,10 @@ CLUSTER_CALLS: tuple[type[Fault], ...] = (AddBroker, RetireBroker)
 WAIT_CALLS: tuple[type[Fault], ...] = (WaitForGroup, WaitConsumed, WaitForRecords, WaitInSync)
 
 
-def command_name(method: str) -> str:
+def cli_command_for_method(method: str) -> str:
     """Return the last word of a method's route, which is also its command.
 
-    >>> command_name("set_link"), command_name("wait_for_group")
+    >>> cli_command_for_method("set_link"), cli_command_for_method("wait_for_group")
     ('set-link', 'for-group')
     """
     return method.replace("_", "-").removeprefix("wait-")

@@ -19,7 +19,7 @@ P = ParamSpec("P")
 T = TypeVar("T")
 
 
-def forward_to_part(
+def delegate_to_component(
     method: Callable[Concatenate[Any, P], T],
 ) -> Callable[Concatenate[Any, P], T]:
     """Return a method that calls `method` on a part: `self._parts` has them by class name."""
@@ -28,7 +28,7 @@ def forward_to_part(
     def forward(self: Any, /, *args: P.args, **kwargs: P.kwargs) -> Any:
         return method(self._parts[part], *args, **kwargs)
 
-    return _wrap_as(method, forward)
+    return _copy_method_metadata(method, forward)
 
 
 def forward_with_broker_id(
@@ -40,7 +40,7 @@ def forward_with_broker_id(
         # Look the method up by name, because a subclass of the cluster may override it.
         return getattr(self._cluster, method.__name__)(self.id, *args, **kwargs)
 
-    forwarded = _wrap_as(method, forward)
+    forwarded = _copy_method_metadata(method, forward)
     signature = inspect.signature(method)
     parameters = [
         parameter for parameter in signature.parameters.values() if parameter.name != "broker"
@@ -49,7 +49,9 @@ def forward_with_broker_id(
     return forwarded
 
 
-def _wrap_as(method: Callable[..., Any], forward: Callable[..., Any]) -> Callable[..., Any]:
+def _copy_method_metadata(
+    method: Callable[..., Any], forward: Callable[..., Any]
+) -> Callable[..., Any]:
     """Return `forward` with the name and the docstring of `method`, and async if `method` is."""
 
     async def forward_async(self: Any, /, *args: Any, **kwargs: Any) -> Any:
@@ -59,7 +61,7 @@ def _wrap_as(method: Callable[..., Any], forward: Callable[..., Any]) -> Callabl
 
 
 class Blocking:
-    """Wraps an object that lives on the event loop of another thread; see `blocking`."""
+    """Wraps an object that lives on the event loop of another thread; see `as_blocking_method`."""
 
     def __init__(self, wrapped: Any, thread: LoopThread) -> None:
         self._wrapped = wrapped
@@ -67,12 +69,14 @@ class Blocking:
 
 
 @overload
-def blocking(
+def as_blocking_method(
     method: Callable[Concatenate[Any, P], Coroutine[Any, Any, T]],
 ) -> Callable[Concatenate[Any, P], T]: ...
 @overload
-def blocking(method: Callable[Concatenate[Any, P], T]) -> Callable[Concatenate[Any, P], T]: ...
-def blocking(method: Callable[..., Any]) -> Callable[..., Any]:
+def as_blocking_method(
+    method: Callable[Concatenate[Any, P], T],
+) -> Callable[Concatenate[Any, P], T]: ...
+def as_blocking_method(method: Callable[..., Any]) -> Callable[..., Any]:
     """Return a method of a `Blocking` that runs `method` in the loop, and waits for its result."""
     name = method.__name__
     is_coroutine = is_async(method)

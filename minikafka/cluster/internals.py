@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from minikafka.cluster.admin.controller import local_admin
+from minikafka.cluster.admin.controller import in_process_admin_client
 from minikafka.cluster.brokers import Brokers
 from minikafka.cluster.client.admin_client import AdminClient
 from minikafka.cluster.cluster import AsyncCluster
@@ -18,7 +18,7 @@ def brokers_of(cluster: AsyncCluster) -> Brokers:
     return cluster._brokers
 
 
-def image_of(cluster: AsyncCluster) -> MetadataImage:
+def metadata_image_of(cluster: AsyncCluster) -> MetadataImage:
     """Return the newest metadata that a running broker has."""
     return cluster._view.image()
 
@@ -28,14 +28,14 @@ def security_of(cluster: AsyncCluster) -> SecurityPlan:
     return cluster._security
 
 
-def registry_of(cluster: AsyncCluster) -> EmbeddedRegistry:
+def schema_registry_of(cluster: AsyncCluster) -> EmbeddedRegistry:
     """Return the part of a cluster that runs its schema registry."""
     return cluster._registry
 
 
 def admin_of(cluster: AsyncCluster, retry_s: float = 0.0) -> AdminClient:
     """Return an admin client whose requests stay in this process."""
-    return local_admin(cluster._view, retry_s)
+    return in_process_admin_client(cluster._view, retry_s)
 
 
 def waits_of(cluster: AsyncCluster) -> Waits:

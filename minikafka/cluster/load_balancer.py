@@ -28,11 +28,13 @@ class LoadBalancer:
             )
         return self._address
 
-    def _next_healthy_node(self, index: int) -> Node | None:
+    def _next_healthy_node(self, listener_index: int) -> Node | None:
         """Return the next broker that would pass a health check by TCP, as a paused one does."""
         nodes = self._brokers.nodes
         healthy = [
-            broker for broker in nodes if nodes[broker].client_servers[index].is_accepting
+            broker
+            for broker in nodes
+            if nodes[broker].client_servers[listener_index].is_accepting
         ]
         if not healthy:
             return None

@@ -8,7 +8,7 @@ from typing import Any
 from minikafka.broker.apis.dispatch import MANAGEMENT_CLIENT
 from minikafka.broker.apis.registry import CloseConnection
 from minikafka.broker.net.channel import ChannelClosed
-from minikafka.cluster.timing.cluster_clock import pause
+from minikafka.cluster.timing.cluster_clock import sleep_on_timers
 from minikafka.cluster.views.observe import ClusterView
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.wire.versions import ApiKey
@@ -20,7 +20,7 @@ _ELECTION_POLL_S = 0.05
 _ELECTION_POLLS_MAX = 600
 
 
-async def call(
+async def call_broker(
     view: ClusterView,
     broker_id: int,
     key: ApiKey,
@@ -42,7 +42,7 @@ async def call(
             closed the connection.
     """
     try:
-        return await view.node(broker_id).call(key, version, request, client_id)
+        return await view.node(broker_id).handle_local_request(key, version, request, client_id)
     except (CloseConnection, ChannelClosed) as error:
         raise KafkaError(
             ErrorCode.NETWORK_EXCEPTION, "the broker closed the connection"
@@ -55,22 +55,22 @@ async def call_controller(view: ClusterView, key: ApiKey, version: int, request:
     If a cut or a pause has separated the controller from most voters, wait for their election.
 
     Raises:
-        KafkaError: BROKER_NOT_AVAILABLE if no broker is running; see also `call`.
+        KafkaError: BROKER_NOT_AVAILABLE if no broker is running; see also `call_broker`.
     """
     for _ in range(_ELECTION_POLLS_MAX):
-        broker = _forwarding_broker(view)
+        broker = _broker_that_reaches_controller(view)
         if broker is not None:
-            response = await call(view, broker, key, version, request)
-            await _wait_for_metadata_delay(view)
+            response = await call_broker(view, broker, key, version, request)
+            await _wait_for_delayed_metadata_to_apply(view)
             return response
-        await pause(next(iter(view.nodes.values())).time, _ELECTION_POLL_S)
+        await sleep_on_timers(next(iter(view.nodes.values())).time, _ELECTION_POLL_S)
     raise KafkaError(
         ErrorCode.NOT_CONTROLLER,
         "the voters have elected no controller: heal the network and resume paused brokers",
     )
 
 
-async def _wait_for_metadata_delay(view: ClusterView) -> None:
+async def _wait_for_delayed_metadata_to_apply(view: ClusterView) -> None:
     """Wait out `metadata.apply.delay.ms`, so that the caller finds its change in the view."""
     delays = [
         (node.broker.config.metadata_apply_delay_ms, node.time) for node in view.nodes.values()
@@ -81,20 +81,22 @@ async def _wait_for_metadata_delay(view: ClusterView) -> None:
     committed = max(
         node.broker.quorum.machine.log.high_watermark for node in view.nodes.values()
     )
-    await pause(time, delay_ms / 1000)
+    await sleep_on_timers(time, delay_ms / 1000)
     # The controller's timer is due at the same instant, and may run after this one.
     for _ in range(_ELECTION_POLLS_MAX):
         if not view.nodes or view.image().offset >= committed:
             return
-        await pause(time, _ELECTION_POLL_S)
+        await sleep_on_timers(time, _ELECTION_POLL_S)
 
 
-def _forwarding_broker(view: ClusterView) -> int | None:
+def _broker_that_reaches_controller(view: ClusterView) -> int | None:
     """Return a broker that can forward to the controller; None until an election is over."""
     voters = view.voter_set()
     if voters is None:
         raise KafkaError(ErrorCode.BROKER_NOT_AVAILABLE, "no broker is running")
-    reached = {voter: view.connected_to(voter) for voter in voters.ids if voter in view.nodes}
+    reached = {
+        voter: view.brokers_reachable_from(voter) for voter in voters.ids if voter in view.nodes
+    }
     electable = [
         voter
         for voter, brokers in reached.items()

@@ -85,10 +85,10 @@ class Overview:
 
 def overview(brokers: Brokers, *, with_topics: bool = True) -> Overview:
     """Return the current state of the cluster."""
-    return run_to_completion(overview_steps(brokers, with_topics=with_topics))
+    return run_to_completion(build_overview_in_steps(brokers, with_topics=with_topics))
 
 
-def overview_steps(brokers: Brokers, *, with_topics: bool = True) -> Steps[Overview]:
+def build_overview_in_steps(brokers: Brokers, *, with_topics: bool = True) -> Steps[Overview]:
     """Return the cluster's state in steps; each step reads its partitions when it runs."""
     view = brokers.view
     timestamp_ms = brokers.hosting.clock.wall_ms() if brokers.is_started else 0
@@ -108,7 +108,9 @@ def overview_steps(brokers: Brokers, *, with_topics: bool = True) -> Steps[Overv
     )
 
 
-def partition_states(view: ClusterView) -> Iterator[tuple[PartitionState, Mapping[int, int]]]:
+def partition_states_with_log_sizes(
+    view: ClusterView,
+) -> Iterator[tuple[PartitionState, Mapping[int, int]]]:
     """Yield each partition as in an overview, with the size of each replica's log.
 
     Each partition is read when it is yielded, so that a caller can let the cluster run in
@@ -124,7 +126,7 @@ def _partitions_with_sizes(
     view: ClusterView, image: MetadataImage, name: str
 ) -> Iterator[tuple[PartitionState, Mapping[int, int]]]:
     for number, partition in enumerate(image.topics[name].partitions):
-        logs = view.logs(name, number)
+        logs = view.logs_by_broker(name, number)
         sizes = {broker: log.size_bytes for broker, log in logs.items()}
         yield partition_state(name, number, partition, logs), sizes
 

@@ -1,8 +1,9 @@
 """Waits for a condition on a cluster: brokers wake the waiter after each change.
 
-`Changes.notify` is the callback that brokers run after a change. `Attempts` calls the condition and
-keeps the last error for the message; it is the same for blocking and for asynchronous waits.
-`Pace` spaces the checks out, so that a wait does not slow down the work that it waits for.
+`ChangeNotifier.notify` is the callback that brokers run after a change. `ConditionPoller` calls
+the condition and keeps the last error for the message; it is the same for blocking and for
+asynchronous waits. `PollThrottle` spaces the checks out, so that a wait does not slow down the
+work that it waits for.
 """
 
 from __future__ import annotations
@@ -51,27 +52,27 @@ class Unfinished(str):
     __slots__ = ()
 
 
-class Pace:
+class PollThrottle:
     """Decides how long one wait rests between its checks."""
 
     def __init__(self) -> None:
         self._previous_s = 0.0
         self._total_s = 0.0
 
-    def rest_s(self, cost_s: float) -> float:
+    def delay_before_next_check_s(self, check_cpu_s: float) -> float:
         """Return the rest after a check that took this much processor time."""
-        usual_s = min(cost_s, _GROWTH_MAX * self._previous_s) + _WAKE_S
-        self._previous_s = cost_s
+        usual_s = min(check_cpu_s, _GROWTH_MAX * self._previous_s) + _WAKE_S
+        self._previous_s = check_cpu_s
         self._total_s += usual_s
         return REST_RATIO * usual_s if self._total_s > _UNPACED_S else 0.0
 
 
-def default_timeout_s(session_ms: int = KAFKA_SESSION_MS) -> float:
+def default_wait_timeout_s(session_ms: int = KAFKA_SESSION_MS) -> float:
     """Return the timeout of a wait, given the brokers' `broker.session.timeout.ms`."""
     return max(10, 5 * session_ms / 1000)
 
 
-class Changes:
+class ChangeNotifier:
     """Lets any number of waiters sleep until the next change.
 
     Args:
@@ -107,19 +108,21 @@ class Changes:
             if waiter in self._waiters:
                 self._waiters.remove(waiter)
 
-    async def sleep_until_next_check(self, attempts: Attempts, time: TimeSource) -> None:
+    async def sleep_until_next_check(self, attempts: ConditionPoller, time: TimeSource) -> None:
         """Sleep until a condition that did not hold is worth checking again."""
         if attempts.is_unfinished:
             await asyncio.sleep(0)
         elif attempts.rest_s:
             rested: asyncio.Future[None] = asyncio.get_running_loop().create_future()
-            timer = time.call_later(min(attempts.rest_s, attempts.left_s), _wake_waiter, rested)
+            timer = time.call_later(
+                min(attempts.rest_s, attempts.seconds_until_timeout), _wake_waiter, rested
+            )
             try:
                 await rested
             finally:
                 timer.cancel()
         else:
-            await self.wait(attempts.left_s, time)
+            await self.wait(attempts.seconds_until_timeout, time)
 
     async def wait_until(
         self,
@@ -137,17 +140,19 @@ class Changes:
             rest_min_s: the shortest time between two checks, except in a simulation.
 
         Raises:
-            TimeoutError: see `Attempts`.
+            TimeoutError: see `ConditionPoller`.
         """
         time = time or asyncio.get_running_loop()
-        attempts = Attempts(condition, timeout_s, time.time, status, self._processor_time)
-        while not attempts.succeeded():
+        attempts = ConditionPoller(
+            condition, timeout_s, time.time, status, self._processor_time
+        )
+        while not attempts.poll_condition():
             if self._processor_time is not None:
                 attempts.rest_s = max(attempts.rest_s, rest_min_s)
             await self.sleep_until_next_check(attempts, time)
 
 
-class Attempts:
+class ConditionPoller:
     """One wait, which checks a condition repeatedly until it holds or the time is up.
 
     Args:
@@ -171,15 +176,15 @@ class Attempts:
     ) -> None:
         self.rest_s = 0.0
         self.is_unfinished = False
-        self._pace = Pace()
+        self._pace = PollThrottle()
         self._processor_time = processor_time
         self._condition = condition
-        self._timeout_s = default_timeout_s() if timeout_s is None else timeout_s
+        self._timeout_s = default_wait_timeout_s() if timeout_s is None else timeout_s
         self._now = now
         self._status = status
         self._deadline = now() + self._timeout_s
 
-    def succeeded(self) -> bool:
+    def poll_condition(self) -> bool:
         """Check the condition once more; return True if the wait is over.
 
         Raises:
@@ -189,15 +194,15 @@ class Attempts:
         try:
             missing = self._condition()
         except (KafkaError, ConnectionLost) as error:
-            if not is_temporary(error):
+            if not is_retriable_error(error):
                 raise
             missing = f"the last attempt failed with {error}"
         if missing is None:
             return True
         self.is_unfinished = isinstance(missing, Unfinished)
         if self._processor_time is not None and not self.is_unfinished:
-            self.rest_s = self._pace.rest_s(self._processor_time() - began_s)
-        if self.left_s <= (-_UNFINISHED_S if self.is_unfinished else 0):
+            self.rest_s = self._pace.delay_before_next_check_s(self._processor_time() - began_s)
+        if self.seconds_until_timeout <= (-_UNFINISHED_S if self.is_unfinished else 0):
             # Without the last error as context: the message names it.
             raise TimeoutError(
                 f"timed out after {self._timeout_s:g} s: {escape_control_characters(missing)}\n{self._status()}"
@@ -205,7 +210,7 @@ class Attempts:
         return False
 
     @property
-    def left_s(self) -> float:
+    def seconds_until_timeout(self) -> float:
         """Seconds until the time is up."""
         return self._deadline - self._now()
 
@@ -226,12 +231,12 @@ class Countdown:
     def _expire(self, seconds: float) -> None:
         self._passed = seconds
 
-    def update(self) -> None:
+    def update_elapsed_time(self) -> None:
         """Read the clock. Only the thread of the event loop may call this."""
         self._passed = max(self._passed, self._time.time() - self._began)
 
     def elapsed_s(self) -> float:
-        """Return the seconds up to the last `update`, or to the end. Any thread may call this."""
+        """Return the seconds up to the last update, or to the end. Any thread may call this."""
         return self._passed
 
     def cancel(self) -> None:
@@ -239,7 +244,7 @@ class Countdown:
         self._timer.cancel()
 
 
-def is_temporary(error: KafkaError | ConnectionLost) -> bool:
+def is_retriable_error(error: KafkaError | ConnectionLost) -> bool:
     """Return True if a Kafka client would retry after this error."""
     # A client that cannot reach a broker connects again, although Kafka does not call
     # BROKER_NOT_AVAILABLE retriable.

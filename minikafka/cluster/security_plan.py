@@ -20,9 +20,12 @@ from minikafka.core.base.config_unused import has_security_config
 
 if TYPE_CHECKING:
     from minikafka.broker.net.tcp_channel import Opener
-    from minikafka.cluster.security.client_settings import ClientAccess, ClientLibrary
+    from minikafka.cluster.security.client_settings import ClientLibrary, ConnectionDetails
     from minikafka.cluster.security.cluster_security import ClusterSecurity
-    from minikafka.cluster.security.run_certificates import RunCertificates, SharedCertificates
+    from minikafka.cluster.security.run_certificates import (
+        GeneratedCertificates,
+        SharedCertificates,
+    )
 
 
 def _without_tls(listeners: ClusterListeners) -> ClusterListeners:
@@ -37,7 +40,7 @@ def _without_tls(listeners: ClusterListeners) -> ClusterListeners:
     )
 
 
-def _is_remote_key_set(name: str, text: str) -> bool:
+def _is_remote_jwks_config(name: str, text: str) -> bool:
     return name.endswith(".jwks.endpoint.url") and text.strip().lower().startswith("http")
 
 
@@ -85,13 +88,13 @@ class SecurityPlan:
             listeners.first,
             texts,
             users,
-            self._certificate_source(),
+            self._persistent_certificates_loader(),
             link=link,
             release=brokers.release,
         )
         if not brokers.is_simulated:
             self.warnings = security.warnings
-        elif any(_is_remote_key_set(name, text) for name, text in texts.items()):
+        elif any(_is_remote_jwks_config(name, text) for name, text in texts.items()):
             raise ConfigError(
                 "simulated brokers cannot reach an OAuth provider: "
                 "sasl.oauthbearer.jwks.endpoint.url must begin with file:"
@@ -103,7 +106,7 @@ class SecurityPlan:
             brokers.override_configs(security.configs)
             brokers.new_node = partial(SecuredNode, security)
 
-    def _certificate_source(self) -> Callable[[], RunCertificates] | None:
+    def _persistent_certificates_loader(self) -> Callable[[], GeneratedCertificates] | None:
         """Return the source of certificates that clients still trust after a start with `data`."""
         data = self._brokers.data
         if data is None:
@@ -133,13 +136,13 @@ class SecurityPlan:
         """True if a listener has TLS or SASL."""
         return self._security is not None
 
-    def link_opener(self) -> Opener | None:
+    def inter_broker_connection_opener(self) -> Opener | None:
         """Return how brokers open connections to each other; None is plaintext."""
         if self._security is None or self._security.link is None:
             return None
-        from minikafka.cluster.client.inter_broker import LinkOpener
+        from minikafka.cluster.client.inter_broker import InterBrokerConnector
 
-        return LinkOpener(self._security).open_stream
+        return InterBrokerConnector(self._security).open_stream
 
     async def create_users(self) -> None:
         """Store the credentials of the cluster's users in its metadata."""
@@ -158,7 +161,7 @@ class SecurityPlan:
             )
         return str(self._security.ca_file)
 
-    def new_keys(self, *, expired: bool, trusted: bool) -> dict[str, bytes]:
+    def issue_tls_keys_by_listener(self, *, expired: bool, trusted: bool) -> dict[str, bytes]:
         """Return a new key with its certificate for each listener with TLS, by its name.
 
         Raises:
@@ -176,7 +179,9 @@ class SecurityPlan:
                 "the cluster has no TLS: create it with security='ssl' or 'sasl_ssl'"
             )
         return {
-            listener.name: self._security.new_key(listener, expired=expired, trusted=trusted)
+            listener.name: self._security.issue_key_and_certificate(
+                listener, expired=expired, trusted=trusted
+            )
             for listener in listeners
         }
 
@@ -204,28 +209,28 @@ class SecurityPlan:
         """
         from minikafka.cluster.security.client_settings import client_settings
 
-        return client_settings(client, self.access(user, mechanism, listener))
+        return client_settings(client, self.connection_details(user, mechanism, listener))
 
-    def access(
+    def connection_details(
         self, user: str | None = None, mechanism: str | None = None, listener: str | None = None
-    ) -> ClientAccess:
+    ) -> ConnectionDetails:
         """Return what a client needs to connect; see `client_settings`."""
         if not self._brokers.addresses:
             raise RuntimeError(NOT_STARTED)
-        from minikafka.cluster.security.client_settings import ClientAccess
+        from minikafka.cluster.security.client_settings import ConnectionDetails
 
         chosen = self._listener_named(listener)
         servers = self._brokers.addresses[chosen.name]
         if self._security is not None:
             clock = self._brokers.hosting.clock.wall_ms
-            return self._security.access(
+            return self._security.connection_details(
                 chosen, servers, user=user, mechanism=mechanism, clock=clock
             )
         if user is not None:
             raise ValueError(
                 f"the cluster has no user {user!r}: give it security='sasl_plaintext'"
             )
-        return ClientAccess(servers)
+        return ConnectionDetails(servers)
 
     def _listener_named(self, name: str | None) -> ClientListener:
         advertised = [

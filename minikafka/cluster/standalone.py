@@ -22,7 +22,11 @@ from msgspec.structs import replace
 
 from minikafka.broker.net.network import Network
 from minikafka.cluster.nodes.data_directory import DataDirectory
-from minikafka.cluster.nodes.hosting import BrokerLocation, DataDirectoryRefused, memory_bytes
+from minikafka.cluster.nodes.hosting import (
+    BrokerEnvironment,
+    DataDirectoryRefused,
+    host_memory_limit_bytes,
+)
 from minikafka.cluster.nodes.node import Node
 from minikafka.cluster.runtime.seed_and_clock import fresh_seed, wall_ms
 from minikafka.cluster.stored_notes import describe_overridden_configs
@@ -43,8 +47,8 @@ from minikafka.core.wire.releases import get_release
 from minikafka.faults import named
 
 if TYPE_CHECKING:
-    from minikafka.cluster.client.inter_broker import LinkOpener
-    from minikafka.cluster.security.client_settings import ClientAccess
+    from minikafka.cluster.client.inter_broker import InterBrokerConnector
+    from minikafka.cluster.security.client_settings import ConnectionDetails
     from minikafka.cluster.security.cluster_security import ClusterSecurity
     from minikafka.cluster.security.run_certificates import SharedCertificates
 
@@ -84,14 +88,16 @@ class StandaloneOptions:
     users: Mapping[str, str] | None = None
 
 
-def cluster_id_of(voters: Mapping[int, Address]) -> str:
+def derive_cluster_id(voters: Mapping[int, Address]) -> str:
     """Derive a cluster id from the voters: it is the same in each of their processes."""
     text = ",".join(f"{voter}@{host}:{port}" for voter, (host, port) in sorted(voters.items()))
     digest = hashlib.blake2b(text.encode(), digest_size=_ID_BYTES).digest()
     return format_base64_uuid(UUID(bytes=digest))
 
 
-def _broker_address(options: StandaloneOptions) -> tuple[Address, Address]:
+def _inter_broker_bind_and_advertised_addresses(
+    options: StandaloneOptions,
+) -> tuple[Address, Address]:
     """Return where a broker listens for other brokers, and the address that they get."""
     own = options.voters.get(options.node_id)
     host = options.listeners[0].host if options.listeners else options.listen[0]
@@ -130,10 +136,10 @@ class StandaloneSecurity:
 
     def __init__(self, options: StandaloneOptions) -> None:
         self.cluster: ClusterSecurity | None = None
-        self.opener: LinkOpener | None = None
+        self.opener: InterBrokerConnector | None = None
         self.warnings: list[str] = []
         self._certificates: SharedCertificates | None = None
-        bound, advertised = _broker_address(options)
+        bound, advertised = _inter_broker_bind_and_advertised_addresses(options)
         link = secured_controller_listener(options.config, bound[0])
         is_open = [listener.protocol == "PLAINTEXT" for listener in options.listeners] or [True]
         if link is None and all(is_open) and options.users:
@@ -161,24 +167,28 @@ class StandaloneSecurity:
                 raise ConfigError(message) from error
             raise
 
-    def _set_up_security(self, options: StandaloneOptions, link: ClientListener | None) -> None:
-        from minikafka.cluster.client.inter_broker import LinkOpener
+    def _set_up_security(
+        self, options: StandaloneOptions, inter_broker_listener: ClientListener | None
+    ) -> None:
+        from minikafka.cluster.client.inter_broker import InterBrokerConnector
         from minikafka.cluster.security.cluster_security import ClusterSecurity
         from minikafka.cluster.security.run_certificates import SharedCertificates
 
         # All brokers of a cluster have the same voters, and so the same authority.
-        name = options.cluster_id or cluster_id_of(options.voters)
+        name = options.cluster_id or derive_cluster_id(options.voters)
         self._certificates = SharedCertificates(name, options.data)
         self.cluster = ClusterSecurity(
             options.listeners,
             options.config,
             options.users,
             self._certificates.open,
-            link=link,
+            link=inter_broker_listener,
             release=options.release,
         )
         self.warnings += self.cluster.warnings
-        self.opener = None if link is None else LinkOpener(self.cluster)
+        self.opener = (
+            None if inter_broker_listener is None else InterBrokerConnector(self.cluster)
+        )
 
     def save_certificate_authority(self) -> None:
         """Store the certificate authority in the data directory, if the broker has both."""
@@ -225,7 +235,7 @@ class StandaloneBroker:
         config = BrokerConfig.parse(options.node_id, given, options.release)
         # Each start needs a new incarnation id, so the seed cannot be chosen.
         seeds = Seeds(fresh_seed())
-        cluster_id = options.cluster_id or cluster_id_of(options.voters)
+        cluster_id = options.cluster_id or derive_cluster_id(options.voters)
         storage: Storage = MemoryStorage()
         if options.data is not None:
             self._directory = DataDirectory(
@@ -255,28 +265,32 @@ class StandaloneBroker:
             cluster_id=cluster_id,
             voters=static_voters(tuple(options.voters)),
             seeds=seeds,
-            location=self._broker_location(loop, storage),
+            environment=self._broker_environment(loop, storage),
         )
 
     def _import_logs(self, storage: Storage, config: BrokerConfig, cluster_id: str) -> None:
-        from minikafka.cluster.importing.importing_broker import import_into
+        from minikafka.cluster.importing.importing_broker import import_logs_into_storage
 
         options = self.options
         try:
-            import_into(storage, options.import_from, config, options.voters, cluster_id)
+            import_logs_into_storage(
+                storage, options.import_from, config, options.voters, cluster_id
+            )
         except BaseException:
             for name in storage.list(""):
                 storage.delete(name)
             raise
 
-    def _broker_location(
+    def _broker_environment(
         self, loop: asyncio.AbstractEventLoop, storage: Storage
-    ) -> BrokerLocation:
+    ) -> BrokerEnvironment:
         options = self.options
         listeners = options.listeners or (ClientListener(*options.listen),)
-        (broker_host, broker_port), address = _broker_address(options)
+        (broker_host, broker_port), address = _inter_broker_bind_and_advertised_addresses(
+            options
+        )
         opener = None if self.security.opener is None else self.security.opener.open_stream
-        return BrokerLocation(
+        return BrokerEnvironment(
             listeners=listeners,
             network=Network(loop, "tcp", dict(options.voters), opener=opener),
             storage=storage,
@@ -285,7 +299,7 @@ class StandaloneBroker:
             broker_port=broker_port,
             advertised_to_brokers=address,
             log_directory=ZERO_ID if self._directory is None else self._directory.id,
-            capacity_bytes=memory_bytes() // 2,
+            capacity_bytes=host_memory_limit_bytes() // 2,
             is_from_files=self._directory is not None,
         )
 
@@ -295,16 +309,16 @@ class StandaloneBroker:
         return self._node.address
 
     @property
-    def access(self) -> ClientAccess:
+    def connection_details(self) -> ConnectionDetails:
         """How a client reaches the first listener; valid after `ready`."""
-        from minikafka.cluster.security.client_settings import ClientAccess
+        from minikafka.cluster.security.client_settings import ConnectionDetails
 
         if self.security.cluster is None:
-            return ClientAccess(self.address)
+            return ConnectionDetails(self.address)
         from minikafka.cluster.security.scram_users import has_different_password
 
         listener = next(listener for listener in self._node.listeners if listener.is_advertised)
-        access = self.security.cluster.access(listener, self.address)
+        access = self.security.cluster.connection_details(listener, self.address)
         image = self._node.broker.image
         if access.user and has_different_password(image, access.mechanism, *access.user):
             lacks = f"the password of {access.user[0]} that the cluster has stored"
@@ -328,10 +342,10 @@ class StandaloneBroker:
         except DamagedFile as error:
             raise DataDirectoryRefused(f"{self.options.data}/{error}") from error
         except KafkaError:
-            self._refuse_failed_directory()
+            self._raise_if_data_directory_failed()
             raise
 
-    def _refuse_failed_directory(self) -> None:
+    def _raise_if_data_directory_failed(self) -> None:
         """Raise DataDirectoryRefused if a call of the file system has failed."""
         has_failed = self.failed.done() and not self.failed.cancelled()
         error = self.failed.exception() if has_failed else None
@@ -364,7 +378,7 @@ class StandaloneBroker:
         try:
             await registered
         except asyncio.CancelledError:
-            self._refuse_failed_directory()
+            self._raise_if_data_directory_failed()
             raise
         except TimeoutError as error:
             raise TimeoutError(

@@ -99,7 +99,7 @@ def _format_names(names: Collection[str]) -> str:
     return f"{shown} and {more} more" if more > 0 else shown
 
 
-def topic_differences(
+def describe_stored_topic_mismatch(
     overview: Overview,
     name: str,
     partitions: int | None = None,

@@ -7,7 +7,7 @@ from collections.abc import Collection
 from contextlib import suppress
 
 from minikafka.cluster.brokers import Brokers
-from minikafka.cluster.nodes.file_hosting import stored_cluster
+from minikafka.cluster.nodes.file_hosting import read_stored_cluster
 from minikafka.cluster.nodes.hosting import DataDirectoryRefused
 from minikafka.cluster.nodes.node import Node
 from minikafka.cluster.stored_notes import describe_expired_data, describe_overridden_configs
@@ -27,7 +27,7 @@ CATCH_UP_S = 5.0
 def should_skip_import(folder: str) -> bool:
     """Return True, with a note, if a folder has a cluster. The source may be gone by then."""
     with suppress(DataDirectoryRefused):  # the start reports it
-        if (stored := stored_cluster(folder)) and stored.runs:
+        if (stored := read_stored_cluster(folder)) and stored.runs:
             logger.warning(
                 "nothing is imported, because %s has a cluster: to import again, use a new folder",
                 folder,
@@ -36,7 +36,7 @@ def should_skip_import(folder: str) -> bool:
     return False
 
 
-async def start_stored_nodes(brokers: Brokers) -> list[Node]:
+async def start_nodes_from_stored_data(brokers: Brokers) -> list[Node]:
     """Start all brokers, so that the voter with the best metadata log becomes the controller.
 
     Raises:
@@ -77,7 +77,7 @@ async def wait_for_replicas(brokers: Brokers, waits: Waits) -> None:
         await waits.wait_in_sync(timeout=CATCH_UP_S)
 
 
-async def explain_stored_state(
+async def warn_of_overridden_configs_and_expired_data(
     brokers: Brokers, waits: Waits, config_names: Collection[str]
 ) -> None:
     """Log which of the user's configs have no effect, and what is about to expire."""

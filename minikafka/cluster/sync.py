@@ -16,10 +16,10 @@ from minikafka.broker.net.network import Transport
 from minikafka.cluster.cluster import AsyncCluster
 from minikafka.cluster.faults.network_faults import ClusterNetwork
 from minikafka.cluster.faults.request_faults import RequestFaults
-from minikafka.cluster.forwarding import Blocking, blocking, forward_with_broker_id
+from minikafka.cluster.forwarding import Blocking, as_blocking_method, forward_with_broker_id
 from minikafka.cluster.importing.importer import ImportSource
 from minikafka.cluster.local_requests import CLIENT_ID
-from minikafka.cluster.polling import Attempts, add_blocked_loop_hint
+from minikafka.cluster.polling import ConditionPoller, add_blocked_loop_hint
 from minikafka.cluster.runtime.loop_thread import LoopThread
 from minikafka.cluster.timing.cluster_clock import ClusterClock
 from minikafka.cluster.waits.conditions import predicate_condition
@@ -35,12 +35,12 @@ if TYPE_CHECKING:
 class SyncNetwork(Blocking):
     """The links of a `Cluster`, between its brokers and to clients: `cluster.network`."""
 
-    partition = blocking(ClusterNetwork.partition)
-    set_link = blocking(ClusterNetwork.set_link)
-    disconnect = blocking(ClusterNetwork.disconnect)
-    drop_idle = blocking(ClusterNetwork.drop_idle)
-    drop_connects = blocking(ClusterNetwork.drop_connects)
-    heal = blocking(ClusterNetwork.heal)
+    partition = as_blocking_method(ClusterNetwork.partition)
+    set_link = as_blocking_method(ClusterNetwork.set_link)
+    disconnect = as_blocking_method(ClusterNetwork.disconnect)
+    drop_idle = as_blocking_method(ClusterNetwork.drop_idle)
+    drop_connects = as_blocking_method(ClusterNetwork.drop_connects)
+    heal = as_blocking_method(ClusterNetwork.heal)
 
 
 class SyncClock:
@@ -54,7 +54,7 @@ class SyncClock:
     def _wrapped(self) -> ClusterClock:
         return self._cluster.clock
 
-    advance = blocking(ClusterClock.advance)
+    advance = as_blocking_method(ClusterClock.advance)
 
 
 @with_argument_type_checks
@@ -202,7 +202,7 @@ class Cluster(Blocking):
         timeout = self._cluster._waits.seconds(timeout)
         countdown = self._thread.call(self._cluster._waits.start_countdown, timeout)
         # Only its calls of the cluster count, because a predicate may do the test's own work.
-        attempts = Attempts(
+        attempts = ConditionPoller(
             predicate_condition(predicate),
             timeout,
             countdown.elapsed_s,
@@ -210,9 +210,9 @@ class Cluster(Blocking):
             lambda: self._thread.called_s,
         )
         record_cache = self._cluster._view.record_cache
-        self._thread.call(record_cache.begin_wait)
+        self._thread.call(record_cache.begin_caching)
         try:
-            while not attempts.succeeded():
+            while not attempts.poll_condition():
                 self._thread.run(
                     self._cluster._waits.sleep_until_next_check(attempts, countdown)
                 )
@@ -222,62 +222,62 @@ class Cluster(Blocking):
         finally:
             if self._thread.running:
                 self._thread.call(countdown.cancel)
-                self._thread.call(record_cache.end_wait)
+                self._thread.call(record_cache.end_caching)
 
     # These run in the caller's thread, on `_parts`.
     client_settings = AsyncCluster.client_settings
     fail_next = AsyncCluster.fail_next
     lose_response = AsyncCluster.lose_response
 
-    produce = blocking(AsyncCluster.produce)
-    add_broker = blocking(AsyncCluster.add_broker)
-    retire_broker = blocking(AsyncCluster.retire_broker)
-    stop = blocking(AsyncCluster.stop)
-    crash = blocking(AsyncCluster.crash)
-    restart = blocking(AsyncCluster.restart)
-    pause = blocking(AsyncCluster.pause)
-    resume = blocking(AsyncCluster.resume)
-    isolate = blocking(AsyncCluster.isolate)
-    replace_disk = blocking(AsyncCluster.replace_disk)
-    freeze_metadata = blocking(AsyncCluster.freeze_metadata)
-    thaw_metadata = blocking(AsyncCluster.thaw_metadata)
-    rotate_certificate = blocking(AsyncCluster.rotate_certificate)
-    create_topic = blocking(AsyncCluster.create_topic)
-    delete_topic = blocking(AsyncCluster.delete_topic)
-    reassign = blocking(AsyncCluster.reassign)
-    move_leader = blocking(AsyncCluster.move_leader)
-    coordinator = blocking(AsyncCluster.coordinator)
-    move_coordinator = blocking(AsyncCluster.move_coordinator)
-    compact = blocking(AsyncCluster.compact)
-    leader = blocking(AsyncCluster.leader)
-    controller = blocking(AsyncCluster.controller)
-    isr = blocking(AsyncCluster.isr)
-    describe = blocking(AsyncCluster.describe)
-    records = blocking(AsyncCluster.records)
-    log_bytes = blocking(AsyncCluster.log_bytes)
-    overview = blocking(AsyncCluster.overview)
-    status = blocking(AsyncCluster.status)
-    group = blocking(AsyncCluster.group)
-    groups = blocking(AsyncCluster.groups)
-    summary = blocking(AsyncCluster.summary)
-    wait_for_group = blocking(AsyncCluster.wait_for_group)
-    wait_consumed = blocking(AsyncCluster.wait_consumed)
-    wait_for_records = blocking(AsyncCluster.wait_for_records)
-    wait_in_sync = blocking(AsyncCluster.wait_in_sync)
-    snapshot = blocking(AsyncCluster.snapshot)
-    restore = blocking(AsyncCluster.restore)
-    add_voter = blocking(AsyncCluster.add_voter)
-    remove_voter = blocking(AsyncCluster.remove_voter)
-    allow = blocking(AsyncCluster.allow)
-    deny = blocking(AsyncCluster.deny)
-    set_quotas = blocking(AsyncCluster.set_quotas)
-    subscribe_client_metrics = blocking(AsyncCluster.subscribe_client_metrics)
-    client_metrics = blocking(AsyncCluster.client_metrics)
-    stop_schema_registry = blocking(AsyncCluster.stop_schema_registry)
-    start_schema_registry = blocking(AsyncCluster.start_schema_registry)
-    fail_schema_registry = blocking(AsyncCluster.fail_schema_registry)
-    heal_schema_registry = blocking(AsyncCluster.heal_schema_registry)
-    set_schema_registry_users = blocking(AsyncCluster.set_schema_registry_users)
+    produce = as_blocking_method(AsyncCluster.produce)
+    add_broker = as_blocking_method(AsyncCluster.add_broker)
+    retire_broker = as_blocking_method(AsyncCluster.retire_broker)
+    stop = as_blocking_method(AsyncCluster.stop)
+    crash = as_blocking_method(AsyncCluster.crash)
+    restart = as_blocking_method(AsyncCluster.restart)
+    pause = as_blocking_method(AsyncCluster.pause)
+    resume = as_blocking_method(AsyncCluster.resume)
+    isolate = as_blocking_method(AsyncCluster.isolate)
+    replace_disk = as_blocking_method(AsyncCluster.replace_disk)
+    freeze_metadata = as_blocking_method(AsyncCluster.freeze_metadata)
+    thaw_metadata = as_blocking_method(AsyncCluster.thaw_metadata)
+    rotate_certificate = as_blocking_method(AsyncCluster.rotate_certificate)
+    create_topic = as_blocking_method(AsyncCluster.create_topic)
+    delete_topic = as_blocking_method(AsyncCluster.delete_topic)
+    reassign = as_blocking_method(AsyncCluster.reassign)
+    move_leader = as_blocking_method(AsyncCluster.move_leader)
+    coordinator = as_blocking_method(AsyncCluster.coordinator)
+    move_coordinator = as_blocking_method(AsyncCluster.move_coordinator)
+    compact = as_blocking_method(AsyncCluster.compact)
+    leader = as_blocking_method(AsyncCluster.leader)
+    controller = as_blocking_method(AsyncCluster.controller)
+    isr = as_blocking_method(AsyncCluster.isr)
+    describe = as_blocking_method(AsyncCluster.describe)
+    records = as_blocking_method(AsyncCluster.records)
+    log_bytes = as_blocking_method(AsyncCluster.log_bytes)
+    overview = as_blocking_method(AsyncCluster.overview)
+    status = as_blocking_method(AsyncCluster.status)
+    group = as_blocking_method(AsyncCluster.group)
+    groups = as_blocking_method(AsyncCluster.groups)
+    summary = as_blocking_method(AsyncCluster.summary)
+    wait_for_group = as_blocking_method(AsyncCluster.wait_for_group)
+    wait_consumed = as_blocking_method(AsyncCluster.wait_consumed)
+    wait_for_records = as_blocking_method(AsyncCluster.wait_for_records)
+    wait_in_sync = as_blocking_method(AsyncCluster.wait_in_sync)
+    snapshot = as_blocking_method(AsyncCluster.snapshot)
+    restore = as_blocking_method(AsyncCluster.restore)
+    add_voter = as_blocking_method(AsyncCluster.add_voter)
+    remove_voter = as_blocking_method(AsyncCluster.remove_voter)
+    allow = as_blocking_method(AsyncCluster.allow)
+    deny = as_blocking_method(AsyncCluster.deny)
+    set_quotas = as_blocking_method(AsyncCluster.set_quotas)
+    subscribe_client_metrics = as_blocking_method(AsyncCluster.subscribe_client_metrics)
+    client_metrics = as_blocking_method(AsyncCluster.client_metrics)
+    stop_schema_registry = as_blocking_method(AsyncCluster.stop_schema_registry)
+    start_schema_registry = as_blocking_method(AsyncCluster.start_schema_registry)
+    fail_schema_registry = as_blocking_method(AsyncCluster.fail_schema_registry)
+    heal_schema_registry = as_blocking_method(AsyncCluster.heal_schema_registry)
+    set_schema_registry_users = as_blocking_method(AsyncCluster.set_schema_registry_users)
 
 
 class SyncBroker:
@@ -304,6 +304,6 @@ class SyncBroker:
         self.crash("power")
 
 
-def parts_of(cluster: Cluster) -> tuple[AsyncCluster, LoopThread]:
+def async_cluster_and_thread_of(cluster: Cluster) -> tuple[AsyncCluster, LoopThread]:
     """Return the `AsyncCluster` inside of a `Cluster`, and the thread with its event loop."""
     return cluster._cluster, cluster._thread

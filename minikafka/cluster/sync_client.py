@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from minikafka.cluster.client.single_requests import Client
-from minikafka.cluster.forwarding import Blocking, blocking
+from minikafka.cluster.forwarding import Blocking, as_blocking_method
 from minikafka.cluster.runtime.loop_thread import LoopThread
 
 
@@ -13,8 +13,8 @@ class SyncClient(Blocking):
     def __init__(self, client: Client, thread: LoopThread) -> None:
         super().__init__(client, thread)
 
-    produce = blocking(Client.produce)
-    fetch = blocking(Client.fetch)
-    call = blocking(Client.call)
-    list_offsets = blocking(Client.list_offsets)
-    init_producer_id = blocking(Client.init_producer_id)
+    produce = as_blocking_method(Client.produce)
+    fetch = as_blocking_method(Client.fetch)
+    call = as_blocking_method(Client.call)
+    list_offsets = as_blocking_method(Client.list_offsets)
+    init_producer_id = as_blocking_method(Client.init_producer_id)

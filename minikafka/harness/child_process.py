@@ -96,7 +96,7 @@ class ChildProcess(asyncio.SubprocessProtocol):
         """Store the first process."""
         self._transport = transport  # type: ignore[assignment]  # of a subprocess
         assert self._transport is not None
-        self.family.add(self._transport.get_pid())
+        self.family.track_root_process(self._transport.get_pid())
 
     def pipe_data_received(self, fd: int, data: bytes | str) -> None:
         """Pass each complete line to `on_line`."""

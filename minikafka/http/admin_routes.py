@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from minikafka.cluster.admin.offset_reset import ResetTarget, plan_reset
+from minikafka.cluster.admin.offset_reset import ResetTarget, plan_offset_reset
 from minikafka.cluster.internals import admin_of, brokers_of
 from minikafka.core.metadata.image import MetadataImage
 from minikafka.http.actions import translate_cluster_errors
@@ -24,7 +24,7 @@ async def reset_offsets(call: ApiRequest) -> dict[str, Any]:
     group = call.cluster.group(body.group)
     previous = group.committed
     target = ResetTarget(body.to, body.value or 0)
-    offsets = await plan_reset(admin, group, body.topic, numbers, target)
+    offsets = await plan_offset_reset(admin, group, body.topic, numbers, target)
     if not body.dry_run:
         await admin.commit_offsets(body.group, offsets)
     return {
@@ -47,7 +47,7 @@ async def delete_group(call: ApiRequest) -> dict[str, Any]:
 
 async def delete_all_records(call: ApiRequest) -> dict[str, Any]:
     """Delete all records of a topic."""
-    await admin_of(call.cluster, _RETRY_S).empty_topic(call.given["topic"])
+    await admin_of(call.cluster, _RETRY_S).delete_all_records(call.given["topic"])
     return {}
 
 
@@ -63,6 +63,6 @@ async def add_partitions(call: ApiRequest) -> dict[str, Any]:
     view = brokers_of(call.cluster).view
     with translate_cluster_errors(call):
         await call.cluster.wait_until(
-            lambda: all(map(has_new_partitions, view.connected_images())), _RETRY_S
+            lambda: all(map(has_new_partitions, view.metadata_of_reachable_brokers())), _RETRY_S
         )
     return {}

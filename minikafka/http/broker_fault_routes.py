@@ -28,7 +28,7 @@ from minikafka.cluster.exposed_methods import (
     MethodCall,
     WaitCall,
     WaitForRecords,
-    command_name,
+    cli_command_for_method,
 )
 from minikafka.cluster.internals import waits_of
 from minikafka.faults import (
@@ -114,7 +114,7 @@ def _web_console_actions_for_fault(fault_class: type[Fault]) -> Iterator[dict[st
 
 def _build_fault_route(fault_class: type[Fault]) -> Route:
     """Return the route of a fault: a broker's has a query, and any other has a body."""
-    path = command_name(fault_class.name)
+    path = cli_command_for_method(fault_class.name)
     handler = partial(_handle_fault_request, fault_class, {})
     fields = _build_request_struct(fault_class)
     if issubclass(fault_class, BrokerFault):
@@ -209,7 +209,9 @@ async def _handle_fault_request(
 
 def _apply_fault(fault: Fault, call: ApiRequest) -> Any:
     if isinstance(fault, WaitForRecords):  # the response does not include the records
-        return waits_of(call.cluster).wait_for_count(fault.topic, fault.count, fault.timeout)
+        return waits_of(call.cluster).wait_for_record_count(
+            fault.topic, fault.count, fault.timeout
+        )
     return fault.apply(call.cluster)
 
 

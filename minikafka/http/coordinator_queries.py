@@ -12,7 +12,7 @@ from functools import partial
 from typing import Any
 
 from minikafka.broker.apis.dispatch import MANAGEMENT_CLIENT
-from minikafka.cluster.client.errors import check
+from minikafka.cluster.client.errors import raise_for_error_code
 from minikafka.cluster.cluster import AsyncCluster
 from minikafka.cluster.waits.group_view import Group, GroupMember
 from minikafka.core.base.errors import ErrorCode, KafkaError
@@ -34,7 +34,7 @@ async def send_broker_request(
     answer = await cluster.client(client_id=MANAGEMENT_CLIENT).call(
         broker, key, version, build_request(key, version, request_fields)
     )
-    check(getattr(answer, "error_code", ErrorCode.NONE))
+    raise_for_error_code(getattr(answer, "error_code", ErrorCode.NONE))
     return answer
 
 

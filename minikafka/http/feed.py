@@ -19,7 +19,7 @@ from msgspec import to_builtins
 
 from minikafka.cluster.cluster import AsyncCluster
 from minikafka.cluster.internals import brokers_of
-from minikafka.cluster.overview import Overview, overview_steps
+from minikafka.cluster.overview import Overview, build_overview_in_steps
 from minikafka.cluster.polling import cancel_and_wait
 from minikafka.core.base.steps import Steps
 from minikafka.faults import Endpoint, Fault, LinkFault
@@ -135,7 +135,10 @@ class EventFeed:
         """
         state = self._latest
         hello = _with_timestamp(
-            state, _build_initial_state_event(state, brokers_of(self._cluster).hosting.cuts())
+            state,
+            _build_initial_state_event(
+                state, brokers_of(self._cluster).hosting.severed_links()
+            ),
         )
         listener = EventListener(offsets=offsets)
         for event in [*self._past, hello] if replay_past_events else [hello]:
@@ -186,7 +189,7 @@ class EventFeed:
     async def _publish_cluster_changes(self) -> Overview:
         """Send the changes since the last poll; return the previous state."""
         async with self._refreshing:
-            steps = overview_steps(brokers_of(self._cluster))
+            steps = build_overview_in_steps(brokers_of(self._cluster))
             before = self._latest
             now = await _run_yielding_to_event_loop(steps)
             for event in await _run_yielding_to_event_loop(diff_overviews(before, now)):

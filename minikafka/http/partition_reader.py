@@ -8,7 +8,7 @@ from collections.abc import Awaitable, Sequence
 from typing import TypeVar, cast
 
 from minikafka.broker.apis.dispatch import MANAGEMENT_CLIENT
-from minikafka.cluster.client.errors import check
+from minikafka.cluster.client.errors import raise_for_error_code
 from minikafka.cluster.cluster import AsyncCluster
 from minikafka.cluster.views.fetched_records import (
     FETCH_VERSION,
@@ -124,14 +124,14 @@ class PartitionReader:
         answer: FetchResponse = await self._await_with_timeout(
             self._client.call(self._require_leader(), ApiKey.FETCH, FETCH_VERSION, request)
         )
-        check(answer.error_code)
+        raise_for_error_code(answer.error_code)
         result = answer.topics[0].partitions[0]
         if result.error_code == ErrorCode.OFFSET_OUT_OF_RANGE:  # retention has deleted it
             start, _ = await self.offset_range()
             if offset < start:
                 self.start = max(self.start, start)
                 return [], start
-        check(result.error_code)
+        raise_for_error_code(result.error_code)
         batches = cast("Sequence[Batch]", result.batches)
         after = batches[-1].next_offset if batches else self.end
         if self._isolation == "read_committed":

@@ -17,7 +17,7 @@ from msgspec.structs import FieldInfo, fields
 
 from minikafka.broker.net.http.errors import NOT_FOUND, HttpError, bad_request
 from minikafka.cluster.cluster import AsyncCluster
-from minikafka.cluster.exposed_methods import command_name
+from minikafka.cluster.exposed_methods import cli_command_for_method
 from minikafka.cluster.snapshots.saved_cluster import ClusterSnapshot
 from minikafka.core.base.errors import ErrorCode
 from minikafka.http.feed import EventFeed
@@ -119,7 +119,7 @@ def find_route(
     except UnicodeDecodeError:
         raise bad_request("the path is not valid UTF-8") from None
     if segments[1:-1] == ["v1", "waits"]:
-        segments[-1] = command_name(segments[-1])  # the name of the method works, too
+        segments[-1] = cli_command_for_method(segments[-1])  # the name of the method works, too
     allowed = []
     for route in routes:
         texts = route.match(segments)

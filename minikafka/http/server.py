@@ -162,7 +162,7 @@ class HttpServer:
         if self._thread is None:
             await work
         else:
-            await self._thread.run_from_loop(work)
+            await self._thread.run_from_other_loop(work)
 
     def _ensure_connection_factory(self) -> ConnectionFactory:
         if self._server is None:
@@ -189,8 +189,8 @@ class HttpServer:
 
 def _unwrap_sync_cluster(cluster: object) -> tuple[AsyncCluster, LoopThread]:
     """Return the `AsyncCluster` and the loop thread of a synchronous `Cluster`."""
-    from minikafka.cluster.sync import Cluster, parts_of
+    from minikafka.cluster.sync import Cluster, async_cluster_and_thread_of
 
     if not isinstance(cluster, Cluster):
         raise TypeError(f"HttpServer needs an AsyncCluster or a Cluster, not {cluster!r}")
-    return parts_of(cluster)
+    return async_cluster_and_thread_of(cluster)

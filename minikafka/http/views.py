@@ -9,8 +9,8 @@ from typing import Any
 
 from minikafka.broker.net.http.errors import NOT_FOUND, UNAVAILABLE, HttpError, unknown_broker
 from minikafka.cluster.cluster import AsyncCluster
-from minikafka.cluster.internals import brokers_of, registry_of
-from minikafka.cluster.overview import Overview, TopicState, partition_states
+from minikafka.cluster.internals import brokers_of, schema_registry_of
+from minikafka.cluster.overview import Overview, TopicState, partition_states_with_log_sizes
 from minikafka.cluster.views.partition_state import PartitionState
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.http.coordinator_queries import fetch_all_groups, fetch_all_transactions
@@ -30,7 +30,7 @@ async def get_cluster(call: ApiRequest) -> dict[str, Any]:
     return {
         "cluster_id": state.cluster_id,
         "bootstrap_servers": call.cluster.bootstrap_servers,
-        "schema_registry_url": registry_of(call.cluster).url,
+        "schema_registry_url": schema_registry_of(call.cluster).url,
         "controller": state.controller,
         "metadata_offset": state.metadata_offset,
         "brokers": [broker.id for broker in state.brokers],
@@ -117,7 +117,9 @@ async def get_metrics(call: ApiRequest) -> tuple[str, list[bytes]]:
             () if quotas is None else quotas.client_rates(node.broker.clock.monotonic_ms())
         ):
             metrics.add_client_quota_rate(broker, rate)
-    for done, (partition, log_bytes) in enumerate(partition_states(brokers.view), 1):
+    for done, (partition, log_bytes) in enumerate(
+        partition_states_with_log_sizes(brokers.view), 1
+    ):
         metrics.add_partition(partition, log_bytes)
         if done % _PARTITIONS_AT_ONCE == 0:
             await asyncio.sleep(0)

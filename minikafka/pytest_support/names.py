@@ -28,7 +28,7 @@ class PluginOptions:
         self._values: dict[str, Any] = {}
         parser._minikafka_options = self
 
-    def add(
+    def add_option(
         self,
         group: Any,
         flag: str,
@@ -51,13 +51,13 @@ class PluginOptions:
             self._converters[flag] = convert
         self._options[flag] = group, group.options[-1]
 
-    def add_setting(self, name: str, description: str, ini_type: str) -> None:
+    def add_ini_setting(self, name: str, description: str, ini_type: str) -> None:
         """Add a setting of the configuration file, unless another plugin has it."""
         if name not in self._definitions:
             self._parser.addini(name, description, type=ini_type)
             self._settings[name] = self._definitions.get(name)
 
-    def withdraw_on_conflict(self) -> None:
+    def withdraw_options_on_name_conflict(self) -> None:
         """From now on, withdraw an option as soon as other code adds one with its name."""
         get_group = self._parser.getgroup
         self._parser.getgroup = lambda *args, **kwargs: self._intercept_addoption(
@@ -69,10 +69,10 @@ class PluginOptions:
     def validate(self, config: pytest.Config) -> None:
         """Convert the values of all options, after the command line has been parsed."""
         for flag in self._options:
-            self._values[flag] = self.value(config, flag)
+            self._values[flag] = self.option_value(config, flag)
             setattr(config.option, _argparse_dest(flag), self._values[flag])
 
-    def value(self, config: pytest.Config, flag: str) -> Any:
+    def option_value(self, config: pytest.Config, flag: str) -> Any:
         """Return the value of an option; raise pytest.UsageError if it is invalid."""
         if flag in self._values or flag not in self._options:
             return self._values.get(flag, self._defaults[flag])
@@ -91,7 +91,7 @@ class PluginOptions:
         except ArgumentTypeError as error:
             raise pytest.UsageError(f"argument {flag}: {error}") from None
 
-    def setting(self, config: pytest.Config, name: str) -> Any:
+    def ini_value(self, config: pytest.Config, name: str) -> Any:
         """Return the value of a setting, or None if the setting belongs to the project."""
         if self._definitions.get(name) is not self._settings.get(name):
             return None
@@ -142,7 +142,9 @@ def options_of(config: pytest.Config) -> PluginOptions:
     return options
 
 
-def prefer_other_fixtures(manager: pytest.PytestPluginManager, our_plugin: ModuleType) -> None:
+def let_other_plugins_override_fixtures(
+    manager: pytest.PytestPluginManager, our_plugin: ModuleType
+) -> None:
     """Register the fixtures of earlier plugins again, if our plugin has just overridden them."""
     overridden = {
         _fixture_name(attribute, value): (attribute, value)
@@ -166,7 +168,7 @@ def _fixture_name(attribute: str, value: Any) -> str | None:
     return str(value.name) if type(value).__name__ == "FixtureFunctionDefinition" else None
 
 
-def active_fixture(request: pytest.FixtureRequest, name: str) -> object:
+def fixture_value_if_set_up(request: pytest.FixtureRequest, name: str) -> object:
     """Return the value of a fixture if the test has set it up already, or else None."""
     definition = getattr(request, "_fixture_defs", {}).get(name)
     result = None if definition is None else definition.cached_result

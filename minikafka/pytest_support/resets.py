@@ -11,18 +11,18 @@ from minikafka.cluster.snapshots.saved_cluster import (
     apply_snapshot_difference,
     to_snapshot,
 )
-from minikafka.cluster.sync import Cluster, parts_of
+from minikafka.cluster.sync import Cluster, async_cluster_and_thread_of
 
 
-class Resets:
+class ClusterResetter:
     """Keeps one snapshot of a cluster up to date between tests, and restores it after them.
 
-    `ExistingCluster` has the same `clean_up_after_test` and `begin_keeping_changes`.
+    `ExistingCluster` has the same `clean_up_after_test` and `begin_exempting_changes_from_cleanup`.
     """
 
     def __init__(self, cluster: Cluster) -> None:
         self.cluster = cluster
-        inner, self._thread = parts_of(cluster)
+        inner, self._thread = async_cluster_and_thread_of(cluster)
         self._snapshots = snapshots_of(inner)
         self._saved: SavedCluster | None = None
         self._version: object = None
@@ -38,22 +38,25 @@ class Resets:
                 assert self._saved is not None
                 self.cluster.restore(to_snapshot(self._saved), keep_clients=True)
 
-    def has_changed(self) -> bool:
+    def cluster_was_used(self) -> bool:
         """Return True if the cluster got a request, or has changed, since the test began."""
         has_requests = len(self.cluster.requests) > 0
-        return has_requests or self._thread.call(self._snapshots.version) != self._version
+        return (
+            has_requests
+            or self._thread.call(self._snapshots.state_fingerprint) != self._version
+        )
 
-    def begin_keeping_changes(self) -> Callable[[], None]:
+    def begin_exempting_changes_from_cleanup(self) -> Callable[[], None]:
         """Exempt the changes from the reset until the returned function is called."""
         before = self._try_snapshot()
 
-        def stop_keeping() -> None:
+        def stop_exempting() -> None:
             after = self._try_snapshot()
             base = self._saved
             if base and before and after and base.running == before.running == after.running:
                 self._saved = apply_snapshot_difference(base, before, after)
 
-        return stop_keeping
+        return stop_exempting
 
     def _try_snapshot(self) -> SavedCluster | None:
         with suppress(RuntimeError):  # the test has stopped most brokers
@@ -61,7 +64,7 @@ class Resets:
         return None
 
     def _update_snapshot(self) -> None:
-        version = self._snapshots.version()
+        version = self._snapshots.state_fingerprint()
         if version != self._version:
             self._saved = self._snapshots.save(self._saved)
             self._version = version

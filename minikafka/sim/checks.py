@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import TYPE_CHECKING, TypeAlias
 
-from minikafka.cluster.internals import image_of
+from minikafka.cluster.internals import metadata_image_of
 from minikafka.cluster.views.partition_state import PartitionState
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.records.batch import split_batches
@@ -28,7 +28,7 @@ def no_acked_lost(simulation: Simulation) -> str | None:
     Compacted topics are skipped, because compaction removes records.
     """
     for topic in _topic_names(simulation):
-        if image_of(simulation.cluster).topic_config(topic).has_compact_policy:
+        if metadata_image_of(simulation.cluster).topic_config(topic).has_compact_policy:
             continue
         stored_values = {
             (r.partition, r.offset): r.value
@@ -76,7 +76,7 @@ def offsets_monotonic(simulation: Simulation) -> str | None:
     """
     for topic in _topic_names(simulation):
         last: dict[int, int] = {}
-        compacted = image_of(simulation.cluster).topic_config(topic).has_compact_policy
+        compacted = metadata_image_of(simulation.cluster).topic_config(topic).has_compact_policy
         for record in simulation.records(topic, isolation="read_uncommitted"):
             before = last.get(record.partition, record.offset - 1)
             last[record.partition] = record.offset

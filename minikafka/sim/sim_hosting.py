@@ -13,7 +13,7 @@ from minikafka.broker.broker import BrokerObserver
 from minikafka.broker.net.movable_timers import MovableTimers
 from minikafka.broker.net.network import Network
 from minikafka.cluster.listeners.cluster_listeners import ClusterListeners
-from minikafka.cluster.nodes.hosting import BrokerLocation, Directories
+from minikafka.cluster.nodes.hosting import BrokerEnvironment, DirectoryIds
 from minikafka.cluster.nodes.node import Node
 from minikafka.core.base.addresses import ClientListener
 from minikafka.core.base.clock import TimeSource
@@ -100,7 +100,7 @@ class SimHosting:
     ) -> None:
         self._log_memory_max_bytes = log_memory_max_bytes
         self.on_fault = loop.network.on_fault
-        self.clients = loop.network.hosts
+        self.client_names = loop.network.hosts
         self.machines: dict[int, _Machine] = {}
         self.clock = SimClock(loop)
         self.time: TimeSource = loop
@@ -110,15 +110,15 @@ class SimHosting:
         self._seeds = Seeds(loop.seed)
         self._addresses: dict[int, tuple[str, int]] = {}
         self._disks: dict[int, SimDisk] = {}
-        self._directories = Directories(self._seeds)
+        self._directories = DirectoryIds(self._seeds)
         self.ports: list[int] = []
         self.halts: dict[int, str] = {}
 
     def directory_id(self, broker: int) -> uuid.UUID:
         """Return the id of the broker's disk."""
-        return self._directories.id(broker)
+        return self._directories.directory_id(broker)
 
-    def publish(self, fault: Fault) -> None:
+    def notify_fault_callbacks(self, fault: Fault) -> None:
         """Add a fault to the trace, and pass it to `on_fault`."""
         self._loop.network.publish(fault)
 
@@ -146,11 +146,11 @@ class SimHosting:
         """Replace the disk of a stopped broker, and record the loss for the invariants."""
         self.machines[broker].replace_disk()
 
-    def change_links(self, fault: LinkFault) -> None:
+    def apply_link_fault(self, fault: LinkFault) -> None:
         """Carry out a fault of the network."""
         fault.apply(self._loop)
 
-    def cuts(self) -> list[tuple[Endpoint, ...]]:
+    def severed_links(self) -> list[tuple[Endpoint, ...]]:
         """Return sender and receiver of each link that is cut."""
         return [self._loop.network.endpoints(pair) for pair in self._loop.network.cuts]
 
@@ -162,15 +162,15 @@ class SimHosting:
         is_cut = network.is_cut(one, other) or network.is_cut(other, one)
         return not (is_cut or one.paused or other.paused)
 
-    async def end_faults(self) -> None:
+    async def end_faults_before_close(self) -> None:
         """Do nothing: `Simulation.end` repairs the machines."""
 
     def erase_disk(self, broker: int) -> None:
         """Replace the disk of a stopped broker by an empty one."""
         self.disk(broker).replace()
-        self._directories.replace(broker)
+        self._directories.assign_new_directory_id(broker)
 
-    def advance(self, ms: int) -> None:
+    def advance_clock(self, ms: int) -> None:
         """Move the clocks of all brokers forward, and the timers that run on them."""
         self.clock.advanced_by_ms += ms
         self._timers.advance(ms / 1000)
@@ -191,7 +191,9 @@ class SimHosting:
             host.disk = disk
         return disk
 
-    def open_ports(self, listeners: tuple[ClientListener, ...]) -> tuple[ClientListener, ...]:
+    def assign_listener_ports(
+        self, listeners: tuple[ClientListener, ...]
+    ) -> tuple[ClientListener, ...]:
         """Return the listeners with an unused port for port 0, and add their ports to `ports`."""
         free = (port for port in count(_FIRST_PORT) if port not in self.ports)
         bound = tuple(
@@ -201,7 +203,7 @@ class SimHosting:
         return bound
 
     def open_load_balancer(
-        self, listener: ClientListener, index: int, choose: Callable[[], Node | None]
+        self, listener: ClientListener, listener_index: int, choose: Callable[[], Node | None]
     ) -> str:
         """Add the host `load-balancer`; see `Hosting.open_load_balancer`."""
         network = self._loop.network
@@ -210,14 +212,16 @@ class SimHosting:
             for node in filter(None, (choose() for _ in self.machines)):
                 machine = self.host(node.node_id)
                 if not machine.incarnation.drops_connects:
-                    return machine.ip, node.listeners[index].port
+                    return machine.ip, node.listeners[listener_index].port
             return None
 
         host = network.host("load-balancer")
         network.balanced[host.ip, _FIRST_PORT] = pick_broker_address
         return f"{host.name}:{_FIRST_PORT}"
 
-    def locate_broker(self, broker: int, listeners: ClusterListeners) -> BrokerLocation:
+    def prepare_broker_environment(
+        self, broker: int, listeners: ClusterListeners
+    ) -> BrokerEnvironment:
         """Return listeners, clock, storage and network for one start of a broker.
 
         Every broker has a host of its own, so all of them have the same ports.
@@ -236,7 +240,7 @@ class SimHosting:
         if not self.ports:
             self.ports += _assign_ports([listener.port for listener in listeners.first])
         *ports, broker_port = self.ports[: len(listeners.first) + 1]
-        return BrokerLocation(
+        return BrokerEnvironment(
             listeners=tuple(
                 ClientListener(
                     host.name,

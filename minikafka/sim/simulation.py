@@ -14,10 +14,10 @@ from typing import Any
 
 from minikafka.cluster.cluster import AsyncCluster
 from minikafka.cluster.cluster_config import first_broker_id
-from minikafka.cluster.faults.broker_changes import apply_restart_changes
+from minikafka.cluster.faults.broker_changes import apply_restart_overrides
 from minikafka.cluster.forwarding import forward_with_broker_id
 from minikafka.cluster.internals import brokers_of
-from minikafka.cluster.polling import Attempts, cancel_and_wait
+from minikafka.cluster.polling import ConditionPoller, cancel_and_wait
 from minikafka.cluster.views.fetched_records import Isolation
 from minikafka.cluster.views.partition_state import Record
 from minikafka.cluster.waits.conditions import predicate_condition
@@ -140,7 +140,7 @@ class BrokerHost:
     shut_down = stop
 
     async def _shut_down_broker(self) -> None:
-        await brokers_of(self._simulation.cluster).running_node(self.id).shut_down()
+        await brokers_of(self._simulation.cluster).running_node(self.id).resume_and_shut_down()
 
     def replace_disk(self) -> None:
         """Replace the disk of a broker that is down with an empty one.
@@ -173,7 +173,7 @@ class BrokerHost:
             SimError: the broker is up.
         """
         fault = Restart(self.id, port, version, dict(config) if config else None)
-        with apply_restart_changes(brokers_of(self._simulation.cluster), fault):
+        with apply_restart_overrides(brokers_of(self._simulation.cluster), fault):
             self.host.restart(fault)
 
     async def reboot(self, fault: Restart | None = None) -> None:
@@ -391,13 +391,13 @@ class Simulation:
         Raises:
             TimeoutError: `predicate()` was still false; the message lists cluster problems.
         """
-        attempts = Attempts(
+        attempts = ConditionPoller(
             predicate_condition(predicate),
             timeout,
             self.loop.time,
             self._format_cluster_problems,
         )
-        while not attempts.succeeded():
+        while not attempts.poll_condition():
             await self.sleep(_UNTIL_RECHECK_S)
 
     until = wait_until
@@ -408,7 +408,9 @@ class Simulation:
     def standstill(self) -> list[str]:
         """Return the cluster's current problems, one per line."""
         troubles = {broker.id: broker.trouble for broker in self.brokers}
-        return describe_cluster_problems(troubles, self.invariants.model, self.hosting.cuts())
+        return describe_cluster_problems(
+            troubles, self.invariants.model, self.hosting.severed_links()
+        )
 
     # --- records and checks ------------------------------------------------------------------
 

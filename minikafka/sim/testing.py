@@ -23,7 +23,7 @@ from minikafka.sim.runner.replay import Replay, replay_failed_seed
 from minikafka.sim.runner.seed_runner import run_seeds
 from minikafka.sim.scenario import Scenario, run, run_scenario
 from minikafka.sim.situations import situations_declared_in, unreached_situations
-from minikafka.system import command_line
+from minikafka.system import join_shell_command
 
 
 class SimTestFailed(AssertionError):
@@ -158,7 +158,7 @@ class SimTest:
         where = test_id or f"{self._source_file()}::{self.scenario.__qualname__}"
         lines = [
             f"seed {report.seed}: {escape_unprintable(report.verdict)}",
-            f"replay with: pytest {command_line([where])} --sim-seed={report.seed}",
+            f"replay with: pytest {join_shell_command([where])} --sim-seed={report.seed}",
             f"versions: {report.format_versions() or f'python {sys.version.split()[0]}'}",
             replay_result.describe_outcome(),
         ]

@@ -67,7 +67,7 @@ def kafka_release_of_image(image: str) -> str:
     return nearest
 
 
-def script_variables(script: str) -> dict[str, str]:
+def parse_exported_variables(script: str) -> dict[str, str]:
     """Return the variables that a start script exports. The script is never run.
 
     Raises:
@@ -77,7 +77,7 @@ def script_variables(script: str) -> dict[str, str]:
         raise needs_docker_error(f"`{command[0].strip()}` in the start script")
     variables = {}
     for name, text in re.findall(r"^\s*export (KAFKA_\w+)=(.*)", script, re.MULTILINE):
-        # `with_host_listeners` replaces the advertised addresses.
+        # `with_listeners_on_host_ports` replaces the advertised addresses.
         if "$" in text and not text.startswith("'") and name != "KAFKA_ADVERTISED_LISTENERS":
             raise needs_docker_error(f"the computed value of {name} in the start script")
         variables[name] = " ".join(shlex.split(text))
@@ -106,7 +106,7 @@ def broker_settings(variables: Mapping[str, str], root: Path) -> ImageSettings:
     return replace(settings, config=config)
 
 
-def with_host_listeners(
+def with_listeners_on_host_ports(
     config: Mapping[str, str], exposed: Container[int], host_port: Callable[[int], int]
 ) -> dict[str, str]:
     """Return the configs with each listener on a loopback port, and the exposed ones first."""

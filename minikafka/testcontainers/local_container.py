@@ -15,13 +15,13 @@ from pathlib import Path
 from typing import IO, Any, NoReturn
 
 from minikafka.cluster.internals import brokers_of
-from minikafka.cluster.sync import Cluster, parts_of
+from minikafka.cluster.sync import Cluster, async_cluster_and_thread_of
 from minikafka.testcontainers.container_settings import (
     broker_settings,
     kafka_release_of_image,
     needs_docker_error,
-    script_variables,
-    with_host_listeners,
+    parse_exported_variables,
+    with_listeners_on_host_ports,
 )
 
 # testcontainers and its users wait for these lines of Kafka and Redpanda.
@@ -76,7 +76,7 @@ class LocalContainer:
 
     @property
     def cluster(self) -> Cluster:
-        """The cluster; raises RuntimeError before `launch`."""
+        """The cluster; raises RuntimeError before `start_broker`."""
         if self._cluster is None:
             raise RuntimeError(f"the broker is not started: it waits for {self._script_path}")
         return self._cluster
@@ -109,13 +109,13 @@ class LocalContainer:
                     self._host_path(f"{path}/{member.name}").write_bytes(file.read())
         script = self._host_path(self._script_path)
         if self._cluster is None and script.exists():
-            self.launch(script.read_text("utf-8"))
+            self.start_broker(script.read_text("utf-8"))
         return True
 
-    def launch(self, script: str) -> None:
+    def start_broker(self, start_script: str) -> None:
         """Start the broker that a start script would start."""
         try:
-            self._cluster = self._new_cluster(script)
+            self._cluster = self._new_cluster(start_script)
             self._reserved.close()
             self._cluster.start()
         except BaseException:
@@ -145,23 +145,32 @@ class LocalContainer:
         raise needs_docker_error(f"`{name}` of the wrapped container")
 
     def _new_cluster(self, script: str) -> Cluster:
-        settings = broker_settings(self._variables | script_variables(script), self._root)
-        config = with_host_listeners(settings.config, self._ports, self._map_served_port)
+        settings = broker_settings(
+            self._variables | parse_exported_variables(script), self._root
+        )
+        config = with_listeners_on_host_ports(
+            settings.config, self._ports, self._assign_host_port_to_listener
+        )
         cluster = Cluster(
             1,
             config,
             version=self._release,
             users=settings.users or None,
             schema_registry=self._registry_port is not None
-            and self._map_served_port(self._registry_port),
+            and self._assign_host_port_to_listener(self._registry_port),
         )
         if settings.cluster_id:
-            brokers_of(parts_of(cluster)[0]).cluster_id = settings.cluster_id
+            brokers_of(async_cluster_and_thread_of(cluster)[0]).cluster_id = settings.cluster_id
         # Many suites never stop their container, and rely on testcontainers to clean up at exit.
-        weakref.finalize(parts_of(cluster)[0], shutil.rmtree, self._root, ignore_errors=True)
+        weakref.finalize(
+            async_cluster_and_thread_of(cluster)[0],
+            shutil.rmtree,
+            self._root,
+            ignore_errors=True,
+        )
         return cluster
 
-    def _map_served_port(self, port: int) -> int:
+    def _assign_host_port_to_listener(self, port: int) -> int:
         self._served.add(port)
         return self._ports.get(port) or self._reserve_free_port()
 

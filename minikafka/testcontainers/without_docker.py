@@ -55,7 +55,7 @@ class WithoutDocker(DockerContainer):
         for transfer in getattr(self, "_transferable_specs", ()):
             self._transfer_into_container(*transfer)
         if script not in command:
-            self._container.launch(command)
+            self._container.start_broker(command)
         return self
 
     def stop(self, force: bool = True, delete_volume: bool = True) -> None:

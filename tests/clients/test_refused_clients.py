@@ -11,7 +11,7 @@ from typing import NamedTuple
 import pytest
 
 from minikafka import Cluster
-from minikafka.cluster.security.client_settings import ClientAccess, client_settings
+from minikafka.cluster.security.client_settings import ConnectionDetails, client_settings
 from tests.support.patience import until
 from tests.support.tls_files import TlsFiles
 
@@ -52,7 +52,7 @@ class Secured(NamedTuple):
         """Return the settings of a client that makes this mistake."""
         listener, mechanism, *_ = CASES[case]
         trusted = self.stranger if case == "unknown authority" else self.files
-        access = ClientAccess(
+        access = ConnectionDetails(
             self.cluster.addresses(listener),
             LISTENERS[listener],
             trusted.ca_file,

@@ -64,7 +64,9 @@ def test_connect_hangs_after_a_power_loss_and_is_refused_after_a_kill(run):
         await cluster.restart(2)
         cluster.network.drop_connects(2)  # before the broker accepts clients
         await cluster.wait_until(lambda: cluster._nodes[2].broker.lifecycle.is_unfenced, 120)
-        await cluster._nodes[2].run_in_context(cluster._nodes[2]._open_client_listeners())
+        await cluster._nodes[2].run_in_broker_context(
+            cluster._nodes[2]._open_client_listeners()
+        )
         (await unanswered(cluster, 2)).cancel()
         await cluster.crash(2)
         with pytest.raises(ConnectionRefusedError):

@@ -98,7 +98,7 @@ def _brokers_at(port: int) -> Sequence[Any]:
         connection = await ClientConnection.open("localhost", port, "test", 5.0)
         try:
             found: Sequence[Any] = (
-                await connection.ask(ApiKey.METADATA, {"topics": []})
+                await connection.request_from_fields(ApiKey.METADATA, {"topics": []})
             ).brokers
         finally:
             await connection.close()

@@ -20,7 +20,7 @@ import pytest
 from confluent_kafka import Consumer
 
 from minikafka.cli import main
-from minikafka.cluster.exposed_methods import WAIT_CALLS, command_name
+from minikafka.cluster.exposed_methods import WAIT_CALLS, cli_command_for_method
 from minikafka.core.wire.versions import ApiKey
 from minikafka.faults import BrokerFault
 from tests.conformance.raw_client import ConnectionClosedError, NoAnswerError, RawClient
@@ -46,7 +46,7 @@ def as_method(up: Up, name: str, arguments: dict[str, Any]) -> None:
 def over_http(up: Up, name: str, arguments: dict[str, Any]) -> None:
     """Call the route; that of a wait under the name of its method."""
     kind, body = KINDS[name], arguments
-    path = f"{kind.path}/{name if kind in WAIT_CALLS else command_name(name)}"
+    path = f"{kind.path}/{name if kind in WAIT_CALLS else cli_command_for_method(name)}"
     if issubclass(kind, BrokerFault):
         path, body = f"{path.format(broker=arguments.pop('broker'))}?{urlencode(arguments)}", {}
     try:
@@ -58,7 +58,11 @@ def over_http(up: Up, name: str, arguments: dict[str, Any]) -> None:
 
 def as_command(up: Up, name: str, arguments: dict[str, Any]) -> None:
     """Run the command."""
-    words = ["wait", command_name(name)] if KINDS[name] in WAIT_CALLS else [command_name(name)]
+    words = (
+        ["wait", cli_command_for_method(name)]
+        if KINDS[name] in WAIT_CALLS
+        else [cli_command_for_method(name)]
+    )
     for field, _ in KINDS[name].arguments():
         if (value := arguments.get(field.name)) is not None:
             text = ",".join(map(str, value)) if isinstance(value, list) else str(value)

@@ -100,7 +100,7 @@ async def test_unflushed_records_survive_a_kill_but_not_a_power_loss(
                 await client.produce("orders", 0, [value], acks=1)
             await cluster.crash(2, mode)  # type: ignore[arg-type]
             await cluster.restart(2)
-            storage = cluster._nodes[2]._location.storage
+            storage = cluster._nodes[2]._environment.storage
             kept = storage.size("orders-0/00000000000000000000.log")
             assert (kept > 0) == (mode == "kill")
 

@@ -29,7 +29,9 @@ async def told(host: str, port: int) -> list[tuple[str, int]]:
     """Return the addresses of the brokers that a client gets at this address."""
     connection = await ClientConnection.open(host, port, "test", 5.0)
     try:
-        answer = await connection.ask(ApiKey.METADATA, {"topics": []}, max_version=9)
+        answer = await connection.request_from_fields(
+            ApiKey.METADATA, {"topics": []}, max_version=9
+        )
     finally:
         await connection.close()
     return [(broker.host, broker.port) for broker in answer.brokers]

@@ -12,7 +12,7 @@ import pytest
 
 from minikafka import AsyncCluster
 from minikafka.broker.net.listening import has_ipv6_loopback
-from minikafka.cluster.internals import brokers_of, registry_of
+from minikafka.cluster.internals import brokers_of, schema_registry_of
 from minikafka.http.server import HttpServer
 
 pytestmark = pytest.mark.realtime
@@ -91,7 +91,7 @@ async def test_brokers_refuse_clients_until_topics_and_registry_are_ready() -> N
         await registry.start()
 
     brokers_of(cluster).before_clients = try_to_connect
-    registry_of(cluster).listen = start_registry
+    schema_registry_of(cluster).listen = start_registry
     async with cluster:
         await try_to_connect()
     assert seen == [[], [], ["127.0.0.1"]]

@@ -34,12 +34,12 @@ async def crash(cluster: AsyncCluster, broker: int) -> None:
     """Stop a broker abruptly: close its sockets without notifying the controller."""
     node = cluster._nodes[broker]
     cluster.crashed(broker)
-    node._location.network.unregister(broker)
+    node._environment.network.unregister(broker)
     for server in node._servers():
         await server.stop()
     await node.broker.stop()
     # No process that is killed has the time to say that it shut down cleanly.
-    delete_clean_shutdown_file(node._location.storage)
+    delete_clean_shutdown_file(node._environment.storage)
 
 
 def whole(cluster: AsyncCluster) -> bool:
@@ -149,7 +149,7 @@ async def test_pending_produce_fails_when_its_broker_stops(close: bool) -> None:
         )
         if close:
             node = cluster._nodes[2]
-            await node.stop(leave=False)
+            await node.stop(controlled_shutdown=False)
         else:
             await crash(cluster, 2)
         with pytest.raises(KafkaError) as ended:

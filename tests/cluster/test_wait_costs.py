@@ -148,13 +148,13 @@ async def test_wait_forgets_the_records_of_a_deleted_topic():
 
 async def test_http_wait_ends_when_its_client_leaves(monkeypatch):
     tasks = asyncio.Queue()
-    original = Waits.wait_for_count
+    original = Waits.wait_for_record_count
 
-    def wait_for_count(*arguments):
+    def wait_for_record_count(*arguments):
         tasks.put_nowait(asyncio.current_task())
         return original(*arguments)
 
-    monkeypatch.setattr(Waits, "wait_for_count", wait_for_count)
+    monkeypatch.setattr(Waits, "wait_for_record_count", wait_for_record_count)
     async with AsyncCluster(1) as cluster, api_of(cluster) as api:
         body = {"topic": "orders", "count": 1, "timeout": 10 * PATIENCE_S}
         client = asyncio.create_task(api.post("/v1/waits/for-records", body))

@@ -13,7 +13,7 @@ import pytest
 from minikafka import Cluster
 from minikafka.cli import main
 from minikafka.cli.broker_settings import security_lines
-from minikafka.cluster.security.client_settings import ClientAccess, client_settings
+from minikafka.cluster.security.client_settings import ConnectionDetails, client_settings
 from minikafka.core.security.sasl.bearer_tokens import build_unsecured_jwt
 from minikafka.core.wire.versions import ApiKey
 from tests.conformance.java_tools import Tools
@@ -85,7 +85,7 @@ class Side(NamedTuple):
     ) -> dict[str, Any]:
         """Return the settings of a client."""
         is_token = client == "kafkajs" and mechanism == "OAUTHBEARER"
-        access = ClientAccess(
+        access = ConnectionDetails(
             self.address(listener),
             protocol,
             self.files.ca_file,

@@ -12,12 +12,12 @@ from msgspec import structs
 
 from minikafka.cluster.client.admin_client import AdminClient
 from minikafka.cluster.client.connection import ClientConnection
-from minikafka.cluster.client.errors import check
+from minikafka.cluster.client.errors import raise_for_error_code
 from minikafka.cluster.views.fetched_records import (
     FETCH_VERSION,
     fetch_request,
-    read_partition,
-    whole_batches,
+    parse_complete_batches,
+    records_and_next_offset,
 )
 from minikafka.core.base.errors import ErrorCode
 from minikafka.core.base.ids import TopicPartition
@@ -70,7 +70,7 @@ class Probe:
         connection = await ClientConnection.open(*address, "probe", _RESPONSE_TIMEOUT_S)
         try:
             if isinstance(request, dict):
-                return await connection.ask(key, request, version)
+                return await connection.request_from_fields(key, request, version)
             return await connection.request(key, version, request)
         finally:
             await connection.close()
@@ -88,7 +88,7 @@ class Probe:
         """Return the id of the quorum's leader."""
         topic = {"topic_name": "__cluster_metadata", "partitions": [{"partition_index": 0}]}
         response = await self._ask(broker, ApiKey.DESCRIBE_QUORUM, {"topics": [topic]})
-        check(response.error_code)
+        raise_for_error_code(response.error_code)
         return response.topics[0].partitions[0].leader_id
 
     async def create_topic(self, name: str, layouts: list[str], config: dict[str, str]) -> None:
@@ -150,7 +150,7 @@ class Probe:
         request = fetch_request({partition: offset}, 0, isolation="read_committed")
         response = await self._ask(broker, ApiKey.FETCH, request, FETCH_VERSION)
         result = response.topics[0].partitions[0]
-        return structs.replace(result, batches=whole_batches(result.records))
+        return structs.replace(result, batches=parse_complete_batches(result.records))
 
     async def read_numbers(self, broker: str, index: int) -> list[int]:
         """Return the load's committed numbers in a partition of the orders."""
@@ -158,9 +158,11 @@ class Probe:
         values = []
         offset = 0
         while (result := await self._fetch(broker, partition, offset)).batches:
-            records, offset = read_partition(partition, result, offset, "read_committed")
+            records, offset = records_and_next_offset(
+                partition, result, offset, "read_committed"
+            )
             values += [record.value for record in records]
-        check(result.error_code)
+        raise_for_error_code(result.error_code)
         return [int(value) for value in values if value.isdigit()]
 
     async def _readable(self, broker: str) -> str:

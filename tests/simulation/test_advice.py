@@ -13,7 +13,7 @@ from minikafka.core.base.ids import TopicPartition
 from minikafka.core.log.damage.damage_scan import valid_batches
 from minikafka.core.wire.versions import ApiKey
 from minikafka.sim.scenario import run
-from minikafka.system import delete_command
+from minikafka.system import shell_command_to_delete
 
 VALUES = [b"%03d" % number * 100 for number in range(12)]
 LOG = f"t-0/{0:020}.log"
@@ -184,7 +184,7 @@ def test_deleting_an_unrepairable_range_loses_only_the_damaged_record(caplog):
         only.restart()
         await s.sleep(15)
         [name] = (name for name in only.disk.list("t-0/") if name.endswith(".damaged"))
-        assert caplog.messages[-1].endswith(delete_command([name]))
+        assert caplog.messages[-1].endswith(shell_command_to_delete([name]))
         await only.stop()
         only.disk.lose(name)
         return await values(s)

@@ -35,7 +35,7 @@ SCHEMAS = ['"int"', '"long"']
 @pytest.fixture(autouse=True)
 def _processes_with_files(monkeypatch):
     """Give the brokers static voters, locked directories, and logs that are read from files."""
-    place = SimHosting.locate_broker
+    place = SimHosting.prepare_broker_environment
 
     def place_with_files(hosting, broker, listeners):
         disk = hosting.disk(broker)
@@ -48,7 +48,7 @@ def _processes_with_files(monkeypatch):
             is_from_files=True,
         )
 
-    monkeypatch.setattr(SimHosting, "locate_broker", place_with_files)
+    monkeypatch.setattr(SimHosting, "prepare_broker_environment", place_with_files)
     monkeypatch.setattr(SimHosting, "directory_id", lambda hosting, broker: ZERO_ID)
 
 
@@ -68,7 +68,12 @@ async def stop_all(s, how):
     """Kill the brokers, stop them one after the other, or stop them as a whole cluster does."""
     if how == "close":
         nodes = brokers_of(s.cluster).nodes.values()
-        await asyncio.gather(*(node.run_in_context(node.stop(leave=False)) for node in nodes))
+        await asyncio.gather(
+            *(
+                node.run_in_broker_context(node.stop(controlled_shutdown=False))
+                for node in nodes
+            )
+        )
     for broker in s.brokers:
         await broker.stop() if how == "stop" else broker.crash()
 

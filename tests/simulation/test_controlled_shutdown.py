@@ -55,7 +55,7 @@ def ran(scenario: Callable[[Simulation], Coroutine[Any, Any, Any]], min_isr: int
 async def asked(s: Simulation, key: ApiKey, version: int, shape: Any) -> Any:
     """Ask the controller's broker."""
     request = build_request(key, version, shape)
-    return await s.cluster._nodes[1].call(key, version, request, "test")
+    return await s.cluster._nodes[1].handle_local_request(key, version, request, "test")
 
 
 def state(s: Simulation) -> PartitionImage:

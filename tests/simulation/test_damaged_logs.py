@@ -12,7 +12,7 @@ from minikafka.core.log.damage.damage_scan import valid_batches
 from minikafka.sim.rules.convergence import check_disks_repaired
 from minikafka.sim.scenario import run
 from minikafka.sim.simulation import BrokerHost, Simulation
-from minikafka.system import delete_command
+from minikafka.system import shell_command_to_delete
 
 VALUES = [b"%03d" % number * 100 for number in range(30)]
 FILE = f"t-0/{0:020}.log"
@@ -158,7 +158,7 @@ def test_unrepairable_log_range_is_logged_once_by_leader_and_follower(
 
     outcome(scenario, memory)
     [lost] = [line for line in said.messages if "no replica has a copy" in line]
-    assert lost.endswith(delete_command([f"t-0/{8:020}-{9:020}.damaged"]))
+    assert lost.endswith(shell_command_to_delete([f"t-0/{8:020}-{9:020}.damaged"]))
     stuck = [line for line in said.messages if "(CORRUPT_MESSAGE)" in line]
     assert [line.partition(":")[0] for line in stuck] == [
         "broker 2 cannot follow t-0 from offset 8 on"

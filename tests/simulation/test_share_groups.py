@@ -113,7 +113,7 @@ async def configure(s: sim.Simulation) -> None:
     host, port = s.bootstrap.split(",")[0].rsplit(":", 1)
     connection = await ClientConnection.open(host, int(port), "admin", 8.0)
     shape = {"resources": [resource], "validate_only": False}
-    answer = await connection.ask(ApiKey.INCREMENTAL_ALTER_CONFIGS, shape)
+    answer = await connection.request_from_fields(ApiKey.INCREMENTAL_ALTER_CONFIGS, shape)
     assert answer.responses[0].error_code == 0
     await connection.close()
 

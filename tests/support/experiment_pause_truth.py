@@ -39,7 +39,7 @@ class PauseTruth:
         if view.nodes:
             self._voters = set(view.voter_set().ids)
         controller = view.controller()
-        reached = [] if controller is None else view.connected_to(controller)
+        reached = [] if controller is None else view.brokers_reachable_from(controller)
         if 2 * len(self._voters.intersection(reached)) <= len(self._voters):
             reached = []
         for partition, state in self._truth.partition_states.items():
@@ -94,7 +94,7 @@ def _of_replicas(view, partition, state, reached):
     if state.leader not in leading or state.leader not in reached:
         yield "no new leader had been elected"
     if state.leader in leading:
-        connected = view.connected_to(state.leader)
+        connected = view.brokers_reachable_from(state.leader)
         following = {b for b in connected if b in replicas and replicas[b].follower}
         if set(state.isr) - following - {state.leader}:
             yield "waited for its ISR to shrink"

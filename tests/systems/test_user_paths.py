@@ -169,7 +169,10 @@ def payments(tmp_path: Path) -> tuple[str, ...]:
     return (
         *("check", "--topic", "orders", "--input", '{"order_id": "{id}", "cents": {n}}'),
         *("--env", "BROKER={address}", "--env", "DATABASE={dir}/shop.db", "--records", "12"),
-        *("--results", system.command_line([sys.executable, "rows.py"]) + " {dir}/shop.db"),
+        *(
+            "--results",
+            system.join_shell_command([sys.executable, "rows.py"]) + " {dir}/shop.db",
+        ),
     )
 
 

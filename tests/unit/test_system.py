@@ -73,7 +73,7 @@ def test_signal_to_a_process_tree_reaches_its_root_process() -> None:
 def test_quoted_command_line_is_split_by_the_shell_into_the_original_arguments() -> None:
     """The shell of this system, which also runs the commands of `minikafka check`."""
     echo = [sys.executable, "-c", "import json, sys; print(json.dumps(sys.argv[1:]))"]
-    line = system.command_line([*echo, *WORDS])
+    line = system.join_shell_command([*echo, *WORDS])
     assert json.loads(subprocess.check_output(line, shell=True)) == WORDS
 
 
@@ -92,7 +92,7 @@ def test_suggested_delete_command_removes_its_files_when_run_in_a_shell(tmp_path
     (tmp_path / "-x-0").mkdir()
     for name in ("a.damaged", "b.damaged", "c.log"):
         (tmp_path / "-x-0" / name).touch()
-    line = system.delete_command(["-x-0/a.damaged", "-x-0/b.damaged"])
+    line = system.shell_command_to_delete(["-x-0/a.damaged", "-x-0/b.damaged"])
     subprocess.run(line, shell=True, cwd=tmp_path, check=True)
     assert [each.name for each in (tmp_path / "-x-0").iterdir()] == ["c.log"]
 
@@ -102,7 +102,7 @@ def test_windows_delete_command_uses_del_and_backslashes(
 ) -> None:
     """It has the form that cmd.exe and PowerShell share."""
     monkeypatch.setattr(system, "IS_WINDOWS", True)
-    assert system.delete_command(["x-0/a", "x-0/b"]) == r"del .\x-0\a, .\x-0\b"
+    assert system.shell_command_to_delete(["x-0/a", "x-0/b"]) == r"del .\x-0\a, .\x-0\b"
 
 
 def test_windows_finds_a_program_as_its_shell_does(
@@ -136,12 +136,12 @@ def test_shared_folder_is_deleted_when_its_last_user_releases_it(tmp_path: Path)
     """A folder that is gone cannot be held."""
     folder = tmp_path / "shared"
     folder.mkdir()
-    for holder in [system.hold_shared_folder(folder) for _ in range(2)]:
+    for holder in [system.acquire_shared_folder_lock(folder) for _ in range(2)]:
         assert holder is not None
         assert folder.exists()
-        system.release_shared_folder(holder, folder)
+        system.release_shared_folder_lock(holder, folder)
     assert list(tmp_path.iterdir()) == []
-    assert system.hold_shared_folder(folder) is None
+    assert system.acquire_shared_folder_lock(folder) is None
 
 
 def test_write_to_a_closed_pipe_is_recognized(tmp_path: Path) -> None:

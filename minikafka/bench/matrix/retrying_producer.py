@@ -171,7 +171,7 @@ class RetryingProducer:
         self._asked = others[self._draws.randrange(len(others))]
         cluster = RemoteCluster([self._asked], CONNECT_S)
         try:
-            topic = await cluster.topic(self._topic)
+            topic = await cluster.describe_topic(self._topic)
             leader = cluster.brokers.get(topic.partitions[0].leader)
             if leader is not None:
                 known = self._links.get(leader.broker_id)
@@ -232,7 +232,7 @@ class RetryingProducer:
         """Pass responses to the batches in their order; then fail those without a response."""
         try:
             while True:
-                result = (await link.response()).topics[0].partitions[0]
+                result = (await link.receive_response()).topics[0].partitions[0]
                 oldest = next(batch for batch in self._in_flight if batch.link is link)
                 self._handle_response(link, oldest, result)
         except ConnectionLost:

@@ -11,7 +11,7 @@ from minikafka.bench.experiment import ExperimentFailed, TopicPlan
 from minikafka.bench.fault_kinds import SetConfig
 from minikafka.bench.run.cluster_watch import ClusterMonitor
 from minikafka.cluster.client.cluster_connections import RemoteCluster, RemotePartition
-from minikafka.cluster.client.errors import check
+from minikafka.cluster.client.errors import raise_for_error_code
 from minikafka.cluster.client.single_requests import RemoteClient
 from minikafka.core.base.clock import LoopClock
 from minikafka.core.base.config import format_config_value
@@ -120,7 +120,7 @@ async def fetch_group_state(monitor: ClusterMonitor, group: str) -> str:
         response = await client.request(
             await monitor.wait_for_coordinator(group), ApiKey.LIST_GROUPS, shape
         )
-        check(response.error_code)
+        raise_for_error_code(response.error_code)
         own = (listing for listing in response.groups if listing.group_id == group)
         return next(
             (field_or_default(listing, "group_state", "Empty") for listing in own), "Dead"
@@ -140,7 +140,7 @@ async def delete_group(monitor: ClusterMonitor, group: str) -> None:
             await monitor.wait_for_coordinator(group), ApiKey.DELETE_GROUPS, shape
         )
         if KafkaError(code := response.results[0].error_code).retriable:
-            check(code)
+            raise_for_error_code(code)
         return True
 
     await monitor.retry_on_healthy_broker(try_to_delete_group, f"the deletion of group {group}")
@@ -178,9 +178,9 @@ async def alter_partition_reassignment(
         topic = {"name": partition.topic, "partitions": [target]}
         shape: Shape = {"timeout": _TIMEOUT_MS, "topics": [topic]}
         response = await client.request(broker, ApiKey.ALTER_PARTITION_REASSIGNMENTS, shape)
-        check(response.error_code, response.error_message)
+        raise_for_error_code(response.error_code, response.error_message)
         result = response.responses[0].partitions[0]
-        check(result.error_code, result.error_message)
+        raise_for_error_code(result.error_code, result.error_message)
         return True
 
     await monitor.retry_on_healthy_broker(send_request, f"the reassignment of {partition}")
@@ -203,7 +203,9 @@ async def set_config(monitor: ClusterMonitor, change: SetConfig) -> None:
         broker = informant if change.broker is None else change.broker
         shape: Shape = {"resources": [resource], "validate_only": False}
         response = await client.request(broker, ApiKey.INCREMENTAL_ALTER_CONFIGS, shape)
-        check(response.responses[0].error_code, response.responses[0].error_message)
+        raise_for_error_code(
+            response.responses[0].error_code, response.responses[0].error_message
+        )
         return True
 
     if change.broker in monitor.down:
@@ -235,7 +237,9 @@ async def elect_preferred_leaders(
                 "election_type": 0,
                 "topic_partitions": wrong,
             }
-            check((await client.request(broker, ApiKey.ELECT_LEADERS, shape)).error_code)
+            raise_for_error_code(
+                (await client.request(broker, ApiKey.ELECT_LEADERS, shape)).error_code
+            )
         return not wrong
 
     await monitor.retry_on_healthy_broker(

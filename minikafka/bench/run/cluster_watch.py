@@ -22,7 +22,7 @@ from minikafka.cluster.client.cluster_connections import (
     RemotePartition,
     parse_bootstrap_servers,
 )
-from minikafka.cluster.client.errors import check
+from minikafka.cluster.client.errors import raise_for_error_code
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import CLUSTER_METADATA_TOPIC, TopicPartition
 from minikafka.core.wire.shapes import Shape
@@ -105,7 +105,7 @@ class ClusterMonitor:
 
         async def lists_all_brokers(client: RemoteCluster, _: int) -> bool:
             client.brokers = {}
-            await client.topics([])
+            await client.describe_topics([])
             self.brokers |= client.brokers
             return len(self.brokers) >= brokers
 
@@ -237,7 +237,7 @@ class ClusterMonitor:
         response = await client.request(broker, ApiKey.FIND_COORDINATOR, shape, 3)
         coordinator = None
         if response.error_code != ErrorCode.COORDINATOR_NOT_AVAILABLE:
-            check(response.error_code)
+            raise_for_error_code(response.error_code)
             coordinator = int(response.node_id)
         changes = self.coordinators.setdefault(group, [])
         if not changes or changes[-1][1] != coordinator:
@@ -254,7 +254,7 @@ class ClusterMonitor:
         async def fetch_configs(client: RemoteCluster, broker: int) -> dict[str, str]:
             return {
                 config.name: config.value or ""
-                for config in await client.configs(topic or broker)
+                for config in await client.describe_configs(topic or broker)
             }
 
         try:
@@ -330,9 +330,9 @@ class ClusterMonitor:
         """Metadata names any broker as the controller; DescribeQuorum names the real one."""
         asked = {"topic_name": CLUSTER_METADATA_TOPIC, "partitions": [{"partition_index": 0}]}
         response = await client.request(broker, ApiKey.DESCRIBE_QUORUM, {"topics": [asked]})
-        check(response.error_code)
+        raise_for_error_code(response.error_code)
         quorum = response.topics[0].partitions[0]
-        check(quorum.error_code)
+        raise_for_error_code(quorum.error_code)
         self.voters = [int(voter.replica_id) for voter in quorum.current_voters]
         if quorum.leader_id >= 0 and quorum.leader_epoch > self._controller_epoch:
             self._controller_epoch = quorum.leader_epoch

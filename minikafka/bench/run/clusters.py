@@ -22,7 +22,7 @@ from minikafka.cluster.cluster import AsyncCluster
 from minikafka.core.base.config import format_config_value
 from minikafka.core.base.placeholders import expand_placeholders
 from minikafka.faults import BrokerFault, Fault
-from minikafka.system import command_line, describe_exit_code
+from minikafka.system import describe_exit_code, join_shell_command
 
 _HOST = "127.0.0.1"
 
@@ -104,7 +104,7 @@ def find_free_ports(count: int) -> list[int]:
 def shell_command_for_fault(plan: ClusterPlan, fault: Fault) -> str:
     """Return the user's command for a fault, with the fault's arguments."""
     values = {
-        name: command_line(map(str, value if isinstance(value, tuple) else [value]))
+        name: join_shell_command(map(str, value if isinstance(value, tuple) else [value]))
         for name, value in structs.asdict(fault).items()
     }
     return expand_placeholders(plan.commands[fault.name], values, has_own_braces=True)

@@ -15,8 +15,8 @@ from minikafka.bench.fault_kinds import SIDES
 from minikafka.bench.run.cluster_watch import TIMEOUT_S, ClusterMonitor
 from minikafka.bench.run.ledger import Ledger, StoredRecords
 from minikafka.cluster.client.cluster_connections import RemoteCluster
-from minikafka.cluster.client.errors import check
-from minikafka.cluster.views.fetched_records import fetch_request, read_partition
+from minikafka.cluster.client.errors import raise_for_error_code
+from minikafka.cluster.views.fetched_records import fetch_request, records_and_next_offset
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.records.batch import Batch
@@ -235,11 +235,11 @@ class LogReader:
             ):
                 stored.skip_to_offset(start)
                 continue
-            check(result.error_code)
+            raise_for_error_code(result.error_code)
             for batch in cast("Sequence[Batch]", result.batches):
                 if not stored.epochs or stored.epochs[-1][1] != batch.leader_epoch:
                     stored.epochs.append((batch.base_offset, batch.leader_epoch))
-            records, stored.position = read_partition(
+            records, stored.position = records_and_next_offset(
                 partition, result, position, "read_committed"
             )
             stored.add(
@@ -257,7 +257,7 @@ class LogReader:
             raise KafkaError(ErrorCode.COORDINATOR_NOT_AVAILABLE)
         shape: Shape = {"group_id": group, "topics": None, "require_stable": False}
         response = await client.request(coordinator, ApiKey.OFFSET_FETCH, shape, 7)
-        check(response.error_code)
+        raise_for_error_code(response.error_code)
         return {
             partition: entry.committed_offset
             for topic in response.topics

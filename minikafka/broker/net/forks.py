@@ -12,7 +12,7 @@ import os
 from contextlib import suppress
 from weakref import WeakSet
 
-from minikafka.system import after_fork
+from minikafka.system import register_after_fork_in_child
 
 _ANY_HOST = ("0.0.0.0", "::")
 
@@ -65,4 +65,4 @@ def _local_address(descriptor: int) -> tuple[str, int]:
     return "", -1
 
 
-after_fork(_drop_sockets)
+register_after_fork_in_child(_drop_sockets)

@@ -85,7 +85,7 @@ class FullBacklog:
 class Protection(Protocol):
     """The security of a listener."""
 
-    def protect(self, connection: Connection) -> asyncio.BaseProtocol:
+    def add_tls_and_sasl(self, connection: Connection) -> asyncio.BaseProtocol:
         """Return the protocol for the socket of a new connection."""
         ...
 
@@ -195,7 +195,11 @@ class Server:
             self._unanswered.append(connection)
         if self._held or self._drops_connects:
             connection.hold()
-        return connection if self._protection is None else self._protection.protect(connection)
+        return (
+            connection
+            if self._protection is None
+            else self._protection.add_tls_and_sasl(connection)
+        )
 
     async def open(self) -> None:
         """Accept connections from now on. Further calls do nothing, or raise the same error.

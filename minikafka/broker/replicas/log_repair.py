@@ -26,7 +26,7 @@ from minikafka.core.log.damage.holes import Hole
 from minikafka.core.log.log_memory import DamagedRecords
 from minikafka.core.log.segment import Segment
 from minikafka.core.log.storage import Storage
-from minikafka.system import delete_command
+from minikafka.system import shell_command_to_delete
 
 logger = logging.getLogger(__name__)
 
@@ -253,5 +253,5 @@ def _log_unrepaired_hole(log_name: str, hole: Hole, silent_brokers: list[BrokerI
         f"waits for a copy from broker {brokers}"
         if silent_brokers
         else "no replica has a copy",
-        delete_command(hole.files),
+        shell_command_to_delete(hole.files),
     )

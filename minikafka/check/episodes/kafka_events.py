@@ -7,7 +7,7 @@ from collections.abc import Callable
 from minikafka.check.episodes.stage import TIMER_S, WORK_S, EpisodeContext
 from minikafka.check.process.run_context import BROKERS
 from minikafka.check.process.sinks import Disturbance, fault_rule
-from minikafka.cluster.internals import image_of
+from minikafka.cluster.internals import metadata_image_of
 
 
 def reject_one_commit_during_block(
@@ -46,7 +46,7 @@ async def cut_power_of_leader(stage: EpisodeContext) -> bool:
     run = stage.run
     cluster = run.cluster
     topic = stage.episode.sink.name
-    known = image_of(cluster).topics.get(topic)
+    known = metadata_image_of(cluster).topics.get(topic)
     indexes = range(len(known.partitions) if known else 0)
     partition = next((n for n in indexes if cluster.leader(topic, n) not in (1, None)), None)
     if partition is None:

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from minikafka.cluster.client.errors import check, with_retries
+from minikafka.cluster.client.errors import raise_for_error_code, with_retries
 from minikafka.cluster.cluster import AsyncCluster
 from minikafka.core.records.batch_builder import build_batch
 from minikafka.core.records.record_parser import DecodedRecord
@@ -69,7 +69,7 @@ async def _call_with_retries(
             if topics
             else response.error_code
         )
-        check(code, f"{api.pascal_case_name} failed")
+        raise_for_error_code(code, f"{api.pascal_case_name} failed")
         return response
 
     return await with_retries(attempt)

@@ -21,8 +21,8 @@ from minikafka.check.process.program_feed import first_offset
 from minikafka.check.results import is_internal_topic
 from minikafka.check.step_recorder import OFFSET_APIS, StepRecorder, error_code
 from minikafka.cluster.cluster import AsyncCluster
-from minikafka.cluster.internals import brokers_of, image_of
-from minikafka.cluster.views.fetched_records import whole_batches
+from minikafka.cluster.internals import brokers_of, metadata_image_of
+from minikafka.cluster.views.fetched_records import parse_complete_batches
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.records.batch import split_batches
 from minikafka.core.records.record_parser import DecodedRecord, decode_records
@@ -330,7 +330,7 @@ class ClientRequestObserver(RequestJournal):
             if is_internal_topic(name):
                 self.note_activity()
             for partition in topic.partitions:
-                batches = whole_batches(partition.records)
+                batches = parse_complete_batches(partition.records)
                 self._has_plain_producer |= any(batch.producer_id < 0 for batch in batches)
                 usage.idempotent = not self._has_plain_producer
                 records = [record for batch in batches for record in decode_records(batch)]
@@ -390,7 +390,7 @@ def start_recording_requests(
     recorder = StepRecorder(
         lambda: loop.time() - began_s,
         topics,
-        lambda topic_id: image_of(cluster).topic_names.get(topic_id),  # noqa: PLW0108 - the image changes
+        lambda topic_id: metadata_image_of(cluster).topic_names.get(topic_id),  # noqa: PLW0108 - the image changes
         KafkaUsage(sees_calls=False),
     )
     view = brokers_of(cluster).traffic.journal = ClientRequestObserver(recorder)

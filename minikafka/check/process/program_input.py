@@ -20,7 +20,7 @@ from minikafka.check.process.start_failures import (
 from minikafka.check.results import is_dead_letter_topic, is_internal_topic
 from minikafka.check.step_recorder import StepRecorder
 from minikafka.cluster.cluster import AsyncCluster
-from minikafka.cluster.internals import image_of
+from minikafka.cluster.internals import metadata_image_of
 from minikafka.cluster.views.partition_state import Record
 from minikafka.core.base.errors import KafkaError
 from minikafka.harness.input_sources import RECORDS, record_name
@@ -146,7 +146,7 @@ async def capture_feed_command_input(options: CheckOptions, run_id: str) -> Chec
                 lines,
             )
         limit = options.records or (RECORDS_MAX if code == 0 else RECORDS)
-        image = image_of(cluster)
+        image = metadata_image_of(cluster)
         return CheckInput(
             {name: len(image.topics[name].partitions) for name in names},
             _interleave_partitions(records)[:limit],

@@ -10,7 +10,7 @@ import psutil
 
 from minikafka.check.check_impossible import CheckImpossible
 from minikafka.harness.child_process import ChildProcess
-from minikafka.system import ProcessFamily, is_alive, tcp_connections, written_files
+from minikafka.system import ProcessFamily, files_open_for_writing, is_alive, tcp_connections
 
 _NO_SINK = re.compile(r"^/(dev|proc|sys)/|hsperfdata|\.(log|lock|pid)$|/logs?/")
 
@@ -31,11 +31,11 @@ class ProcessTree(ChildProcess):
         processes = self.family.processes()
         mains: dict[int, psutil.Process] = {}
         for process in processes:
-            with ProcessFamily.ignore_exited():
+            with ProcessFamily.suppress_exited_process_errors():
                 peers = (connection.raddr for connection in tcp_connections(process))
                 if not any(peer and peer.port in ports for peer in peers):
                     continue
-                with ProcessFamily.ignore_exited():
+                with ProcessFamily.suppress_exited_process_errors():
                     while (
                         parent := self.family.known.get(process.ppid())
                     ) and parent.exe() == process.exe():
@@ -58,7 +58,7 @@ class ProcessTree(ChildProcess):
         processes = self.family.processes()
         process_ids = {main.pid for main in self._mains}
         for process in processes:
-            with ProcessFamily.ignore_exited():
+            with ProcessFamily.suppress_exited_process_errors():
                 if process.ppid() in process_ids:
                     process_ids.add(process.pid)
         return [
@@ -86,15 +86,15 @@ class ProcessTree(ChildProcess):
         """Return the processor time of the processes that have not ended."""
         total = 0.0
         for process in self.family.processes():
-            with ProcessFamily.ignore_exited():
+            with ProcessFamily.suppress_exited_process_errors():
                 total += sum(process.cpu_times()[:2])
         return total
 
     def written_file_names(self) -> Iterator[str]:
         """Yield the names of the files that the program writes to."""
         for process in self._program_processes():
-            with ProcessFamily.ignore_exited():
-                paths = written_files(process)
+            with ProcessFamily.suppress_exited_process_errors():
+                paths = files_open_for_writing(process)
                 yield from (
                     os.path.basename(path) for path in paths if not _NO_SINK.search(path)
                 )
@@ -106,7 +106,7 @@ class ProcessTree(ChildProcess):
             ports: the ports of the servers that belong to the check.
         """
         for process in self._program_processes():
-            with ProcessFamily.ignore_exited():
+            with ProcessFamily.suppress_exited_process_errors():
                 connections = tcp_connections(process)
                 own = {
                     *ports,
@@ -121,7 +121,7 @@ class ProcessTree(ChildProcess):
 
     def has_accepted_connections(self) -> bool:
         """Return True if the system still lists a connection to a port at which the program listens."""
-        with ProcessFamily.ignore_exited():
+        with ProcessFamily.suppress_exited_process_errors():
             own = (
                 connection
                 for process in self._program_processes()

@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 
 from minikafka.check.check_options import CheckOptions
-from minikafka.system import command_line
+from minikafka.system import join_shell_command
 
 _PORTS = {
     "postgres": 5432,
@@ -32,5 +32,5 @@ def suggest_database_proxy_option(options: CheckOptions) -> str:
             if (url := _URL.search(text)) is not None:
                 relay = f"{{via:{url['host']}:{url['port'] or _PORTS[url['scheme']]}}}"
                 changed = text[: url.start("address")] + relay + text[url.end("address") :]
-                return f"write {command_line([*flag, changed])}"
+                return f"write {join_shell_command([*flag, changed])}"
     return "if that is a server, give the program {via:HOST:PORT} as its address"

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from minikafka.cluster.admin.controller import send_controller_request, wait_until_applied
+from minikafka.cluster.admin.controller import send_controller_request, wait_for_metadata_change
 from minikafka.cluster.brokers import NOT_STARTED, Brokers
 from minikafka.cluster.waits.waits import Waits
 from minikafka.core.base.arguments import require_one_of, with_argument_type_checks
@@ -78,13 +78,13 @@ class AclAdmin:
         await self._create_acls("DENY", user, operation, names)
 
     async def _create_acls(
-        self, permission: str, user: str, operation: str, names: dict[str, str | None]
+        self, permission: str, user: str, operation: str, resource_names: dict[str, str | None]
     ) -> None:
         # Imported here because few clusters have an authorizer.
         from minikafka.core.security.acl import WILDCARD, Acl, PatternType, Permission
         from minikafka.core.security.authorization import Operation, ResourceType
 
-        resources = {kind: name for kind, name in names.items() if name is not None}
+        resources = {kind: name for kind, name in resource_names.items() if name is not None}
         acls = []
         for kind, name in (resources or {"cluster": "kafka-cluster"}).items():
             known = ["all", *_OPERATIONS[kind].split()]
@@ -109,7 +109,7 @@ class AclAdmin:
         await send_controller_request(
             view, ApiKey.CREATE_ACLS, 3, shape, lambda answer: answer.results
         )
-        await wait_until_applied(
+        await wait_for_metadata_change(
             view, self._waits, lambda image: all(acl in (image.acls or ()) for acl in acls)
         )
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import TYPE_CHECKING
 
-from minikafka.cluster.admin.controller import send_controller_request, wait_until_applied
+from minikafka.cluster.admin.controller import send_controller_request, wait_for_metadata_change
 from minikafka.cluster.brokers import Brokers
 from minikafka.cluster.waits.waits import Waits
 from minikafka.core.base.arguments import with_argument_type_checks
@@ -65,7 +65,9 @@ class MetricsAdmin:
         await send_controller_request(
             view, ApiKey.ALTER_CONFIGS, 2, shape, lambda response: response.responses
         )
-        await wait_until_applied(view, self._waits, lambda image: name in image.client_metrics)
+        await wait_for_metadata_change(
+            view, self._waits, lambda image: name in image.client_metrics
+        )
 
     def client_metrics(self, client_id: str | None = None) -> list[PushedMetrics]:
         """Return the metrics that clients have pushed, oldest first.

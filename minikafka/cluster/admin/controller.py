@@ -11,7 +11,7 @@ from contextlib import contextmanager
 from typing import Any
 
 from minikafka.cluster.client.admin_client import AdminClient
-from minikafka.cluster.local_requests import call, call_controller
+from minikafka.cluster.local_requests import call_broker, call_controller
 from minikafka.cluster.views.observe import ClusterView
 from minikafka.cluster.waits.waits import Waits
 from minikafka.core.base.errors import ErrorCode, KafkaError
@@ -32,25 +32,25 @@ async def send_controller_request(
     key: ApiKey,
     version: int,
     shape: Shape,
-    results: Callable[[Any], Iterable[Any]] = lambda answer: [answer],
+    parts_with_error_code: Callable[[Any], Iterable[Any]] = lambda answer: [answer],
 ) -> Any:
     """Send a request, and return the response.
 
     Args:
-        results: returns the parts of the response that have an error code.
+        parts_with_error_code: returns the parts of the response that have an error code.
 
     Raises:
         KafkaError: the first of these errors.
     """
     with explain_errors_from_lost_majority(view):
         answer = await call_controller(view, key, version, build_request(key, version, shape))
-        for result in results(answer):
+        for result in parts_with_error_code(answer):
             if result.error_code != ErrorCode.NONE:
                 raise KafkaError(ErrorCode(int(result.error_code)), result.error_message)
     return answer
 
 
-def local_admin(view: ClusterView, retry_s: float = 0.0) -> AdminClient:
+def in_process_admin_client(view: ClusterView, retry_s: float = 0.0) -> AdminClient:
     """Return an admin client for the brokers of this process. Fault rules do not apply to it."""
 
     async def send(
@@ -63,16 +63,18 @@ def local_admin(view: ClusterView, retry_s: float = 0.0) -> AdminClient:
         if broker not in view.nodes:
             # Unlike BROKER_NOT_AVAILABLE, this error is retried until another broker takes over.
             raise KafkaError(ErrorCode.LEADER_NOT_AVAILABLE, f"broker {broker} is not running")
-        return await call(view, broker, key, version, request)
+        return await call_broker(view, broker, key, version, request)
 
     return AdminClient(send, retry_s=retry_s)
 
 
-async def wait_until_applied(
+async def wait_for_metadata_change(
     view: ClusterView, waits: Waits, has_change: Callable[[MetadataImage], bool]
 ) -> None:
     """Wait until the metadata of each broker that the controller reaches has a change."""
-    await waits.wait_until(lambda: all(map(has_change, view.connected_images())), TIMEOUT_S)
+    await waits.wait_until(
+        lambda: all(map(has_change, view.metadata_of_reachable_brokers())), TIMEOUT_S
+    )
 
 
 @contextmanager

@@ -5,7 +5,7 @@ from __future__ import annotations
 from minikafka.cluster.admin.controller import TIMEOUT_MS, TIMEOUT_S, send_controller_request
 from minikafka.cluster.admin.topics import TopicAdmin
 from minikafka.cluster.brokers import Brokers
-from minikafka.cluster.local_requests import call
+from minikafka.cluster.local_requests import call_broker
 from minikafka.cluster.waits.waits import Waits
 from minikafka.core.base.arguments import with_argument_type_checks
 from minikafka.core.base.errors import ErrorCode, KafkaError
@@ -45,7 +45,7 @@ class LeaderAdmin:
         """
         self._brokers.running_node(to)
         self._view.partition_image(topic, partition)
-        self._brokers.hosting.publish(MoveLeader(topic, partition, to))
+        self._brokers.hosting.notify_fault_callbacks(MoveLeader(topic, partition, to))
         await self._reassign_and_elect(topic, partition, to)
 
     async def coordinator(
@@ -78,7 +78,9 @@ class LeaderAdmin:
         """
         self._brokers.running_node(to)
         topic, partition = await self._coordinator_partition(group, transactional_id)
-        self._brokers.hosting.publish(MoveCoordinator(to, group, transactional_id))
+        self._brokers.hosting.notify_fault_callbacks(
+            MoveCoordinator(to, group, transactional_id)
+        )
         await self._reassign_and_elect(topic, partition, to)
 
     async def _coordinator_partition(
@@ -95,7 +97,7 @@ class LeaderAdmin:
         if registry.topic not in node.broker.image.topics:
             shape = {"key": key, "key_type": int(group is None)}
             request = build_request(ApiKey.FIND_COORDINATOR, 3, shape)
-            await call(view, node.node_id, ApiKey.FIND_COORDINATOR, 3, request)
+            await call_broker(view, node.node_id, ApiKey.FIND_COORDINATOR, 3, request)
             await self._waits.wait_until(
                 lambda: registry.topic in node.broker.image.topics, TIMEOUT_S
             )
@@ -108,7 +110,7 @@ class LeaderAdmin:
         others = sorted(
             (replica for replica in state.replicas if replica != to), key=state.leader.__ne__
         )
-        await self._topics.move(
+        await self._topics.reassign_without_notifying(
             topic, partition, (to, *others)[: len(state.replicas)], TIMEOUT_S
         )
         await self._waits.wait_until(lambda: to in view.isr(topic, partition), TIMEOUT_S)
@@ -134,8 +136,11 @@ class LeaderAdmin:
                 raise
         topic_partition = TopicPartition(topic, partition)
 
-        def is_applied() -> bool:
-            states = (image.partition(topic_partition) for image in view.connected_images())
+        def brokers_know_new_leader() -> bool:
+            states = (
+                image.partition(topic_partition)
+                for image in view.metadata_of_reachable_brokers()
+            )
             return all(state is not None and state.leader == to for state in states)
 
-        await self._waits.wait_until(is_applied, TIMEOUT_S)
+        await self._waits.wait_until(brokers_know_new_leader, TIMEOUT_S)

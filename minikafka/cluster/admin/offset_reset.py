@@ -23,7 +23,7 @@ class ResetTarget(NamedTuple):
     value: int = 0
 
 
-async def plan_reset(
+async def plan_offset_reset(
     admin: AdminClient, group: Group, topic: str, partitions: Sequence[int], target: ResetTarget
 ) -> dict[TopicPartition, int]:
     """Return the offsets to commit. An offset outside of the log becomes its start or its end.

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from minikafka.cluster.admin.controller import send_controller_request, wait_until_applied
+from minikafka.cluster.admin.controller import send_controller_request, wait_for_metadata_change
 from minikafka.cluster.brokers import Brokers
 from minikafka.cluster.waits.waits import Waits
 from minikafka.core.base.arguments import with_argument_type_checks
@@ -75,6 +75,6 @@ class QuotaAdmin:
         )
         entity = QuotaEntity(user, client_id, ip)
         wanted = {name: value for name, value in values.items() if value is not None}
-        await wait_until_applied(
+        await wait_for_metadata_change(
             view, self._waits, lambda image: image.client_quotas.get(entity, {}) == wanted
         )

@@ -9,7 +9,7 @@ from minikafka.cluster.admin.controller import (
     TIMEOUT_MS,
     TIMEOUT_S,
     explain_errors_from_lost_majority,
-    local_admin,
+    in_process_admin_client,
     send_controller_request,
 )
 from minikafka.cluster.brokers import Brokers
@@ -38,7 +38,7 @@ class TopicAdmin:
     def __init__(self, brokers: Brokers, waits: Waits, has_default_factor: bool) -> None:
         self._brokers = brokers
         self._view = brokers.view
-        self._admin = local_admin(brokers.view)
+        self._admin = in_process_admin_client(brokers.view)
         self._waits = waits
         self._has_default_factor = has_default_factor
 
@@ -66,7 +66,7 @@ class TopicAdmin:
                 most voters are down.
             TimeoutError: the topic was created, but a partition has no leader after 30 seconds.
         """
-        self._publish_change(
+        self._notify_fault_callbacks(
             CreateTopic(name, partitions, replication_factor, dict(config or {}) or None)
         )
         if replication_factor is None:
@@ -86,7 +86,7 @@ class TopicAdmin:
                 ) from None
             raise
         assert topic_id is not None, "the newest version of the response has the id"
-        is_ready = topic_is_ready(self._view, name, topic_id)
+        is_ready = topic_ready_predicate(self._view, name, topic_id)
         await self._waits.wait_until(is_ready, TIMEOUT_S)
 
     async def delete_topic(self, name: str) -> None:
@@ -97,7 +97,7 @@ class TopicAdmin:
                 REQUEST_TIMED_OUT if most voters are down.
             TimeoutError: a reachable broker did not apply the deletion within 30 seconds.
         """
-        self._publish_change(DeleteTopic(name))
+        self._notify_fault_callbacks(DeleteTopic(name))
         view = self._view
         try:
             with explain_errors_from_lost_majority(view):
@@ -107,7 +107,9 @@ class TopicAdmin:
                 raise unknown_topic_error(name, view.image()) from None
             raise
         await self._waits.wait_until(
-            lambda: all(name not in image.topics for image in view.connected_images()),
+            lambda: all(
+                name not in image.topics for image in view.metadata_of_reachable_brokers()
+            ),
             TIMEOUT_S,
         )
 
@@ -134,14 +136,14 @@ class TopicAdmin:
             TimeoutError: the move did not finish in time. It continues in the background.
         """
         target = None if replicas is None else tuple(replicas)
-        self._publish_change(Reassign(topic, partition, target))
-        await self.move(topic, partition, target, timeout)
+        self._notify_fault_callbacks(Reassign(topic, partition, target))
+        await self.reassign_without_notifying(topic, partition, target, timeout)
 
-    async def move(
-        self, topic: str, partition: int, target: tuple[int, ...] | None, timeout: float
+    async def reassign_without_notifying(
+        self, topic: str, partition: int, replicas: tuple[int, ...] | None, timeout: float
     ) -> None:
         """Do the work of `reassign`, without publishing it."""
-        asked = {"partition_index": partition, "replicas": target}
+        asked = {"partition_index": partition, "replicas": replicas}
         shape: Shape = {
             "timeout": TIMEOUT_MS,
             "allow_replication_factor_change": True,
@@ -162,7 +164,7 @@ class TopicAdmin:
             ),
         )
         await self._waits.wait_until(
-            _reassignment_is_complete(self._view, topic, partition), timeout
+            _reassignment_complete_predicate(self._view, topic, partition), timeout
         )
 
     async def compact(self, topic: str) -> None:
@@ -179,15 +181,15 @@ class TopicAdmin:
         """
         committed = self._view.isr_caught_up_predicate(topic)
         await self._waits.wait_until(committed, timeout=TIMEOUT_S)
-        for node, partition in self._view.compacted_replicas(topic):
-            await node.run_in_context(node.broker.cleaner.compact(partition))
+        for node, partition in self._view.replicas_of_compacted_topic(topic):
+            await node.run_in_broker_context(node.broker.cleaner.compact(partition))
 
-    def _publish_change(self, change: TopicChange) -> None:
+    def _notify_fault_callbacks(self, change: TopicChange) -> None:
         if self._brokers.is_started:
-            self._brokers.hosting.publish(change)
+            self._brokers.hosting.notify_fault_callbacks(change)
 
 
-def _reassignment_is_complete(
+def _reassignment_complete_predicate(
     view: ClusterView, topic: str, partition: int
 ) -> Callable[[], bool]:
     """Return a predicate: True when the move is complete and the leader has applied it."""
@@ -202,11 +204,11 @@ def _reassignment_is_complete(
     return is_complete
 
 
-def topic_is_ready(view: ClusterView, name: str, topic_id: UUID) -> Callable[[], bool]:
+def topic_ready_predicate(view: ClusterView, name: str, topic_id: UUID) -> Callable[[], bool]:
     """Return a predicate: True when connected brokers have the topic and its leaders lead."""
 
     def is_ready() -> bool:
-        for image in view.connected_images():
+        for image in view.metadata_of_reachable_brokers():
             topic = image.topics.get(name)
             if topic is None or topic.topic_id != topic_id:
                 return False

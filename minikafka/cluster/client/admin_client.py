@@ -13,7 +13,12 @@ from functools import partial
 from typing import Any, TypeAlias, TypeVar
 from uuid import UUID
 
-from minikafka.cluster.client.errors import RETRY_S, ConnectionLost, check, is_temporary
+from minikafka.cluster.client.errors import (
+    RETRY_S,
+    ConnectionLost,
+    is_retriable_error,
+    raise_for_error_code,
+)
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.wire.shapes import (
@@ -73,7 +78,7 @@ class AdminClient:
                     error.code if isinstance(error, KafkaError) else ErrorCode.NETWORK_EXCEPTION
                 )
                 is_retriable = (
-                    is_temporary(error) and code != ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
+                    is_retriable_error(error) and code != ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
                 )
                 if not (is_retriable or code == also_retry_on) or loop.time() >= deadline:
                     raise
@@ -139,7 +144,7 @@ class AdminClient:
             (await self._send(None, ApiKey.CREATE_PARTITIONS, shape, None)).results
         )
 
-    async def leaders(self, topic: str) -> dict[int, int]:
+    async def leaders_by_partition(self, topic: str) -> dict[int, int]:
         """Return the leader of each partition; -1 if a partition has none."""
         partitions = (await self._topic_metadata(topic)).partitions
         return dict(sorted((entry.partition_index, entry.leader_id) for entry in partitions))
@@ -150,14 +155,14 @@ class AdminClient:
             "allow_auto_topic_creation": False,
         }
         (metadata,) = (await self._send(None, ApiKey.METADATA, shape, None)).topics
-        check(metadata.error_code, f"topic {topic!r}")
+        raise_for_error_code(metadata.error_code, f"topic {topic!r}")
         return metadata
 
     async def _partitions_by_leader(
         self, topic: str, partitions: Collection[int] | None = None
     ) -> dict[int, list[int]]:
         led: dict[int, list[int]] = {}
-        for number, leader in (await self.leaders(topic)).items():
+        for number, leader in (await self.leaders_by_partition(topic)).items():
             if partitions is None or number in partitions:
                 if leader < 0:
                     raise KafkaError(
@@ -195,7 +200,7 @@ class AdminClient:
 
         return await self.call_with_retries(ask_leaders)
 
-    async def empty_topic(self, topic: str) -> None:
+    async def delete_all_records(self, topic: str) -> None:
         """Delete all records of a topic. Its offsets continue from where they are.
 
         Kafka deletes records only if `cleanup.policy` includes `delete`, so a compacted topic has
@@ -229,7 +234,7 @@ class AdminClient:
         try:
             await self.alter_configs(topic, {_POLICY: policy})
         except (KafkaError, ConnectionLost) as error:
-            if not is_temporary(error):
+            if not is_retriable_error(error):
                 raise
             message = f"{topic} may still have {_POLICY}=compact,delete ({error}); set it back to compact"
             raise KafkaError(ErrorCode.REQUEST_TIMED_OUT, message) from error
@@ -248,7 +253,7 @@ class AdminClient:
 
     async def describe_configs(self, topic_or_broker: str | int) -> list[Any]:
         """Return the config entries of a topic, or of the broker with an id, ordered by name."""
-        broker, resource = _config_resource(topic_or_broker)
+        broker, resource = _broker_and_config_resource(topic_or_broker)
         shape: Shape = {"resources": [{**resource, "configuration_keys": None}]}
         response = await self._send(broker, ApiKey.DESCRIBE_CONFIGS, shape, None)
         _raise_first_error(response.results)
@@ -258,7 +263,7 @@ class AdminClient:
         self, topic_or_broker: str | int, changes: Mapping[str, str | None]
     ) -> None:
         """Set configs of a topic or a broker. The value None restores the default."""
-        broker, resource = _config_resource(topic_or_broker)
+        broker, resource = _broker_and_config_resource(topic_or_broker)
         configs = [
             {
                 "name": name,
@@ -288,7 +293,7 @@ class AdminClient:
     async def group_names(self, broker: int) -> list[str]:
         """Return the names of the groups that a broker coordinates."""
         response = await self._send(broker, ApiKey.LIST_GROUPS, {}, None)
-        check(response.error_code)
+        raise_for_error_code(response.error_code)
         return [group.group_id for group in response.groups]
 
     async def commit_offsets(self, group: str, offsets: Mapping[TopicPartition, int]) -> None:
@@ -330,12 +335,12 @@ class AdminClient:
             broker = await self.coordinator(group)
             shape: Shape = {"groups_names": [group]}
             (result,) = (await self._send(broker, ApiKey.DELETE_GROUPS, shape, None)).results
-            check(result.error_code, messages.get(ErrorCode(result.error_code)))
+            raise_for_error_code(result.error_code, messages.get(ErrorCode(result.error_code)))
 
         await self.call_with_retries(delete)
 
 
-def _config_resource(topic_or_broker: str | int) -> tuple[int | None, Shape]:
+def _broker_and_config_resource(topic_or_broker: str | int) -> tuple[int | None, Shape]:
     """Return the broker to ask about the configs of a topic or a broker, and the resource."""
     if isinstance(topic_or_broker, str):
         return None, {"resource_type": _TOPIC_RESOURCE, "resource_name": topic_or_broker}
@@ -347,4 +352,4 @@ def _config_resource(topic_or_broker: str | int) -> tuple[int | None, Shape]:
 
 def _raise_first_error(results: Iterable[Any]) -> None:
     for result in results:
-        check(result.error_code, field_or_default(result, "error_message", None))
+        raise_for_error_code(result.error_code, field_or_default(result, "error_message", None))

@@ -18,7 +18,7 @@ from msgspec.structs import replace
 from minikafka.cluster.client.connection import ClientConnection, ClientLogin, password_login
 from minikafka.cluster.runtime.seed_and_clock import wall_ms
 from minikafka.cluster.security.config_providers import resolve_placeholders
-from minikafka.cluster.security.java_options import java_configs, read_jaas_file
+from minikafka.cluster.security.java_options import configs_from_kafka_opts, read_jaas_file
 from minikafka.core.base.config import ConfigError
 from minikafka.core.base.config_own import JAAS_FILE
 from minikafka.core.security.listener_configs import MECHANISMS, ListenerConfigs
@@ -74,13 +74,13 @@ class ClientSecurity:
         self._login: ClientLogin | None = None
         self._user: tuple[str, str] | None = None
         if protocol.startswith("SASL_"):
-            self._login, self._user = _parse_login(settings)
+            self._login, self._user = _parse_login_and_credentials(settings)
         if protocol.endswith("SSL"):
             from minikafka.broker.net.tls.client_context import client_context
 
             self._context = client_context(ListenerConfigs("CLIENT", (settings,)))
 
-    async def open(
+    async def connect(
         self, host: str, port: int, client_id: str, timeout_s: float
     ) -> ClientConnection:
         """Connect to a broker; see `ClientConnection.open`."""
@@ -96,18 +96,21 @@ class ClientSecurity:
         """
         if client == "java":
             return {**self.settings, "bootstrap.servers": servers}
-        from minikafka.cluster.security.client_settings import ClientAccess, client_settings
+        from minikafka.cluster.security.client_settings import (
+            ConnectionDetails,
+            client_settings,
+        )
 
-        access = ClientAccess(servers, self._protocol)
+        access = ConnectionDetails(servers, self._protocol)
         if self._context is not None:
-            trusted = self._pem_file("ssl.truststore")
-            own = self._pem_file("ssl.keystore")
+            trusted = self._store_pem_path("ssl.truststore")
+            own = self._store_pem_path("ssl.keystore")
             access = replace(access, ca_file=trusted, client_file=own)
         if self._login is not None:
             access = replace(access, mechanism=self._login.mechanism, user=self._user)
         return client_settings(client, access)
 
-    def _pem_file(self, store: str) -> Path | None:
+    def _store_pem_path(self, store: str) -> Path | None:
         location = self.settings.get(f"{store}.location")
         has_text = any(self.settings.get(f"{store}.{name}") for name in ("certificates", "key"))
         if not location and not has_text:
@@ -120,7 +123,9 @@ class ClientSecurity:
         return Path(location or "").absolute()
 
 
-def _parse_login(settings: Mapping[str, str]) -> tuple[ClientLogin, tuple[str, str]]:
+def _parse_login_and_credentials(
+    settings: Mapping[str, str],
+) -> tuple[ClientLogin, tuple[str, str]]:
     """Return the login, and its name and password."""
     known = ", ".join(MECHANISMS)
     given = settings.get("sasl.mechanism")
@@ -147,20 +152,20 @@ def _parse_login(settings: Mapping[str, str]) -> tuple[ClientLogin, tuple[str, s
     return password_login(mechanism, *user, by_token=by_token), user
 
 
-def _find_login_module(settings: Mapping[str, str], needed: str) -> LoginModule:
+def _find_login_module(settings: Mapping[str, str], class_name: str) -> LoginModule:
     """Return the module in `sasl.jaas.config`, or else in the JAAS file of `KAFKA_OPTS`."""
     text = settings.get("sasl.jaas.config")
     if text:
         return parse_login_module(text)
-    location = java_configs(os.environ).get(JAAS_FILE)
+    location = configs_from_kafka_opts(os.environ).get(JAAS_FILE)
     modules = [] if location is None else read_jaas_file(location).get("KafkaClient", [])
     if not modules:
-        example = f'{needed} required username="NAME" password="PASSWORD";'
+        example = f'{class_name} required username="NAME" password="PASSWORD";'
         cause = "" if location is None else f"{location} has no section KafkaClient; "
         raise ConfigError(
             f"{cause}set sasl.jaas.config to the user's name and password: {example}"
         )
-    return next((module for module in modules if module.name == needed), modules[0])
+    return next((module for module in modules if module.name == class_name), modules[0])
 
 
 def _unsigned_oauth_login(module: LoginModule) -> ClientLogin:

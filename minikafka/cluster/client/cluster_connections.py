@@ -1,8 +1,8 @@
 """RemoteCluster: the connections to the brokers of any Kafka cluster.
 
-It finds brokers and leaders with Metadata requests, has one connection for each broker, and sends
-each request to the right one. It does not retry: call `topics` again after an error. Counterpart:
-the network code of the Java clients.
+It finds brokers and leaders with Metadata requests, has one connection for each broker, and
+sends each request to the right one. It does not retry: call `describe_topics` again after an
+error. Counterpart: the network code of the Java clients.
 """
 
 from __future__ import annotations
@@ -14,8 +14,13 @@ from typing import TYPE_CHECKING, Any
 
 from minikafka.cluster.client.admin_client import AdminClient
 from minikafka.cluster.client.connection import ClientConnection
-from minikafka.cluster.client.errors import Backoff, ConnectionClosed, ConnectionLost, check
-from minikafka.cluster.views.fetched_records import FETCH_VERSION, whole_batches
+from minikafka.cluster.client.errors import (
+    Backoff,
+    ConnectionClosed,
+    ConnectionLost,
+    raise_for_error_code,
+)
+from minikafka.cluster.views.fetched_records import FETCH_VERSION, parse_complete_batches
 from minikafka.core.base.addresses import check_host
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import TopicPartition
@@ -121,7 +126,7 @@ class RemoteCluster:
         self.brokers: dict[int, RemoteBroker] = {}
         self.controller = -1
         self.cluster_id: str | None = None
-        self._open = ClientConnection.open if security is None else security.open
+        self._open = ClientConnection.open if security is None else security.connect
         self._bootstrap = bootstrap
         self._timeout_s = timeout_s
         self._connections: dict[int, ClientConnection] = {}
@@ -146,7 +151,7 @@ class RemoteCluster:
         """
         cluster = cls(parse_bootstrap_servers(bootstrap_servers), timeout_s, security)
         try:
-            await cluster.topics([])
+            await cluster.describe_topics([])
         except ConnectionClosed as error:
             await cluster.close()
             hint = PLAINTEXT_HINT if security is None else security.hint
@@ -162,7 +167,7 @@ class RemoteCluster:
             _, connection = self._connections.popitem()
             await connection.close()
 
-    async def topics(
+    async def describe_topics(
         self, names: Iterable[str] | None = None, *, create: bool = False
     ) -> dict[str, RemoteTopic]:
         """Return topics by name, and update the list of brokers.
@@ -173,7 +178,7 @@ class RemoteCluster:
         """
         wanted = None if names is None else [{"name": name, "topic_id": None} for name in names]
         shape: Shape = {"topics": wanted, "allow_auto_topic_creation": create}
-        answer = await self._ask_any_broker(ApiKey.METADATA, shape)
+        answer = await self._request_from_any_broker(ApiKey.METADATA, shape)
         self.controller = int(answer.controller_id)
         self.cluster_id = field_or_default(answer, "cluster_id", None)
         self.brokers = {
@@ -184,17 +189,17 @@ class RemoteCluster:
         }
         return {topic.name: _parse_topic(topic) for topic in answer.topics}
 
-    async def topic(self, name: str, *, create: bool = False) -> RemoteTopic:
+    async def describe_topic(self, name: str, *, create: bool = False) -> RemoteTopic:
         """Return one topic.
 
         Raises:
             KafkaError: for example UNKNOWN_TOPIC_OR_PARTITION or LEADER_NOT_AVAILABLE.
         """
-        topic = (await self.topics([name], create=create))[name]
-        check(topic.error, f"topic {name!r}")
+        topic = (await self.describe_topics([name], create=create))[name]
+        raise_for_error_code(topic.error, f"topic {name!r}")
         return topic
 
-    async def configs(self, topic_or_broker: str | int) -> list[TopicConfig]:
+    async def describe_configs(self, topic_or_broker: str | int) -> list[TopicConfig]:
         """Return the configs of a topic, or of the broker with an id, ordered by name."""
         return [
             TopicConfig(entry.name, entry.value, entry.config_source != _DEFAULT_CONFIG_SOURCE)
@@ -204,22 +209,22 @@ class RemoteCluster:
     @property
     def admin(self) -> AdminClient:
         """An admin client that uses these connections."""
-        return AdminClient(self.send)
+        return AdminClient(self.send_admin_request)
 
-    async def send(
+    async def send_admin_request(
         self, broker_id: int | None, key: ApiKey, shape: Shape, max_version: int | None
     ) -> Any:
         """Send a request of an `AdminClient`."""
         if broker_id is not None:
             if broker_id not in self.brokers:
-                await self.topics([])
+                await self.describe_topics([])
             return await self.request(broker_id, key, shape, max_version)
         controller = self._controller_or_any_broker()
         try:
             await self._connection(controller)
         except ConnectionLost:
             # Nothing was sent. Since KIP-590, every broker forwards to the controller.
-            return await self._ask_any_broker(key, shape)
+            return await self._request_from_any_broker(key, shape)
         return await self.request(controller, key, shape, max_version)
 
     async def list_offsets(
@@ -247,16 +252,16 @@ class RemoteCluster:
         answer = await self.request(leader, ApiKey.LIST_OFFSETS, shape)
         offsets = {}
         for result in answer.topics[0].partitions:
-            check(result.error_code)
+            raise_for_error_code(result.error_code)
             offsets[int(result.partition_index)] = int(result.offset)
         return offsets
 
     async def fetch(
         self, leader: int, request: FetchRequest
     ) -> dict[TopicPartition, FetchPartitionResponse]:
-        """Send a request of `fetch_request`; return the results, for `read_partition`."""
+        """Send a `fetch_request`; return the results, for `records_and_next_offset`."""
         answer: FetchResponse = await self.request(leader, ApiKey.FETCH, request, FETCH_VERSION)
-        check(answer.error_code)
+        raise_for_error_code(answer.error_code)
         return {
             TopicPartition(topic.name or "", partition.index): partition
             for topic in answer.topics
@@ -285,7 +290,11 @@ class RemoteCluster:
         """
         try:
             connection = await self._connection(broker_id)
-            version = connection.version(key, max_version) if version is None else version
+            version = (
+                connection.highest_common_version(key, max_version)
+                if version is None
+                else version
+            )
             if isinstance(request, Mapping):
                 request = build_request(key, version, request)
             answer = await connection.request(key, version, request)
@@ -318,7 +327,7 @@ class RemoteCluster:
             else min(self.brokers, default=-1)
         )
 
-    async def _ask_any_broker(self, key: ApiKey, shape: Shape) -> Any:
+    async def _request_from_any_broker(self, key: ApiKey, shape: Shape) -> Any:
         """Return the response of the first broker that answers."""
         failure: ConnectionLost | None = None
         for broker_id in [*self._connections, *sorted(self.brokers)]:
@@ -333,7 +342,7 @@ class RemoteCluster:
                 failure = error
                 continue
             try:
-                return await connection.ask(key, shape)
+                return await connection.request_from_fields(key, shape)
             except ConnectionLost as error:
                 failure = error
             finally:
@@ -372,7 +381,7 @@ def _parse_fetched_batches(answer: FetchResponse) -> FetchResponse:
             replace_fields(
                 topic,
                 partitions=[
-                    replace_fields(partition, batches=whole_batches(partition.records))
+                    replace_fields(partition, batches=parse_complete_batches(partition.records))
                     for partition in topic.partitions
                 ],
             )
@@ -391,11 +400,11 @@ class TopicLeaders:
         self._ids: dict[str, uuid.UUID] = {}
 
     @property
-    def known(self) -> bool:
+    def is_cached(self) -> bool:
         """True if leaders are stored. They may be outdated."""
         return bool(self._topics)
 
-    def forget(self) -> None:
+    def clear_cache(self) -> None:
         """Drop the stored leaders, so that the client requests metadata again."""
         self._topics = {}
 
@@ -405,9 +414,9 @@ class TopicLeaders:
         Args:
             create: let the broker create missing topics, if its config allows it.
         """
-        topics = await self._cluster.topics(self._names, create=create)
+        topics = await self._cluster.describe_topics(self._names, create=create)
         for topic in topics.values():
-            check(topic.error, f"topic {topic.name!r}")
+            raise_for_error_code(topic.error, f"topic {topic.name!r}")
             if topic.topic_id is not None:  # Kafka has them since 2.8
                 self._ids[topic.name] = uuid.UUID(topic.topic_id)
         self._topics = topics
@@ -415,7 +424,7 @@ class TopicLeaders:
     async def refresh_until_known(self, rng: Random) -> None:
         """Wait until the names and ids of all topics are stored."""
         backoff = Backoff(rng)
-        while not self.known:
+        while not self.is_cached:
             try:
                 await self.refresh()
             except (ConnectionLost, KafkaError):
@@ -425,7 +434,7 @@ class TopicLeaders:
         """Return the id of a stored topic."""
         return self._ids[name]
 
-    def name(self, topic_id: uuid.UUID) -> str:
+    def topic_name(self, topic_id: uuid.UUID) -> str:
         """Return the name of a stored topic."""
         return next(name for name, known in self._ids.items() if known == topic_id)
 
@@ -441,7 +450,7 @@ class TopicLeaders:
                 return partition.leader
         raise KafkaError(ErrorCode.LEADER_NOT_AVAILABLE, f"{topic_partition} has no leader")
 
-    def by_leader(
+    def group_by_leader(
         self, partitions: Iterable[TopicPartition]
     ) -> dict[int, list[TopicPartition]]:
         """Return the partitions of each leader; raises KafkaError LEADER_NOT_AVAILABLE."""

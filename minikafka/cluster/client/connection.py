@@ -17,7 +17,12 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from typing import Any, NamedTuple
 
-from minikafka.cluster.client.errors import ConnectionClosed, ConnectionLost, TlsRefused, check
+from minikafka.cluster.client.errors import (
+    ConnectionClosed,
+    ConnectionLost,
+    TlsRefused,
+    raise_for_error_code,
+)
 from minikafka.cluster.runtime.seed_and_clock import fresh_seed
 from minikafka.cluster.security.tls_failures import explain_tls_failure
 from minikafka.core.base.errors import ErrorCode, KafkaError
@@ -69,8 +74,8 @@ def password_login(
 class ClientConnection:
     """A connection, created by `open`.
 
-    `ask` and `request` send one request at a time. `send` and `response` are for a caller that has
-    several requests in flight.
+    `request_from_fields` and `request` send one request at a time. `send` and
+    `receive_response` are for a caller that has several requests in flight.
 
     Attributes:
         name: `host:port`, for messages.
@@ -126,7 +131,7 @@ class ClientConnection:
         connection = cls(f"{host}:{port}", streams, client_id, timeout_s, login)
         try:
             if handshake:
-                await connection._handshake()
+                await connection._negotiate_versions_and_log_in()
         except BaseException:
             await connection.close()
             raise
@@ -146,7 +151,7 @@ class ClientConnection:
             # The broker closed it first.
             return
 
-    def version(self, key: ApiKey, max_version: int | None = None) -> int:
+    def highest_common_version(self, key: ApiKey, max_version: int | None = None) -> int:
         """Return the highest version that both sides support, `max_version` at most.
 
         Raises:
@@ -164,9 +169,11 @@ class ClientConnection:
 
     # --- one request at a time ---------------------------------------------------------------
 
-    async def ask(self, key: ApiKey, shape: Shape, max_version: int | None = None) -> Any:
+    async def request_from_fields(
+        self, key: ApiKey, shape: Shape, max_version: int | None = None
+    ) -> Any:
         """Send a request, given as a shape, in the highest common version; return the response."""
-        version = self.version(key, max_version)
+        version = self.highest_common_version(key, max_version)
         return await self.request(key, version, build_request(key, version, shape))
 
     async def request(self, key: ApiKey, version: int, request: object) -> Any:
@@ -204,7 +211,7 @@ class ClientConnection:
         if key != ApiKey.PRODUCE or request.acks != 0:
             self._in_flight.append((key, version, self._correlation_id))
 
-    async def response(self) -> Any:
+    async def receive_response(self) -> Any:
         """Return the response to the oldest request of `send`, without a time limit.
 
         Raises:
@@ -234,10 +241,10 @@ class ClientConnection:
             self.stream.close()
             self._in_flight.clear()
             if isinstance(error, OSError | EOFError | FrameError):
-                raise self._client_error(error) from error
+                raise self._to_connection_error(error) from error
             raise
 
-    def _client_error(self, error: Exception) -> ConnectionError:
+    def _to_connection_error(self, error: Exception) -> ConnectionError:
         if isinstance(error, TimeoutError):
             return ConnectionLost(f"{self.name} did not answer in time")
         if isinstance(error, FrameError):
@@ -250,11 +257,11 @@ class ClientConnection:
 
     # --- the first requests ------------------------------------------------------------------
 
-    async def _handshake(self) -> None:
+    async def _negotiate_versions_and_log_in(self) -> None:
         # Version 0 is the one that every broker since 0.10 answers.
         request = build_request(ApiKey.API_VERSIONS, 0, {})
         answer = await self._send_and_receive(ApiKey.API_VERSIONS, 0, request)
-        check(answer.error_code, f"{self.name} rejected ApiVersions")
+        raise_for_error_code(answer.error_code, f"{self.name} rejected ApiVersions")
         self._versions = {
             api.api_key: (api.min_version, api.max_version) for api in answer.api_keys
         }
@@ -263,7 +270,9 @@ class ClientConnection:
 
     async def _log_in(self, login: ClientLogin) -> None:
         """Authenticate. The caller holds the lock, because no request may come in between."""
-        answer = await self._send_shape(ApiKey.SASL_HANDSHAKE, {"mechanism": login.mechanism})
+        answer = await self._send_login_request(
+            ApiKey.SASL_HANDSHAKE, {"mechanism": login.mechanism}
+        )
         if answer.error_code == ErrorCode.UNSUPPORTED_SASL_MECHANISM:
             offered = ", ".join(answer.mechanisms)
             message = f"set sasl.mechanism to one that {self.name} has: {offered}"
@@ -277,7 +286,9 @@ class ClientConnection:
         lifetime_ms = 0
         try:
             while True:
-                answer = await self._send_shape(ApiKey.SASL_AUTHENTICATE, {"auth_bytes": token})
+                answer = await self._send_login_request(
+                    ApiKey.SASL_AUTHENTICATE, {"auth_bytes": token}
+                )
                 if answer.error_code != ErrorCode.NONE:
                     message = f"{answer.error_message}; check username and password in sasl.jaas.config"
                     raise KafkaError(answer.error_code, message)
@@ -291,8 +302,8 @@ class ClientConnection:
         except BrokerWithoutPassword as error:
             raise KafkaError(ErrorCode.SASL_AUTHENTICATION_FAILED, str(error)) from error
 
-    async def _send_shape(self, key: ApiKey, shape: Shape) -> Any:
-        version = self.version(key)
+    async def _send_login_request(self, key: ApiKey, shape: Shape) -> Any:
+        version = self.highest_common_version(key)
         return await self._send_and_receive(key, version, build_request(key, version, shape))
 
 

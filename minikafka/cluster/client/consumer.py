@@ -18,15 +18,15 @@ from minikafka.cluster.client.errors import (
     RETRY_S,
     ConnectionLost,
     TlsRefused,
-    check,
-    is_temporary,
+    is_retriable_error,
+    raise_for_error_code,
     with_retries,
 )
 from minikafka.cluster.views.fetched_records import (
     ISOLATION_LEVELS,
     Isolation,
     fetch_request,
-    read_partition,
+    records_and_next_offset,
 )
 from minikafka.cluster.views.partition_state import Record
 from minikafka.core.base.errors import ErrorCode, KafkaError
@@ -56,7 +56,7 @@ class RemoteConsumer:
         partitions: None reads all partitions.
 
     Attributes:
-        positions: next offset after the records that `fetches` has yielded, by partition.
+        positions: next offset after the records that `fetch_forever` has yielded, by partition.
     """
 
     def __init__(
@@ -83,17 +83,19 @@ class RemoteConsumer:
         Raises:
             KafkaError: UNKNOWN_TOPIC_OR_PARTITION.
         """
-        await with_retries(partial(self._find_start_offsets, from_beginning), unless=_NO_TOPIC)
+        await with_retries(
+            partial(self._find_start_offsets, from_beginning), never_retry_on=_NO_TOPIC
+        )
         if not from_beginning:
             self.positions = dict(self._ends)
         self._fetched = dict(self.positions)
 
     @property
-    def at_end(self) -> bool:
+    def has_reached_initial_end_offsets(self) -> bool:
         """True after all records have been read that existed at `start`."""
         return all(self.positions[number] >= end for number, end in self._ends.items())
 
-    async def fetches(self) -> AsyncGenerator[list[Record], None]:
+    async def fetch_forever(self) -> AsyncGenerator[list[Record], None]:
         """Yield the records of each fetch, without end; an empty list if it had none.
 
         Raises:
@@ -103,7 +105,7 @@ class RemoteConsumer:
         queue: asyncio.Queue[_Fetched | Exception] = asyncio.Queue(_QUEUED_FETCHES_MAX)
         failures = 0
         while True:
-            led = await with_retries(self._partitions_by_leader, unless=_NO_TOPIC)
+            led = await with_retries(self._partitions_by_leader, never_retry_on=_NO_TOPIC)
             fetchers = [
                 asyncio.create_task(self._fetch_from_leader(leader, partitions, queue))
                 for leader, partitions in led.items()
@@ -118,7 +120,7 @@ class RemoteConsumer:
                     task.cancel()
                 await asyncio.gather(*fetchers, return_exceptions=True)
             failures += 1
-            if not is_temporary(item) or failures > RETRIES:
+            if not is_retriable_error(item) or failures > RETRIES:
                 raise item
             await asyncio.sleep(RETRY_S)
 
@@ -136,14 +138,18 @@ class RemoteConsumer:
         if any(number not in known for number in wanted):
             message = f"topic {self._topic!r} has {len(known)} partitions"
             raise KafkaError(ErrorCode.INVALID_PARTITIONS, message)
-        return self._leaders.by_leader(TopicPartition(self._topic, number) for number in wanted)
+        return self._leaders.group_by_leader(
+            TopicPartition(self._topic, number) for number in wanted
+        )
 
     async def _list_offsets(
-        self, leader: int, partitions: list[TopicPartition], time: int
+        self, leader: int, partitions: list[TopicPartition], timestamp: int
     ) -> dict[int, int]:
         numbers = [topic_partition.partition for topic_partition in partitions]
         isolation = ISOLATION_LEVELS[self._isolation]
-        return await self._cluster.list_offsets(self._topic, leader, numbers, time, isolation)
+        return await self._cluster.list_offsets(
+            self._topic, leader, numbers, timestamp, isolation
+        )
 
     async def _fetch_from_leader(
         self,
@@ -183,7 +189,7 @@ class RemoteConsumer:
             return [], (await self._list_offsets(leader, [topic_partition], _EARLIEST))[
                 topic_partition.partition
             ]
-        check(result.error_code)
-        return read_partition(
+        raise_for_error_code(result.error_code)
+        return records_and_next_offset(
             topic_partition, result, self._fetched[topic_partition.partition], self._isolation
         )

@@ -30,13 +30,13 @@ class TlsRefused(ConnectionError):
     """Client and broker cannot agree on TLS, for example on a certificate. No retry helps."""
 
 
-def check(code: int, message: str | None = None) -> None:
+def raise_for_error_code(code: int, message: str | None = None) -> None:
     """Raise `KafkaError` if a response has an error code."""
     if code != ErrorCode.NONE:
         raise KafkaError(code, message)
 
 
-def is_temporary(error: Exception) -> bool:
+def is_retriable_error(error: Exception) -> bool:
     """Return True if the same request may succeed later."""
     return (
         error.retriable if isinstance(error, KafkaError) else isinstance(error, ConnectionLost)
@@ -44,19 +44,22 @@ def is_temporary(error: Exception) -> bool:
 
 
 async def with_retries(
-    step: Callable[[], Awaitable[T]], *, unless: ErrorCode | None = None, retries: int = RETRIES
+    step: Callable[[], Awaitable[T]],
+    *,
+    never_retry_on: ErrorCode | None = None,
+    retries: int = RETRIES,
 ) -> T:
     """Return the result of a step; repeat it after a temporary error, up to `retries` times.
 
     Args:
-        unless: a retriable error that is raised at once.
+        never_retry_on: a retriable error that is raised at once.
     """
     for _ in range(retries):
         try:
             return await step()
         except (KafkaError, ConnectionLost) as error:
-            if not is_temporary(error) or (
-                isinstance(error, KafkaError) and error.code == unless
+            if not is_retriable_error(error) or (
+                isinstance(error, KafkaError) and error.code == never_retry_on
             ):
                 raise
         await asyncio.sleep(RETRY_S)

@@ -23,7 +23,7 @@ _TIMEOUT_S = 10.0
 _REPORTED_MAX = 100
 
 
-class LinkOpener:
+class InterBrokerConnector:
     """The client side of `security.link`.
 
     Raises:
@@ -41,7 +41,7 @@ class LinkOpener:
             self._context = client_context(security.configs_of(link))
         self._reported: set[str] = set()
 
-    async def open(
+    async def connect(
         self, host: str, port: int, client_id: str, timeout_s: float
     ) -> ClientConnection:
         """Connect and log in; see `ClientConnection.open`. Log each kind of refusal once."""
@@ -58,7 +58,7 @@ class LinkOpener:
 
     async def open_stream(self, host: str, port: int) -> asyncio.StreamWriter:
         """Return a connection that has logged in; see `net.tcp_channel.Opener`."""
-        return (await self.open(host, port, "broker", _TIMEOUT_S)).stream
+        return (await self.connect(host, port, "broker", _TIMEOUT_S)).stream
 
 
 def _broker_login(security: ClusterSecurity) -> ClientLogin:

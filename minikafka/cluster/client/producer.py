@@ -16,10 +16,10 @@ from minikafka.cluster.client.errors import (
     RETRIES,
     RETRY_S,
     ConnectionLost,
-    check,
+    raise_for_error_code,
     with_retries,
 )
-from minikafka.cluster.client.values import Outgoing, partition_for_key
+from minikafka.cluster.client.values import OutgoingRecord, partition_for_key
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.records.batch_builder import build_batch
@@ -61,7 +61,7 @@ class RemoteProducer:
         self._retries = int(retry_s / RETRY_S)
         self._leaders = TopicLeaders(cluster, [topic])
 
-    async def send(self, records: Sequence[Outgoing], timestamp_ms: int) -> None:
+    async def send(self, records: Sequence[OutgoingRecord], timestamp_ms: int) -> None:
         """Write records, in their order within each partition.
 
         Raises:
@@ -104,7 +104,7 @@ class RemoteProducer:
         return (self._next_keyless - 1) % partition_count
 
     async def _find_leaders(self) -> None:
-        if not self._leaders.known:
+        if not self._leaders.is_cached:
             await self._leaders.refresh(create=True)
 
     async def _send_batch(self, partition: int, records: list[DecodedRecord]) -> None:
@@ -119,7 +119,7 @@ class RemoteProducer:
             answer = await self._cluster.request(leader, ApiKey.PRODUCE, request, _VERSION_MAX)
             if answer is not None:
                 result = answer.topics[0].partitions[0]
-                check(result.error_code, result.error_message)
+                raise_for_error_code(result.error_code, result.error_message)
         except (KafkaError, ConnectionLost):
-            self._leaders.forget()
+            self._leaders.clear_cache()
             raise

@@ -11,21 +11,21 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
 
-from minikafka.cluster.client.errors import check
+from minikafka.cluster.client.errors import raise_for_error_code
 from minikafka.cluster.client.values import (
     Headers,
-    Outgoing,
-    outgoing_records,
+    OutgoingRecord,
     partition_for_key,
+    to_outgoing_records,
 )
-from minikafka.cluster.local_requests import CLIENT_ID, call
+from minikafka.cluster.local_requests import CLIENT_ID, call_broker
 from minikafka.cluster.views.fetched_records import (
     FETCH_VERSION,
     ISOLATION_LEVELS,
     Isolation,
     fetch_request,
     parse_isolation,
-    read_partition,
+    records_and_next_offset,
 )
 from minikafka.cluster.views.observe import ClusterView
 from minikafka.cluster.views.partition_state import Record
@@ -187,7 +187,7 @@ class Client:
             "producer_epoch": producer_epoch,
             "base_sequence": base_sequence,
         }
-        outgoing = outgoing_records("records", records, key, headers)
+        outgoing = to_outgoing_records("records", records, key, headers)
         results = [
             await self._produce_batch(
                 topic, index, list(batch.values()), number, timeout_ms, producer
@@ -199,13 +199,13 @@ class Client:
         return results[0]
 
     async def _assign_partitions(
-        self, topic: str, partition: int | None, records: Sequence[Outgoing]
-    ) -> dict[int, dict[int, Outgoing]]:
+        self, topic: str, partition: int | None, records: Sequence[OutgoingRecord]
+    ) -> dict[int, dict[int, OutgoingRecord]]:
         """Return the records with timestamps, by partition and by position in `records`."""
         # Like the clock of any client, this clock does not follow `cluster.clock.advance`.
         now_timestamp_ms = self._clock.wall_ms() - self._clock.advanced_by_ms
         count = await self._partition_count(topic) if partition is None else 0
-        placed: dict[int, dict[int, Outgoing]] = {}
+        placed: dict[int, dict[int, OutgoingRecord]] = {}
         for position, record in enumerate(records):
             number = partition
             if number is None:
@@ -219,7 +219,7 @@ class Client:
         self,
         topic: str,
         partition: int,
-        records: Sequence[Outgoing],
+        records: Sequence[OutgoingRecord],
         acks: int,
         timeout_ms: int,
         producer: Mapping[str, Any],
@@ -237,13 +237,13 @@ class Client:
         part = ProducePartition(partition, memoryview(batch.view))
         request = ProduceRequest(None, acks, timeout_ms, [ProduceTopic(topic, None, [part])])
         leader = await self._leader(topic, partition)
-        answer: ProduceResponse | None = await self._send_up_to_version(
+        answer: ProduceResponse | None = await self._send_with_max_version(
             leader, ApiKey.PRODUCE, _PRODUCE_VERSION, request
         )
         if answer is None or acks == 0:
             return ProduceResult(-1, -1, -1)
         result = answer.topics[0].partitions[0]
-        check(result.error_code, result.error_message)
+        raise_for_error_code(result.error_code, result.error_message)
         return ProduceResult(
             result.base_offset, result.log_append_time_ms, result.log_start_offset
         )
@@ -285,16 +285,18 @@ class Client:
             partition_bytes_max=max_bytes,
         )
         leader = await self._leader(topic, partition)
-        answer: FetchResponse = await self._send_up_to_version(
+        answer: FetchResponse = await self._send_with_max_version(
             leader, ApiKey.FETCH, FETCH_VERSION, request
         )
-        check(answer.error_code)
+        raise_for_error_code(answer.error_code)
         result = answer.topics[0].partitions[0]
-        check(
+        raise_for_error_code(
             result.error_code,
             self._out_of_range_message(result.error_code, topic_partition, offset),
         )
-        records, next_offset = read_partition(topic_partition, result, offset, isolation)
+        records, next_offset = records_and_next_offset(
+            topic_partition, result, offset, isolation
+        )
         return FetchResult(
             records,
             result.high_watermark,
@@ -335,7 +337,7 @@ class Client:
             request = build_request(key, version, request)
         return await self._send_exact_version(broker_id, key, version, request)
 
-    async def _send_up_to_version(
+    async def _send_with_max_version(
         self, broker_id: int, key: ApiKey, max_version: int, request: Any
     ) -> Any:
         """Send a request that also works in older versions than `max_version`."""
@@ -344,7 +346,7 @@ class Client:
     async def _send_exact_version(
         self, broker_id: int, key: ApiKey, version: int, request: Any
     ) -> Any:
-        return await call(
+        return await call_broker(
             self._view, broker_id, key, version, request, client_id=self._client_id
         )
 
@@ -378,11 +380,11 @@ class Client:
             "topics": [{"name": topic, "partitions": [asked]}],
         }
         leader = await self._leader(topic, partition)
-        answer = await self._send_up_to_version(
+        answer = await self._send_with_max_version(
             leader, ApiKey.LIST_OFFSETS, _LIST_OFFSETS_VERSION, shape
         )
         result = answer.topics[0].partitions[0]
-        check(result.error_code)
+        raise_for_error_code(result.error_code)
         return ListOffsetsResult(result.offset, int(result.timestamp), result.leader_epoch)
 
     async def init_producer_id(self) -> ProducerIdResult:
@@ -399,10 +401,10 @@ class Client:
             "producer_epoch": -1,
         }
         broker = self._any_broker()
-        answer = await self._send_up_to_version(
+        answer = await self._send_with_max_version(
             broker, ApiKey.INIT_PRODUCER_ID, _INIT_PRODUCER_ID_VERSION, shape
         )
-        check(answer.error_code)
+        raise_for_error_code(answer.error_code)
         return ProducerIdResult(answer.producer_id, answer.producer_epoch)
 
     def _out_of_range_message(
@@ -443,7 +445,7 @@ class RemoteClient(Client):
         super().__init__(ClusterView({}), clock)
         self._cluster = cluster
 
-    async def _send_up_to_version(
+    async def _send_with_max_version(
         self, broker_id: int, key: ApiKey, max_version: int, request: Any
     ) -> Any:
         return await self._cluster.request(broker_id, key, request, max_version)
@@ -453,7 +455,9 @@ class RemoteClient(Client):
     ) -> Any:
         return await self._cluster.request(broker_id, key, request, version=version)
 
-    async def read(self, topic: str, partition: int, isolation: Isolation) -> list[Record]:
+    async def read_all_records(
+        self, topic: str, partition: int, isolation: Isolation
+    ) -> list[Record]:
         """Return all committed records of a partition."""
         first = await self.list_offsets(topic, partition, _EARLIEST)
         end = await self.list_offsets(topic, partition, _LATEST, isolation=isolation)
@@ -469,10 +473,10 @@ class RemoteClient(Client):
         return min(self._cluster.brokers, default=-1)
 
     async def _partition_count(self, topic: str) -> int:
-        return len((await self._cluster.topic(topic)).partitions)
+        return len((await self._cluster.describe_topic(topic)).partitions)
 
     async def _leader(self, topic: str, partition: int) -> int:
-        partitions = (await self._cluster.topic(topic)).partitions
+        partitions = (await self._cluster.describe_topic(topic)).partitions
         if partition not in range(len(partitions)):
             raise KafkaError(
                 ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
@@ -490,7 +494,7 @@ async def produce_values(
     partition: int | None,
 ) -> list[Record]:
     """Write values in batches of a producer's size; see `AsyncCluster.produce`."""
-    outgoing = outgoing_records("values", values, key, headers)
+    outgoing = to_outgoing_records("values", values, key, headers)
     written: dict[int, Record] = {}
     for number, records in (
         await client._assign_partitions(topic, partition, outgoing)
@@ -514,9 +518,11 @@ async def produce_values(
     return [written[position] for position in range(len(outgoing))]
 
 
-def _split_into_batches(records: Mapping[int, Outgoing]) -> Iterator[dict[int, Outgoing]]:
+def _split_into_batches(
+    records: Mapping[int, OutgoingRecord],
+) -> Iterator[dict[int, OutgoingRecord]]:
     """Split records into batches of at most `_BATCH_BYTES`, or of one larger record."""
-    batch: dict[int, Outgoing] = {}
+    batch: dict[int, OutgoingRecord] = {}
     filled = 0
     for position, record in records.items():
         size = _RECORD_BYTES + len(record.key or b"") + len(record.value or b"")

@@ -25,7 +25,7 @@ _R = 24
 _MASK = 0xFFFFFFFF
 
 
-class Outgoing(NamedTuple):
+class OutgoingRecord(NamedTuple):
     """A record to send.
 
     Args:
@@ -41,39 +41,43 @@ class Outgoing(NamedTuple):
     partition: int = -1
 
 
-def outgoing_records(
-    name: str, values: object, key: object, headers: Headers | None
-) -> list[Outgoing]:
+def to_outgoing_records(
+    argument_name: str, values: object, key: object, headers: Headers | None
+) -> list[OutgoingRecord]:
     """Return the records for one value or several; see `AsyncCluster.produce`.
 
     Args:
-        name: of the argument that has `values`, for errors.
+        argument_name: of the argument that has `values`, for errors.
 
     Raises:
         TypeError: a value cannot be encoded, or a record has two keys.
         ValueError: there is no value.
     """
     if values is None and key is None:
-        raise TypeError(f"{name} must be a value or a list, not None; a tombstone needs key=")
-    for_all = Outgoing(_encode_value("key", key), None, _encode_headers(headers))
+        raise TypeError(
+            f"{argument_name} must be a value or a list, not None; a tombstone needs key="
+        )
+    for_all = OutgoingRecord(_encode_value("key", key), None, _encode_headers(headers))
     if isinstance(values, tuple) and hasattr(values, "_asdict"):
         named = values._asdict()
         return [
             _to_outgoing_record(
-                name, values if [*named] == ["key", "value"] else named, for_all
+                argument_name, values if [*named] == ["key", "value"] else named, for_all
             )
         ]
     if not _is_collection(values):
-        return [_to_outgoing_record(name, values, for_all)]
+        return [_to_outgoing_record(argument_name, values, for_all)]
     items = list(cast("Iterable[object]", values))
     if is_dataclass(values) and items == [getattr(values, f.name) for f in fields(values)]:
-        return [_to_outgoing_record(name, values, for_all)]  # it iterates over its own fields
+        return [
+            _to_outgoing_record(argument_name, values, for_all)
+        ]  # it iterates over its own fields
     records = [
-        _to_outgoing_record(f"{name}[{index}]", item, for_all)
+        _to_outgoing_record(f"{argument_name}[{index}]", item, for_all)
         for index, item in enumerate(items)
     ]
     if not records:
-        raise ValueError(f"{name} must hold at least one record")
+        raise ValueError(f"{argument_name} must hold at least one record")
     return records
 
 
@@ -84,8 +88,8 @@ def _is_collection(values: object) -> bool:
 
 
 def _to_outgoing_record(
-    name: str, record_or_value: object, shared_fields: Outgoing
-) -> Outgoing:
+    argument_name: str, record_or_value: object, shared_fields: OutgoingRecord
+) -> OutgoingRecord:
     key = None
     value = record_or_value
     headers = shared_fields.headers
@@ -104,13 +108,18 @@ def _to_outgoing_record(
     elif isinstance(record_or_value, tuple):
         if len(record_or_value) != 2:
             raise TypeError(
-                f"{name} must be a value, a (key, value) pair or a Record, not {record_or_value!r}"
+                f"{argument_name} must be a value, a (key, value) pair or a Record, "
+                f"not {record_or_value!r}"
             )
         key, value = record_or_value
     if key is not None and shared_fields.key is not None:
-        raise TypeError(f"{name} has a key of its own; leave out key=")
-    encoded_key = shared_fields.key if key is None else _encode_value(f"the key of {name}", key)
-    return Outgoing(encoded_key, _encode_value(name, value), headers, timestamp_ms)
+        raise TypeError(f"{argument_name} has a key of its own; leave out key=")
+    encoded_key = (
+        shared_fields.key if key is None else _encode_value(f"the key of {argument_name}", key)
+    )
+    return OutgoingRecord(
+        encoded_key, _encode_value(argument_name, value), headers, timestamp_ms
+    )
 
 
 def _encode_headers(headers: Headers | None) -> tuple[tuple[str, bytes | None], ...]:
@@ -130,7 +139,7 @@ def _encode_headers(headers: Headers | None) -> tuple[tuple[str, bytes | None], 
     return tuple(encoded)
 
 
-def _encode_value(name: str, value: object) -> bytes | None:
+def _encode_value(argument_name: str, value: object) -> bytes | None:
     """Return bytes as they are, text as UTF-8, and other objects as JSON.
 
     An object that is text in JSON, such as a UUID or a date, gets no quotes.
@@ -148,7 +157,9 @@ def _encode_value(name: str, value: object) -> bytes | None:
             )
         return plain.encode()
     except (TypeError, ValueError, RecursionError) as error:
-        message = f"{name} cannot be written as JSON or text ({error}); encode it as bytes"
+        message = (
+            f"{argument_name} cannot be written as JSON or text ({error}); encode it as bytes"
+        )
         raise TypeError(message) from None
 
 

@@ -56,7 +56,7 @@ async def find_voters(
 async def _ask_for_voters(server: _Address, connect: _Open) -> dict[int, _Address]:
     connection = await connect(*server, "minikafka", _REQUEST_TIMEOUT_S)
     try:
-        answer = await connection.ask(ApiKey.DESCRIBE_QUORUM, _QUORUM)
+        answer = await connection.request_from_fields(ApiKey.DESCRIBE_QUORUM, _QUORUM)
     finally:
         await connection.close()
     return {

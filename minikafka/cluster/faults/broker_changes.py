@@ -9,7 +9,7 @@ from contextlib import contextmanager
 from msgspec.structs import replace
 
 from minikafka.cluster.brokers import Brokers
-from minikafka.cluster.cluster_config import shared_config
+from minikafka.cluster.cluster_config import config_for_all_brokers
 from minikafka.core.base.addresses import LISTENER_CONFIGS, ClientListener
 from minikafka.core.base.config import BrokerConfig, ConfigError, format_config_value
 from minikafka.core.base.config_keys import ConfigInput
@@ -27,7 +27,7 @@ _FIXED = (
 
 
 @contextmanager
-def apply_restart_changes(brokers: Brokers, fault: Restart) -> Iterator[None]:
+def apply_restart_overrides(brokers: Brokers, fault: Restart) -> Iterator[None]:
     """Apply the arguments of a restart; undo them if the block raises.
 
     Raises:
@@ -61,20 +61,23 @@ def apply_restart_changes(brokers: Brokers, fault: Restart) -> Iterator[None]:
         raise
 
 
-def _config_for_release(config: BrokerConfig, release: str, first: str) -> BrokerConfig:
-    """Return the config with the defaults of another release, and the features of `first`."""
-    if RELEASES.index(release) < RELEASES.index(first):
+def _config_for_release(
+    config: BrokerConfig, release: str, initial_release: str
+) -> BrokerConfig:
+    """Return the config with the defaults of `release` and the features of `initial_release`."""
+    if RELEASES.index(release) < RELEASES.index(initial_release):
         # Kafka's controller rejects such a registration with UNSUPPORTED_VERSION.
         raise ValueError(
-            f"Kafka {release} cannot read the metadata of a cluster that began as {first}: "
-            f'create the cluster with version="{release}", and restart other brokers as {first}'
+            f"Kafka {release} cannot read the metadata of a cluster that began as "
+            f'{initial_release}: create the cluster with version="{release}", '
+            f"and restart other brokers as {initial_release}"
         )
     defaults = get_release(config.release).config
     kept = {name: text for name, text in config.explicit.items() if defaults.get(name) != text}
     parsed = BrokerConfig.parse(
         config.node_id, {**get_release(release).config, **kept}, release
     )
-    return replace(parsed, first_release=first)
+    return replace(parsed, first_release=initial_release)
 
 
 def _validate_config_changes(
@@ -97,7 +100,7 @@ def _validate_config_changes(
                 )
     texts = {
         name: format_config_value(value)
-        for name, value in shared_config(config_changes).items()
+        for name, value in config_for_all_brokers(config_changes).items()
     }
     for listener in listeners:
         if listener.protocol != "PLAINTEXT":

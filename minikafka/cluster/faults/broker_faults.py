@@ -9,7 +9,7 @@ from collections.abc import Container, Mapping
 
 from minikafka import faults
 from minikafka.cluster.brokers import Brokers
-from minikafka.cluster.faults.broker_changes import apply_restart_changes
+from minikafka.cluster.faults.broker_changes import apply_restart_overrides
 from minikafka.cluster.faults.network_faults import ClusterNetwork
 from minikafka.cluster.forwarding import forward_with_broker_id
 from minikafka.cluster.security_plan import SecurityPlan
@@ -71,7 +71,7 @@ class BrokerFaults:
         """
         self._require_down(broker, self._brokers.starts)
         fault = faults.Restart(broker, port, version, dict(config) if config else None)
-        with apply_restart_changes(self._brokers, fault):
+        with apply_restart_overrides(self._brokers, fault):
             await self._brokers.hosting.restart(broker, fault)
 
     def replace_disk(self, broker: int) -> None:
@@ -159,7 +159,7 @@ class BrokerFaults:
         """
         view = self._brokers.running_node(broker).broker.metadata
         view.frozen = view.shown
-        self._brokers.hosting.publish(faults.FreezeMetadata(broker))
+        self._brokers.hosting.notify_fault_callbacks(faults.FreezeMetadata(broker))
 
     def thaw_metadata(self, broker: int) -> None:
         """Make a broker serve current metadata again, after `freeze_metadata`.
@@ -168,7 +168,7 @@ class BrokerFaults:
             RuntimeError: the broker is not running or does not exist.
         """
         self._brokers.running_node(broker).broker.metadata.frozen = None
-        self._brokers.hosting.publish(faults.ThawMetadata(broker))
+        self._brokers.hosting.notify_fault_callbacks(faults.ThawMetadata(broker))
 
     def rotate_certificate(
         self, broker: int, *, expired: bool = False, trusted: bool = True
@@ -190,11 +190,11 @@ class BrokerFaults:
         if broker not in self._brokers.ids:
             raise RuntimeError(f"there is no broker {broker}")
         hosting = self._brokers.hosting
-        keys = self._security.new_keys(expired=expired, trusted=trusted)
+        keys = self._security.issue_tls_keys_by_listener(expired=expired, trusted=trusted)
         self._brokers.rotated_keys[broker] = keys
         if broker in self._brokers.nodes:
             self._brokers.nodes[broker].use_tls_keys(keys)
-        hosting.publish(faults.RotateCertificate(broker, expired, trusted))
+        hosting.notify_fault_callbacks(faults.RotateCertificate(broker, expired, trusted))
 
     def _require_down(self, broker: int, known_brokers: Container[int]) -> None:
         if broker in self._brokers.nodes:

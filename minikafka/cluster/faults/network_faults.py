@@ -47,7 +47,7 @@ class ClusterNetwork:
         Raises:
             ValueError: an endpoint does not exist, or a link has a client at both ends.
         """
-        self._brokers.hosting.change_links(
+        self._brokers.hosting.apply_link_fault(
             NetworkPartition(*self._parse_link_ends(a, b), oneway)
         )
 
@@ -79,7 +79,7 @@ class ClusterNetwork:
             ValueError: an endpoint does not exist, both are clients, or a value is out of range.
         """
         fault = SetLink(*self._parse_link_ends(a, b), latency, loss, bandwidth, oneway, jitter)
-        self._brokers.hosting.change_links(fault)
+        self._brokers.hosting.apply_link_fault(fault)
 
     def disconnect(self, client: str, broker: int | None = None, how: Ending = "close") -> None:
         """Close a client's connections, as a load balancer does. The client can reconnect.
@@ -95,7 +95,7 @@ class ClusterNetwork:
         """
         fault = Disconnect(client, broker, how)
         self._require_known_endpoints(fault.endpoints)
-        self._brokers.hosting.change_links(fault)
+        self._brokers.hosting.apply_link_fault(fault)
 
     def drop_idle(self, after: float) -> None:
         """Silently drop idle client connections, as a load balancer or NAT does.
@@ -109,7 +109,7 @@ class ClusterNetwork:
         Raises:
             ValueError: `after` is not positive.
         """
-        self._brokers.hosting.change_links(DropIdle(after))
+        self._brokers.hosting.apply_link_fault(DropIdle(after))
 
     def drop_connects(self, broker: int) -> None:
         """Make a broker ignore new client connections, as if its backlog were full.
@@ -126,11 +126,11 @@ class ClusterNetwork:
         """
         self._require_known_endpoints([broker])
         self._brokers.running_node(broker)
-        self._brokers.hosting.change_links(DropConnects(broker))
+        self._brokers.hosting.apply_link_fault(DropConnects(broker))
 
     def heal(self) -> None:
         """Remove all network faults."""
-        self._brokers.hosting.change_links(Heal())
+        self._brokers.hosting.apply_link_fault(Heal())
 
     def _parse_link_ends(
         self, a: Endpoints, b: Endpoints
@@ -144,7 +144,7 @@ class ClusterNetwork:
 
     def _require_known_endpoints(self, endpoints: Iterable[Endpoint]) -> None:
         brokers = self._brokers.ids
-        clients = self._brokers.hosting.clients
+        clients = self._brokers.hosting.client_names
         for endpoint in endpoints:
             if isinstance(endpoint, str):
                 if endpoint not in clients:
@@ -154,12 +154,12 @@ class ClusterNetwork:
                 raise UnknownEndpoint(f"there is no broker {endpoint!r}: the brokers are {ids}")
 
 
-def _as_endpoint_tuple(name: str, endpoints: Endpoints) -> tuple[Endpoint, ...]:
+def _as_endpoint_tuple(argument_name: str, endpoints: Endpoints) -> tuple[Endpoint, ...]:
     # A string is one client id, not a sequence of characters.
     if isinstance(endpoints, str | int):
         return (endpoints,)
     if not isinstance(endpoints, Iterable):
-        raise TypeError(f"{name} must be a list of broker ids, not {endpoints!r}")
+        raise TypeError(f"{argument_name} must be a list of broker ids, not {endpoints!r}")
     return tuple(endpoints)
 
 

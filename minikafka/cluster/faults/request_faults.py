@@ -47,7 +47,7 @@ class RequestFaults:
         self._run = run
 
     def on(self, run: Callable[..., Any]) -> RequestFaults:
-        """Return the same rules for callers outside of the event loop."""
+        """Return these rules for other threads; `run` calls a function in the event loop."""
         return RequestFaults(self._traffic, self._seeds, self._view, self._brokers, run)
 
     def add(self, rule: FaultRule) -> ActiveFault:

@@ -36,7 +36,7 @@ _LEFT_OUT = ("local.retention.", "remote.", "leader.replication.", "follower.rep
 _MIN_ISR = "min.insync.replicas"
 
 
-def imported_topics(
+def describe_imported_topics(
     directories: Collection[PartitionDirectory],
     config: BrokerConfig,
     replication_factor: int,
@@ -93,7 +93,7 @@ _UNSEEN_PRODUCER_IDS = 1_000_000
 """Ids beyond those in the logs that Kafka may have given to producers whose records are gone."""
 
 
-def imported_image(
+def build_imported_metadata_image(
     config: BrokerConfig,
     brokers: Mapping[BrokerId, BrokerImage],
     topics: Mapping[str, StoredTopic],
@@ -108,7 +108,7 @@ def imported_image(
             brokers.values(), topic.partition_count, replication_factor, generator
         )
         partitions = [
-            _in_sync_partition(replicas, logs.get(TopicPartition(name, number)))
+            _partition_image_with_full_isr(replicas, logs.get(TopicPartition(name, number)))
             for number, replicas in enumerate(placed)
         ]
         images[name] = TopicImage(name, topic.topic_id, tuple(partitions))
@@ -126,7 +126,7 @@ def imported_image(
     )
 
 
-def _in_sync_partition(
+def _partition_image_with_full_isr(
     replicas: tuple[BrokerId, ...], log: PartitionLog | None
 ) -> PartitionImage:
     """Return a partition whose replicas are in sync, in an epoch that no batch has."""
@@ -142,7 +142,7 @@ def _next_producer_id(logs: Iterable[PartitionLog]) -> ProducerId:
     return blocks * PRODUCER_ID_BLOCK_COUNT
 
 
-def imported_storages(
+def build_broker_storages(
     image: MetadataImage,
     logs: Mapping[TopicPartition, PartitionLog],
     files: Mapping[TopicPartition, MemoryStorage],

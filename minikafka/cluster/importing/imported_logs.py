@@ -47,7 +47,7 @@ Followers copy such gaps into their newest segment.
 _TRANSACTIONS = "__transaction_state"
 
 
-def newest_copies(
+def newest_replica_directories(
     directories: Iterable[PartitionDirectory],
 ) -> dict[TopicPartition, PartitionDirectory]:
     """Return one directory for each partition: that of the replica with the newest log."""

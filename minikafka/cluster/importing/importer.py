@@ -12,9 +12,9 @@ from typing import TypeAlias
 from msgspec.structs import replace
 
 from minikafka.broker.broker import incarnation_id
-from minikafka.cluster.admin.topics import topic_is_ready
+from minikafka.cluster.admin.topics import topic_ready_predicate
 from minikafka.cluster.brokers import Brokers
-from minikafka.cluster.importing.segment_files import refuse_on_os_error
+from minikafka.cluster.importing.segment_files import refuse_import_on_os_error
 from minikafka.cluster.nodes.local_hosting import LocalHosting
 from minikafka.cluster.views.observe import ClusterView
 from minikafka.cluster.waits.waits import Waits
@@ -49,27 +49,27 @@ class Importer:
             raise TypeError(
                 f"import_from must be a directory or a list of them, not {source!r}"
             )
-        with refuse_on_os_error():
+        with refuse_import_on_os_error():
             self._imported = find_partitions([Path(expand_home(path)) for path in paths])
 
-    def fill_disks(self, cluster: Brokers, *, has_default_factor: bool) -> None:
+    def import_logs_into_brokers(self, cluster: Brokers, *, has_default_factor: bool) -> None:
         """Fill the disks of the brokers, before they start.
 
         Raises:
             ImportRefused: a log is damaged, or it has an old message format.
         """
         from minikafka.cluster.importing.imported_disks import (
-            imported_image,
-            imported_storages,
-            imported_topics,
+            build_broker_storages,
+            build_imported_metadata_image,
+            describe_imported_topics,
         )
         from minikafka.cluster.importing.imported_logs import (
             abort_open_transactions,
             load_log,
-            newest_copies,
+            newest_replica_directories,
         )
         from minikafka.cluster.snapshots.restored_metadata import (
-            metadata_checkpoint,
+            encode_metadata_snapshot,
             store_metadata,
         )
 
@@ -81,9 +81,9 @@ class Importer:
         if has_default_factor:
             factor = config.default_replication_factor
         generator = cluster.seeds.new_generator("import")
-        with refuse_on_os_error():
-            directories = newest_copies(self._imported)
-            topics = imported_topics(
+        with refuse_import_on_os_error():
+            directories = newest_replica_directories(self._imported)
+            topics = describe_imported_topics(
                 directories.values(), config, factor, lambda: random_id(generator)
             )
             files = {partition: MemoryStorage() for partition in directories}
@@ -95,12 +95,14 @@ class Importer:
             }
         abort_open_transactions(logs.values())
         brokers = self._broker_registrations(cluster)
-        image = imported_image(config, brokers, topics, logs, factor, generator)
+        image = build_imported_metadata_image(config, brokers, topics, logs, factor, generator)
         disks = hosting.copy_disks({})
-        hosting.restore_disks(replace(disks, storages=imported_storages(image, logs, files)))
+        hosting.restore_disks(
+            replace(disks, storages=build_broker_storages(image, logs, files))
+        )
         offset = len(brokers) + 1
         image = replace(image, offset=offset)
-        checkpoint = metadata_checkpoint(image, _EPOCH, cluster.first_voters, now_ms)
+        checkpoint = encode_metadata_snapshot(image, _EPOCH, cluster.first_voters, now_ms)
         for broker in brokers:
             store_metadata(hosting.storage(broker), offset, _EPOCH, checkpoint)
 
@@ -109,8 +111,8 @@ class Importer:
         hosting = cluster.hosting
         brokers = {}
         for epoch, broker in enumerate(cluster.ids, 1):
-            listeners = hosting.locate_broker(broker, cluster.listeners).listeners
-            listeners = hosting.open_ports(listeners)
+            listeners = hosting.prepare_broker_environment(broker, cluster.listeners).listeners
+            listeners = hosting.assign_listener_ports(listeners)
             cluster.bound_listeners[broker] = listeners
             advertised = tuple(
                 listener.advertised_listener for listener in listeners if listener.is_advertised
@@ -131,5 +133,5 @@ class Importer:
         """Wait until each partition has a leader."""
         for name in {directory.partition.topic: None for directory in self._imported}:
             topic = view.image().topics[name]
-            ready = topic_is_ready(view, name, topic.topic_id)
+            ready = topic_ready_predicate(view, name, topic.topic_id)
             await waits.wait_until(ready, timeout=_READY_TIMEOUT_S)

@@ -11,15 +11,21 @@ from pathlib import Path
 
 from msgspec.structs import replace
 
-from minikafka.cluster.importing.imported_disks import imported_image, imported_topics
+from minikafka.cluster.importing.imported_disks import (
+    build_imported_metadata_image,
+    describe_imported_topics,
+)
 from minikafka.cluster.importing.imported_logs import (
     abort_open_transactions,
     load_log,
-    newest_copies,
+    newest_replica_directories,
 )
 from minikafka.cluster.importing.partition_directories import find_partitions
-from minikafka.cluster.importing.segment_files import ImportRefused, refuse_on_os_error
-from minikafka.cluster.snapshots.restored_metadata import metadata_checkpoint, store_metadata
+from minikafka.cluster.importing.segment_files import ImportRefused, refuse_import_on_os_error
+from minikafka.cluster.snapshots.restored_metadata import (
+    encode_metadata_snapshot,
+    store_metadata,
+)
 from minikafka.core.base.config import BrokerConfig
 from minikafka.core.base.ids import NO_LEADER, ZERO_ID, BrokerId
 from minikafka.core.base.seeds import Seeds, random_id
@@ -34,7 +40,7 @@ _EPOCH = 1
 _MEMORY_BYTES = 16 << 20
 
 
-def import_into(
+def import_logs_into_storage(
     storage: Storage,
     sources: Iterable[Path],
     config: BrokerConfig,
@@ -53,9 +59,9 @@ def import_into(
         raise ImportRefused(message)
     generator = Seeds(cluster_id).new_generator("import")
     factor = min(3, len(voters))
-    with refuse_on_os_error():
-        directories = newest_copies(find_partitions(sources))
-        topics = imported_topics(
+    with refuse_import_on_os_error():
+        directories = newest_replica_directories(find_partitions(sources))
+        topics = describe_imported_topics(
             directories.values(), config, factor, lambda: random_id(generator)
         )
         memory = LogMemory(_MEMORY_BYTES)
@@ -69,11 +75,11 @@ def import_into(
         for epoch, voter in enumerate(sorted(voters), 1)
     }
     image = _image_after_shutdown(
-        imported_image(config, brokers, topics, logs, factor, generator)
+        build_imported_metadata_image(config, brokers, topics, logs, factor, generator)
     )
     for log in logs.values():
         log.flush()
-    checkpoint = metadata_checkpoint(image, _EPOCH, static_voters(tuple(voters)), 0)
+    checkpoint = encode_metadata_snapshot(image, _EPOCH, static_voters(tuple(voters)), 0)
     store_metadata(storage, image.offset, _EPOCH, checkpoint)
     write_clean_shutdown(storage, brokers[config.node_id].broker_epoch, {})
 

@@ -68,7 +68,7 @@ def find_partitions(sources: Iterable[Path]) -> list[PartitionDirectory]:
             )
             raise ImportRefused(message)
         replicas += in_source
-    _check_topic_ids(replicas)
+    _refuse_conflicting_topic_ids(replicas)
     return replicas
 
 
@@ -105,7 +105,7 @@ def _read_log_start_offsets(log_directory: Path) -> dict[TopicPartition, Offset]
         raise ImportRefused(f"cannot import {log_directory}: {error}. {fix}") from error
 
 
-def _check_topic_ids(directories: Sequence[PartitionDirectory]) -> None:
+def _refuse_conflicting_topic_ids(directories: Sequence[PartitionDirectory]) -> None:
     """Refuse partitions of different topics with the same name."""
     first: dict[str, PartitionDirectory] = {}
     for directory in directories:

@@ -29,7 +29,7 @@ class ImportRefused(ValueError):
 
 
 @contextmanager
-def refuse_on_os_error() -> Iterator[None]:
+def refuse_import_on_os_error() -> Iterator[None]:
     """Turn an error of the file system into `ImportRefused`."""
     try:
         yield
@@ -82,13 +82,13 @@ def _files_by_offset(directory: Path, suffix: str) -> dict[Offset, Path]:
 def last_batch(path: Path) -> Batch | None:
     """Return the last complete batch of a file, or None."""
     content = file_content(path)
-    start, end = _last_batch_bounds(content)
+    start, end = _last_batch_byte_range(content)
     return Batch(content[start:end]) if end else None
 
 
 def without_preallocation(content: memoryview) -> memoryview:
     """Remove the zeros with which `log.preallocate` fills the active segment of a running broker."""
-    _, end = _last_batch_bounds(content)
+    _, end = _last_batch_byte_range(content)
     zeros = bytes(1 << 20)
     # The broker may have written the first bytes of the next batch.
     starts = range(end + MAGIC_POSITION, len(content), len(zeros))
@@ -96,7 +96,7 @@ def without_preallocation(content: memoryview) -> memoryview:
     return content[:end] if is_unused else content
 
 
-def _last_batch_bounds(content: memoryview) -> tuple[int, int]:
+def _last_batch_byte_range(content: memoryview) -> tuple[int, int]:
     """Return the start and the end of the last batch that is complete by its length."""
     start = end = 0
     with suppress(KafkaError):

@@ -44,13 +44,13 @@ class ClusterListeners(Struct, frozen=True):
         )
 
 
-def security_protocol(text: str | None) -> str:
+def parse_security_protocol(text: str | None) -> str:
     """Return Kafka's name of a security protocol; None is PLAINTEXT.
 
     Raises:
         ValueError: there is no such protocol.
 
-    >>> security_protocol("sasl_ssl")
+    >>> parse_security_protocol("sasl_ssl")
     'SASL_SSL'
     """
     if text is None:
@@ -58,9 +58,9 @@ def security_protocol(text: str | None) -> str:
     return require_one_of("security", text, _PROTOCOLS).upper()
 
 
-def listeners_of(
+def resolve_cluster_listeners(
     config: BrokerConfig,
-    brokers: int,
+    broker_count: int,
     host: str | None = None,
     port: int | None = None,
     advertised_host: str | None = None,
@@ -70,7 +70,7 @@ def listeners_of(
 
     Args:
         config: the listeners are those of `listeners`, unless `host` or `port` is given; see
-            `listeners_for_address`. `advertised.listeners` applies in any case.
+            `override_listener_address`. `advertised.listeners` applies in any case.
         host: address of the only listener; the default is 127.0.0.1.
         port: port of the only listener of broker 1; the default is a free one.
         advertised_host: replaces the hosts in `advertised.listeners`.
@@ -81,7 +81,7 @@ def listeners_of(
         ValueError: a broker would get an invalid port, or `security` is no protocol or
             contradicts `listeners`.
     """
-    protocol = security_protocol(security)
+    protocol = parse_security_protocol(security)
     if security is not None and "listeners" in config.explicit:
         raise ValueError(
             "give security or the config `listeners`, not both: listener.security.protocol.map "
@@ -93,15 +93,15 @@ def listeners_of(
 
         listeners = client_listeners(config.explicit, advertised_host)
     if not listeners or "listeners" not in config.explicit or (host, port) != (None, None):
-        listeners = listeners_for_address(host, port, listeners, advertised_host, protocol)
+        listeners = override_listener_address(host, port, listeners, advertised_host, protocol)
     cluster_listeners = ClusterListeners(
-        listeners, _port_step_between_brokers(listeners, brokers), config.node_id
+        listeners, _port_step_between_brokers(listeners, broker_count), config.node_id
     )
-    _check_ports(cluster_listeners, brokers)
+    _require_ports_in_range(cluster_listeners, broker_count)
     return cluster_listeners
 
 
-def listeners_for_address(
+def override_listener_address(
     host: str | None,
     port: int | None,
     configured: tuple[ClientListener, ...],
@@ -137,7 +137,7 @@ def listeners_for_address(
     )
 
 
-def _port_step_between_brokers(listeners: tuple[ClientListener, ...], brokers: int) -> int:
+def _port_step_between_brokers(listeners: tuple[ClientListener, ...], broker_count: int) -> int:
     """Return 1, or more if the next port of one listener would be a port of another one."""
     bound = {listener.port for listener in listeners if listener.port}
     advertised = {
@@ -147,20 +147,20 @@ def _port_step_between_brokers(listeners: tuple[ClientListener, ...], brokers: i
         step
         for step in count(1)
         if all(
-            len({port + step * above for port in ports for above in range(brokers)})
-            == len(ports) * brokers
+            len({port + step * above for port in ports for above in range(broker_count)})
+            == len(ports) * broker_count
             for ports in (bound, advertised)
         )
     )
 
 
-def _check_ports(listeners: ClusterListeners, brokers: int) -> None:
-    highest = _PORT_MAX - (brokers - 1) * listeners.step
+def _require_ports_in_range(listeners: ClusterListeners, broker_count: int) -> None:
+    highest = _PORT_MAX - (broker_count - 1) * listeners.step
     for listener in listeners.first:
         for name, port in (
             ("port", listener.port),
             ("the advertised port", listener.advertised_port),
         ):
             if not 0 <= port <= highest:
-                message = f"{name} must be between 0 and {highest} for {brokers} brokers"
+                message = f"{name} must be between 0 and {highest} for {broker_count} brokers"
                 raise ValueError(f"{message}, not {port}")

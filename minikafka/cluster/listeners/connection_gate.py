@@ -43,15 +43,15 @@ class ConnectionGate:
         self._quotas.queue_connection(
             connection.number, listener, _normalize_address(connection.peer_host)
         )
-        self._admit_waiting()
+        self._admit_waiting_connections()
 
     def on_connection_lost(self, connection_id: int) -> None:
         """Let another connection take the place of one that has closed."""
         self._waiting.pop(connection_id, None)
         self._quotas.remove_connection(connection_id)
-        self._admit_waiting()
+        self._admit_waiting_connections()
 
-    def _admit_waiting(self) -> None:
+    def _admit_waiting_connections(self) -> None:
         now_ms = self._broker.clock.monotonic_ms()
         decided, next_ms = self._quotas.admit_waiting(now_ms)
         for admission in decided:
@@ -59,24 +59,26 @@ class ConnectionGate:
             if admission.admitted:
                 connection.unmute()
             elif admission.delay_ms:
-                self._schedule_close_or_retry(now_ms + admission.delay_ms, connection)
+                self._schedule_close_or_admission_retry(now_ms + admission.delay_ms, connection)
             else:
                 connection.refuse("its address has reached max.connections.per.ip")
         if next_ms is not None and (self._wake_ms is None or next_ms < self._wake_ms):
             self._wake_ms = next_ms
-            self._schedule_close_or_retry(next_ms)
+            self._schedule_close_or_admission_retry(next_ms)
 
-    def _schedule_close_or_retry(
-        self, deadline_ms: int, closing: Connection | None = None
+    def _schedule_close_or_admission_retry(
+        self, deadline_ms: int, connection_to_close: Connection | None = None
     ) -> None:
-        """At the deadline, close `closing`; without it, check the waiting connections again."""
+        """At the deadline, close the given connection, or else check the waiting ones again."""
 
         def close_or_retry() -> None:
-            if closing is not None:
-                closing.refuse("its address exceeds the quota connection_creation_rate")
+            if connection_to_close is not None:
+                connection_to_close.refuse(
+                    "its address exceeds the quota connection_creation_rate"
+                )
             else:
                 self._wake_ms = None
-                self._admit_waiting()
+                self._admit_waiting_connections()
 
         self._broker.purgatory.watch(Alarm(deadline_ms, close_or_retry), (), deadline_ms)
 

@@ -32,14 +32,14 @@ _PAUSE_MS_MIN = 1000
 """Tokens with unknown keys cause at most one request in this time."""
 
 
-def path_of_url(url: str) -> Path:
+def file_url_to_path(url: str) -> Path:
     """Return the path of a `file:` URL, also of one with a drive of Windows (RFC 8089)."""
     from urllib.request import url2pathname
 
     return Path(url2pathname(urlsplit(url).path))
 
 
-class ProviderKeys:
+class OauthProviderKeys:
     """The key set of one listener.
 
     A file is read at each login. A URL is read periodically, and after a token with an unknown key.
@@ -72,11 +72,11 @@ class ProviderKeys:
     async def load(self) -> None:
         """Read the keys; raise ConfigError if they cannot be read or used."""
         if self._is_file:
-            self._use_key_set(self._read_key_set())
+            self._update_verifier_from_jwks(self._read_jwks())
         else:
             # The provider may be a server in the same event loop.
-            self._use_key_set(
-                await asyncio.get_running_loop().run_in_executor(None, self._read_key_set)
+            self._update_verifier_from_jwks(
+                await asyncio.get_running_loop().run_in_executor(None, self._read_jwks)
             )
 
     async def refresh_periodically(self) -> None:
@@ -85,11 +85,13 @@ class ProviderKeys:
             await self._broker().purgatory.pause(max(self._period_ms, _PAUSE_MS_MIN))
             await self._reload()
 
-    def check(self, header: dict[str, Any], signed_data: bytes, signature: bytes) -> None:
+    def verify_signature(
+        self, header: dict[str, Any], signed_data: bytes, signature: bytes
+    ) -> None:
         """Check a signature; see `SignatureCheck`."""
         try:
             if self._is_file:
-                self._use_key_set(self._read_key_set())
+                self._update_verifier_from_jwks(self._read_jwks())
         except ConfigError as error:
             logger.warning("the former keys stay in use: %s", error)
         assert self._check is not None
@@ -110,7 +112,7 @@ class ProviderKeys:
         except ConfigError as error:
             logger.warning("the former keys stay in use: %s", error)
 
-    def _use_key_set(self, data: bytes) -> None:
+    def _update_verifier_from_jwks(self, data: bytes) -> None:
         from minikafka.core.security.sasl.json_web_keys import build_signature_verifier
 
         if data == self._data:
@@ -122,12 +124,12 @@ class ProviderKeys:
             hint = "; use the jwks_uri that it names" if b'"jwks_uri"' in data else ""
             raise ConfigError(f"{KEY_SET}={self._url}: {error}{hint}") from error
 
-    def _read_key_set(self) -> bytes:
+    def _read_jwks(self) -> bytes:
         from http.client import HTTPException
 
         try:
             if self._is_file:
-                return path_of_url(self._url).read_bytes()
+                return file_url_to_path(self._url).read_bytes()
             return _download(self._url, self._context)
         except (OSError, ValueError, HTTPException) as error:
             cause = error if hasattr(error, "code") else getattr(error, "reason", None) or error

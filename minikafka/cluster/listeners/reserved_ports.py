@@ -35,7 +35,7 @@ class ReservedPorts:
         )
 
     def _reserve_port(self, listener: ClientListener) -> ClientListener:
-        sockets = _bind(listener.host) if IS_LINUX else []
+        sockets = _bind_free_port(listener.host) if IS_LINUX else []
         if not sockets:
             return listener
         self._sockets += sockets
@@ -49,7 +49,7 @@ class ReservedPorts:
             bound.close()
 
 
-def _bind(host: str) -> list[socket.socket]:
+def _bind_free_port(host: str) -> list[socket.socket]:
     """Return sockets with a free port; none if `host` is a name or cannot be bound."""
     try:
         if host:

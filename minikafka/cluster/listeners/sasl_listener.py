@@ -14,7 +14,7 @@ from types import MappingProxyType
 
 from minikafka.broker.broker import Broker
 from minikafka.broker.net.connection import LENGTH, Connection, FrameHandler, Slot
-from minikafka.cluster.listeners.provider_keys import KEY_SET, ProviderKeys
+from minikafka.cluster.listeners.provider_keys import KEY_SET, OauthProviderKeys
 from minikafka.core.base.config import BrokerConfig, ConfigError
 from minikafka.core.base.ids import java_hash
 from minikafka.core.base.seeds import Generator
@@ -63,7 +63,7 @@ _JAAS = "sasl.jaas.config"
 _SIZE_MAX = "sasl.server.max.receive.size"
 
 
-def key_set_url(configs: ListenerConfigs) -> str | None:
+def jwks_endpoint_url(configs: ListenerConfigs) -> str | None:
     """Return the URL of the keys that sign tokens; None if tokens have no signature.
 
     Raises:
@@ -84,20 +84,20 @@ def token_validation_rules(configs: ListenerConfigs, release: str) -> TokenRules
     Raises:
         ConfigError: a setting is missing or invalid.
     """
-    if key_set_url(configs) is None:
-        return _unsecured_rules(configs)
+    if jwks_endpoint_url(configs) is None:
+        return _unsigned_token_rules(configs)
 
     def config_text(name: str) -> str:
         return (configs.get_text(_PREFIX + name, _MECHANISM) or "").strip()
 
-    def is_unverified(claim: str, allow: str) -> bool:
+    def may_skip_claim_check(claim: str, opt_out_config: str) -> bool:
         expected = f"{_PREFIX}expected.{claim}"
         if config_text(f"expected.{claim}") or release < _VERIFIES_FROM:
             return False
-        if not configs.get_parsed(allow, _MECHANISM):
+        if not configs.get_parsed(opt_out_config, _MECHANISM):
             raise ConfigError(
                 f"a listener with {KEY_SET} must verify the {claim} of tokens: set {expected}, "
-                f"or set {allow}=true to accept every {claim}"
+                f"or set {opt_out_config}=true to accept every {claim}"
             )
         return True
 
@@ -106,14 +106,14 @@ def token_validation_rules(configs: ListenerConfigs, release: str) -> TokenRules
         config_text("sub.claim.name") or "sub",
         config_text("scope.claim.name") or "scope",
         skew_ms=configs.get_int(f"{_PREFIX}clock.skew.seconds", _MECHANISM) * 1000,
-        audience=None if is_unverified("audience", _ANY_AUDIENCE) else audience,
+        audience=None if may_skip_claim_check("audience", _ANY_AUDIENCE) else audience,
         issuer=None
-        if is_unverified("issuer", _ANY_ISSUER)
+        if may_skip_claim_check("issuer", _ANY_ISSUER)
         else config_text("expected.issuer") or None,
     )
 
 
-def _unsecured_rules(configs: ListenerConfigs) -> TokenRules:
+def _unsigned_token_rules(configs: ListenerConfigs) -> TokenRules:
     text = configs.get_listener_override("sasl.jaas.config", _MECHANISM)
     options = {} if text is None else parse_login_module(text).options
 
@@ -134,7 +134,7 @@ def _unsecured_rules(configs: ListenerConfigs) -> TokenRules:
     )
 
 
-def _java_hash_bucket(text: str) -> int:
+def _java_hash_set_bucket(text: str) -> int:
     """Return the bucket of a text in a small Java HashSet; responses sort mechanisms by it."""
     value = java_hash(text) & 0xFFFFFFFF
     return (value ^ value >> 16) % 16
@@ -161,7 +161,7 @@ class SaslListener:
         link_users: Mapping[str, str] | None = None,
     ) -> None:
         self._link_users = link_users
-        self._keys: ProviderKeys | None = None
+        self._keys: OauthProviderKeys | None = None
         self._passwords: Mapping[str, str] = {}
         self._rules: TokenRules | None = None
         self._configs = configs
@@ -169,22 +169,22 @@ class SaslListener:
         self._handler = handler
         self._chance = rng
 
-    async def load_keys(self, listener: str, config: BrokerConfig) -> None:
+    async def load_jwks(self, listener: str, config: BrokerConfig) -> None:
         """Read the key set, if there is one, before the broker starts.
 
         Raises:
             ConfigError: it cannot be read.
         """
         configs = ListenerConfigs(listener, (config.explicit,))
-        url = key_set_url(configs)
+        url = jwks_endpoint_url(configs)
         if url is not None and "OAUTHBEARER" in configs.get_list("sasl.enabled.mechanisms"):
-            self._keys = ProviderKeys(url, configs, self._broker)
+            self._keys = OauthProviderKeys(url, configs, self._broker)
             await self._keys.load()
 
     def start(self) -> None:
         """Read the users, and keep the key set current while the broker runs."""
         for mechanism in self.enabled_mechanisms():
-            self._read_logins(mechanism)
+            self._reload_login_configs(mechanism)
         if self._keys is not None:
             self._broker().work.spawn(self._keys.refresh_periodically())
 
@@ -202,7 +202,7 @@ class SaslListener:
             )
             return
         if session.takes_raw_tokens:
-            self._on_raw_token(bytes(frame), session, slot)
+            self._authenticate_with_raw_token(bytes(frame), session, slot)
             return
         key = int.from_bytes(frame[:2])
         version = int.from_bytes(frame[2:4])
@@ -218,7 +218,9 @@ class SaslListener:
             reason = f"Unexpected Kafka request of type {name} during SASL handshake."
             self._close_after_delay(slot, reason, frame)
 
-    def _on_raw_token(self, token: bytes, session: SaslSession, slot: Slot) -> None:
+    def _authenticate_with_raw_token(
+        self, token: bytes, session: SaslSession, slot: Slot
+    ) -> None:
         clock = self._broker().clock
         try:
             response, _ = session.authenticate(token, clock.monotonic_ms(), clock.wall_ms())
@@ -246,7 +248,7 @@ class SaslListener:
         """Return the names of the enabled mechanisms that minikafka has."""
         enabled = self._configs().get_list("sasl.enabled.mechanisms")
         return tuple(
-            sorted((name for name in enabled if name in MECHANISMS), key=_java_hash_bucket)
+            sorted((name for name in enabled if name in MECHANISMS), key=_java_hash_set_bucket)
         )
 
     def max_reauth_ms(self, mechanism: str) -> int:
@@ -258,7 +260,7 @@ class SaslListener:
 
     def create_exchange(self, mechanism: str) -> SaslExchange:
         """Return a new exchange of an enabled mechanism."""
-        self._read_logins(mechanism)
+        self._reload_login_configs(mechanism)
         if mechanism == "PLAIN":
             return PlainExchange(self._passwords)
         if mechanism == "OAUTHBEARER":
@@ -266,7 +268,7 @@ class SaslListener:
         find = partial(self._scram_account, SCRAM_MECHANISMS[mechanism])
         return ScramExchange(mechanism, find, self._chance, self._broker().config.release)
 
-    def _read_logins(self, mechanism: str) -> None:
+    def _reload_login_configs(self, mechanism: str) -> None:
         """Apply the present configs; keep the former ones if a change has made them invalid."""
         configs = self._configs()
         try:
@@ -274,7 +276,7 @@ class SaslListener:
                 text = configs.get_listener_override(_JAAS, mechanism)
                 self._passwords = {} if text is None else parse_login_module(text).passwords
             elif mechanism == "OAUTHBEARER":
-                is_ready = self._keys is not None or key_set_url(configs) is None
+                is_ready = self._keys is not None or jwks_endpoint_url(configs) is None
                 release = self._broker().config.release
                 self._rules = token_validation_rules(configs, release) if is_ready else None
         except ConfigError as error:
@@ -286,7 +288,7 @@ class SaslListener:
                 raise TokenRejected("OAUTHBEARER was not enabled when the broker started")
             if self._keys is None:
                 return verify_unsecured_token(token, self._rules, wall_ms)
-            return verify_signed_token(token, self._rules, wall_ms, self._keys.check)
+            return verify_signed_token(token, self._rules, wall_ms, self._keys.verify_signature)
         except TokenRejected as error:
             # The client gets no reason.
             logger.info("rejected an OAuth token: %s", error)

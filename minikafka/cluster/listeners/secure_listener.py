@@ -46,7 +46,7 @@ _PLACEHOLDER = re.compile(r"\$\{[^}:]*+:[^}]*+\}")
 _OF_BROKERS = (Operation.CLUSTER_ACTION, ResourceType.CLUSTER, CLUSTER_NAME)
 
 
-class _BrokersOnly:
+class _ClusterActionFilter:
     """Passes on the requests of users who may act as a broker, and those of the login."""
 
     def __init__(self, broker: Callable[[], Broker], handler: FrameHandler) -> None:
@@ -95,7 +95,7 @@ class SecureListener:
         link_users: Mapping[str, str] | None = None,
     ) -> None:
         if link_users is not None:
-            handler = _BrokersOnly(broker, handler)
+            handler = _ClusterActionFilter(broker, handler)
         self._ignored: list[str] = []
         self._listener = listener
         self.name = listener.name
@@ -126,10 +126,10 @@ class SecureListener:
         usable = {name: text for name, text in dynamic.items() if name not in ignored}
         return ListenerConfigs(self._listener.name, (usable, static.explicit))
 
-    async def load_keys(self, config: BrokerConfig) -> None:
-        """Read the keys of an OAuth provider; see `SaslListener.load_keys`."""
+    async def load_jwks(self, config: BrokerConfig) -> None:
+        """Read the keys of an OAuth provider; see `SaslListener.load_jwks`."""
         if self._sasl is not None:
-            await self._sasl.load_keys(self._listener.name, config)
+            await self._sasl.load_jwks(self._listener.name, config)
 
     def load_credentials(self) -> None:
         """Read the certificates and the users, before the first client connects.
@@ -142,7 +142,7 @@ class SecureListener:
         if self._sasl is not None:
             self._sasl.start()
 
-    def use_key(self, pem: bytes) -> None:
+    def use_tls_key(self, pem: bytes) -> None:
         """Use this key and its certificate, until the configs or files of TLS change."""
         from minikafka.broker.net.tls.keystores import KeyStore
         from minikafka.broker.net.tls.server_context import load_key
@@ -150,7 +150,7 @@ class SecureListener:
         self._context_of = None  # a new context resumes no session of the old certificate
         load_key(self._tls_context(), KeyStore(pem, None))
 
-    def protect(self, connection: Connection) -> asyncio.BaseProtocol:
+    def add_tls_and_sasl(self, connection: Connection) -> asyncio.BaseProtocol:
         """Return the protocol for the socket of a new connection."""
         if self.certificate_has_expired:
             connection.refuse("it does not accept a certificate that has ended")

@@ -93,27 +93,29 @@ class DataDirectory:
         """Return the storage for a broker, which also fails if a user deletes its directories."""
         storage = FailStopStorage(self.storage, on_failure)
 
-        def check() -> None:
-            self._timer = timers.call_later(_CHECK_INTERVAL_S, check)
+        def check_for_deletion_and_reschedule() -> None:
+            self._timer = timers.call_later(
+                _CHECK_INTERVAL_S, check_for_deletion_and_reschedule
+            )
             storage.check(self._check_not_deleted)
 
-        self._stop_watching()
-        self._timer = timers.call_later(_CHECK_INTERVAL_S, check)
+        self._stop_periodic_deletion_check()
+        self._timer = timers.call_later(_CHECK_INTERVAL_S, check_for_deletion_and_reschedule)
         return storage
 
     def _check_not_deleted(self) -> None:
         lock = self.path / _LOCK
         if not lock.exists() or not os.path.samestat(lock.stat(), os.fstat(self._lock)):
             raise OSError(errno.ENOENT, "the directory was deleted or replaced")
-        self.storage.check()
+        self.storage.check_log_directories_exist()
 
-    def _stop_watching(self) -> None:
+    def _stop_periodic_deletion_check(self) -> None:
         if self._timer is not None:
             self._timer.cancel()
 
     def close(self) -> None:
         """Close the files and unlock the directory."""
-        self._stop_watching()
+        self._stop_periodic_deletion_check()
         self.storage.close()
         close_locked(self._lock)
 

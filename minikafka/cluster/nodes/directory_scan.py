@@ -13,37 +13,45 @@ _DEPTH_MAX = 2
 """The deepest files of a broker are in `set-aside/<partition>/`. The limit also ends a loop."""
 
 
-def scan_files(root: Path) -> Iterator[tuple[str, int]]:
+def scan_file_sizes(root: Path) -> Iterator[tuple[str, int]]:
     """Yield the name and the size of each file below a directory.
 
     Raises:
         OSError: a log cannot be read, or its link leads nowhere or to another log.
     """
-    return _scan(str(root), "", set())
+    return _scan_file_sizes_recursively(str(root), "", set())
 
 
-def _scan(path: str, prefix: str, targets: set[Path]) -> Iterator[tuple[str, int]]:
+def _scan_file_sizes_recursively(
+    path: str, prefix: str, seen_link_targets: set[Path]
+) -> Iterator[tuple[str, int]]:
     with os.scandir(path) as listing:
         entries = list(listing)
     for entry in entries:
         name = prefix + entry.name
-        if entry.is_symlink() and _belongs_to_log(name):
-            _check_symlink(Path(entry.path), name, targets)
+        if entry.is_symlink() and _is_log_directory_or_file(name):
+            _refuse_broken_or_shared_symlink(Path(entry.path), name, seen_link_targets)
         try:
             if entry.is_file():
                 yield name, entry.stat().st_size
             elif entry.is_dir() and prefix.count("/") < _DEPTH_MAX:
-                yield from _scan(entry.path, f"{name}/", targets)
+                yield from _scan_file_sizes_recursively(
+                    entry.path, f"{name}/", seen_link_targets
+                )
         except OSError:
-            if _belongs_to_log(name):  # others, such as lost+found, need not be readable
+            if _is_log_directory_or_file(
+                name
+            ):  # others, such as lost+found, need not be readable
                 raise
 
 
-def _belongs_to_log(name: str) -> bool:
+def _is_log_directory_or_file(name: str) -> bool:
     return is_log_name(name.lstrip("+")) or is_partition_log_file(name.lstrip("+"))
 
 
-def _check_symlink(link: Path, name: str, targets: set[Path]) -> None:
+def _refuse_broken_or_shared_symlink(
+    link: Path, name: str, seen_link_targets: set[Path]
+) -> None:
     """Refuse a link to a disk that is not mounted, and one that gives a log two writers."""
     target = Path(os.path.realpath(link))
     if not target.exists():
@@ -52,9 +60,9 @@ def _check_symlink(link: Path, name: str, targets: set[Path]) -> None:
         )
         raise OSError(errno.ENOENT, message)
     log = target if target.is_dir() else target.parent
-    if target in targets or (
+    if target in seen_link_targets or (
         is_log_name(log.name) and (log.parent / "meta.properties").exists()
     ):
         message = f"{name} is a link to {target}, which another replica uses: remove the link"
         raise OSError(errno.EEXIST, message)
-    targets.add(target)
+    seen_link_targets.add(target)

@@ -24,7 +24,11 @@ from minikafka.broker.net.network import Network
 from minikafka.cluster.listeners.cluster_listeners import ClusterListeners
 from minikafka.cluster.nodes.data_directory import DataDirectory
 from minikafka.cluster.nodes.file_storage import FileStorage
-from minikafka.cluster.nodes.hosting import BrokerLocation, DataDirectoryRefused, Directories
+from minikafka.cluster.nodes.hosting import (
+    BrokerEnvironment,
+    DataDirectoryRefused,
+    DirectoryIds,
+)
 from minikafka.cluster.nodes.local_hosting import Disks, LocalHosting
 from minikafka.core.base.clock import LoopClock
 from minikafka.core.base.ids import METADATA_PARTITION
@@ -62,7 +66,7 @@ class StoredCluster(msgspec.Struct):
     unfinished_inputs: dict[str, int] = {}
 
 
-def stored_cluster(folder: str | Path) -> StoredCluster | None:
+def read_stored_cluster(folder: str | Path) -> StoredCluster | None:
     """Return the cluster in a folder, or None if the folder is empty or missing.
 
     Raises:
@@ -70,7 +74,7 @@ def stored_cluster(folder: str | Path) -> StoredCluster | None:
     """
     path = Path(expand_home(folder))
     file = path / CLUSTER_FILE
-    with _refuse_on_os_error(path):
+    with _refuse_directory_on_os_error(path):
         names = sorted(os.listdir(path)) if path.exists() else []
         if CLUSTER_FILE in names:
             try:
@@ -92,7 +96,7 @@ def stored_cluster(folder: str | Path) -> StoredCluster | None:
 
 
 @contextmanager
-def _refuse_on_os_error(path: Path) -> Iterator[None]:
+def _refuse_directory_on_os_error(path: Path) -> Iterator[None]:
     try:
         yield
     except OSError as error:
@@ -100,7 +104,9 @@ def _refuse_on_os_error(path: Path) -> Iterator[None]:
 
 
 class FileHosting(LocalHosting):
-    """All brokers in this process, with their files below one folder; valid after `load`.
+    """All brokers in this process, with their files below one folder.
+
+    Call `lock_and_load_cluster` first.
 
     Attributes:
         deleted: set when a broker has noticed that the whole folder is gone.
@@ -118,19 +124,21 @@ class FileHosting(LocalHosting):
         self._restore_handler: Callable[[], None] | None = None
         self.deleted = asyncio.Event()
 
-    def load(self, new_cluster: StoredCluster, voters: int, *, is_given: bool) -> StoredCluster:
+    def lock_and_load_cluster(
+        self, new_cluster: StoredCluster, voter_count: int, *, is_voter_count_explicit: bool
+    ) -> StoredCluster:
         """Lock the folder, and return the cluster there; `new_cluster` if none has run yet.
 
         Args:
-            voters: their number in a new cluster.
-            is_given: the user has chosen this number.
+            voter_count: their number in a new cluster.
+            is_voter_count_explicit: the user has chosen this number.
 
         Raises:
             DataDirectoryRefused: the folder is in use, or is not of this cluster.
         """
         path = self.path
-        stored_cluster(path)  # leaves no lock file in a folder that is refused
-        with _refuse_on_os_error(path):
+        read_stored_cluster(path)  # leaves no lock file in a folder that is refused
+        with _refuse_directory_on_os_error(path):
             path.mkdir(parents=True, exist_ok=True)
             self._lock = open_locked(path / ".lock")
         if self._lock is None:
@@ -138,25 +146,27 @@ class FileHosting(LocalHosting):
                 f"{path} is in use by another cluster: stop that one, or use another folder"
             )
             raise DataDirectoryRefused(message)
-        stored = stored_cluster(path)
+        stored = read_stored_cluster(path)
         if stored is None or not stored.runs:
             for broker in stored.racks if stored else ():
                 self._erase_directory(broker)
             self.stored = new_cluster
-            self.save()
+            self.write_cluster_file()
             disks = {broker: self.directory_id(broker) for broker in new_cluster.first_brokers}
-            new_cluster.first_voters = dict(list(disks.items())[:voters])
+            new_cluster.first_voters = dict(list(disks.items())[:voter_count])
             return new_cluster
         first = stored.first_brokers
         count = len(stored.first_voters)
-        if first != new_cluster.first_brokers or (is_given and voters != count):
+        if first != new_cluster.first_brokers or (
+            is_voter_count_explicit and voter_count != count
+        ):
             raise DataDirectoryRefused(
                 f"the cluster in {path} began with {named(first)}, and {count} of them as voters: "
                 "ask for the same brokers and voters, or use another folder"
             )
         self.stored = stored
-        self._check_folders()
-        self._directories = Directories(self._seeds.for_component(f"run-{stored.runs}"))
+        self._require_broker_folders_and_logs()
+        self._directories = DirectoryIds(self._seeds.for_component(f"run-{stored.runs}"))
         self._from_files.update(stored.racks)
         for broker in stored.racks:
             # A voter with an empty folder keeps its vote, because the start compares the logs of
@@ -164,7 +174,7 @@ class FileHosting(LocalHosting):
             self._open_directory(broker, stored.first_voters.get(broker) if count > 1 else None)
         return stored
 
-    def _check_folders(self) -> None:
+    def _require_broker_folders_and_logs(self) -> None:
         for folder in map(self._folder, self.stored.racks):
             if not folder.is_dir():
                 raise DataDirectoryRefused(
@@ -179,12 +189,12 @@ class FileHosting(LocalHosting):
                 "files. If the folder comes from git, a .gitignore may have left them out"
             )
 
-    def save(self) -> None:
+    def write_cluster_file(self) -> None:
         """Replace `cluster.json` durably with `stored`."""
         stored = self.stored
         new = self.path / f".{CLUSTER_FILE}"
         stored.last_broker = max(stored.last_broker, *stored.racks)
-        with _refuse_on_os_error(self.path):
+        with _refuse_directory_on_os_error(self.path):
             with new.open("wb") as file:
                 file.write(msgspec.json.format(msgspec.json.encode(stored)))
                 file.flush()
@@ -192,12 +202,12 @@ class FileHosting(LocalHosting):
             new.replace(self.path / CLUSTER_FILE)
             fsync_directory(self.path)
 
-    def raise_if_files_failed(self, broker: int, error: BaseException) -> None:
+    def raise_if_caused_by_storage(self, broker: int, error: BaseException) -> None:
         """Raise DataDirectoryRefused if its files are why a broker did not start."""
         if isinstance(error, DamagedFile):
             raise DataDirectoryRefused(f"{self._folder(broker)}/{error}") from error
         if broker in self._failures:
-            with _refuse_on_os_error(self._folder(broker)):
+            with _refuse_directory_on_os_error(self._folder(broker)):
                 raise self._failures[broker]
 
     def directory_id(self, broker: int) -> UUID:
@@ -208,11 +218,13 @@ class FileHosting(LocalHosting):
         """Return the files of a broker."""
         return self._open_directory(broker).storage
 
-    def locate_broker(self, broker: int, listeners: ClusterListeners) -> BrokerLocation:
-        """Return a location in this process, with the broker's data directory."""
+    def prepare_broker_environment(
+        self, broker: int, listeners: ClusterListeners
+    ) -> BrokerEnvironment:
+        """Return an environment in this process, with the broker's data directory."""
         directory = self._open_directory(broker)
         return replace(
-            super().locate_broker(broker, listeners),
+            super().prepare_broker_environment(broker, listeners),
             storage=directory.create_fail_stop_storage(
                 self.time, partial(self._on_disk_failure, broker)
             ),
@@ -224,9 +236,9 @@ class FileHosting(LocalHosting):
         """Start a broker that is down, with its files as they are now."""
         if broker in self._halting:
             await self._halting.pop(broker)
-        left = self.storage(broker).sizes() if broker in self._open else None
+        left = self.storage(broker).file_sizes() if broker in self._open else None
         self._close_directory(broker)
-        if self.storage(broker).sizes() == left:
+        if self.storage(broker).file_sizes() == left:
             self._from_files.discard(broker)
         else:
             self._from_files.add(broker)
@@ -242,7 +254,7 @@ class FileHosting(LocalHosting):
         """Copy imported logs to the empty data directories."""
         for broker, source in disks.storages.items():
             target = self.storage(broker)
-            with _refuse_on_os_error(self._folder(broker)):
+            with _refuse_directory_on_os_error(self._folder(broker)):
                 for name in source.list(""):
                     target.append(name, b"".join(source.read(name, 0, source.size(name))))
                     target.fsync(name)
@@ -268,8 +280,8 @@ class FileHosting(LocalHosting):
         if broker not in self._open:
             folder = self._folder(broker)
             cluster_id = self.stored.cluster_id
-            new_id = id_if_empty or self._directories.id(broker)
-            with _refuse_on_os_error(folder):
+            new_id = id_if_empty or self._directories.directory_id(broker)
+            with _refuse_directory_on_os_error(folder):
                 self._open[broker] = DataDirectory(
                     folder,
                     broker,
@@ -287,7 +299,7 @@ class FileHosting(LocalHosting):
     def _erase_directory(self, broker: int) -> None:
         self._close_directory(broker)
         if self._folder(broker).exists():
-            with _refuse_on_os_error(self._folder(broker)):
+            with _refuse_directory_on_os_error(self._folder(broker)):
                 target = self._folder(broker).resolve()
                 shutil.rmtree(target)
                 if self._folder(broker).is_symlink():
@@ -320,8 +332,8 @@ class FileHosting(LocalHosting):
             problem = f"it cannot use {self._folder(broker)}: {error.strerror or error}"
             logger.error("broker %d has halted, because %s. Restart it", broker, problem)
 
-        async def halt() -> None:
+        async def kill_broker_if_running() -> None:
             if broker in self._nodes:
                 await self.crash(broker, "kill")
 
-        self._halting[broker] = asyncio.get_running_loop().create_task(halt())
+        self._halting[broker] = asyncio.get_running_loop().create_task(kill_broker_if_running())

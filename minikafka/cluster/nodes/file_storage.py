@@ -19,7 +19,7 @@ import errno
 import os
 from pathlib import Path
 
-from minikafka.cluster.nodes.directory_scan import scan_files
+from minikafka.cluster.nodes.directory_scan import scan_file_sizes
 from minikafka.cluster.nodes.open_files import OpenFiles
 from minikafka.core.base.errors import BrokerBug
 from minikafka.core.log.checkpoint import TEMPORARY_SUFFIX
@@ -60,18 +60,20 @@ class FileStorage:
 
     def __init__(self, root: Path, *, ignored: tuple[str, ...] = ()) -> None:
         self._root = root
-        self._checked_ns = 0  # the modification time of the root at the last `check`
+        self._checked_ns = (
+            0  # the modification time of the root at the last `check_log_directories_exist`
+        )
         self._unflushed: set[str] = set()  # directories whose own names may not be durable
         self._files: dict[str, _File] = {}
         # Names by directory: a broker with thousands of partitions lists one at a time.
         self._directories: dict[str, dict[str, None]] = {}
         self._prefixes: dict[str, str] = {}  # by directory
-        for stored, size in sorted(scan_files(root)):
+        for stored, size in sorted(scan_file_sizes(root)):
             name = stored
             if name not in ignored:
                 if "/" in name and name.startswith(_PREFIX):
                     name = stored.lstrip(_PREFIX)
-                    self._prefixes[_directory(name)] = stored.removesuffix(name)
+                    self._prefixes[_parent_directory(name)] = stored.removesuffix(name)
                 # The file's writer may have died before making it durable.
                 self._track_file(name, file := _File(size, entry_durable=False))
                 file.durable_size = file.size
@@ -82,12 +84,12 @@ class FileStorage:
         """Close all files without flushing them. Do not use the storage afterwards."""
         self._descriptors.close()
 
-    def check(self) -> None:
+    def check_log_directories_exist(self) -> None:
         """Raise OSError if the directory of a log is gone: writes to its open files would succeed.
 
         Also close the files that exceed this storage's present share of descriptors.
         """
-        self._descriptors.trim()
+        self._descriptors.close_least_recently_used()
         modified_ns = self._root.stat().st_mtime_ns
         if modified_ns != self._checked_ns:
             self._checked_ns = modified_ns
@@ -96,7 +98,7 @@ class FileStorage:
                 if is_log_name(directory[:-1]) and not self._path(directory).exists():
                     raise OSError(errno.ENOENT, f"{directory[:-1]} was deleted or moved")
 
-    def sizes(self) -> dict[str, int]:
+    def file_sizes(self) -> dict[str, int]:
         """Return the sizes of all files by their names."""
         return {name: file.size for name, file in self._files.items()}
 
@@ -104,10 +106,10 @@ class FileStorage:
         """Write `data`, usually with one system call; see `Storage`."""
         file = self._files.get(name)
         if file is None:
-            file = self._create(name)
+            file = self._create_file(name)
         position = file.size
         left = memoryview(data)
-        descriptor = self._open(name)
+        descriptor = self._descriptor_for(name)
         try:
             while left:
                 left = left[os.write(descriptor, left) :]
@@ -126,7 +128,7 @@ class FileStorage:
         if file is None or position >= file.size or size <= 0:
             return []
         left = min(size, file.size - position)
-        descriptor = self._open(name)
+        descriptor = self._descriptor_for(name)
         pieces = []
         while left and (piece := read_at(descriptor, left, position)):
             pieces.append(memoryview(piece))
@@ -144,17 +146,17 @@ class FileStorage:
         file = self._files.get(name)
         if file is None:
             raise BrokerBug(f"fsync of {name}, which does not exist")
-        os.fsync(self._open(name))
+        os.fsync(self._descriptor_for(name))
         file.durable_size = file.size
         if not file.entry_durable and not name.endswith(TEMPORARY_SUFFIX):  # a rename follows
-            self._fsync_entries(name)
+            self._fsync_parent_directories(name)
 
     def truncate(self, name: str, size: int) -> None:
         """Truncate the file and flush it; see `Storage`."""
         file = self._files.get(name)
         if file is None or not 0 <= size <= file.size:
             raise BrokerBug(f"truncate of {name} to {size} of {self.size(name)} bytes")
-        descriptor = self._open(name)
+        descriptor = self._descriptor_for(name)
         os.ftruncate(descriptor, size)
         file.size = size
         self.fsync(name)
@@ -171,7 +173,7 @@ class FileStorage:
         target = self._path(new)
         if new not in self._files and os.path.lexists(target):
             raise _unexpected_file_error(new)
-        is_move = _directory(old) != _directory(new)
+        is_move = _parent_directory(old) != _parent_directory(new)
         if is_move and any(map(os.path.islink, (source, source.parent, target.parent.parent))):
             self._move_by_copy(old, new)  # a link may lead to another file system
             return
@@ -179,12 +181,12 @@ class FileStorage:
         self._untrack_file(old)
         self._untrack_file(new)
         self._track_file(new, file)
-        if is_move or len(self._directories[_directory(new)]) > 1:
-            self._fsync_entries(new)
+        if is_move or len(self._directories[_parent_directory(new)]) > 1:
+            self._fsync_parent_directories(new)
         else:
             fsync_directory(target.parent)
         if is_move:
-            self._finish_deletion(_directory(old))
+            self._make_deletion_durable(_parent_directory(old))
 
     def _move_by_copy(self, old: str, new: str) -> None:
         self.delete(new)
@@ -198,7 +200,7 @@ class FileStorage:
             self._descriptors.close_file(name)
             self._path(name).unlink()
             self._untrack_file(name)
-            self._finish_deletion(_directory(name))
+            self._make_deletion_durable(_parent_directory(name))
 
     def list(self, prefix: str) -> list[str]:
         """Return the sorted names with a prefix; fast if the prefix is a directory ending in `/`."""
@@ -216,9 +218,9 @@ class FileStorage:
     # --- inside ---
 
     def _path(self, name: str) -> Path:
-        return self._root / (self._prefixes.get(_directory(name), "") + name)
+        return self._root / (self._prefixes.get(_parent_directory(name), "") + name)
 
-    def _create(self, name: str) -> _File:
+    def _create_file(self, name: str) -> _File:
         if name.startswith("/") or ".." in name.split("/"):
             raise BrokerBug(f"{name!r} cannot be the name of a log's file")
         self._make_directory(name)
@@ -232,7 +234,7 @@ class FileStorage:
         return file
 
     def _make_directory(self, name: str) -> None:
-        directory = _directory(name)
+        directory = _parent_directory(name)
         if directory and directory not in self._directories:
             prefix = _PREFIX if is_device_name(directory[:-1]) else ""
             while self._collides_by_case(self._root / (prefix + directory)):
@@ -252,29 +254,29 @@ class FileStorage:
             for directory in self._directories
         )
 
-    def _open(self, name: str) -> int:
+    def _descriptor_for(self, name: str) -> int:
         """Return the descriptor of an existing file."""
         descriptor = self._descriptors.get(name)
         if descriptor is None:
             # A start opens thousands of files, and a `Path` costs more than the system call.
-            prefix = self._prefixes.get(_directory(name), "")
+            prefix = self._prefixes.get(_parent_directory(name), "")
             descriptor = open_file(f"{self._root}/{prefix}{name}", os.O_APPEND)
             self._descriptors.add(name, descriptor)
         return descriptor
 
-    def _fsync_entries(self, name: str) -> None:
+    def _fsync_parent_directories(self, name: str) -> None:
         """Make the names of a directory's files durable, and those of the directories above."""
         directory, *above = self._path(name).parents[: name.count("/") + 1]
         fsync_directory(directory)
-        if _directory(name) in self._unflushed:
+        if _parent_directory(name) in self._unflushed:
             for path in above:
                 fsync_directory(path)
             # The flush of the root has covered all directories directly below it.
             self._unflushed = {other for other in self._unflushed if other.count("/") > 1}
-            self._unflushed.discard(_directory(name))
+            self._unflushed.discard(_parent_directory(name))
         self._files[name].entry_durable = True
 
-    def _finish_deletion(self, directory: str) -> None:
+    def _make_deletion_durable(self, directory: str) -> None:
         """Make a deletion durable; delete the directory, too, if it is empty."""
         path = self._path(directory)
         if directory and directory not in self._directories and not path.is_symlink():
@@ -291,11 +293,11 @@ class FileStorage:
 
     def _track_file(self, name: str, file: _File) -> None:
         self._files[name] = file
-        self._directories.setdefault(_directory(name), {})[name] = None
+        self._directories.setdefault(_parent_directory(name), {})[name] = None
 
     def _untrack_file(self, name: str) -> None:
         if self._files.pop(name, None) is not None:
-            directory = _directory(name)
+            directory = _parent_directory(name)
             names = self._directories[directory]
             del names[name]
             if not names:
@@ -306,5 +308,5 @@ def _unexpected_file_error(name: str) -> OSError:
     return OSError(errno.EEXIST, f"{name} has appeared since the broker read the directory")
 
 
-def _directory(name: str) -> str:
+def _parent_directory(name: str) -> str:
     return name[: name.rfind("/") + 1]

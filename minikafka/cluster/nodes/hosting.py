@@ -23,7 +23,7 @@ from minikafka.core.base.ids import ZERO_ID
 from minikafka.core.base.seeds import Seeds, random_id
 from minikafka.core.log.storage import Storage
 from minikafka.faults import CrashMode, Endpoint, Fault, LinkFault, Restart
-from minikafka.system import machine_memory
+from minikafka.system import physical_memory_bytes
 
 if TYPE_CHECKING:
     from minikafka.cluster.nodes.node import Node
@@ -33,7 +33,7 @@ class DataDirectoryRefused(RuntimeError):
     """A broker or a cluster cannot use its directory; the message has the reason in one line."""
 
 
-class BrokerLocation(Struct, frozen=True):
+class BrokerEnvironment(Struct, frozen=True):
     """Where one incarnation of a broker runs.
 
     Args:
@@ -75,7 +75,7 @@ class BrokerLocation(Struct, frozen=True):
 
 
 class Hosting(Protocol):
-    """Provides a location for each start of a broker, and injects machine and link faults.
+    """Provides an environment for each start of a broker, and injects machine and link faults.
 
     Attributes:
         on_fault: functions that get each fault.
@@ -84,7 +84,7 @@ class Hosting(Protocol):
     on_fault: list[Callable[[Fault], None]]
 
     @property
-    def clients(self) -> Collection[str]:
+    def client_names(self) -> Collection[str]:
         """The names of all known clients."""
 
     @property
@@ -95,29 +95,36 @@ class Hosting(Protocol):
     def time(self) -> TimeSource:
         """The time source for waits; it stops while a real event loop is blocked."""
 
-    def advance(self, ms: int) -> None:
+    def advance_clock(self, ms: int) -> None:
         """Move the clock forward, and the timers that run on it."""
 
     def directory_id(self, broker: int) -> uuid.UUID:
         """Return the id of the broker's disk."""
 
-    def locate_broker(self, broker: int, listeners: ClusterListeners) -> BrokerLocation:
+    def prepare_broker_environment(
+        self, broker: int, listeners: ClusterListeners
+    ) -> BrokerEnvironment:
         """Return where the broker runs next, with the storage of its last run."""
 
-    def open_ports(self, listeners: tuple[ClientListener, ...]) -> tuple[ClientListener, ...]:
+    def assign_listener_ports(
+        self, listeners: tuple[ClientListener, ...]
+    ) -> tuple[ClientListener, ...]:
         """Return the listeners of a broker that starts, with a free port for port 0 if possible."""
 
     def open_load_balancer(
-        self, listener: ClientListener, index: int, choose_node: Callable[[], Node | None]
+        self,
+        listener: ClientListener,
+        listener_index: int,
+        choose_node: Callable[[], Node | None],
     ) -> str:
         """Open an address whose connections reach the chosen broker, and return `host:port`.
 
         Args:
             listener: of the first broker.
-            index: the position of this listener among those of a broker.
+            listener_index: the position of this listener among those of a broker.
         """
 
-    def publish(self, fault: Fault) -> None:
+    def notify_fault_callbacks(self, fault: Fault) -> None:
         """Pass a fault that happens now to `on_fault`."""
 
     async def crash(self, broker: int, mode: CrashMode) -> None:
@@ -138,38 +145,38 @@ class Hosting(Protocol):
     def replace_disk(self, broker: int) -> None:
         """Replace the disk of a stopped broker with an empty one."""
 
-    def change_links(self, fault: LinkFault) -> None:
+    def apply_link_fault(self, fault: LinkFault) -> None:
         """Carry out a fault of the network."""
 
-    def cuts(self) -> Sequence[tuple[Endpoint, ...]]:
+    def severed_links(self) -> Sequence[tuple[Endpoint, ...]]:
         """Return sender and receiver of each link that is cut."""
 
     def are_connected(self, a: Endpoint, b: Endpoint) -> bool:
         """Return True if neither end is paused, and neither direction is cut."""
 
-    async def end_faults(self) -> None:
+    async def end_faults_before_close(self) -> None:
         """Remove the faults that would keep the cluster from closing."""
 
 
-class Directories:
+class DirectoryIds:
     """The ids of the brokers' disks, drawn from `seeds`."""
 
     def __init__(self, seeds: Seeds) -> None:
         self._seeds = seeds
         self._replaced: dict[int, int] = {}
 
-    def id(self, broker: int) -> uuid.UUID:
+    def directory_id(self, broker: int) -> uuid.UUID:
         """Return the id of the broker's current disk."""
         number = self._replaced.get(broker, 0)
         return random_id(self._seeds.new_generator(f"directory:{broker}:{number}"))
 
-    def replace(self, broker: int) -> None:
+    def assign_new_directory_id(self, broker: int) -> None:
         """Give the broker another disk."""
         self._replaced[broker] = self._replaced.get(broker, 0) + 1
 
-    def copy(self) -> Directories:
+    def copy(self) -> DirectoryIds:
         """Return directories with the same ids."""
-        other = Directories(self._seeds)
+        other = DirectoryIds(self._seeds)
         other._replaced.update(self._replaced)
         return other
 
@@ -181,9 +188,9 @@ _CONTAINER_LIMITS = (
 
 
 @cache
-def memory_bytes() -> int:
+def host_memory_limit_bytes() -> int:
     """Return the memory of this machine, or of the container."""
-    limit = machine_memory()
+    limit = physical_memory_bytes()
     for path in _CONTAINER_LIMITS:
         try:
             with open(path, encoding="utf-8") as file:

@@ -20,7 +20,11 @@ from minikafka.broker.net.movable_timers import MovableTimers
 from minikafka.broker.net.network import Network
 from minikafka.cluster.listeners.cluster_listeners import ClusterListeners
 from minikafka.cluster.listeners.reserved_ports import ReservedPorts
-from minikafka.cluster.nodes.hosting import BrokerLocation, Directories, memory_bytes
+from minikafka.cluster.nodes.hosting import (
+    BrokerEnvironment,
+    DirectoryIds,
+    host_memory_limit_bytes,
+)
 from minikafka.cluster.nodes.node import Node
 from minikafka.core.base.addresses import ClientListener, format_host_port
 from minikafka.core.base.clock import LoopClock
@@ -63,7 +67,7 @@ class Disks(Struct, frozen=True):
     """
 
     storages: Mapping[int, SavedStorage]
-    directories: Directories
+    directories: DirectoryIds
     advanced_by_ms: int
 
 
@@ -79,46 +83,46 @@ class LocalHosting:
     def __init__(self, network: Network, clock: LoopClock, seeds: Seeds) -> None:
         self.network = network
         self.on_fault: list[Callable[[Fault], None]] = []
-        self.clients = ChainMap(network.links.clients, {CLIENTS: None})
+        self.client_names = ChainMap(network.links.clients, {CLIENTS: None})
         self._unpowered: dict[int, Node] = {}  # their peers still wait for them
         self.clock = clock
         self.time = network.time
         self._timers = MovableTimers(network.time)
         self._storages: dict[int, SavedStorage] = {}
         self.fault_count = 0  # includes advances of the clock
-        self._directories = Directories(seeds)
+        self._directories = DirectoryIds(seeds)
         self._seeds = seeds
         self.reserved_ports = ReservedPorts()
         self._balanced: BalancedPort | None = None
 
-    def attach(
+    def attach_to_cluster(
         self,
         nodes: dict[int, Node],
-        start: Callable[[int], Awaitable[object]],
+        start_broker: Callable[[int], Awaitable[object]],
         on_fault: list[Callable[[Fault], None]],
     ) -> None:
         """Connect the hosting with its cluster, before the first fault.
 
         Args:
             nodes: the running brokers by id. This is the cluster's own table.
-            start: starts a broker that is down.
+            start_broker: starts a broker that is down.
             on_fault: functions that get each fault.
         """
         self._nodes = nodes
-        self._start = start
+        self._start = start_broker
         self.on_fault = on_fault
 
     def directory_id(self, broker: int) -> uuid.UUID:
         """Return the id of the broker's disk."""
-        return self._directories.id(broker)
+        return self._directories.directory_id(broker)
 
-    def advance(self, ms: int) -> None:
+    def advance_clock(self, ms: int) -> None:
         """Move the clock forward, and the timers that run on it."""
         self.fault_count += 1
         self.clock.advanced_by_ms += ms
         self._timers.advance(ms / 1000)
 
-    def publish(self, fault: Fault) -> None:
+    def notify_fault_callbacks(self, fault: Fault) -> None:
         """Pass a fault that happens now to `on_fault`."""
         if not isinstance(fault, Heal | CreateTopic | DeleteTopic):
             self.fault_count += 1
@@ -127,7 +131,7 @@ class LocalHosting:
 
     async def crash(self, broker: int, mode: CrashMode) -> None:
         """End the process of a running broker, or cut its power."""
-        self.publish(Crash(broker, mode))
+        self.notify_fault_callbacks(Crash(broker, mode))
         node = self._nodes.pop(broker)
         if mode == "kill":
             await node.kill()
@@ -139,35 +143,35 @@ class LocalHosting:
 
     async def stop(self, broker: int) -> None:
         """Shut a running broker down cleanly."""
-        self.publish(Stop(broker))
+        self.notify_fault_callbacks(Stop(broker))
         node = self._nodes[broker]
-        await node.shut_down()
+        await node.resume_and_shut_down()
         if self._nodes.get(broker) is node:
             del self._nodes[broker]
             node.broker.replicas.release()
 
     async def restart(self, broker: int, fault: Restart) -> None:
         """Start a broker that is down."""
-        await self._reset_unpowered_connections(broker)
+        await self._reset_connections_after_power_loss(broker)
         await self._start(broker)
-        self.publish(fault)
+        self.notify_fault_callbacks(fault)
 
     def pause(self, broker: int, seconds: float | None) -> None:
         """Publish the pause; the node itself imitates it."""
-        self.publish(Pause(broker, seconds))
+        self.notify_fault_callbacks(Pause(broker, seconds))
 
     def resume(self, broker: int) -> None:
         """Publish the end of a pause."""
-        self.publish(Resume(broker))
+        self.notify_fault_callbacks(Resume(broker))
 
     def replace_disk(self, broker: int) -> None:
         """Replace the disk of a stopped broker with an empty one."""
-        self.publish(ReplaceDisk(broker))
+        self.notify_fault_callbacks(ReplaceDisk(broker))
         if broker in self._storages:
             self._storages.pop(broker).clear()
-        self._directories.replace(broker)
+        self._directories.assign_new_directory_id(broker)
 
-    def change_links(self, fault: LinkFault) -> None:
+    def apply_link_fault(self, fault: LinkFault) -> None:
         """Carry out a fault of the network.
 
         Raises:
@@ -194,17 +198,17 @@ class LocalHosting:
             case _:
                 missing = "packet loss" if isinstance(fault, SetLink) else fault.name
                 raise ValueError(f"links over sockets have no {missing}: use a simulation")
-        self.publish(fault)
+        self.notify_fault_callbacks(fault)
 
     @cached_property
     def _link_random_source(self) -> Callable[[], float]:
         return self._seeds.new_generator("links").random
 
-    def _set_idle_drop_timeout(self, after: float) -> None:
+    def _set_idle_drop_timeout(self, seconds: float) -> None:
         """Change the rule; the connections that the former one has dropped do not return."""
         for connection in self._connections():
             connection.silence_if_idle_too_long()
-        self.network.links.drop_idle_s = after
+        self.network.links.drop_idle_s = seconds
 
     def _disconnect(self, fault: Disconnect) -> None:
         for connection in self._connections(fault.broker):
@@ -217,7 +221,7 @@ class LocalHosting:
             for server in node.client_servers if only_broker in (None, broker) else ():
                 yield from server.connections
 
-    def cuts(self) -> Sequence[tuple[Endpoint, ...]]:
+    def severed_links(self) -> Sequence[tuple[Endpoint, ...]]:
         """Return sender and receiver of each link that is cut."""
         return self.network.links.cuts()
 
@@ -225,12 +229,12 @@ class LocalHosting:
         """Return True if neither end is paused, and neither direction is cut."""
         return self.network.links.are_connected(a, b)
 
-    async def end_faults(self) -> None:
+    async def end_faults_before_close(self) -> None:
         """Reset the connections to the brokers that lost power."""
         for broker in sorted(self._unpowered):
-            await self._reset_unpowered_connections(broker)
+            await self._reset_connections_after_power_loss(broker)
 
-    async def _reset_unpowered_connections(self, broker: int) -> None:
+    async def _reset_connections_after_power_loss(self, broker: int) -> None:
         node = self._unpowered.pop(broker, None)
         if node is not None:
             await node.reset_connections()
@@ -272,19 +276,24 @@ class LocalHosting:
         self._directories = disks.directories.copy()
         self.clock.advanced_by_ms = disks.advanced_by_ms
 
-    def open_ports(self, listeners: tuple[ClientListener, ...]) -> tuple[ClientListener, ...]:
+    def assign_listener_ports(
+        self, listeners: tuple[ClientListener, ...]
+    ) -> tuple[ClientListener, ...]:
         """Return the listeners with a reserved port for port 0; see `ReservedPorts`."""
         return self.reserved_ports.reserve(listeners)
 
     def open_load_balancer(
-        self, listener: ClientListener, index: int, choose_node: Callable[[], Node | None]
+        self,
+        listener: ClientListener,
+        listener_index: int,
+        choose_node: Callable[[], Node | None],
     ) -> str:
         """Open a port beside those of the brokers; see `Hosting.open_load_balancer`."""
         from minikafka.broker.net.balanced_port import BalancedPort
 
         self._balanced = BalancedPort(
             listener.host,
-            lambda: node.client_servers[index] if (node := choose_node()) else None,
+            lambda: node.client_servers[listener_index] if (node := choose_node()) else None,
         )
         return format_host_port(listener.advertised_listener.host, self._balanced.port)
 
@@ -296,14 +305,16 @@ class LocalHosting:
         if balanced is not None:
             await balanced.close()
 
-    def locate_broker(self, broker: int, listeners: ClusterListeners) -> BrokerLocation:
-        """Return a location in this process, with the storage of the broker's last run."""
-        return BrokerLocation(
+    def prepare_broker_environment(
+        self, broker: int, listeners: ClusterListeners
+    ) -> BrokerEnvironment:
+        """Return an environment in this process, with the storage of the broker's last run."""
+        return BrokerEnvironment(
             listeners=listeners.for_broker(broker),
             network=self.network,
             storage=self.storage(broker),
             clock=self.clock,
             timers=self._timers,
             directory_id=self.directory_id(broker),
-            capacity_bytes=memory_bytes() // 2,
+            capacity_bytes=host_memory_limit_bytes() // 2,
         )

@@ -20,7 +20,7 @@ from minikafka.broker.net.connection_log import ConnectionLog
 from minikafka.broker.net.idle_watch import IdleWatch
 from minikafka.broker.net.socket_server import Server
 from minikafka.broker.requests.request_journal import ClientTraffic
-from minikafka.cluster.nodes.hosting import BrokerLocation
+from minikafka.cluster.nodes.hosting import BrokerEnvironment
 from minikafka.core.base.addresses import (
     AdvertisedListener,
     ClientListener,
@@ -107,16 +107,16 @@ class Node:
         cluster_id: str,
         voters: VoterSet,
         seeds: Seeds,
-        location: BrokerLocation,
+        environment: BrokerEnvironment,
         traffic: ClientTraffic | None = None,
         connections: ConnectionLog | None = None,
     ) -> None:
         self.node_id = node_id
         self.config = config
-        self.listeners = location.listeners
-        self.time = location.network.time
+        self.listeners = environment.listeners
+        self.time = environment.network.time
         self.refuses_clients = False
-        self._location = location
+        self._environment = environment
         self._cluster_id = cluster_id
         self._voters = voters
         self._seeds = seeds
@@ -124,9 +124,11 @@ class Node:
         self._connections = connections
         self._connection_numbers = count(1)
         self._secure_listeners: list[SecureListener] = []
-        self.client_servers = [self._make_server(listener) for listener in location.listeners]
+        self.client_servers = [
+            self._make_server(listener) for listener in environment.listeners
+        ]
         self._broker_server: Server | None = None
-        if location.network.transport == "tcp":
+        if environment.network.transport == "tcp":
             self._broker_server = self._make_server(None)
         self._broker: Broker | None = None
         self._dispatcher: Dispatcher | None = None
@@ -156,7 +158,7 @@ class Node:
         server = Server(
             handler,
             self.config.socket_request_max_bytes,
-            self._location.network.turns,
+            self._environment.network.turns,
             None if listener is None else self._on_connection_lost,
             self._connection_numbers,
             protection,
@@ -173,7 +175,7 @@ class Node:
 
     def _on_connection_made(self, listener: str, connection: Connection) -> None:
         """Watch whether the connection is idle, and apply the limits for connections."""
-        network = self._location.network
+        network = self._environment.network
         idle_max_ms = self.config.connections_max_idle_ms
         # DIVERGENCE(idle-connections): connections of other brokers are not watched.
         connection.idle = IdleWatch(
@@ -241,19 +243,21 @@ class Node:
         assert self._dispatcher is not None, "the node was not started"
         return self._dispatcher
 
-    async def run_in_context(self, coroutine: Coroutine[Any, Any, T]) -> T:
+    async def run_in_broker_context(self, coroutine: Coroutine[Any, Any, T]) -> T:
         """Run a coroutine in this broker's context and return its result.
 
         Cancellation: cancels the coroutine.
         """
         loop = asyncio.get_running_loop()
-        task = loop.create_task(coroutine, context=self._location.context())
+        task = loop.create_task(coroutine, context=self._environment.context())
         try:
             return await task
         finally:
             task.cancel()
 
-    async def call(self, api_key: int, version: int, request: object, client_id: str) -> Any:
+    async def handle_local_request(
+        self, api_key: int, version: int, request: object, client_id: str
+    ) -> Any:
         """Send a request to this broker's dispatcher; see `Dispatcher.call`.
 
         Cancellation: the request may still take effect.
@@ -262,7 +266,7 @@ class Node:
             ChannelClosed: the broker stopped before it answered.
         """
         await self._wait_until_resumed()
-        answer: Deferred[Any] = self._location.context().run(
+        answer: Deferred[Any] = self._environment.context().run(
             self.dispatcher.call, api_key, version, request, client_id=client_id
         )
         if not answer.done:
@@ -297,7 +301,7 @@ class Node:
             OSError: a port cannot be bound; call `stop` to release the others.
             ConfigError: the certificates of a listener cannot be used.
         """
-        location = self._location
+        environment = self._environment
         # As in Kafka, clients may connect once the broker is unfenced: it has no metadata before.
         for listener, server in zip(self.listeners, self.client_servers, strict=True):
             try:
@@ -311,61 +315,63 @@ class Node:
         )
         if self._broker_server is not None:
             host = (
-                self.listeners[0].host if location.broker_host is None else location.broker_host
+                self.listeners[0].host
+                if environment.broker_host is None
+                else environment.broker_host
             )
-            await self._broker_server.start(host, location.broker_port)
+            await self._broker_server.start(host, environment.broker_port)
         await self._start_broker()
 
     async def _start_broker(self) -> None:
-        location = self._location
+        environment = self._environment
         former = self._broker
         configured = self.config.explicit.get("listeners", "")
         self.config = self.config.with_overrides(
             format_listener_configs(self.listeners, configured)
         )
         reached_at = self.port if self._broker_server is None else self._broker_server.port
-        address = location.advertised_to_brokers
+        address = environment.advertised_to_brokers
         self._broker = Broker(
             self.node_id,
             self.config,
             cluster_id=self._cluster_id,
-            directory_id=location.directory_id,
+            directory_id=environment.directory_id,
             voters=self._voters,
-            network=location.network,
+            network=environment.network,
             seeds=self._seeds,
-            clock=location.clock,
-            timers=location.timers,
-            storage=location.storage,
+            clock=environment.clock,
+            timers=environment.timers,
+            storage=environment.storage,
             advertised=self._advertised_listeners,
-            observer=location.observer,
+            observer=environment.observer,
             advertised_to_brokers=None
             if address is None
             else (address[0], address[1] or reached_at),
-            log_directory=location.log_directory,
+            log_directory=environment.log_directory,
             log_memory_max_bytes=self._log_memory_max_bytes(),
-            capacity_bytes=location.capacity_bytes,
-            is_from_files=location.is_from_files,
+            capacity_bytes=environment.capacity_bytes,
+            is_from_files=environment.is_from_files,
         )
         if former is not None:
             self._broker.clients = former.clients
             self._broker.groups.connected = former.groups.connected
-        self._dispatcher = Dispatcher(self._broker, self._traffic, location.network.links)
+        self._dispatcher = Dispatcher(self._broker, self._traffic, environment.network.links)
         self._client_dispatcher = self._dispatcher
         self._broker.on_quotas = self._apply_quotas
         reached_host = host_for_clients(self.listeners[0].host)
         for secure in self._secure_listeners:
             secure.load_credentials()
-        location.network.register(self.node_id, self._dispatcher, reached_host, reached_at)
+        environment.network.register(self.node_id, self._dispatcher, reached_host, reached_at)
         await self._broker.start()
         self._broker.work.spawn(self._accept_clients_when_unfenced()).on_done(
             self._report_accept_failure
         )
 
     def _log_memory_max_bytes(self) -> int | None:
-        location = self._location
+        environment = self._environment
         given = self.config.log_memory_max_bytes
-        if location.log_memory_max_bytes is not None or location.log_directory == ZERO_ID:
-            return location.log_memory_max_bytes
+        if environment.log_memory_max_bytes is not None or environment.log_directory == ZERO_ID:
+            return environment.log_memory_max_bytes
         return LOG_MEMORY_MAX_BYTES if given is None else given
 
     def set_authorizer(self, configs: Mapping[str, str]) -> None:
@@ -382,7 +388,7 @@ class Node:
             QuotaDispatcher,  # few clusters have quotas
         )
 
-        network = self._location.network
+        network = self._environment.network
         self._client_dispatcher = QuotaDispatcher(
             self.broker, self._traffic, network.links, network.time.time
         )
@@ -391,7 +397,7 @@ class Node:
         broker = self.broker
         while not await broker.metadata.wait(
             lambda _: broker.lifecycle.is_unfenced,
-            self._location.clock.monotonic_ms() + _RECHECK_MS,
+            self._environment.clock.monotonic_ms() + _RECHECK_MS,
         ):
             continue
         await self._open_client_listeners()
@@ -429,10 +435,10 @@ class Node:
             TimeoutError: the broker was not unfenced in time.
         """
         broker = self.broker
-        left_ms = int((deadline - self._location.network.time.time()) * 1000)
+        left_ms = int((deadline - self._environment.network.time.time()) * 1000)
         unfenced = await broker.metadata.wait(
             lambda _: broker.lifecycle.is_unfenced,
-            self._location.clock.monotonic_ms() + left_ms,
+            self._environment.clock.monotonic_ms() + left_ms,
         )
         if not unfenced:
             raise TimeoutError(f"broker {self.node_id} did not register in time")
@@ -454,7 +460,7 @@ class Node:
         """Give listeners, by name, another key with its certificate."""
         for listener in self._secure_listeners:
             if listener.name in keys:
-                listener.use_key(keys[listener.name])
+                listener.use_tls_key(keys[listener.name])
 
     @property
     def paused(self) -> bool:
@@ -469,7 +475,7 @@ class Node:
         """
         if self._resumed is None:
             self._resumed = asyncio.Event()
-            self._location.network.links.freeze(self.node_id)
+            self._environment.network.links.freeze(self.node_id)
             for server in self._servers():
                 server.hold()
 
@@ -480,7 +486,7 @@ class Node:
             self._resumed = None
             for server in self._servers():
                 server.release()
-            self._location.network.links.thaw(self.node_id)
+            self._environment.network.links.thaw(self.node_id)
 
     def drop_connects(self) -> None:
         """Ignore new client connections until `stop_dropping_connects`."""
@@ -492,10 +498,10 @@ class Node:
         for server in self.client_servers:
             server.stop_dropping_connects()
 
-    async def shut_down(self) -> None:
+    async def resume_and_shut_down(self) -> None:
         """End the pause, if any, and do the controlled shutdown in this broker's context."""
         self.resume()
-        await self.run_in_context(self.stop())
+        await self.run_in_broker_context(self.stop())
 
     async def kill(self) -> None:
         """Imitate a killed process: reset all connections, lose the memory, write nothing more."""
@@ -503,8 +509,8 @@ class Node:
         await self.reset_connections()
         await self.broker.stop(clean=False)
 
-    async def kill_broker(self, keep_clients: bool) -> None:
-        """End the broker as `kill` does, but keep the listeners for `start_again`.
+    async def kill_but_keep_listeners(self, keep_clients: bool) -> None:
+        """End the broker as `kill` does, but keep the listeners for `restart_on_kept_listeners`.
 
         Hold `client_servers` first. With `keep_clients`, their connections stay open and wait for
         `Server.release`, unless a request cannot be answered any more.
@@ -512,7 +518,7 @@ class Node:
         if not keep_clients:
             self._record_connections_closed("the broker was killed")
         self.broker.purgatory.expire_all(ParkedFetch)
-        self._location.network.unregister(self.node_id)
+        self._environment.network.unregister(self.node_id)
         self.fail_pending_calls()
         self._dispatcher = self._gate = None
         for server in self._servers():
@@ -523,13 +529,13 @@ class Node:
                     connection.abort("the broker was killed")
         await self.broker.stop(clean=False)
 
-    async def start_again(
-        self, config: BrokerConfig, seeds: Seeds, location: BrokerLocation
+    async def restart_on_kept_listeners(
+        self, config: BrokerConfig, seeds: Seeds, environment: BrokerEnvironment
     ) -> None:
-        """Start a new broker after `kill_broker`."""
+        """Start a new broker after `kill_but_keep_listeners`."""
         self.config = config
         self._seeds = seeds
-        self._location = location
+        self._environment = environment
         await self._start_broker()
 
     async def lose_power(self) -> None:
@@ -541,7 +547,7 @@ class Node:
 
     async def reset_connections(self) -> None:
         """Reset the connections that peers still have open, as a rebooting machine does."""
-        self._location.network.unregister(self.node_id)
+        self._environment.network.unregister(self.node_id)
         self.fail_pending_calls()
         for server in self._servers():
             await server.stop(reset=True)
@@ -551,17 +557,17 @@ class Node:
         for_brokers = [] if self._broker_server is None else [self._broker_server]
         return [*self.client_servers, *for_brokers]
 
-    async def stop(self, *, leave: bool = True) -> None:
+    async def stop(self, *, controlled_shutdown: bool = True) -> None:
         """Shut down cleanly and release all tasks, sockets and ports.
 
         Args:
-            leave: let the controller move the leaderships first. This is useless if the whole
-                cluster stops.
+            controlled_shutdown: let the controller move the leaderships first. This is
+                useless if the whole cluster stops.
         """
-        if self._broker is not None and leave:
+        if self._broker is not None and controlled_shutdown:
             await self._broker.leave()
         self._record_connections_closed("the broker shut down")
-        self._location.network.unregister(self.node_id)
+        self._environment.network.unregister(self.node_id)
         self.fail_pending_calls()
         for server in self._servers():
             await server.stop()

@@ -41,9 +41,9 @@ class OpenFiles:
     def add(self, name: str, descriptor: int) -> None:
         """Take over the descriptor of a file."""
         self._descriptors[name] = descriptor
-        self.trim()
+        self.close_least_recently_used()
 
-    def trim(self) -> None:
+    def close_least_recently_used(self) -> None:
         """Close the least recently used files beyond the share, which new storages reduce."""
         while len(self._descriptors) > max(1, self._budget // max(1, len(_sharing))):
             os.close(self._descriptors.popitem(last=False)[1])

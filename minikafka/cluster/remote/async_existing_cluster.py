@@ -6,7 +6,7 @@ import asyncio
 from collections.abc import Callable, Coroutine
 from typing import Any
 
-from minikafka.cluster.polling import Attempts
+from minikafka.cluster.polling import ConditionPoller
 from minikafka.cluster.remote.existing_cluster import ExistingCluster
 from minikafka.cluster.waits.conditions import predicate_condition
 from minikafka.core.base.arguments import with_argument_type_checks
@@ -51,15 +51,17 @@ class AsyncExistingCluster:
     ) -> None:
         """Wait until `predicate()` returns true; see `AsyncCluster.wait_until`."""
         now = asyncio.get_running_loop().time
-        attempts = Attempts(
+        attempts = ConditionPoller(
             predicate_condition(predicate),
             timeout,
             now,
             self._cluster.summary,
-            self._cluster.processor_time,
+            self._cluster.client_thread_cpu_seconds,
         )
-        while not attempts.succeeded():  # noqa: ASYNC110 - a remote cluster reports no changes
-            await asyncio.sleep(min(attempts.left_s, max(attempts.rest_s, _POLL_S)))
+        while not attempts.poll_condition():  # noqa: ASYNC110 - a remote cluster reports no changes
+            await asyncio.sleep(
+                min(attempts.seconds_until_timeout, max(attempts.rest_s, _POLL_S))
+            )
 
 
 class _AwaitedClient:

@@ -16,19 +16,19 @@ from minikafka.cluster.client.cluster_connections import RemoteCluster
 from minikafka.cluster.client.errors import ConnectionLost
 from minikafka.cluster.client.single_requests import RemoteClient, produce_values
 from minikafka.cluster.client.values import Headers
-from minikafka.cluster.listeners.cluster_listeners import security_protocol
+from minikafka.cluster.listeners.cluster_listeners import parse_security_protocol
 from minikafka.cluster.polling import (
     KAFKA_SESSION_MS,
-    Attempts,
     Condition,
+    ConditionPoller,
     add_blocked_loop_hint,
 )
 from minikafka.cluster.remote.remote_reader import RemoteReader
 from minikafka.cluster.runtime.loop_thread import LoopThread
 from minikafka.cluster.runtime.seed_and_clock import thread_time_s, wall_ms
 from minikafka.cluster.security.client_settings import (
-    ClientAccess,
     ClientLibrary,
+    ConnectionDetails,
     client_settings,
 )
 from minikafka.cluster.sync import Cluster
@@ -36,14 +36,14 @@ from minikafka.cluster.sync_client import SyncClient
 from minikafka.cluster.views.fetched_records import Isolation
 from minikafka.cluster.views.partition_state import MaybeNone, PartitionState, Record
 from minikafka.cluster.waits.conditions import (
-    all_in_sync,
     group_consumed_condition,
     group_members_condition,
     predicate_condition,
+    replicas_in_sync_condition,
 )
 from minikafka.cluster.waits.group_view import Group
 from minikafka.cluster.waits.log_progress import RecordCounter, RecordsCondition
-from minikafka.cluster.waits.summary import summary
+from minikafka.cluster.waits.summary import format_cluster_summary
 from minikafka.core.base.arguments import with_argument_type_checks
 from minikafka.core.base.clock import LoopClock
 from minikafka.core.base.config import format_config_value
@@ -145,7 +145,7 @@ class ExistingCluster:
             if given is not None:
                 self._refuse(f"client_settings({name}={given!r})")
         if self._security is None:
-            return client_settings(client, ClientAccess(self.bootstrap_servers))
+            return client_settings(client, ConnectionDetails(self.bootstrap_servers))
         return self._security.client_settings(client, self.bootstrap_servers)
 
     # --- topics ------------------------------------------------------------------------------
@@ -169,7 +169,7 @@ class ExistingCluster:
         self._thread.run(self._remote.admin.create_topic(name, partitions, factor, texts))
         self._created.add(name)
 
-        def check_leaders_ready() -> str | None:
+        def describe_unready_leader() -> str | None:
             for broker in self.brokers:
                 leaders = self._leaders_known_to(broker, name)
                 if (len(leaders) != partitions and partitions > 0) or -1 in leaders:
@@ -179,7 +179,7 @@ class ExistingCluster:
                 return f"a leader of topic {name!r} is not ready"
             return None
 
-        self._wait(check_leaders_ready, TOPIC_TIMEOUT_S)
+        self._wait(describe_unready_leader, TOPIC_TIMEOUT_S)
 
     def delete_topic(self, name: str) -> None:
         """Delete a topic that was created during the test.
@@ -192,11 +192,11 @@ class ExistingCluster:
             raise ValueError(f"topic {name!r} existed before the test, so it is not deleted")
         self._thread.run(self._remote.admin.delete_topic(name))
 
-        def check_deleted() -> str | None:
+        def describe_pending_deletion() -> str | None:
             known = [broker for broker in self.brokers if self._leaders_known_to(broker, name)]
             return f"broker {known[0]} still has topic {name!r}" if known else None
 
-        self._wait(check_deleted, TOPIC_TIMEOUT_S)
+        self._wait(describe_pending_deletion, TOPIC_TIMEOUT_S)
         self._created.discard(name)
 
     def _leaders_known_to(self, broker: int, topic: str) -> list[int]:
@@ -205,7 +205,7 @@ class ExistingCluster:
             "topics": [{"name": topic, "topic_id": None}],
             "allow_auto_topic_creation": False,
         }
-        (metadata,) = self._reader.ask(broker, ApiKey.METADATA, shape).topics
+        (metadata,) = self._reader.send_request(broker, ApiKey.METADATA, shape).topics
         return [int(partition.leader_id) for partition in metadata.partitions]
 
     def leader(self, topic: str, partition: int) -> int | MaybeNone:
@@ -268,8 +268,8 @@ class ExistingCluster:
             try:
                 groups = self._groups_created_by_test()
             except (KafkaError, ConnectionLost) as error:
-                return summary(overview, (), RecordCounter(self._reader), error)
-            return summary(overview, groups, RecordCounter(self._reader))
+                return format_cluster_summary(overview, (), RecordCounter(self._reader), error)
+            return format_cluster_summary(overview, groups, RecordCounter(self._reader))
         except ConnectionLost as error:
             return f"topics and groups are unknown: {error}"
 
@@ -302,19 +302,21 @@ class ExistingCluster:
 
     def wait_in_sync(self, topic: str | None = None, timeout: float | None = None) -> None:
         """Wait until every partition has a leader and all its replicas in the ISR."""
-        self._wait(all_in_sync(self._reader, topic), timeout)
+        self._wait(replicas_in_sync_condition(self._reader, topic), timeout)
 
-    def processor_time(self) -> float:
+    def client_thread_cpu_seconds(self) -> float:
         """Return the seconds that this object has spent on requests and responses."""
         return self._thread.call(thread_time_s)
 
     def _wait(self, condition: Condition, timeout_s: float | None) -> None:
         now = self._thread.call(asyncio.get_running_loop).time
-        attempts = Attempts(condition, timeout_s, now, self.summary, self.processor_time)
+        attempts = ConditionPoller(
+            condition, timeout_s, now, self.summary, self.client_thread_cpu_seconds
+        )
         try:
-            while not attempts.succeeded():
+            while not attempts.poll_condition():
                 if not attempts.is_unfinished:
-                    rest_s = min(attempts.left_s, max(attempts.rest_s, _POLL_S))
+                    rest_s = min(attempts.seconds_until_timeout, max(attempts.rest_s, _POLL_S))
                     self._thread.run(asyncio.sleep(rest_s))
         except TimeoutError as error:
             raise add_blocked_loop_hint(error).with_traceback(None) from None
@@ -326,7 +328,7 @@ class ExistingCluster:
         if (options.get("brokers") or 1) > len(self.brokers):
             return f"{options['brokers']} brokers, and the cluster has {len(self.brokers)}"
         if (
-            security_protocol(options.get("security") or self._protocol).lower()
+            parse_security_protocol(options.get("security") or self._protocol).lower()
             != self._protocol
         ):
             return f"security={options['security']}, and the cluster has {self._protocol}"
@@ -341,7 +343,9 @@ class ExistingCluster:
             "resource_name": str(broker),
             "configuration_keys": list(config),
         }
-        answer = self._reader.ask(broker, ApiKey.DESCRIBE_CONFIGS, {"resources": [resource]})
+        answer = self._reader.send_request(
+            broker, ApiKey.DESCRIBE_CONFIGS, {"resources": [resource]}
+        )
         if code := answer.results[0].error_code:
             return f"configs that the cluster does not show: {ErrorCode(int(code)).name}"
         actual = {entry.name: entry.value for entry in answer.results[0].configs}
@@ -380,19 +384,19 @@ class ExistingCluster:
                     stacklevel=3,
                 )
 
-    def begin_keeping_changes(self) -> Callable[[], None]:
+    def begin_exempting_changes_from_cleanup(self) -> Callable[[], None]:
         """Until the returned function is called, new topics and groups belong to the session."""
         topics = self._reader.topic_names()
         groups = self._reader.group_names()
 
-        def stop_keeping() -> None:
+        def stop_exempting() -> None:
             new_topics = self._reader.topic_names() - topics
             new_groups = self._reader.group_names() - groups
             self._topics_before |= new_topics
             self._groups_before |= new_groups
             self._kept |= (new_topics | new_groups) & (self._created | self._named)
 
-        return stop_keeping
+        return stop_exempting
 
     def _delete_test_topics_and_groups(self) -> list[str]:
         """Delete the topics and groups of the test, and return other new topics."""
@@ -412,7 +416,9 @@ class ExistingCluster:
         assert group.coordinator is not None
         self._remove_members(group, group.coordinator)
         shape: Shape = {"groups_names": [group.name]}
-        (result,) = self._reader.ask(group.coordinator, ApiKey.DELETE_GROUPS, shape).results
+        (result,) = self._reader.send_request(
+            group.coordinator, ApiKey.DELETE_GROUPS, shape
+        ).results
         if result.error_code not in (ErrorCode.NONE, ErrorCode.GROUP_ID_NOT_FOUND):
             message = f"group {group.name!r} of the test cannot be deleted"
             raise KafkaError(result.error_code, message)
@@ -426,12 +432,12 @@ class ExistingCluster:
             ]
             shape: Shape = {"group_id": group.name, "members": members}
             if members:
-                self._reader.ask(coordinator, ApiKey.LEAVE_GROUP, shape)
+                self._reader.send_request(coordinator, ApiKey.LEAVE_GROUP, shape)
             return
         key = _HEARTBEATS[group.kind]
         for member in group.members:
             shape = {"group_id": group.name, "member_id": member.member_id, "member_epoch": -1}
-            self._reader.ask(coordinator, key, shape)
+            self._reader.send_request(coordinator, key, shape)
 
 
 _HEARTBEATS: Mapping[str, ApiKey] = {

@@ -6,10 +6,10 @@ from collections.abc import Iterable, Iterator, Sequence
 from typing import Any, cast
 
 from minikafka.cluster.client.cluster_connections import RemoteCluster, RemoteTopic
-from minikafka.cluster.client.errors import ConnectionLost, check
+from minikafka.cluster.client.errors import ConnectionLost, raise_for_error_code
 from minikafka.cluster.client.single_requests import RemoteClient
 from minikafka.cluster.overview import BrokerState, Overview, TopicState
-from minikafka.cluster.polling import is_temporary
+from minikafka.cluster.polling import is_retriable_error
 from minikafka.cluster.runtime.loop_thread import LoopThread
 from minikafka.cluster.views.fetched_records import (
     ISOLATION_LEVELS,
@@ -18,7 +18,7 @@ from minikafka.cluster.views.fetched_records import (
 )
 from minikafka.cluster.views.partition_state import PartitionState, Record, ReplicaState
 from minikafka.cluster.waits.conditions import ReplicaSet
-from minikafka.cluster.waits.group_view import Group, listed_groups, read_group
+from minikafka.cluster.waits.group_view import Group, list_groups, read_group
 from minikafka.cluster.waits.log_progress import LogChunk, ReadableRange, RecordFinder
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import TopicPartition
@@ -45,7 +45,7 @@ class RemoteReader:
 
     # --- groups ------------------------------------------------------------------------------
 
-    def ask(
+    def send_request(
         self, broker_id: int, key: ApiKey, shape: Shape, max_version: int | None = None
     ) -> Any:
         """Return a broker's response, in the newest version that both sides support.
@@ -61,12 +61,12 @@ class RemoteReader:
         Raises:
             KafkaError: COORDINATOR_NOT_AVAILABLE.
         """
-        self._run(self._cluster.topics([]))  # brokers may have stopped or started
+        self._run(self._cluster.describe_topics([]))  # brokers may have stopped or started
         # Before version 4 (Kafka 3.0), the request and the response are about a single key.
         shape: Shape = {"key_type": 0, "key": group_id, "coordinator_keys": [group_id]}
-        answer = self.ask(min(self._cluster.brokers), ApiKey.FIND_COORDINATOR, shape)
+        answer = self.send_request(min(self._cluster.brokers), ApiKey.FIND_COORDINATOR, shape)
         (coordinator,) = field_or_default(answer, "coordinators", [answer])
-        check(coordinator.error_code, coordinator.error_message)
+        raise_for_error_code(coordinator.error_code, coordinator.error_message)
         return int(coordinator.node_id)
 
     def offset_ranges(self, topic: str) -> Sequence[tuple[int, int] | None]:
@@ -100,7 +100,7 @@ class RemoteReader:
                     )
                 )
             except (KafkaError, ConnectionLost) as error:
-                if not is_temporary(error):
+                if not is_retriable_error(error):
                     raise
         return offsets
 
@@ -113,18 +113,18 @@ class RemoteReader:
         return {
             listed.group_id
             for broker in self._cluster.brokers
-            for listed in listed_groups(self, broker)
+            for listed in list_groups(self, broker)
         }
 
     # --- topics ------------------------------------------------------------------------------
 
     def topic(self, name: str) -> RemoteTopic:
         """Return a topic; raise KafkaError if it does not exist."""
-        return self._run(self._cluster.topic(name))
+        return self._run(self._cluster.describe_topic(name))
 
     def topic_names(self) -> set[str]:
         """Return the names of all topics."""
-        return set(self._run(self._cluster.topics()))
+        return set(self._run(self._cluster.describe_topics()))
 
     def records(
         self, topic: str, partition: int | None = None, isolation: Any = "read_committed"
@@ -134,7 +134,7 @@ class RemoteReader:
         return [
             record
             for number in (numbers if partition is None else [partition])
-            for record in self._run(self._client.read(topic, number, isolation))
+            for record in self._run(self._client.read_all_records(topic, number, isolation))
         ]
 
     def record_finder(self) -> RecordFinder:
@@ -164,7 +164,7 @@ class RemoteReader:
             partition
         )
         if result is not None and result.error_code != ErrorCode.OFFSET_OUT_OF_RANGE:
-            check(result.error_code)
+            raise_for_error_code(result.error_code)
         if result is None or not result.batches:
             # The log has changed since `readable_ranges`, or a quota applies. Waits retry this error.
             message = f"{partition} returned no records at offset {offset}"
@@ -178,9 +178,9 @@ class RemoteReader:
 
     def replica_sets(self, topic: str | None) -> Iterator[ReplicaSet]:
         """Yield the replicas of each partition of a topic, or of all topics."""
-        topics = self._run(self._cluster.topics(None if topic is None else [topic]))
+        topics = self._run(self._cluster.describe_topics(None if topic is None else [topic]))
         for name, known in sorted(topics.items()):
-            check(known.error, f"topic {name!r}")
+            raise_for_error_code(known.error, f"topic {name!r}")
             for state in known.partitions:
                 has_leader = state.leader in self._cluster.brokers
                 yield ReplicaSet(name, state.number, has_leader, state.replicas, state.isr)
@@ -231,7 +231,7 @@ class RemoteReader:
 
     def overview(self, topics: Iterable[str]) -> Overview:
         """Return the state of the brokers and of some topics."""
-        metadata = self._run(self._cluster.topics(topics))
+        metadata = self._run(self._cluster.describe_topics(topics))
         brokers = [
             BrokerState(broker.broker_id, "up", False, broker.host, broker.port, broker.rack)
             for broker in self._cluster.brokers.values()

@@ -13,15 +13,21 @@ from typing import Any
 
 from minikafka.broker.net.descriptors import report_lack_of_descriptors
 from minikafka.cluster.runtime.seed_and_clock import monotonic_s
-from minikafka.cluster.runtime.system_threads import SystemThread, has_greenlets, unpatched
+from minikafka.cluster.runtime.system_threads import (
+    SystemThread,
+    is_patched_for_greenlets,
+    unpatched_stdlib_attribute,
+)
 from minikafka.system import IS_WINDOWS, SystemLoop
 
 
-class OwnLoop(SystemLoop):
+class UnpatchedEventLoop(SystemLoop):
     """The default event loop of the system, with the machine's clock and threads."""
 
     def __init__(self) -> None:
-        super().__init__(None if IS_WINDOWS else unpatched("selectors", "DefaultSelector")())
+        super().__init__(
+            None if IS_WINDOWS else unpatched_stdlib_attribute("selectors", "DefaultSelector")()
+        )
         report_lack_of_descriptors(self)
 
     time = staticmethod(monotonic_s)
@@ -30,7 +36,7 @@ class OwnLoop(SystemLoop):
         self, executor: Executor | None, func: Callable[..., Any], *args: Any
     ) -> asyncio.Future[Any]:
         """Call a function in another thread, for which the end of the loop does not wait."""
-        if executor is not None and not has_greenlets():
+        if executor is not None and not is_patched_for_greenlets():
             return super().run_in_executor(executor, func, *args)
         future = self.create_future()
 

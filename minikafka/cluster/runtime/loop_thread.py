@@ -14,7 +14,7 @@ import traceback
 from collections.abc import Callable, Coroutine
 from typing import Any, Generic, ParamSpec, TypeVar
 
-from minikafka.cluster.runtime.event_loop import OwnLoop
+from minikafka.cluster.runtime.event_loop import UnpatchedEventLoop
 from minikafka.cluster.runtime.seed_and_clock import thread_time_s
 from minikafka.cluster.runtime.system_threads import Latch, SystemThread
 from minikafka.system import frame_of_thread
@@ -103,7 +103,7 @@ class LoopThread:
         """
         if self._thread is None or self._process_id != os.getpid() or self._is_stuck:
             return
-        self._refuse_own_thread()
+        self._refuse_call_from_loop_thread()
         self._closed = True
         loop = self._loop
         if loop is not None:
@@ -111,7 +111,7 @@ class LoopThread:
                 loop.call_soon_threadsafe(self._closing.set)
         if not self._thread.join(CLOSE_S):
             self._is_stuck = True
-            self._release_callers()
+            self._unblock_waiting_callers()
             stack = _format_thread_stack(self._thread)
             raise TimeoutError(f"the cluster did not close within {CLOSE_S:g} s{stack}")
 
@@ -131,7 +131,7 @@ class LoopThread:
             del self._calls[call]
         return call.result()
 
-    async def run_from_loop(self, coroutine: Coroutine[None, None, T]) -> T:
+    async def run_from_other_loop(self, coroutine: Coroutine[None, None, T]) -> T:
         """Run a coroutine on this loop while the caller's own loop continues.
 
         Cancellation: cancels the coroutine.
@@ -175,16 +175,16 @@ class LoopThread:
                 "the cluster runs in the parent of this forked process: call it there, or "
                 "connect a client to its bootstrap_servers"
             )
-        self._refuse_own_thread()
+        self._refuse_call_from_loop_thread()
         return loop
 
-    def _refuse_own_thread(self) -> None:
+    def _refuse_call_from_loop_thread(self) -> None:
         if self._loop is not None and asyncio._get_running_loop() is self._loop:  # noqa: SLF001 - of asyncio
             raise RuntimeError("Cluster would block its own event loop: use AsyncCluster there")
 
     def _run(self) -> None:
         try:
-            with asyncio.Runner(loop_factory=OwnLoop) as runner:
+            with asyncio.Runner(loop_factory=UnpatchedEventLoop) as runner:
                 # `runner.run` would list a hidden thread in `threading`.
                 runner.get_loop().run_until_complete(self._run_until_closed())
         except BaseException as error:
@@ -192,9 +192,9 @@ class LoopThread:
                 raise
             self._failure = error
         finally:
-            self._release_callers()
+            self._unblock_waiting_callers()
 
-    def _release_callers(self) -> None:
+    def _unblock_waiting_callers(self) -> None:
         """End the waits of all callers."""
         self._loop = None
         self._opened.set()

@@ -40,7 +40,7 @@ def fresh_seed() -> str:
     return os.urandom(16).hex()  # noqa: TID251 - the seed itself
 
 
-def is_time_replaced() -> bool:
+def is_monotonic_clock_patched() -> bool:
     """Return True while a test replaces the function from which asyncio reads the time."""
     return type(time.monotonic) is not BuiltinFunctionType  # noqa: TID251 - not called
 

@@ -24,7 +24,7 @@ _patch_may_follow = ContextVar("patch_may_follow", default=False)
 
 
 @contextmanager
-def hide_new_threads() -> Iterator[None]:
+def hide_new_threads_from_gevent() -> Iterator[None]:
     """Hide the threads that start in the block from `threading`.
 
     gevent's patch fails during an import if `threading` lists a second thread.
@@ -36,7 +36,7 @@ def hide_new_threads() -> Iterator[None]:
         _patch_may_follow.reset(token)
 
 
-def _greenlet_patcher() -> Any:
+def _active_monkey_patch_module() -> Any:
     """Return the module of gevent or eventlet that has patched this process, or None."""
     gevent = sys.modules.get("gevent.monkey")
     eventlet = sys.modules.get("eventlet.patcher")
@@ -45,14 +45,14 @@ def _greenlet_patcher() -> Any:
     return eventlet if getattr(eventlet, "already_patched", None) else None
 
 
-def has_greenlets() -> bool:
+def is_patched_for_greenlets() -> bool:
     """Return True if gevent or eventlet has patched the standard library."""
-    return _greenlet_patcher() is not None
+    return _active_monkey_patch_module() is not None
 
 
-def unpatched(module: str, name: str) -> Any:
+def unpatched_stdlib_attribute(module: str, name: str) -> Any:
     """Return a function or class of the standard library as it was before such a patch."""
-    patcher = _greenlet_patcher()
+    patcher = _active_monkey_patch_module()
     if patcher is None:
         return getattr(import_module(module), name)
     return _original_attribute(patcher, module, name)
@@ -78,7 +78,7 @@ class Latch:
 
     def __init__(self) -> None:
         self.is_set = False
-        self._lock = unpatched("_thread", "allocate_lock")()
+        self._lock = unpatched_stdlib_attribute("_thread", "allocate_lock")()
         self._lock.acquire()
 
     def set(self) -> None:
@@ -87,7 +87,7 @@ class Latch:
             self.is_set = True
             self._lock.release()
 
-    def block(self, timeout_s: float | None = None) -> bool:
+    def wait_blocking_greenlets(self, timeout_s: float | None = None) -> bool:
         """Block this thread with all its greenlets; return False after the timeout."""
         if self._lock.acquire(timeout=-1 if timeout_s is None else timeout_s):
             self._lock.release()
@@ -95,10 +95,10 @@ class Latch:
 
     def wait(self, timeout_s: float | None = None) -> bool:
         """Wait while the other greenlets of this thread run; return False after the timeout."""
-        if not has_greenlets():
-            return self.block(timeout_s)
+        if not is_patched_for_greenlets():
+            return self.wait_blocking_greenlets(timeout_s)
         left_s = float("inf") if timeout_s is None else timeout_s
-        while not self.block(_TURN_S) and left_s > 0:
+        while not self.wait_blocking_greenlets(_TURN_S) and left_s > 0:
             time.sleep(_TURN_S)  # noqa: TID251 - the patched function switches greenlets
             left_s -= 2 * _TURN_S
         return self.is_set
@@ -115,7 +115,7 @@ class SystemThread:
         self.ident = 0
         self._ended = Latch()
         self._thread: threading.Thread | None = None
-        get_ident = unpatched("_thread", "get_ident")
+        get_ident = unpatched_stdlib_attribute("_thread", "get_ident")
 
         def run() -> None:
             self.ident = get_ident()
@@ -124,12 +124,12 @@ class SystemThread:
             finally:
                 self._ended.set()
 
-        if has_greenlets():
+        if is_patched_for_greenlets():
             # Create this thread's hub first. Two threads that create theirs at the same moment
             # import the same modules, and wait for each other in gevent's import locks.
             time.sleep(_TURN_S)  # noqa: TID251
-        if has_greenlets() or _patch_may_follow.get():
-            unpatched("_thread", "start_new_thread")(run, ())
+        if is_patched_for_greenlets() or _patch_may_follow.get():
+            unpatched_stdlib_attribute("_thread", "start_new_thread")(run, ())
         else:
             # Debuggers and coverage.py see only the threads of `threading`.
             self._thread = threading.Thread(target=run, name=name, daemon=True)
@@ -139,6 +139,6 @@ class SystemThread:
         """Wait until the thread has ended; return False after the timeout."""
         if not self._ended.wait(timeout_s):
             return False
-        if self._thread is not None and not has_greenlets():
+        if self._thread is not None and not is_patched_for_greenlets():
             self._thread.join()
         return True

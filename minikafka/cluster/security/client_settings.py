@@ -21,7 +21,7 @@ ClientLibrary: TypeAlias = Literal[
 ]
 
 
-class ClientAccess(Struct, frozen=True):
+class ConnectionDetails(Struct, frozen=True):
     """How a client reaches a listener.
 
     Args:
@@ -45,7 +45,7 @@ class ClientAccess(Struct, frozen=True):
     lacks: tuple[str, ...] = ()
 
     @property
-    def lead_s(self) -> int:
+    def broker_clock_ahead_s(self) -> int:
         """How far the clock of the brokers was advanced."""
         return max(0, round((self.clock() - wall_ms()) / 1000))
 
@@ -60,7 +60,7 @@ class ClientAccess(Struct, frozen=True):
         return self.protocol in ("SSL", "SASL_SSL")
 
 
-def client_settings(client: str, access: ClientAccess) -> dict[str, Any]:
+def client_settings(client: str, access: ConnectionDetails) -> dict[str, Any]:
     """Return the settings of a client library, by the names that it has for them.
 
     Raises:
@@ -69,17 +69,17 @@ def client_settings(client: str, access: ClientAccess) -> dict[str, Any]:
     return _SETTINGS[require_one_of("client", client, tuple(_SETTINGS))](access)
 
 
-def _oauth_token(user: str, access: ClientAccess) -> str:
+def _oauth_token(user: str, access: ConnectionDetails) -> str:
     """Return an OAuth token for tests, which is valid for an hour of the brokers' clock."""
     return build_unsecured_jwt(user, access.clock() + _TOKEN_S * 1000)
 
 
-def _token_lifetime_s(access: ClientAccess) -> int:
+def _token_lifetime_s(access: ConnectionDetails) -> int:
     """Return the lifetime of tokens that a client makes with its own clock."""
-    return min(access.lead_s + _TOKEN_S, 2**31 - 1)
+    return min(access.broker_clock_ahead_s + _TOKEN_S, 2**31 - 1)
 
 
-def _common_python_settings(access: ClientAccess) -> dict[str, Any]:
+def _common_python_settings(access: ConnectionDetails) -> dict[str, Any]:
     """Return the settings that aiokafka and kafka-python have in common."""
     settings: dict[str, Any] = {"bootstrap_servers": access.servers}
     if access.protocol != "PLAINTEXT":
@@ -91,7 +91,7 @@ def _common_python_settings(access: ClientAccess) -> dict[str, Any]:
     return settings
 
 
-def _aiokafka_settings(access: ClientAccess) -> dict[str, Any]:
+def _aiokafka_settings(access: ConnectionDetails) -> dict[str, Any]:
     settings = _common_python_settings(access)
     if access.has_tls:
         import ssl
@@ -113,7 +113,7 @@ def _aiokafka_settings(access: ClientAccess) -> dict[str, Any]:
     return settings
 
 
-def _kafka_python_settings(access: ClientAccess) -> dict[str, Any]:
+def _kafka_python_settings(access: ConnectionDetails) -> dict[str, Any]:
     settings = _common_python_settings(access)
     if access.has_tls and access.ca_file is not None:
         settings["ssl_cafile"] = str(access.ca_file)
@@ -135,7 +135,7 @@ def _kafka_python_settings(access: ClientAccess) -> dict[str, Any]:
     return settings
 
 
-def _librdkafka_settings(access: ClientAccess) -> dict[str, Any]:
+def _librdkafka_settings(access: ConnectionDetails) -> dict[str, Any]:
     settings: dict[str, Any] = {"bootstrap.servers": access.servers}
     if access.protocol != "PLAINTEXT":
         settings["security.protocol"] = access.protocol
@@ -147,7 +147,9 @@ def _librdkafka_settings(access: ClientAccess) -> dict[str, Any]:
     if access.has_sasl:
         settings["sasl.mechanism"] = access.mechanism
     if access.user is not None and access.mechanism == _OAUTH:
-        lifetime = f" lifeSeconds={_token_lifetime_s(access)}" if access.lead_s else ""
+        lifetime = (
+            f" lifeSeconds={_token_lifetime_s(access)}" if access.broker_clock_ahead_s else ""
+        )
         settings["enable.sasl.oauthbearer.unsecure.jwt"] = True
         settings["sasl.oauthbearer.config"] = f"principal={access.user[0]}{lifetime}"
     elif access.user is not None:
@@ -155,7 +157,7 @@ def _librdkafka_settings(access: ClientAccess) -> dict[str, Any]:
     return settings
 
 
-def _java_settings(access: ClientAccess) -> dict[str, Any]:
+def _java_settings(access: ConnectionDetails) -> dict[str, Any]:
     settings = {"bootstrap.servers": access.servers}
     if access.protocol != "PLAINTEXT":
         settings["security.protocol"] = access.protocol
@@ -171,7 +173,7 @@ def _java_settings(access: ClientAccess) -> dict[str, Any]:
         options = dict(zip(("username", "password"), access.user, strict=True))
         if access.mechanism == _OAUTH:
             options = {"unsecuredLoginStringClaim_sub": access.user[0]}
-        if access.mechanism == _OAUTH and access.lead_s:
+        if access.mechanism == _OAUTH and access.broker_clock_ahead_s:
             options["unsecuredLoginLifetimeSeconds"] = str(_token_lifetime_s(access))
         settings["sasl.jaas.config"] = LoginModule(
             login_module_class_name(access.mechanism), options
@@ -179,7 +181,7 @@ def _java_settings(access: ClientAccess) -> dict[str, Any]:
     return settings
 
 
-def _kafkajs_settings(access: ClientAccess) -> dict[str, Any]:
+def _kafkajs_settings(access: ConnectionDetails) -> dict[str, Any]:
     """Return an object that can become JSON, so certificates are in it as text."""
     settings: dict[str, Any] = {"brokers": access.servers.split(",")}
     if access.has_tls:
@@ -198,7 +200,7 @@ def _kafkajs_settings(access: ClientAccess) -> dict[str, Any]:
     return settings
 
 
-_SETTINGS: Mapping[str, Callable[[ClientAccess], dict[str, Any]]] = {
+_SETTINGS: Mapping[str, Callable[[ConnectionDetails], dict[str, Any]]] = {
     "aiokafka": _aiokafka_settings,
     "confluent-kafka": _librdkafka_settings,
     "kafka-python": _kafka_python_settings,

@@ -14,11 +14,11 @@ from msgspec.structs import replace
 
 from minikafka.broker.net.http.guard import is_loopback
 from minikafka.cluster.runtime.seed_and_clock import wall_ms
-from minikafka.cluster.security.client_settings import ClientAccess
+from minikafka.cluster.security.client_settings import ConnectionDetails
 from minikafka.cluster.security.listener_logins import DEFAULT_USERS, ListenerLogins, LoginPlan
 from minikafka.cluster.security.unenforced_configs import (
     refuse_unenforced_configs,
-    unread_configs,
+    unused_security_configs,
 )
 from minikafka.core.base.addresses import EVERY_INTERFACE, ClientListener
 from minikafka.core.base.arguments import require_one_of
@@ -28,7 +28,7 @@ from minikafka.core.security.listener_configs import MECHANISMS, ListenerConfigs
 from minikafka.core.security.tls.certificate_names import check_principal_mapping_rules
 
 if TYPE_CHECKING:
-    from minikafka.cluster.security.run_certificates import RunCertificates
+    from minikafka.cluster.security.run_certificates import GeneratedCertificates
 
 _LOCAL_NAMES = ("localhost", "127.0.0.1", "::1")
 _OAUTH = "OAUTHBEARER"
@@ -66,35 +66,35 @@ class ClusterSecurity:
         listeners: tuple[ClientListener, ...],
         user_config: Mapping[str, str],
         users: Mapping[str, str] | None,
-        certificates: Callable[[], RunCertificates] | None = None,
+        certificates: Callable[[], GeneratedCertificates] | None = None,
         *,
         link: ClientListener | None = None,
         release: str = NEWEST_RELEASE,
     ) -> None:
         self._given = user_config
         self._certificates = certificates
-        self._made: RunCertificates | None = None
+        self._made: GeneratedCertificates | None = None
         self._plan = LoginPlan(user_config, users)
         self.link = link
         self.configs: dict[str, str] = {}
         self.logins: dict[str, ListenerLogins] = {}
         self.ca_file: Path | None = None
         opened = (*listeners, link) if link else listeners
-        self._certified = _certificate_users(listeners, opened, users)
+        self._certified = _mutual_tls_users(listeners, opened, users)
         for listener in opened:
             if listener.protocol != "PLAINTEXT":
                 refuse_unenforced_configs(listener, user_config)
             if listener.protocol.startswith("SASL_"):
-                self.logins[listener.name] = self._plan.add(
+                self.logins[listener.name] = self._plan.configure_listener(
                     listener.name, release, for_brokers=listener is link
                 )
         self.configs |= self._plan.configs
         for listener in opened:
             if listener.protocol.endswith("SSL"):
-                self._add_certificates(listener)
+                self._configure_listener_certificates(listener)
         self.users = self._plan.users
         self.scram_users = self._plan.scram_users if self.logins else {}
-        self.warnings = self._warnings(opened)
+        self.warnings = self._security_config_warnings(opened)
 
     def configs_of(self, listener: ClientListener) -> ListenerConfigs:
         """Return the given and the added configs of a listener."""
@@ -104,8 +104,10 @@ class ClusterSecurity:
         """Return True if the certificate of a listener is from the authority in `ca_file`."""
         return self.configs_of(listener).listener_prefixed_name(_KEYS[0]) in self.configs
 
-    def new_key(self, listener: ClientListener, *, expired: bool, trusted: bool) -> bytes:
-        """Return a new key with its certificate for a listener; see `RunCertificates.broker_key`.
+    def issue_key_and_certificate(
+        self, listener: ClientListener, *, expired: bool, trusted: bool
+    ) -> bytes:
+        """Return a new key with its certificate for a listener; see `issue_broker_pem`.
 
         Raises:
             ValueError: the listener has a keystore of its own.
@@ -115,11 +117,11 @@ class ClusterSecurity:
                 f"the listener {listener.name} has a keystore of its own: "
                 "replace that file, which new connections then use"
             )
-        return self._made.broker_key(
+        return self._made.issue_broker_pem(
             _certificate_hosts(listener), expired=expired, trusted=trusted
         )
 
-    def access(
+    def connection_details(
         self,
         listener: ClientListener,
         servers: str,
@@ -127,7 +129,7 @@ class ClusterSecurity:
         user: str | None = None,
         mechanism: str | None = None,
         clock: Callable[[], int] = wall_ms,
-    ) -> ClientAccess:
+    ) -> ConnectionDetails:
         """Return how a client reaches a listener; `lacks` names what the client must add.
 
         Args:
@@ -141,14 +143,14 @@ class ClusterSecurity:
         """
         if mechanism is not None:
             mechanism = require_one_of("mechanism", mechanism, MECHANISMS)
-        access = ClientAccess(servers, listener.protocol, clock=clock)
+        access = ConnectionDetails(servers, listener.protocol, clock=clock)
         if listener.name in self.logins:
-            access = self._access_with_login(
+            access = self._with_sasl_credentials(
                 access, self.logins[listener.name], user, mechanism
             )
             user = None
         if access.has_tls:
-            access = self._access_with_certificates(access, listener, user)
+            access = self._with_tls_certificates(access, listener, user)
         if user is not None and access.client_file is None:
             raise ValueError(
                 f"the listener {listener.name} has no users, because it has no SASL and asks for "
@@ -156,14 +158,16 @@ class ClusterSecurity:
             )
         return access
 
-    def _access_with_login(
+    def _with_sasl_credentials(
         self,
-        access: ClientAccess,
+        access: ConnectionDetails,
         logins: ListenerLogins,
         user: str | None,
         requested_mechanism: str | None,
-    ) -> ClientAccess:
-        users = {enabled: self._users_of(logins, enabled) for enabled in logins.modules}
+    ) -> ConnectionDetails:
+        users = {
+            enabled: self._passwords_by_user(logins, enabled) for enabled in logins.modules
+        }
         usable = (
             enabled for enabled in users if (user in users[enabled] if user else users[enabled])
         )
@@ -195,7 +199,7 @@ class ClusterSecurity:
             )
         return replace(access, user=(name, users.get(mechanism, {}).get(name, known[name])))
 
-    def _users_of(self, logins: ListenerLogins, mechanism: str) -> Mapping[str, str]:
+    def _passwords_by_user(self, logins: ListenerLogins, mechanism: str) -> Mapping[str, str]:
         """Return the passwords, by name, of the users who can log in with a mechanism."""
         module = logins.modules[mechanism]
         if mechanism != _OAUTH:
@@ -209,9 +213,9 @@ class ClusterSecurity:
         own = module.options.get("unsecuredLoginStringClaim_sub", next(iter(DEFAULT_USERS)))
         return self.scram_users or {own: ""}
 
-    def _access_with_certificates(
-        self, access: ClientAccess, listener: ClientListener, user: str | None
-    ) -> ClientAccess:
+    def _with_tls_certificates(
+        self, access: ConnectionDetails, listener: ClientListener, user: str | None
+    ) -> ConnectionDetails:
         configs = self.configs_of(listener)
         if self.has_generated_keystore(listener):
             access = replace(access, ca_file=self.ca_file)
@@ -225,12 +229,15 @@ class ClusterSecurity:
                 known = ", ".join(self._certified)
                 raise ValueError(f"there is no user {user!r}; the users are: {known}")
             name = user or next(iter(self._certified), None)
-            return replace(access, client_file=self._made.client_file_for(name, access.lead_s))
+            return replace(
+                access,
+                client_file=self._made.client_pem_file(name, access.broker_clock_ahead_s),
+            )
         if wanted == "required":
             return replace(access, lacks=(*access.lacks, "a keystore that the brokers trust"))
         return access
 
-    def _add_certificates(self, listener: ClientListener) -> None:
+    def _configure_listener_certificates(self, listener: ClientListener) -> None:
         configs = ListenerConfigs(listener.name, (self._given,))
         if listener.protocol == "SSL":
             check_principal_mapping_rules(
@@ -240,12 +247,12 @@ class ClusterSecurity:
             self.configs[configs.listener_prefixed_name(_CLIENT_AUTH)] = "required"
         if any(map(configs.is_set, _KEYS)):
             return
-        from minikafka.cluster.security.run_certificates import run_certificates
+        from minikafka.cluster.security.run_certificates import process_wide_certificates
 
-        made = self._made = self._made or (self._certificates or run_certificates)()
+        made = self._made = self._made or (self._certificates or process_wide_certificates)()
         self.ca_file = made.ca_file
         added = {
-            "ssl.keystore.location": str(made.broker_file(_certificate_hosts(listener))),
+            "ssl.keystore.location": str(made.broker_pem_file(_certificate_hosts(listener))),
             "ssl.keystore.type": "PEM",
         }
         if not any(map(configs.is_set, _TRUSTED)):
@@ -257,10 +264,10 @@ class ClusterSecurity:
             configs.listener_prefixed_name(name): text for name, text in added.items()
         }
 
-    def _warnings(self, listeners: tuple[ClientListener, ...]) -> list[str]:
+    def _security_config_warnings(self, listeners: tuple[ClientListener, ...]) -> list[str]:
         warnings = []
         mechanisms = {name: logins.modules for name, logins in self.logins.items()}
-        unread = unread_configs(self._given, listeners, mechanisms)
+        unread = unused_security_configs(self._given, listeners, mechanisms)
         unread = [name for name in unread if not (name == JAAS_FILE and self._plan.uses_file)]
         if unread:
             opened = ", ".join(f"{listener.name}:{listener.protocol}" for listener in listeners)
@@ -276,10 +283,12 @@ class ClusterSecurity:
                     f"the listener {listener.name} does not offer {lacking}, which minikafka lacks"
                 )
             if logins is not None and not is_loopback(listener.host):
-                warnings += self._exposure_warnings(listener, logins)
+                warnings += self._network_exposure_warnings(listener, logins)
         return warnings
 
-    def _exposure_warnings(self, listener: ClientListener, logins: ListenerLogins) -> list[str]:
+    def _network_exposure_warnings(
+        self, listener: ClientListener, logins: ListenerLogins
+    ) -> list[str]:
         """Return the warnings for a listener that other machines can reach."""
         begin = f"other machines can reach the listener {listener.name}, and log in"
         warnings = []
@@ -308,7 +317,7 @@ def _certificate_hosts(listener: ClientListener) -> set[str]:
     return hosts.difference(EVERY_INTERFACE)
 
 
-def _certificate_users(
+def _mutual_tls_users(
     listeners: tuple[ClientListener, ...],
     open_listeners: tuple[ClientListener, ...],
     users: Mapping[str, str] | None,

@@ -7,17 +7,19 @@ import shlex
 from collections.abc import Mapping
 from pathlib import Path
 
-from minikafka.cluster.listeners.provider_keys import path_of_url
+from minikafka.cluster.listeners.provider_keys import file_url_to_path
 from minikafka.core.base.config import ConfigError
 from minikafka.core.base.config_own import ALLOWED_URLS, JAAS_FILE
 from minikafka.core.base.properties import decode_text_file
 from minikafka.core.security.sasl.login_modules import LoginModule, parse_jaas_sections
 
 
-def java_configs(environment: Mapping[str, str]) -> dict[str, str]:
+def configs_from_kafka_opts(environment: Mapping[str, str]) -> dict[str, str]:
     """Return the system properties in `KAFKA_OPTS` that are configs here.
 
-    >>> java_configs({"KAFKA_OPTS": "-Xmx1g -Djava.security.auth.login.config=jaas.conf"})
+    >>> configs_from_kafka_opts(
+    ...     {"KAFKA_OPTS": "-Xmx1g -Djava.security.auth.login.config=jaas.conf"}
+    ... )
     {'java.security.auth.login.config': 'jaas.conf'}
     """
     properties = _system_properties(environment)
@@ -34,7 +36,7 @@ def read_jaas_file(location: str) -> dict[str, list[LoginModule]]:
         ConfigError: the file cannot be read, or is malformed.
     """
     location = location.strip().removeprefix("=")
-    path = path_of_url(location) if location.startswith("file:") else Path(location)
+    path = file_url_to_path(location) if location.startswith("file:") else Path(location)
     try:
         text = decode_text_file(path.read_bytes())
     except (OSError, ValueError) as error:

@@ -13,7 +13,7 @@ from functools import cached_property
 from msgspec import Struct
 
 from minikafka.cluster.listeners.provider_keys import KEY_SET
-from minikafka.cluster.listeners.sasl_listener import key_set_url, token_validation_rules
+from minikafka.cluster.listeners.sasl_listener import jwks_endpoint_url, token_validation_rules
 from minikafka.cluster.security.java_options import read_jaas_file
 from minikafka.core.base.config import ConfigError
 from minikafka.core.base.config_own import JAAS_FILE
@@ -82,7 +82,9 @@ class LoginPlan:
         self.configs: dict[str, str] = {}
         self.uses_file = False
 
-    def add(self, listener: str, release: str, *, for_brokers: bool = False) -> ListenerLogins:
+    def configure_listener(
+        self, listener: str, release: str, *, for_brokers: bool = False
+    ) -> ListenerLogins:
         """Return the logins of a listener, and add its configs.
 
         Args:
@@ -92,7 +94,7 @@ class LoginPlan:
             ConfigError: a setting is malformed, or a mechanism has no login module.
         """
         configs = ListenerConfigs(listener, (self._given,))
-        has_signed_tokens = key_set_url(configs) is not None
+        has_signed_tokens = jwks_endpoint_url(configs) is not None
         enabled = self._enabled_mechanisms(
             configs, listener, has_signed_tokens=has_signed_tokens
         )
@@ -100,7 +102,7 @@ class LoginPlan:
         for mechanism in (name for name in MECHANISMS if name in enabled):
             module = self._find_login_module(configs, listener, mechanism)
             if module is None:
-                self._check_missing_login_module(
+                self._raise_if_login_module_required(
                     configs, listener, mechanism, has_signed_tokens=has_signed_tokens
                 )
             is_complete = for_brokers and module is not None
@@ -189,7 +191,7 @@ class LoginPlan:
         sections = self._jaas_sections
         return sections.get(f"{listener.lower()}.{_SECTION}") or sections.get(_SECTION, [])
 
-    def _check_missing_login_module(
+    def _raise_if_login_module_required(
         self,
         configs: ListenerConfigs,
         listener: str,

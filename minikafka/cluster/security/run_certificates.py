@@ -20,7 +20,7 @@ from pathlib import Path
 
 from minikafka.cluster.runtime.seed_and_clock import wall_ms
 from minikafka.core.base.config import ConfigError
-from minikafka.system import hold_shared_folder, release_shared_folder
+from minikafka.system import acquire_shared_folder_lock, release_shared_folder_lock
 
 CLIENT_NAME = "minikafka-client"
 """The common name in the certificate for clients."""
@@ -28,7 +28,7 @@ _SECRET = "ca-key.pem"
 _ATTEMPTS_MAX = 100
 
 
-class RunCertificates:
+class GeneratedCertificates:
     """Files with the certificates of an authority and of those that it signed.
 
     Args:
@@ -59,15 +59,15 @@ class RunCertificates:
         _write_secret(self.client_file, self._authority.issue_key_and_certificate(CLIENT_NAME))
         _write_secret(secret, self._authority.key_and_certificate_pem)
 
-    def client_file_for(self, user: str | None, lead_s: int) -> Path:
+    def client_pem_file(self, user: str | None, clock_ahead_s: int) -> Path:
         """Return a file with a key and a certificate for a client, valid for a year.
 
         Args:
             user: the common name; None is `CLIENT_NAME`.
-            lead_s: the year begins so far in the future. Clients accept the file now, too.
+            clock_ahead_s: the year begins so far in the future. Clients accept the file now, too.
         """
         name = user or CLIENT_NAME
-        days = lead_s // 86_400
+        days = clock_ahead_s // 86_400
         key = (name, days)
         if key == (CLIENT_NAME, 0):
             return self.client_file
@@ -82,16 +82,16 @@ class RunCertificates:
             self._clients[key] = path
         return self._clients[key]
 
-    def broker_file(self, hosts: Iterable[str]) -> Path:
+    def broker_pem_file(self, hosts: Iterable[str]) -> Path:
         """Return a file with a key and a certificate for brokers that clients reach by `hosts`."""
         names = frozenset(hosts)
         if names not in self._brokers:
             path = self._folder / f"broker-{os.getpid()}-{len(self._brokers) + 1}.pem"
-            _write_secret(path, self.broker_key(names))
+            _write_secret(path, self.issue_broker_pem(names))
             self._brokers[names] = path
         return self._brokers[names]
 
-    def broker_key(
+    def issue_broker_pem(
         self, hosts: Iterable[str], *, expired: bool = False, trusted: bool = True
     ) -> bytes:
         """Return a new key and its certificate as PEM; another authority signs an untrusted one."""
@@ -108,11 +108,11 @@ def _write_secret(path: Path, data: bytes) -> None:
 
 
 @lru_cache(maxsize=1)
-def run_certificates() -> RunCertificates:
+def process_wide_certificates() -> GeneratedCertificates:
     """Return the certificates of this process, which the first call makes."""
     folder = Path(tempfile.mkdtemp(prefix="minikafka-certificates-"))
     try:
-        made = RunCertificates(folder)
+        made = GeneratedCertificates(folder)
     except BaseException:
         shutil.rmtree(folder)
         raise
@@ -134,7 +134,7 @@ class SharedCertificates:
         self._kept = data and data / "certificate-authority.pem"
         self._lock: int | None = None
 
-    def open(self) -> RunCertificates:
+    def open(self) -> GeneratedCertificates:
         """Return the certificates; make them if no other process has them.
 
         Raises:
@@ -142,11 +142,11 @@ class SharedCertificates:
         """
         for _ in range(_ATTEMPTS_MAX):
             if not self._folder.exists():
-                self._create()
+                self._create_certificate_folder()
             # The last process of an earlier cluster may remove the folder meanwhile.
-            self._lock = hold_shared_folder(self._folder)
+            self._lock = acquire_shared_folder_lock(self._folder)
             if self._lock is not None:
-                return RunCertificates(self._folder)
+                return GeneratedCertificates(self._folder)
         raise OSError(errno.EBUSY, "other processes keep removing it", self._folder)
 
     def save_certificate_authority(self) -> None:
@@ -162,14 +162,14 @@ class SharedCertificates:
             return
         for path in self._folder.glob(f"*-{os.getpid()}-*.pem"):
             path.unlink()
-        release_shared_folder(self._lock, self._folder)
+        release_shared_folder_lock(self._lock, self._folder)
         self._lock = None
 
-    def _create(self) -> None:
+    def _create_certificate_folder(self) -> None:
         made = Path(tempfile.mkdtemp(prefix="minikafka-certificates-"))
         try:
             stored = self._kept.read_bytes() if self._kept and self._kept.exists() else None
-            RunCertificates(made, stored)
+            GeneratedCertificates(made, stored)
             # This fails if another process was faster.
             with suppress(OSError):
                 made.rename(self._folder)
@@ -179,7 +179,7 @@ class SharedCertificates:
             shutil.rmtree(made, ignore_errors=True)
 
 
-def _remove_folder_if_owner(folder: Path, owner: int) -> None:
+def _remove_folder_if_owner(folder: Path, owner_pid: int) -> None:
     # A forked process must not remove the files of its parent.
-    if os.getpid() == owner:
+    if os.getpid() == owner_pid:
         shutil.rmtree(folder, ignore_errors=True)

@@ -5,7 +5,7 @@ from __future__ import annotations
 import hashlib
 from collections.abc import Mapping
 
-from minikafka.cluster.local_requests import call
+from minikafka.cluster.local_requests import call_broker
 from minikafka.cluster.views.observe import ClusterView
 from minikafka.core.base.seeds import Generator
 from minikafka.core.metadata.image import MetadataImage
@@ -56,4 +56,4 @@ async def create_scram_users(
                 }
             )
         request = build_request(key, 0, {"deletions": [], "upsertions": upsertions})
-        await call(view, min(view.nodes), key, 0, request)
+        await call_broker(view, min(view.nodes), key, 0, request)

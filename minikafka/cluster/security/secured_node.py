@@ -37,5 +37,5 @@ class SecuredNode(Node):
     async def start(self) -> None:
         """Read the key sets, and start; see `Node.start`."""
         for listener in self._secure_listeners:
-            await listener.load_keys(self.config)
+            await listener.load_jwks(self.config)
         await super().start()

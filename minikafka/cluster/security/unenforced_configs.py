@@ -56,7 +56,7 @@ def refuse_unenforced_configs(listener: ClientListener, user_config: Mapping[str
         for name, allowed in _OF_TLS.items():
             _require_supported_value(configs, name, allowed)
     if listener.protocol.startswith("SASL_"):
-        _check_sasl(configs, user_config)
+        _refuse_unsupported_sasl_configs(configs, user_config)
 
 
 def _check_listener_config(name: str, unprefixed_name: str, text: str) -> None:
@@ -68,7 +68,9 @@ def _check_listener_config(name: str, unprefixed_name: str, text: str) -> None:
     key.parse(text)
 
 
-def _check_sasl(configs: ListenerConfigs, user_config: Mapping[str, str]) -> None:
+def _refuse_unsupported_sasl_configs(
+    configs: ListenerConfigs, user_config: Mapping[str, str]
+) -> None:
     name = "sasl.enabled.mechanisms"
     enabled = configs.get_list(name) if configs.is_set(name) else MECHANISMS
     known = {
@@ -107,7 +109,7 @@ def _require_supported_value(
         )
 
 
-def unread_configs(
+def unused_security_configs(
     user_config: Mapping[str, str],
     listeners: Sequence[ClientListener],
     mechanisms: Mapping[str, Collection[str]],

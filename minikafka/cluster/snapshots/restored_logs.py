@@ -30,7 +30,7 @@ from minikafka.core.records.record_parser import decode_records
 from minikafka.core.transactions.transaction_records import decode_transaction
 
 
-class ContinuedLogs:
+class LogsAfterSnapshot:
     """The logs that one restore continues, for these groups and connected clients.
 
     Attributes:
@@ -68,7 +68,9 @@ class ContinuedLogs:
             only_partitions: the partitions that are restored; None for all.
         """
         for name in self._owners if view.nodes else ():
-            self.image = _image_with_later_topic(self.image, view.image(), name, brokers)
+            self.image = _image_with_topic_created_after_snapshot(
+                self.image, view.image(), name, brokers
+            )
         topics = self.image.topics
         if only_partitions is None:
             only_partitions = [
@@ -83,7 +85,7 @@ class ContinuedLogs:
                 disks, partition
             )
             if partition in self._fetched or partition.topic in self._owners or may_have_ended:
-                logs = [*view.logs(*partition).values()]
+                logs = [*view.logs_by_broker(*partition).values()]
                 logs += [
                     _open_stored_log(storage, self.image, partition)
                     for storage in stopped_brokers
@@ -92,7 +94,9 @@ class ContinuedLogs:
                 logs.sort(key=lambda log: (log.epochs.latest_epoch, log.log_end_offset))
                 self._later += logs[-1:]
 
-    def write(self, storage_of: Callable[[int], Storage], image: MetadataImage) -> None:
+    def extend_restored_logs(
+        self, storage_of: Callable[[int], Storage], image: MetadataImage
+    ) -> None:
         """Continue the logs on the disks that were put back, for the ISRs of this image."""
         for later in self._later:
             topic, number = partition = later.partition
@@ -103,12 +107,14 @@ class ContinuedLogs:
             end = max((log.log_end_offset for _, log in replicas), default=0)
             for storage, log in replicas:
                 if log.log_end_offset == end < later.log_end_offset:  # the others catch up
-                    _extend_log_to_later_end_offset(log, later, self._owners.get(topic, ()))
+                    _extend_log_to_pre_restore_end_offset(
+                        log, later, self._owners.get(topic, ())
+                    )
                 assert isinstance(storage, SavedStorage)
                 storage.logs[log.name] = log.save()
 
 
-def _image_with_later_topic(
+def _image_with_topic_created_after_snapshot(
     image: MetadataImage, later_image: MetadataImage, name: str, brokers: Collection[int]
 ) -> MetadataImage:
     """Return the image with a topic that was created later, if `brokers` has its replicas."""
@@ -149,33 +155,37 @@ def _open_stored_log(
     )
 
 
-def _extend_log_to_later_end_offset(
-    log: PartitionLog, later_log: PartitionLog, names: Collection[str]
+def _extend_log_to_pre_restore_end_offset(
+    log: PartitionLog, pre_restore_log: PartitionLog, kept_owner_ids: Collection[str]
 ) -> None:
-    def skip_to(end: int) -> None:
+    def append_placeholders_until(end: int) -> None:
         epoch = max(0, log.epochs.latest_epoch)
         log.append_as_follower(
-            [*placeholders(log.log_end_offset, end, later_log.epochs, epoch)]
+            [*placeholders(log.log_end_offset, end, pre_restore_log.epochs, epoch)]
         )
 
-    for batch in later_log.batches():
-        if batch.base_offset >= log.log_end_offset and _should_keep_batch(batch, log, names):
-            skip_to(batch.base_offset)
+    for batch in pre_restore_log.batches():
+        if batch.base_offset >= log.log_end_offset and _batch_survives_restore(
+            batch, log, kept_owner_ids
+        ):
+            append_placeholders_until(batch.base_offset)
             log.append_as_follower([batch])
-    skip_to(later_log.log_end_offset)
+    append_placeholders_until(pre_restore_log.log_end_offset)
     log.flush()
     log.advance_high_watermark(log.log_end_offset)
 
 
-def _should_keep_batch(batch: Batch, log: PartitionLog, names: Collection[str]) -> bool:
+def _batch_survives_restore(
+    batch: Batch, log: PartitionLog, kept_owner_ids: Collection[str]
+) -> bool:
     if batch.is_control:
         # Its coordinator would not end the transaction a second time.
         producer = log.producers.entries.get(batch.producer_id)
         return producer is not None and producer.transaction_start is not None
-    if not names or not batch.record_count:
+    if not kept_owner_ids or not batch.record_count:
         return False
     is_group = log.partition.topic == OFFSETS_TOPIC
     decode = decode_record if is_group else decode_transaction
     field = "group_id" if is_group else "transactional_id"
     records = (decode(record.key, record.value) for record in decode_records(batch))
-    return all(getattr(record, field, None) in names for record in records)
+    return all(getattr(record, field, None) in kept_owner_ids for record in records)

@@ -91,7 +91,7 @@ def _with_epochs_set_to_offset(partition: PartitionImage, offset: Offset) -> Par
     return replace(partition, leader_epoch=offset, partition_epoch=offset)
 
 
-def metadata_checkpoint(
+def encode_metadata_snapshot(
     image: MetadataImage, epoch: int, voters: VoterSet, timestamp_ms: int
 ) -> bytes:
     """Return the image as a snapshot of the metadata log (KIP-630)."""

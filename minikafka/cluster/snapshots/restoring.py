@@ -30,15 +30,15 @@ from minikafka.cluster.nodes.local_hosting import Disks, LocalHosting
 from minikafka.cluster.nodes.node import Node
 from minikafka.cluster.snapshots.saved_cluster import (
     ClusterSnapshot,
-    LogMarks,
+    LogOffsetsByBroker,
     Member,
     SavedCluster,
     changed_partitions,
     from_snapshot,
-    log_marks,
+    log_offsets_by_broker,
     to_snapshot,
 )
-from minikafka.cluster.timing.cluster_clock import TURNS, pause
+from minikafka.cluster.timing.cluster_clock import TURNS, sleep_on_timers
 from minikafka.cluster.waits.waits import Waits
 from minikafka.core.base.errors import KafkaError
 from minikafka.core.log.saved_log import SavedLog
@@ -48,7 +48,7 @@ from minikafka.faults import Heal
 
 if TYPE_CHECKING:
     from minikafka.broker.coordinators.group_runner import GroupCoordinatorRunner
-    from minikafka.cluster.snapshots.restored_logs import ContinuedLogs
+    from minikafka.cluster.snapshots.restored_logs import LogsAfterSnapshot
 
 RESTORE_TIMEOUT_S = 30.0
 """Time for the brokers to register before `restore` fails."""
@@ -82,13 +82,13 @@ class Snapshots:
         """
         return to_snapshot(self.save())
 
-    def version(self) -> object:
+    def state_fingerprint(self) -> object:
         """Return a value that changes with the cluster's state, and costs the same at any size."""
         hosting = self._local_hosting()
         disks = [hosting.memory_storage(broker) for broker in self._brokers.ids]
         sizes = [(disk.size_bytes, disk.piece_count) for disk in disks]
         offsets = [node.broker.image.offset for node in self._brokers.nodes.values()]
-        return self._restores, self._fault_count(), sizes, offsets
+        return self._restores, self._injected_fault_count(), sizes, offsets
 
     def save(self, previous: SavedCluster | None = None) -> SavedCluster:
         """Return the state of the cluster; see `snapshot`.
@@ -110,11 +110,11 @@ class Snapshots:
                 "before you take a snapshot"
             )
             raise RuntimeError(message)
-        marks = log_marks(nodes)
+        marks = log_offsets_by_broker(nodes)
         self._saves += 1
         return SavedCluster(
             number=self._saves,
-            fault_count=self._fault_count(),
+            fault_count=self._injected_fault_count(),
             marks=marks,
             brokers=self._brokers.ids,
             running=tuple(sorted(nodes)),
@@ -127,24 +127,24 @@ class Snapshots:
             voters=voters,
             given=self._brokers.given,
             configs=dict(self._brokers.configs),
-            members=self._group_members(),
+            members=self._offsets_partition_by_group_member(),
             clients=[node.broker.clients for node in nodes.values()],
         )
 
-    def _copy_disks(self, previous: SavedCluster | None, marks: LogMarks) -> Disks:
+    def _copy_disks(self, previous: SavedCluster | None, marks: LogOffsetsByBroker) -> Disks:
         hosting = self._local_hosting()
         nodes = self._brokers.nodes
         if (
             previous is None
             or not self._state_descends_from_snapshot(previous)
-            or previous.fault_count != self._fault_count()
+            or previous.fault_count != self._injected_fault_count()
             or previous.marks.keys() != marks.keys()
         ):
             return hosting.copy_disks(
                 {broker: _saved_logs(node) for broker, node in nodes.items()}
             )
         for partition in sorted(changed_partitions(previous.marks, marks)):
-            logs = self._brokers.view.logs(*partition)
+            logs = self._brokers.view.logs_by_broker(*partition)
             for broker in nodes:
                 state = logs[broker].save() if broker in logs else None
                 storage = previous.disks.storages[broker]
@@ -155,7 +155,7 @@ class Snapshots:
         """Return False if another snapshot was restored, so equal offsets may hide a change."""
         return saved.number == self._last_restored or saved.number > self._saves_at_restore
 
-    def _fault_count(self) -> int:
+    def _injected_fault_count(self) -> int:
         return self._local_hosting().fault_count + self._brokers.traffic.rules_added
 
     async def restore(self, snapshot: ClusterSnapshot, *, keep_clients: bool = False) -> None:
@@ -186,23 +186,27 @@ class Snapshots:
             await self._restore(from_snapshot(snapshot), keep_clients)
 
     async def _restore(self, snapshot: SavedCluster, keep_clients: bool) -> None:
-        from minikafka.cluster.snapshots.restored_logs import ContinuedLogs
-        from minikafka.cluster.snapshots.rewinding import can_rewind
+        from minikafka.cluster.snapshots.restored_logs import LogsAfterSnapshot
+        from minikafka.cluster.snapshots.rewinding import can_restore_without_restart
 
         brokers = self._brokers
         hosting = snapshot.hosting
         await self._end_faults(hosting)
-        members = self._running_members(snapshot)
+        members = self._live_group_members(snapshot)
         if not keep_clients:
             members.intersection_update(snapshot.members)
             self._provisional.clear()
-        groups, problems = self._running_groups(snapshot, members if keep_clients else ())
+        groups, problems = self._surviving_groups_and_warnings(
+            snapshot, members if keep_clients else ()
+        )
         clients = [*snapshot.clients, *(n.broker.clients for n in brokers.nodes.values())]
-        continued_logs = ContinuedLogs(snapshot.image, groups, clients if keep_clients else ())
+        continued_logs = LogsAfterSnapshot(
+            snapshot.image, groups, clients if keep_clients else ()
+        )
         in_place = (
-            self._fault_count() == self._faults_at_restart
+            self._injected_fault_count() == self._faults_at_restart
             and self._state_descends_from_snapshot(snapshot)
-            and can_rewind(brokers, snapshot)
+            and can_restore_without_restart(brokers, snapshot)
         )
         self._restores += 1
         self._last_restored = 0  # in case this restore is interrupted
@@ -217,11 +221,11 @@ class Snapshots:
     async def _restore_in_place(
         self,
         snapshot: SavedCluster,
-        continued_logs: ContinuedLogs,
+        continued_logs: LogsAfterSnapshot,
         members: set[Member],
         keep_clients: bool,
     ) -> None:
-        from minikafka.cluster.snapshots.rewinding import rewind
+        from minikafka.cluster.snapshots.rewinding import rewind_logs_to_snapshot
 
         brokers = self._brokers
         nodes = list(brokers.nodes.values())
@@ -231,11 +235,13 @@ class Snapshots:
         try:
             for broker in () if keep_clients else brokers.nodes:
                 brokers.connections.end_all(broker, "the cluster was restored")
-            offset = await rewind(brokers, snapshot, continued_logs, keep_clients)
+            offset = await rewind_logs_to_snapshot(
+                brokers, snapshot, continued_logs, keep_clients
+            )
             await self._waits.wait_until(
                 lambda: all(node.broker.image.offset >= offset for node in nodes)
             )
-            await self._remove_other_group_members(snapshot, members)
+            await self._remove_group_members_except(snapshot, members)
             brokers.traffic.journal.clear()
             brokers.connections.forget_closed()
         finally:
@@ -245,20 +251,21 @@ class Snapshots:
     async def _restore_by_restart(
         self,
         snapshot: SavedCluster,
-        continued_logs: ContinuedLogs,
+        continued_logs: LogsAfterSnapshot,
         members: set[Member],
         keep_clients: bool,
     ) -> None:
         brokers = self._brokers
         hosting = snapshot.hosting
-        self._faults_at_restart = self._fault_count()
+        self._faults_at_restart = self._injected_fault_count()
         down = [hosting.storage(broker) for broker in self._stopped_brokers()]
         continued_logs.find_newest_replicas(
             brokers.view, down, snapshot.disks, snapshot.registered
         )
         machines = [node.broker.quorum.machine for node in brokers.nodes.values()]
         machines += [
-            self._stored_quorum_machine(hosting, broker) for broker in self._stopped_brokers()
+            self._load_quorum_state_from_disk(hosting, broker)
+            for broker in self._stopped_brokers()
         ]
         former = [node.broker.replicas for node in brokers.nodes.values()]
         reused = {
@@ -272,7 +279,11 @@ class Snapshots:
         try:
             for broker in sorted(brokers.nodes):
                 node = brokers.nodes.pop(broker)
-                await (node.kill_broker(keep_clients) if broker in reused else node.kill())
+                await (
+                    node.kill_but_keep_listeners(keep_clients)
+                    if broker in reused
+                    else node.kill()
+                )
             brokers.rotated_keys.clear()
             self._restore_disks_and_metadata(snapshot, machines, continued_logs)
             for replicas in former:
@@ -282,7 +293,7 @@ class Snapshots:
             brokers.traffic.journal.clear()
             brokers.connections.forget_closed()
             await self._wait_until_ready(snapshot)
-            await self._remove_other_group_members(snapshot, members)
+            await self._remove_group_members_except(snapshot, members)
         finally:
             for node in reused.values():
                 await node.reset_connections()
@@ -291,19 +302,19 @@ class Snapshots:
 
     async def _end_faults(self, hosting: LocalHosting) -> None:
         self._faults.clear()
-        await self._brokers.end_faults()
-        hosting.change_links(Heal())
+        await self._brokers.end_faults_before_close()
+        hosting.apply_link_fault(Heal())
         for _ in range(TURNS):  # the brokers notice which clients have closed their connections
-            await pause(hosting.time, 0)
+            await sleep_on_timers(hosting.time, 0)
 
-    def _group_members(self) -> dict[Member, int]:
+    def _offsets_partition_by_group_member(self) -> dict[Member, int]:
         return {
             member: runner.partition.topic_partition.partition
             for runner in self._group_runners()
             for member in runner.coordinator.members()
         }
 
-    def _running_members(self, snapshot: SavedCluster) -> set[Member]:
+    def _live_group_members(self, snapshot: SavedCluster) -> set[Member]:
         """Return the members of the snapshot that have not left, and new ones with a client."""
         loaded = [runner for runner in self._group_runners() if not runner.loading]
         known = {runner.partition.topic_partition.partition for runner in loaded}
@@ -312,11 +323,11 @@ class Snapshots:
             member for member, partition in snapshot.members.items() if partition not in known
         } | {
             member
-            for member in self._group_members()
+            for member in self._offsets_partition_by_group_member()
             if member in snapshot.members or any(member in members for members in connected)
         }
 
-    def _running_groups(
+    def _surviving_groups_and_warnings(
         self, snapshot: SavedCluster, members: Collection[Member]
     ) -> tuple[set[str], list[str]]:
         """Return the groups that can continue, and a warning for each one that loses a topic."""
@@ -356,7 +367,7 @@ class Snapshots:
     def _stopped_brokers(self) -> list[int]:
         return [broker for broker in self._brokers.ids if broker not in self._brokers.nodes]
 
-    def _stored_quorum_machine(self, hosting: LocalHosting, broker: int) -> QuorumMachine:
+    def _load_quorum_state_from_disk(self, hosting: LocalHosting, broker: int) -> QuorumMachine:
         """Return the quorum state of a broker that is down."""
         return open_quorum_machine(
             self._brokers.configs[broker],
@@ -370,13 +381,13 @@ class Snapshots:
         self,
         snapshot: SavedCluster,
         machines: list[QuorumMachine],
-        continued_logs: ContinuedLogs,
+        continued_logs: LogsAfterSnapshot,
     ) -> None:
         """Replace all disks by those of the snapshot, with metadata that continues the log."""
         from minikafka.cluster.snapshots.restored_metadata import (
             bump_epochs,
+            encode_metadata_snapshot,
             fence_all_except,
-            metadata_checkpoint,
             store_metadata,
         )
 
@@ -393,8 +404,10 @@ class Snapshots:
                 for broker in snapshot.registered
             },
         )
-        continued_logs.write(hosting.storage, image)
-        checkpoint = metadata_checkpoint(image, epoch, snapshot.voters, hosting.clock.wall_ms())
+        continued_logs.extend_restored_logs(hosting.storage, image)
+        checkpoint = encode_metadata_snapshot(
+            image, epoch, snapshot.voters, hosting.clock.wall_ms()
+        )
         for broker in snapshot.brokers:
             store_metadata(hosting.storage(broker), offset, epoch, checkpoint)
         self._brokers.ids = snapshot.brokers
@@ -411,9 +424,9 @@ class Snapshots:
         deadline = self._local_hosting().time.time() + RESTORE_TIMEOUT_S
         for broker in snapshot.running:
             node = self._brokers.nodes[broker]
-            await node.run_in_context(node.wait_until_ready(deadline))
+            await node.run_in_broker_context(node.wait_until_ready(deadline))
 
-    async def _remove_other_group_members(
+    async def _remove_group_members_except(
         self, snapshot: SavedCluster, members: set[Member]
     ) -> None:
         """Remove the other members, because a rebalance would wait for them.

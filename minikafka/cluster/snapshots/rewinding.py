@@ -4,8 +4,8 @@ Each broker drops its replicas of the changed partitions, as after a reassignmen
 files from the snapshot. The controller then gives these partitions a new leader epoch, so the
 brokers open them and load their coordinators. It also deletes the topics that are new.
 
-This undoes records, offsets, groups, transactions and new topics. `can_rewind` is false after any
-other change, and `restoring` then restarts the brokers.
+This undoes records, offsets, groups, transactions and new topics. `can_restore_without_restart`
+is false after any other change, and `restoring` then restarts the brokers.
 """
 
 from __future__ import annotations
@@ -20,12 +20,12 @@ from minikafka.broker.coordinators.share_registry import SHARE_STATE_TOPIC
 from minikafka.broker.fetch.fetch_sessions import ParkedFetch
 from minikafka.cluster.brokers import Brokers
 from minikafka.cluster.nodes.node import Node
-from minikafka.cluster.snapshots.restored_logs import ContinuedLogs
+from minikafka.cluster.snapshots.restored_logs import LogsAfterSnapshot
 from minikafka.cluster.snapshots.saved_cluster import (
     SavedCluster,
     changed_partitions,
     have_same_acls,
-    log_marks,
+    log_offsets_by_broker,
 )
 from minikafka.core.base.decisions import Decision
 from minikafka.core.base.ids import NO_LEADER, TopicPartition
@@ -46,7 +46,7 @@ _without_epochs = attrgetter(
 )
 
 
-def can_rewind(brokers: Brokers, saved: SavedCluster) -> bool:
+def can_restore_without_restart(brokers: Brokers, saved: SavedCluster) -> bool:
     """Return True if only logs have changed, and topics were added. There was no fault."""
     running = tuple(sorted(brokers.nodes))
     controller_id = brokers.view.controller()
@@ -103,16 +103,16 @@ def _is_same_except_epochs(old: TopicImage, new: TopicImage | None) -> bool:
     )
 
 
-async def rewind(
-    brokers: Brokers, saved: SavedCluster, continued_logs: ContinuedLogs, keep_clients: bool
+async def rewind_logs_to_snapshot(
+    brokers: Brokers, saved: SavedCluster, continued_logs: LogsAfterSnapshot, keep_clients: bool
 ) -> int:
     """Put the changed logs back; return the metadata offset at which the brokers serve them.
 
     Hold the servers for clients first.
     """
     for node in brokers.nodes.values():
-        _interrupt_clients(node, keep_clients)
-    changed = changed_partitions(saved.marks, log_marks(brokers.nodes))
+        _end_client_requests_and_sessions(node, keep_clients)
+    changed = changed_partitions(saved.marks, log_offsets_by_broker(brokers.nodes))
     changed.update(_classic_group_partitions(brokers))
     continued_logs.find_newest_replicas(
         brokers.view, (), saved.disks, saved.registered, only_partitions=changed
@@ -129,16 +129,16 @@ async def rewind(
             saved.hosting.memory_storage(broker).replace_log(
                 name, source, source.logs.get(name)
             )
-    continued_logs.write(saved.hosting.storage, image)
+    continued_logs.extend_restored_logs(saved.hosting.storage, image)
     for log in dropped:
         log.release()
-    records = tuple(_rewind_metadata_records(image, kept, partitions))
+    records = tuple(_metadata_records_for_rewind(image, kept, partitions))
     controller = brokers.nodes[brokers.view.controller()].broker
     await controller.quorum.decide(lambda *_: Decision(records, None))
     return controller.image.offset
 
 
-def _interrupt_clients(node: Node, keep_clients: bool) -> None:
+def _end_client_requests_and_sessions(node: Node, keep_clients: bool) -> None:
     """End the requests of clients, and forget what a restarted broker would not know."""
     broker = node.broker
     broker.purgatory.expire_all(ParkedFetch)
@@ -161,11 +161,11 @@ def _classic_group_partitions(brokers: Brokers) -> Iterator[TopicPartition]:
                 yield runner.partition.topic_partition
 
 
-def _rewind_metadata_records(
-    image: MetadataImage, kept: Collection[str], partitions: Collection[TopicPartition]
+def _metadata_records_for_rewind(
+    image: MetadataImage, kept_topics: Collection[str], partitions: Collection[TopicPartition]
 ) -> Iterator[MetadataRecord]:
     for name, topic in image.topics.items():
-        if name not in kept:
+        if name not in kept_topics:
             yield TopicRemoved(topic.topic_id)
     for name, number in partitions:
         topic = image.topics[name]

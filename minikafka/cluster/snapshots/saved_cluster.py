@@ -21,7 +21,7 @@ from minikafka.core.quorum.voters import VoterSet
 Member: TypeAlias = tuple[str, str]
 """A group id and a member id."""
 
-LogMarks: TypeAlias = dict[int, dict[TopicPartition, tuple[TopicId, int, int, int]]]
+LogOffsetsByBroker: TypeAlias = dict[int, dict[TopicPartition, tuple[TopicId, int, int, int]]]
 """By broker, values for each log. Without a fault or a restore, they change if the log does."""
 
 
@@ -43,7 +43,7 @@ class SavedCluster(Struct, frozen=True, eq=False):
     registered: tuple[int, ...]
     hosting: LocalHosting
     disks: Disks
-    marks: LogMarks
+    marks: LogOffsetsByBroker
     image: MetadataImage
     voters: VoterSet
     given: Mapping[str, ConfigInput]
@@ -72,7 +72,7 @@ class ClusterSnapshot(Struct, frozen=True, eq=False):
     _clients: Collection[ConnectedClients]
     _number: int = 0
     _fault_count: int = -1
-    _marks: LogMarks = {}
+    _marks: LogOffsetsByBroker = {}
 
     __repr__ = object.__repr__
 
@@ -87,9 +87,9 @@ def from_snapshot(snapshot: ClusterSnapshot) -> SavedCluster:
     return SavedCluster(**{name[1:]: value for name, value in asdict(snapshot).items()})
 
 
-def log_marks(nodes: Mapping[int, Node]) -> LogMarks:
+def log_offsets_by_broker(nodes: Mapping[int, Node]) -> LogOffsetsByBroker:
     """Return the marks of all logs of the running brokers."""
-    marks: LogMarks = {}
+    marks: LogOffsetsByBroker = {}
     for broker, node in nodes.items():
         logs = [replica.log for replica in node.broker.replicas]
         marks[broker] = {
@@ -104,7 +104,9 @@ def log_marks(nodes: Mapping[int, Node]) -> LogMarks:
     return marks
 
 
-def changed_partitions(before: LogMarks, after: LogMarks) -> set[TopicPartition]:
+def changed_partitions(
+    before: LogOffsetsByBroker, after: LogOffsetsByBroker
+) -> set[TopicPartition]:
     """Return the partitions with a replica that was changed, created or deleted."""
     changed: set[TopicPartition] = set()
     for broker, marks in after.items():
@@ -136,14 +138,14 @@ def apply_snapshot_difference(
     return replace(
         base,
         marks=marks,
-        image=_merged_image(base.image, before.image, after.image, topics),
+        image=_apply_image_difference(base.image, before.image, after.image, topics),
         members=_copy_with_keys_from(base.members, after.members, members),
         given=configured.given,
         configs=configured.configs,
     )
 
 
-def _merged_image(
+def _apply_image_difference(
     base: MetadataImage, before: MetadataImage, after: MetadataImage, topics: Collection[str]
 ) -> MetadataImage:
     fields = {}

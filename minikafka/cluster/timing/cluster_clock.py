@@ -36,7 +36,7 @@ SETTLE_S = 2.0
 DAYS_MAX = 36_500
 
 
-async def pause(timers: TimerSource, seconds: float) -> None:
+async def sleep_on_timers(timers: TimerSource, seconds: float) -> None:
     """Sleep on a cluster's timers; 0 seconds is one turn of the loop. Cancellation: safe.
 
     `asyncio.sleep` does not return while a test freezes time, and tests often replace it.
@@ -130,13 +130,13 @@ class ClusterClock:
                 step_ms = min(
                     total_ms - skipped_ms, max(1, least_ms, self._ms_until_next_deadline())
                 )
-                self._hosting.advance(step_ms)
+                self._hosting.advance_clock(step_ms)
                 skipped_ms += step_ms
                 await self._wait_until_idle()
                 if skipped_ms >= total_ms:
                     break
             for node in tuple(self._nodes.values()):
-                await node.run_in_context(run_periodic_checks(node.broker))
+                await node.run_in_broker_context(run_periodic_checks(node.broker))
             await self._wait_until_idle()
 
     def _ms_until_next_deadline(self) -> int:
@@ -158,14 +158,14 @@ class ClusterClock:
         """Wait until the brokers have finished their work, or `SETTLE_S` is used up."""
         if isinstance(self._hosting, LocalHosting):
             for _ in range(TURNS):
-                await pause(self._hosting.time, 0)
+                await sleep_on_timers(self._hosting.time, 0)
         else:
-            await pause(self._hosting.time, POLL_S)
+            await sleep_on_timers(self._hosting.time, POLL_S)
         while self._wait_left_s > 0 and not are_idle(
             [node.broker for node in self._nodes.values() if not node.paused]
         ):
             self._wait_left_s -= POLL_S
-            await pause(self._hosting.time, POLL_S)
+            await sleep_on_timers(self._hosting.time, POLL_S)
 
 
 def _coordinators(broker: Broker) -> Iterator[CoordinatorRunner[Any]]:

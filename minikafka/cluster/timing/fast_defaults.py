@@ -50,7 +50,7 @@ _FAILOVER_SOONER: tuple[Mapping[str, ConfigInput], ...] = (
 """Groups of related configs. If the user sets one, the others keep Kafka's defaults."""
 
 
-def fast_defaults(
+def faster_timing_defaults(
     user_config: Mapping[str, ConfigInput],
     defaults: str | None = None,
     *,
@@ -71,7 +71,7 @@ def fast_defaults(
     configs = {
         name: value
         for name, value in _GROUPS_SOONER.items()
-        if _meets_lower_bound(name, value, user_config)
+        if _meets_configured_minimum(name, value, user_config)
     }
     for group in _FAILOVER_SOONER if failover else ():
         if not any(name in user_config for name in group):
@@ -79,7 +79,7 @@ def fast_defaults(
     return configs
 
 
-def _meets_lower_bound(
+def _meets_configured_minimum(
     name: str, value: ConfigInput, user_config: Mapping[str, ConfigInput]
 ) -> bool:
     """Return False if the user's lower bound rules out the value, so that Kafka's default holds."""

@@ -17,8 +17,12 @@ from inspect import CO_COROUTINE
 from types import FrameType
 
 from minikafka.broker.net.steady_time import SteadyTime
-from minikafka.cluster.runtime.seed_and_clock import is_time_replaced, monotonic_s
-from minikafka.cluster.runtime.system_threads import Latch, SystemThread, unpatched
+from minikafka.cluster.runtime.seed_and_clock import is_monotonic_clock_patched, monotonic_s
+from minikafka.cluster.runtime.system_threads import (
+    Latch,
+    SystemThread,
+    unpatched_stdlib_attribute,
+)
 from minikafka.system import frame_of_thread
 
 PROBE_S = 0.1
@@ -44,14 +48,14 @@ class LoopWatch:
         reads_module = type(loop).time is asyncio.BaseEventLoop.time
         self.time = SteadyTime(loop, monotonic_s if reads_module else loop.time)
         self._loop = loop
-        self._loop_thread = unpatched("_thread", "get_ident")()
+        self._loop_thread = unpatched_stdlib_attribute("_thread", "get_ident")()
         self._process_id = os.getpid()
         self._is_answered = True
         self._longest: tuple[float, str] | None = None
         self._closed = Latch()
         self._thread: SystemThread | None = None
         if not type(loop).__module__.startswith("minikafka."):
-            self._thread = SystemThread(self._watch, "minikafka-watch")
+            self._thread = SystemThread(self._watch_for_blocking_calls, "minikafka-watch")
 
     def close(self) -> None:
         """End the thread."""
@@ -59,7 +63,7 @@ class LoopWatch:
         if self._thread is not None and self._process_id == os.getpid():
             self._thread.join()
 
-    def describe_longest_block(self) -> str | None:
+    def describe_longest_blocking_call(self) -> str | None:
         """Describe the call that has blocked the loop for the longest time, or return None."""
         if self._longest is None:
             return None
@@ -69,12 +73,12 @@ class LoopWatch:
             "  A blocking client needs the fixture `kafka`, minikafka.Cluster or asyncio.to_thread."
         )
 
-    def _watch(self) -> None:
+    def _watch_for_blocking_calls(self) -> None:
         # The pauses are added up, because a clock would also count those of the whole process.
         seconds_at: dict[str, float] = {}
         while not self._loop.is_closed():
-            pause_s = FROZEN_PROBE_S if is_time_replaced() else PROBE_S
-            if self._closed.block(pause_s):
+            pause_s = FROZEN_PROBE_S if is_monotonic_clock_patched() else PROBE_S
+            if self._closed.wait_blocking_greenlets(pause_s):
                 return
             if self._is_answered:
                 self._is_answered = False
@@ -102,7 +106,7 @@ class LoopWatch:
         if seconds >= BLOCKED_S and seconds > before_s:
             self._longest = seconds, line
             if before_s < LOGGED_S <= seconds:
-                logger.warning("%s", self.describe_longest_block())
+                logger.warning("%s", self.describe_longest_blocking_call())
 
 
 def _innermost_application_line(frame: FrameType | None) -> str | None:

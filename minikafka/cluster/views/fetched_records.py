@@ -68,7 +68,7 @@ def fetch_request(
     )
 
 
-def read_partition(
+def records_and_next_offset(
     partition: TopicPartition,
     result: FetchPartitionResponse,
     position: int,
@@ -104,7 +104,7 @@ def consumer_records(partition: TopicPartition, batch: Batch, from_offset: int) 
     return records
 
 
-def whole_batches(records: memoryview | None) -> list[Batch]:
+def parse_complete_batches(records: memoryview | None) -> list[Batch]:
     """Return the complete batches in fetched bytes; a broker may cut the last one short."""
     if records is None:
         return []

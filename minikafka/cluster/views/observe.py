@@ -141,9 +141,9 @@ class ClusterView:
         from minikafka.cluster.views.replica_reading import partition_state
 
         image = self.partition_image(topic, partition)
-        return partition_state(topic, partition, image, self.logs(topic, partition))
+        return partition_state(topic, partition, image, self.logs_by_broker(topic, partition))
 
-    def logs(self, topic: str, partition: int) -> dict[int, PartitionLog]:
+    def logs_by_broker(self, topic: str, partition: int) -> dict[int, PartitionLog]:
         """Return the logs of a partition by id of the broker, for running brokers."""
         logs = {}
         for broker in sorted(self.nodes):
@@ -214,10 +214,10 @@ class ClusterView:
         from minikafka.cluster.views.replica_reading import replica_state
 
         isr = self.isr(topic, partition)
-        logs = self.logs(topic, partition)
+        logs = self.logs_by_broker(topic, partition)
         return [replica_state(log) for broker, log in logs.items() if broker in isr]
 
-    def compacted_replicas(self, topic: str) -> Iterator[tuple[Node, Partition]]:
+    def replicas_of_compacted_topic(self, topic: str) -> Iterator[tuple[Node, Partition]]:
         """Yield the running replicas of a topic; raise KafkaError if it is not compacted."""
         partitions = self.partitions(topic)
         if not self.image().topic_config(topic).has_compact_policy:
@@ -255,17 +255,17 @@ class ClusterView:
         active = [broker for broker, quorum in quorums.items() if quorum.controller is not None]
         return max(active, key=lambda broker: quorums[broker].machine.epoch, default=None)
 
-    def connected_to(self, broker: int) -> list[int]:
+    def brokers_reachable_from(self, broker: int) -> list[int]:
         """Return the running brokers that can exchange data with `broker`, itself included."""
         return [other for other in sorted(self.nodes) if self._are_connected(broker, other)]
 
-    def connected_images(self) -> list[MetadataImage]:
+    def metadata_of_reachable_brokers(self) -> list[MetadataImage]:
         """Return the metadata of each broker that the controller reaches.
 
         If there is no controller, or it is paused, all running brokers count.
         """
         controller = self.controller()
-        brokers = [] if controller is None else self.connected_to(controller)
+        brokers = [] if controller is None else self.brokers_reachable_from(controller)
         return [self.nodes[broker].broker.image for broker in brokers or sorted(self.nodes)]
 
     def voter_set(self) -> VoterSet | None:

@@ -18,11 +18,11 @@ class RecordCache:
         self._waits = 0
         self._decoded: dict[TopicPartition, dict[object, list[Record]]] = {}
 
-    def begin_wait(self) -> None:
-        """Keep decoded batches until the matching call of `end_wait`."""
+    def begin_caching(self) -> None:
+        """Keep decoded batches until the matching call of `end_caching`."""
         self._waits += 1
 
-    def end_wait(self) -> None:
+    def end_caching(self) -> None:
         """Release the records if this was the last wait."""
         self._waits -= 1
         if not self._waits:

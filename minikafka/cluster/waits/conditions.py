@@ -53,7 +53,7 @@ def predicate_condition(predicate: Callable[[], object]) -> Condition:
         TypeError: from the `Condition`, if the predicate is a coroutine function.
     """
 
-    def condition() -> str | None:
+    def reason_unmet() -> str | None:
         value = predicate()
         if inspect.isawaitable(value):
             if inspect.iscoroutine(value):
@@ -62,13 +62,13 @@ def predicate_condition(predicate: Callable[[], object]) -> Condition:
             raise TypeError("the condition must be a plain function, not `async def`")
         return None if value else "the condition is still false"
 
-    return condition
+    return reason_unmet
 
 
 def group_members_condition(cluster: ConditionSource, name: str, members: int) -> Condition:
     """Return a `Condition` for a group with this many members and a stable assignment."""
 
-    def condition() -> str | None:
+    def reason_unmet() -> str | None:
         group = cluster.group(name, offsets=False)
         if group.is_stable and len(group.members) == members:
             return None
@@ -80,14 +80,14 @@ def group_members_condition(cluster: ConditionSource, name: str, members: int) -
             f"expected {wanted} and Stable"
         )
 
-    return condition
+    return reason_unmet
 
 
 def group_consumed_condition(cluster: ConditionSource, name: str) -> Condition:
     """Return a `Condition` for a group that has committed every record of its topics."""
     finder = cluster.record_finder()
 
-    def condition() -> str | None:
+    def reason_unmet() -> str | None:
         group = cluster.group(name)
         if group.kind == "share":
             raise ValueError(f"{name!r} is a share group, which commits no offsets")
@@ -95,33 +95,35 @@ def group_consumed_condition(cluster: ConditionSource, name: str) -> Condition:
             return f"there is no group {name!r}"
         if not group.offsets:
             return f"group {name!r} has no partitions and has committed nothing ({group.state})"
-        return _describe_uncommitted(group, finder)
+        return _describe_unconsumed_partitions(group, finder)
 
-    return condition
+    return reason_unmet
 
 
-def _describe_uncommitted(group: Group, finder: RecordFinder) -> str | None:
-    finder.begin_check()
+def _describe_unconsumed_partitions(group: Group, finder: RecordFinder) -> str | None:
+    finder.reset_ranges_and_read_budget()
     behind = []
     for partition, offset in group.offsets.items():
         if offset.lag is None:
             behind.append(f"{partition} at {offset.committed} of an unknown end")
         elif offset.lag:
             # Offsets of transaction markers have no record: a lag alone proves nothing.
-            has_record = finder.has_record_from(partition, offset.committed)
+            has_record = finder.has_unconsumed_record(partition, offset.committed)
             if has_record is None and not behind:
                 return Unfinished(f"the rest of {partition} is still being read")
             if has_record:
                 behind.append(f"{partition} at {offset.committed} of {offset.high_watermark}")
     if not behind:
         return None
-    return f"group {group.name!r} has not committed everything: {_format_items(behind)}"
+    return (
+        f"group {group.name!r} has not committed everything: {_format_truncated_list(behind)}"
+    )
 
 
-def all_in_sync(cluster: ConditionSource, topic: str | None) -> Condition:
+def replicas_in_sync_condition(cluster: ConditionSource, topic: str | None) -> Condition:
     """Return a `Condition` for partitions that all have a leader and all replicas in sync."""
 
-    def condition() -> str | None:
+    def reason_unmet() -> str | None:
         behind = []
         for state in cluster.replica_sets(topic):
             missing = [str(replica) for replica in state.replicas if replica not in state.isr]
@@ -130,11 +132,15 @@ def all_in_sync(cluster: ConditionSource, topic: str | None) -> Condition:
                 behind.append(f"{name} has no leader")
             elif missing:
                 behind.append(f"{name} lacks {' and '.join(missing)}")
-        return f"not all replicas are in sync: {_format_items(behind)}" if behind else None
+        return (
+            f"not all replicas are in sync: {_format_truncated_list(behind)}"
+            if behind
+            else None
+        )
 
-    return condition
+    return reason_unmet
 
 
-def _format_items(items: list[str]) -> str:
+def _format_truncated_list(items: list[str]) -> str:
     left = len(items) - _SHOWN_MAX
     return ", ".join(items[:_SHOWN_MAX]) + (f" and {left} more" if left > 0 else "")

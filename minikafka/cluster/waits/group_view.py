@@ -140,7 +140,7 @@ class Group:
 class GroupSource(Protocol):
     """The source for `read_group`: the brokers of this process, or a Kafka cluster over TCP."""
 
-    def ask(
+    def send_request(
         self, broker_id: int, key: ApiKey, shape: Shape, max_version: int | None = None
     ) -> Any:
         """Return a broker's response, in at most version `max_version`."""
@@ -168,7 +168,7 @@ def read_group(source: GroupSource, name: str, *, offsets: bool = True) -> Group
     coordinator = source.group_coordinator(name)
     if coordinator is None:
         return Group(name)
-    for listed in listed_groups(source, coordinator):
+    for listed in list_groups(source, coordinator):
         if listed.group_id == name:
             return _describe_group(source, coordinator, listed, members=True, offsets=offsets)
     # A broker also omits a group that it does not coordinate yet, or that the user may not see.
@@ -177,10 +177,10 @@ def read_group(source: GroupSource, name: str, *, offsets: bool = True) -> Group
     return Group(name, coordinator=coordinator)
 
 
-def listed_groups(source: GroupSource, broker_id: int) -> Sequence[Any]:
+def list_groups(source: GroupSource, broker_id: int) -> Sequence[Any]:
     """Return the entries of a broker's ListGroups response."""
     shape: Shape = {"states_filter": [], "types_filter": []}
-    response = source.ask(broker_id, ApiKey.LIST_GROUPS, shape)
+    response = source.send_request(broker_id, ApiKey.LIST_GROUPS, shape)
     _raise_if_error(response)
     return list(response.groups)
 
@@ -195,24 +195,24 @@ def read_groups_of_coordinator(
     """
     return [
         _describe_group(source, broker_id, listed, members=members, offsets=offsets)
-        for listed in listed_groups(source, broker_id)
+        for listed in list_groups(source, broker_id)
     ]
 
 
 def _describe_group(
-    source: GroupSource, broker_id: int, listed: Any, *, members: bool, offsets: bool
+    source: GroupSource, broker_id: int, group_listing: Any, *, members: bool, offsets: bool
 ) -> Group:
-    name = listed.group_id
-    kind = str(field_or_default(listed, "group_type", None) or "classic").lower()
+    name = group_listing.group_id
+    kind = str(field_or_default(group_listing, "group_type", None) or "classic").lower()
     group_members = _describe_members(source, broker_id, name, kind) if members else ()
     return Group(
         name=name,
-        state=str(field_or_default(listed, "group_state", "")),
+        state=str(field_or_default(group_listing, "group_state", "")),
         members=group_members,
         kind=kind,
-        protocol_type=listed.protocol_type,
+        protocol_type=group_listing.protocol_type,
         coordinator=broker_id,
-        offsets=_group_offsets(source, broker_id, listed, group_members)
+        offsets=_group_offsets(source, broker_id, group_listing, group_members)
         if offsets and kind != "share"
         else {},
     )
@@ -224,7 +224,7 @@ def _describe_members(
     key = _DESCRIBED_BY.get(group_type, ApiKey.DESCRIBE_GROUPS)
     wanted = "groups" if key is ApiKey.DESCRIBE_GROUPS else "group_ids"
     shape: Shape = {wanted: [name], "include_authorized_operations": False}
-    (described,) = source.ask(broker_id, key, shape).groups
+    (described,) = source.send_request(broker_id, key, shape).groups
     if described.error_code == ErrorCode.GROUP_ID_NOT_FOUND:
         return ()  # the group was deleted after the broker listed it
     _raise_if_error(described)
@@ -232,7 +232,9 @@ def _describe_members(
         return tuple(
             _to_group_member(
                 member,
-                _task_partitions(source, described.topology, member.assignment.active_tasks),
+                _streams_task_partitions(
+                    source, described.topology, member.assignment.active_tasks
+                ),
             )
             for member in described.members
         )
@@ -253,7 +255,7 @@ def _to_group_member(member: Any, partitions: Iterable[TopicPartition]) -> Group
     )
 
 
-def _task_partitions(
+def _streams_task_partitions(
     source: GroupSource, topology: Any, tasks: Iterable[Any]
 ) -> list[TopicPartition]:
     """Return the partitions that tasks read, in each source topic that has such a partition."""
@@ -287,14 +289,14 @@ def _assigned_partitions(member: Any) -> Iterator[TopicPartition]:
 
 
 def _group_offsets(
-    source: GroupSource, broker_id: int, listed: Any, members: Iterable[GroupMember]
+    source: GroupSource, broker_id: int, group_listing: Any, members: Iterable[GroupMember]
 ) -> dict[TopicPartition, GroupOffset]:
-    committed = committed_offsets(source, broker_id, listed.group_id)
+    committed = committed_offsets(source, broker_id, group_listing.group_id)
     read = [partition for member in members for partition in member.partitions]
     topics = sorted({partition.topic for partition in (*committed, *read)})
     offset_ranges = {topic: source.offset_ranges(topic) for topic in topics}
     shown = {*committed, *read}
-    if listed.protocol_type:
+    if group_listing.protocol_type:
         # The group subscribes to topics, so it reads all of their partitions.
         shown |= {
             TopicPartition(topic, number)
@@ -334,7 +336,7 @@ def committed_offsets(
         "topics": None,
         "require_stable": False,
     }
-    response = source.ask(broker_id, ApiKey.OFFSET_FETCH, shape, _NAMED)
+    response = source.send_request(broker_id, ApiKey.OFFSET_FETCH, shape, _NAMED)
     (answer,) = field_or_default(response, "groups", [response])
     if answer.error_code == ErrorCode.GROUP_ID_NOT_FOUND:
         return {}  # the group was deleted after the broker listed it

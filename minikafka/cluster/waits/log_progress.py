@@ -68,10 +68,10 @@ class _Cursor:
     batches: list[Batch] = field(default_factory=list)
 
     @property
-    def unread(self) -> int:
+    def unread_offset_count(self) -> int:
         return max(0, self.offsets.end - self.position)
 
-    def advance(self, source: LogSource, max_bytes: int) -> LogChunk:
+    def read_next_chunk(self, source: LogSource, max_bytes: int) -> LogChunk:
         chunk = source.read(self.partition, self.position, max_bytes)
         for batch in chunk.batches:
             if batch.base_offset < self.position:  # DeleteRecords has removed a part of it
@@ -113,13 +113,15 @@ class RecordsCondition:
         }
         cursors = self._cursors.values()
         # Offsets are an upper bound. If they are too few, reading only improves the message.
-        may_hold = sum(cursor.count + cursor.unread for cursor in cursors) >= self._count
-        self._read_until(CHECK_BYTES_MAX + (self._read_bytes if may_hold else 0))
+        may_hold = (
+            sum(cursor.count + cursor.unread_offset_count for cursor in cursors) >= self._count
+        )
+        self._read_up_to_byte_limit(CHECK_BYTES_MAX + (self._read_bytes if may_hold else 0))
         count = sum(cursor.count for cursor in cursors)
-        unread = sum(cursor.unread for cursor in cursors)
+        unread = sum(cursor.unread_offset_count for cursor in cursors)
         if count >= self._count:
             if self._keep:
-                self._read_until(float("inf"))
+                self._read_up_to_byte_limit(float("inf"))
             return None
         if may_hold and unread:
             return Unfinished(
@@ -146,10 +148,10 @@ class RecordsCondition:
         cursor.offsets = offsets
         return cursor
 
-    def _read_until(self, total_bytes: float) -> None:
+    def _read_up_to_byte_limit(self, total_bytes: float) -> None:
         for cursor in self._cursors.values():
-            while cursor.unread and self._read_bytes < total_bytes:
-                chunk = cursor.advance(self._source, _COUNT_BYTES)
+            while cursor.unread_offset_count and self._read_bytes < total_bytes:
+                chunk = cursor.read_next_chunk(self._source, _COUNT_BYTES)
                 self._read_bytes += chunk.size_bytes
                 if self._keep:
                     cursor.batches += chunk.batches
@@ -171,20 +173,22 @@ class RecordFinder:
     def __init__(self, source: LogSource) -> None:
         self._source = source
         self._searches: dict[TopicPartition, _Search] = {}
-        self.begin_check()
+        self.reset_ranges_and_read_budget()
 
-    def begin_check(self) -> None:
+    def reset_ranges_and_read_budget(self) -> None:
         """Look at the current ends of the logs from now on, and renew the limit on reading."""
         self._ranges: dict[str, dict[int, ReadableRange | None]] = {}
         self._left_bytes = CHECK_BYTES_MAX
 
-    def has_record_from(self, partition: TopicPartition, committed: int | None) -> bool | None:
+    def has_unconsumed_record(
+        self, partition: TopicPartition, committed_offset: int | None
+    ) -> bool | None:
         """Return True if a consumer would get a record; None if that takes another check."""
         topic, number = partition
         if topic not in self._ranges:
             self._ranges[topic] = dict(enumerate(self._source.readable_ranges(topic)))
         start, end, history = _require_leader(partition, self._ranges[topic].get(number))
-        offset = start if committed is None else max(start, committed)
+        offset = start if committed_offset is None else max(start, committed_offset)
         search = self._searches.get(partition)
         if (
             search is None
@@ -239,8 +243,12 @@ class RecordCounter:
                 self._ranges[topic] = dict(enumerate(self._source.readable_ranges(topic)))
             offsets = _require_leader(partition, self._ranges[topic].get(partition_index))
             cursor = _Cursor(partition, offsets, offsets.start)
-            while cursor.unread and self._left_bytes > 0:
-                self._left_bytes -= cursor.advance(self._source, _COUNT_BYTES).size_bytes
+            while cursor.unread_offset_count and self._left_bytes > 0:
+                self._left_bytes -= cursor.read_next_chunk(
+                    self._source, _COUNT_BYTES
+                ).size_bytes
         except KafkaError:
             return None
-        return RecordCount(cursor.count + cursor.unread, is_exact=not cursor.unread)
+        return RecordCount(
+            cursor.count + cursor.unread_offset_count, is_exact=not cursor.unread_offset_count
+        )

@@ -31,7 +31,7 @@ from minikafka.cluster.waits.log_progress import (
     RecordCounter,
     RecordFinder,
 )
-from minikafka.cluster.waits.summary import summary
+from minikafka.cluster.waits.summary import format_cluster_summary
 from minikafka.core.base.errors import BrokerBug, ErrorCode, KafkaError
 from minikafka.core.base.ids import NO_LEADER, TopicPartition
 from minikafka.core.replication.leader import PartitionLeader
@@ -56,7 +56,7 @@ class ObservedCluster:
             KafkaError: a coordinator is not running or is loading, so groups could be missing.
         """
         if coordinator is None:
-            self._require_coordinators()
+            self._require_all_coordinators_available()
         else:
             self._view.node(coordinator)
         source = LocalGroups(self._view)
@@ -68,7 +68,7 @@ class ObservedCluster:
         ]
         return sorted(groups, key=lambda group: group.name)
 
-    def _require_coordinators(self) -> None:
+    def _require_all_coordinators_available(self) -> None:
         if OFFSETS_TOPIC in self._view.image().topics and None in self._view.leaders(
             OFFSETS_TOPIC
         ):
@@ -124,10 +124,10 @@ class ObservedCluster:
         for broker in sorted(self._view.nodes):
             try:
                 groups += self.groups(broker, members=True)
-                self._require_coordinators()
+                self._require_all_coordinators_available()
             except KafkaError as error:
                 problem = error
-        return summary(state, groups, RecordCounter(self), problem)
+        return format_cluster_summary(state, groups, RecordCounter(self), problem)
 
     def record_finder(self) -> RecordFinder:
         """Return a new finder for the logs of the cluster."""
@@ -182,7 +182,7 @@ class LocalGroups:
         self._view = view
         self._spans: dict[str, Sequence[tuple[int, int] | None]] = {}
 
-    def ask(
+    def send_request(
         self, broker_id: int, key: ApiKey, shape: Shape, max_version: int | None = None
     ) -> Any:
         """Return the response of a broker's handler to a request that never waits."""

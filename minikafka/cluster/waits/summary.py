@@ -32,7 +32,7 @@ _EXAMINED_MAX = 1_000
 _USUAL = frozenset({ErrorCode.MEMBER_ID_REQUIRED})
 
 
-def summary(
+def format_cluster_summary(
     state: Overview,
     groups: Iterable[Group],
     count_records: CountRecords,
@@ -107,12 +107,12 @@ def _format_topic(topic: TopicState, count_records: CountRecords) -> list[str]:
     shown = (state for state in topic.partitions if state.partition not in hidden)
     lines = [_format_partition(state, records[state.partition]) for state in shown]
     if hidden:
-        others = _format_total([records[number] for number in sorted(hidden)])
+        others = _format_total_record_count([records[number] for number in sorted(hidden)])
         lines.append(f"{topic.name}: {len(hidden)} more partitions with {others}")
     return lines
 
 
-def _format_total(counts: Sequence[RecordCount | None]) -> str:
+def _format_total_record_count(counts: Sequence[RecordCount | None]) -> str:
     known = [count for count in counts if count is not None]
     if len(known) < len(counts):
         return "an unknown number of records"

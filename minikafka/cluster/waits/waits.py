@@ -8,12 +8,17 @@ from functools import cached_property
 from typing import TYPE_CHECKING
 
 from minikafka.cluster.brokers import Brokers
-from minikafka.cluster.polling import Attempts, Condition, Countdown, default_timeout_s
+from minikafka.cluster.polling import (
+    Condition,
+    ConditionPoller,
+    Countdown,
+    default_wait_timeout_s,
+)
 from minikafka.cluster.waits.conditions import (
-    all_in_sync,
     group_consumed_condition,
     group_members_condition,
     predicate_condition,
+    replicas_in_sync_condition,
 )
 from minikafka.core.base.arguments import with_argument_type_checks
 
@@ -81,7 +86,7 @@ class Waits:
         """
         state = self._observed.summary(self._overview())
         watch = self._brokers.watch
-        blocked = None if watch is None else watch.describe_longest_block()
+        blocked = None if watch is None else watch.describe_longest_blocking_call()
         return state if blocked is None else f"{blocked}\n{state}"
 
     async def wait_until(
@@ -101,11 +106,11 @@ class Waits:
         Raises:
             TimeoutError: `predicate()` was still false; the message shows topics and groups.
         """
-        self._view.record_cache.begin_wait()
+        self._view.record_cache.begin_caching()
         try:
             await self._wait_for(predicate_condition(predicate), timeout)
         finally:
-            self._view.record_cache.end_wait()
+            self._view.record_cache.end_caching()
 
     async def wait_for_group(
         self, name: str, members: int = 1, timeout: float | None = None
@@ -178,7 +183,9 @@ class Waits:
         await self._wait_for(condition, timeout)
         return condition.records()
 
-    async def wait_for_count(self, topic: str, count: int, timeout: float | None) -> None:
+    async def wait_for_record_count(
+        self, topic: str, count: int, timeout: float | None
+    ) -> None:
         """Wait as `wait_for_records` does, but neither keep nor decode the records."""
         from minikafka.cluster.waits.log_progress import RecordsCondition
 
@@ -198,15 +205,17 @@ class Waits:
         Raises:
             TimeoutError: the message names the partitions that are not in sync.
         """
-        await self._wait_for(all_in_sync(self._observed, topic), timeout)
+        await self._wait_for(replicas_in_sync_condition(self._observed, topic), timeout)
 
     async def next_change(self, timeout: float) -> None:
         """Wait until the cluster changes, but no longer than a few milliseconds."""
         await self._changes.wait(timeout, self._brokers.hosting.time)
 
-    async def sleep_until_next_check(self, attempts: Attempts, countdown: Countdown) -> None:
+    async def sleep_until_next_check(
+        self, attempts: ConditionPoller, countdown: Countdown
+    ) -> None:
         """Sleep until a wait in another thread should check its condition again."""
-        countdown.update()
+        countdown.update_elapsed_time()
         await self._changes.sleep_until_next_check(attempts, self._brokers.hosting.time)
 
     def start_countdown(self, seconds: float) -> Countdown:
@@ -214,11 +223,11 @@ class Waits:
         return Countdown(self._brokers.hosting.time, seconds)
 
     def seconds(self, timeout: float | None) -> float:
-        """Return the timeout of a wait; the default is long enough for a failover."""
+        """Return `timeout`, or if it is None, enough seconds for a wait to outlast a failover."""
         if timeout is not None:
             return timeout
         config = next(iter(self._brokers.configs.values()))
-        return default_timeout_s(config.get_int("broker.session.timeout.ms"))
+        return default_wait_timeout_s(config.get_int("broker.session.timeout.ms"))
 
     async def _wait_for(
         self, condition: Condition, timeout: float | None, rest_min_s: float = 0.0

@@ -16,7 +16,7 @@ from minikafka.broker.requests.fault_rule import FaultRule
 from minikafka.cluster.client.admin_client import AdminClient
 from minikafka.cluster.client.connection import ClientConnection, ClientLogin
 from minikafka.cluster.client.errors import ConnectionLost
-from minikafka.cluster.views.fetched_records import whole_batches, without_aborted
+from minikafka.cluster.views.fetched_records import parse_complete_batches, without_aborted
 from minikafka.core.base.config import NEWEST_RELEASE
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import TopicId, TopicPartition
@@ -358,7 +358,7 @@ async def fetch_all_records(
         result = (
             (await admin.request(ApiKey.FETCH, request, partition, 10)).topics[0].partitions[0]
         )
-        batches = whole_batches(result.records)
+        batches = parse_complete_batches(result.records)
         for batch in without_aborted(batches, result.aborted_transactions or ()):
             records = () if batch.is_control else decode_records(batch)
             by_offset |= {

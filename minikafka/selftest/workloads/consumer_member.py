@@ -21,8 +21,8 @@ from minikafka.cluster.client.cluster_connections import (
     TopicLeaders,
     parse_bootstrap_servers,
 )
-from minikafka.cluster.client.errors import Backoff, ConnectionLost, check
-from minikafka.cluster.views.fetched_records import fetch_request, read_partition
+from minikafka.cluster.client.errors import Backoff, ConnectionLost, raise_for_error_code
+from minikafka.cluster.views.fetched_records import fetch_request, records_and_next_offset
 from minikafka.cluster.views.partition_state import Record
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import TopicPartition, format_base64_uuid
@@ -123,7 +123,7 @@ class ConsumerFetcher:
             ConnectionLost: the leader does not answer.
             KafkaError: the broker is no longer leader, or there is no leader.
         """
-        leaders = self._leaders.by_leader(
+        leaders = self._leaders.group_by_leader(
             partition for partition in self._positions if partition not in self._paused
         )
         if not leaders:
@@ -137,8 +137,8 @@ class ConsumerFetcher:
             if result.error_code == ErrorCode.OFFSET_OUT_OF_RANGE:
                 await self._reset_to_earliest(leader, partition, on_offset_reset)
                 continue
-            check(result.error_code)
-            records[partition], after = read_partition(
+            raise_for_error_code(result.error_code)
+            records[partition], after = records_and_next_offset(
                 partition, result, self._positions.get(partition, 0)
             )
             if not records[partition] and after > self._positions.get(partition, after):
@@ -238,7 +238,7 @@ class GroupClient:
         self._epoch = response.member_epoch
         if response.assignment is not None:
             self._target = tuple(
-                TopicPartition(self._leaders.name(topic.topic_id), number)
+                TopicPartition(self._leaders.topic_name(topic.topic_id), number)
                 for topic in response.assignment.topic_partitions
                 for number in topic.partitions
             )
@@ -337,7 +337,7 @@ class ConsumerProtocolClient(GroupClient):
         backoff = Backoff(self._draws)
         while not heartbeat_task.done():
             try:
-                if not self._leaders.known:
+                if not self._leaders.is_cached:
                     await self._leaders.refresh()
                 await self._reconcile_assignment()
                 if not self._groups.is_ending and self._draws.random() < _LEAVES:
@@ -345,7 +345,7 @@ class ConsumerProtocolClient(GroupClient):
                     return
                 await self._poll_once()
             except (ConnectionLost, KafkaError):
-                self._leaders.forget()
+                self._leaders.clear_cache()
                 await backoff.wait()
             else:
                 backoff.reset()

@@ -15,7 +15,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
-from minikafka.cluster.client.errors import Backoff, ConnectionLost, check
+from minikafka.cluster.client.errors import Backoff, ConnectionLost, raise_for_error_code
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import NO_LEADER, TopicPartition
 from minikafka.core.groups.group_commands import LEAVE_EPOCH
@@ -110,7 +110,7 @@ class ShareGroupClient(GroupClient):
                 response = await self._cluster.request(
                     chosen, ApiKey.INCREMENTAL_ALTER_CONFIGS, shape
                 )
-                check(response.responses[0].error_code)
+                raise_for_error_code(response.responses[0].error_code)
             except (ConnectionLost, KafkaError):
                 await self._cluster.close()
             await backoff.wait()
@@ -148,11 +148,11 @@ class ShareGroupClient(GroupClient):
             if not self._groups.is_ending and self._draws.random() < _LEAVES:
                 return
             try:
-                if not self._leaders.known:
+                if not self._leaders.is_cached:
                     await self._leaders.refresh()
                 await self._poll_once()
             except (ConnectionLost, KafkaError):
-                self._leaders.forget()
+                self._leaders.clear_cache()
                 await backoff.wait()
             else:
                 backoff.reset()
@@ -203,10 +203,10 @@ class ShareGroupClient(GroupClient):
         session.partitions = partitions
         acquired: list[tuple[TopicPartition, int]] = []
         for topic in response.responses:
-            name = self._leaders.name(topic.topic_id)
+            name = self._leaders.topic_name(topic.topic_id)
             for result in topic.partitions:
                 if result.error_code != ErrorCode.NONE:
-                    self._leaders.forget()
+                    self._leaders.clear_cache()
                 topic_partition = TopicPartition(name, result.partition_index)
                 for batch in result.acquired_records:
                     offsets = range(batch.first_offset, batch.last_offset + 1)
@@ -321,6 +321,6 @@ class ShareGroupClient(GroupClient):
         epoch = session.epoch
         session.epoch = INITIAL_EPOCH
         response = await self._cluster.request(session.leader, key, shape)
-        check(response.error_code)
+        raise_for_error_code(response.error_code)
         session.epoch = epoch + 1 if epoch >= 0 else epoch
         return response

@@ -11,7 +11,7 @@ from typing import Any
 
 from minikafka.cluster.client.cluster_connections import parse_bootstrap_servers
 from minikafka.cluster.client.connection import ClientConnection
-from minikafka.cluster.client.errors import ConnectionLost, check
+from minikafka.cluster.client.errors import ConnectionLost, raise_for_error_code
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
@@ -49,7 +49,7 @@ class CoordinatorLink:
         self._looking = asyncio.Lock()
 
     async def send_request(self, key: ApiKey, shape: Shape, highest: int | None = None) -> Any:
-        """Return the coordinator's response to a request, as `ClientConnection.ask` does.
+        """Return the coordinator's response to a request, as `request_from_fields` does.
 
         Raises:
             ConnectionLost: no response came; the connection is closed.
@@ -60,7 +60,7 @@ class CoordinatorLink:
                 self._connection = await self._connect_to_coordinator()
             connection = self._connection
         try:
-            return await connection.ask(key, shape, highest)
+            return await connection.request_from_fields(key, shape, highest)
         except ConnectionLost:
             await self.disconnect(connection)
             raise
@@ -81,11 +81,11 @@ class CoordinatorLink:
         bootstrap = await ClientConnection.open(host, port, self._client_id, TIMEOUT_S)
         shape = {"key_type": self._key_type, "coordinator_keys": [self._key]}
         try:
-            response = await bootstrap.ask(ApiKey.FIND_COORDINATOR, shape)
+            response = await bootstrap.request_from_fields(ApiKey.FIND_COORDINATOR, shape)
         finally:
             await bootstrap.close()
         [coordinator] = response.coordinators
-        check(coordinator.error_code)
+        raise_for_error_code(coordinator.error_code)
         if not coordinator.host:
             raise KafkaError(ErrorCode.COORDINATOR_NOT_AVAILABLE)
         return await ClientConnection.open(

@@ -16,7 +16,7 @@ from minikafka.cluster.client.cluster_connections import (
     TopicLeaders,
     parse_bootstrap_servers,
 )
-from minikafka.cluster.client.errors import Backoff, ConnectionLost, check
+from minikafka.cluster.client.errors import Backoff, ConnectionLost, raise_for_error_code
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import NO_TIMESTAMP, TopicPartition
 from minikafka.core.records.batch_builder import build_batch
@@ -195,7 +195,7 @@ class TransactionalProducer:
         leader = self._leaders.leader(sent.topic_partition)
         highest = self._max_api_version(ApiKey.PRODUCE) or 12
         answer = await self._cluster.request(leader, ApiKey.PRODUCE, request, highest)
-        check(answer.topics[0].partitions[0].error_code)
+        raise_for_error_code(answer.topics[0].partitions[0].error_code)
 
     async def commit_offset(
         self, partition: TopicPartition, offset: int, generation: int = -1, member: str = ""
@@ -285,7 +285,7 @@ class TransactionalProducer:
             code = ErrorCode(int(get_error_code(answer)))
             if code in LOOK_ELSEWHERE:
                 await asked.disconnect()
-            check(code)
+            raise_for_error_code(code)
             return answer
 
         return await self._call_with_retries(send_and_check_error)
@@ -333,7 +333,7 @@ async def fetch_stable_offsets(
                 result.error_code,
                 *(partition.error_code for _, partition in results),
             ):
-                check(int(code))
+                raise_for_error_code(int(code))
         except ConnectionLost:
             await backoff.wait()
         except KafkaError:

@@ -19,7 +19,7 @@ from minikafka.sim.reduction.recorded_faults import RecordedFaultRun, TimedFault
 from minikafka.sim.reduction.written_test import Edit, GeneratedTest
 from minikafka.sim.runner.job import Job, Report
 from minikafka.sim.runner.seed_runner import run_seeds
-from minikafka.system import command_line
+from minikafka.system import join_shell_command
 
 T = TypeVar("T")
 
@@ -449,4 +449,4 @@ def shrink_and_report(
         Path(write_to).write_text(result.test.render_source(), encoding="utf-8")
     except OSError as error:
         return f"{result.summary()}\ncannot write {write_to}: {error.strerror or error}"
-    return f"{result.summary()}\nwritten as a test: pytest {command_line([write_to])}"
+    return f"{result.summary()}\nwritten as a test: pytest {join_shell_command([write_to])}"

@@ -54,7 +54,7 @@ def main() -> None:
     for name in sys.argv[2:3]:
         import_module(name).warm_up_simulator()
     # Let the kernel reap the children: waiting for them would change this process's memory.
-    system.reap_children(by_kernel=True)
+    system.set_child_reaping(by_kernel=True)
     chance = sys.modules.get("minikafka.sim.engine.plug_chance")
     if chance is not None:
         chance.find_import_time_rngs()
@@ -69,13 +69,13 @@ def main() -> None:
 
 def _fork_and_supervise_worker(control: socket.socket) -> NoReturn:
     """Start a worker, and report its process id and its exit code."""
-    system.reap_children(by_kernel=False)
+    system.set_child_reaping(by_kernel=False)
     descriptors = system.receive_descriptors(control, 4)
     control.close()
     job_control, job_input, output, status = descriptors
     worker = system.fork()
     if worker == 0:
-        system.start_session()  # only the runner gets Ctrl-C, and then ends the worker
+        system.detach_from_terminal()  # only the runner gets Ctrl-C, and then ends the worker
         os.close(status)
         for descriptor, number in ((job_input, 0), (output, 1), (output, 2)):
             os.dup2(descriptor, number)

@@ -109,7 +109,7 @@ def _fork_supervisor_per_seed(job: Job, control: socket.socket) -> None:
     sys.stdout.flush()
     sys.stderr.flush()
     # Let the kernel reap the children: waiting for them would change this process's memory.
-    system.reap_children(by_kernel=True)
+    system.set_child_reaping(by_kernel=True)
     gc.collect()
     # Children share memory pages until they write to them. The collector would write to them.
     gc.freeze()
@@ -144,7 +144,7 @@ def read_line(stream: socket.socket) -> bytes:
 
 def _run_seed_in_supervised_child(job: Job, control: socket.socket) -> NoReturn:
     """Fetch a seed and run it in a child; send a report if the child dies or hangs."""
-    system.reap_children(by_kernel=False)
+    system.set_child_reaping(by_kernel=False)
     with open(os.devnull, "rb") as nothing:
         os.dup2(nothing.fileno(), 0)
     descriptors = system.receive_descriptors(control, 1)
@@ -236,7 +236,7 @@ def run_seed_and_exit(
         report_and_exit(Report(seed, violations=["wall-clock"], text=text))
 
     gc.disable()
-    end_alarms = system.set_alarm(wall_limit_s, exit_if_over_time_limit)
+    end_alarms = system.start_repeating_alarm(wall_limit_s, exit_if_over_time_limit)
     try:
         report = job.run(seed, trace_file)
     except BaseException as error:  # noqa: BLE001 - the child must report and exit

@@ -10,7 +10,7 @@ import pytest
 from minikafka import Cluster
 from minikafka.cluster.snapshots.restoring import Snapshots
 from minikafka.core.log.partition_log import PartitionLog
-from minikafka.pytest_support.resets import Resets
+from minikafka.pytest_support.resets import ClusterResetter
 from tests.support.offset_commits import commit_offset
 
 
@@ -30,7 +30,7 @@ def spy(monkeypatch, owner, method):
 @pytest.mark.kafka(topics=["orders", "untouched"])
 def test_reset_neither_opens_nor_copies_untouched_logs(kafka, monkeypatch):
     kafka.produce("untouched", b"kept")
-    resets = Resets(kafka)
+    resets = ClusterResetter(kafka)
     with resets.clean_up_after_test(lambda: True):
         kafka.crash(2)  # only this reset restarts the brokers
     with resets.clean_up_after_test(lambda: True):
@@ -53,9 +53,9 @@ def test_tests_that_leave_the_cluster_unchanged_need_one_snapshot_and_no_restore
 ):
     saves = spy(monkeypatch, Snapshots, "save")
     restores = spy(monkeypatch, Snapshots, "_restore")
-    resets = Resets(kafka)
+    resets = ClusterResetter(kafka)
     for _ in range(10):
-        with resets.clean_up_after_test(resets.has_changed):
+        with resets.clean_up_after_test(resets.cluster_was_used):
             pass
     assert (len(saves), len(restores)) == (1, 0)
 

@@ -227,7 +227,7 @@ async def test_clean_shutdown_flushes_logs_and_records_the_broker_epoch() -> Non
         await cluster.client().produce("orders", 0, [b"a"])
         node, storage = (
             cluster._nodes[2],
-            hosting.locate_broker(2, cluster._brokers.listeners).storage,
+            hosting.prepare_broker_environment(2, cluster._brokers.listeners).storage,
         )
         epoch = broker(cluster, 2).lifecycle.broker_epoch
         await cluster.stop(2)
@@ -252,7 +252,9 @@ async def test_failed_flush_writes_no_clean_shutdown_file() -> None:
         broker(cluster, 2).replicas.flush = flush  # type: ignore[method-assign]
         await cluster.stop(2)
         assert (
-            read_clean_shutdown(hosting.locate_broker(2, cluster._brokers.listeners).storage)
+            read_clean_shutdown(
+                hosting.prepare_broker_environment(2, cluster._brokers.listeners).storage
+            )
             is None
         )
         assert hosting.listeners[2].of("stopped") == []

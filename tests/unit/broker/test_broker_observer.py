@@ -12,7 +12,7 @@ from minikafka import AsyncCluster
 from minikafka.broker.broker import BrokerObserver
 from minikafka.broker.net.network import Network
 from minikafka.cluster.listeners.cluster_listeners import ClusterListeners
-from minikafka.cluster.nodes.hosting import BrokerLocation
+from minikafka.cluster.nodes.hosting import BrokerEnvironment
 from minikafka.cluster.nodes.local_hosting import LocalHosting
 from minikafka.core.base.clock import LoopClock
 from minikafka.core.base.seeds import Seeds
@@ -52,11 +52,13 @@ class Watched(LocalHosting):
         super().__init__(Network(loop, "tcp"), clock, Seeds(1))
         self.listeners: dict[int, Listener] = {}
 
-    def locate_broker(self, broker: int, listeners: ClusterListeners) -> BrokerLocation:
+    def prepare_broker_environment(
+        self, broker: int, listeners: ClusterListeners
+    ) -> BrokerEnvironment:
         """Return the usual place."""
         listener: Any = self.listeners.setdefault(broker, Listener())
         observer: BrokerObserver = listener
-        return replace(super().locate_broker(broker, listeners), observer=observer)
+        return replace(super().prepare_broker_environment(broker, listeners), observer=observer)
 
 
 async def test_observer_sees_log_opening_start_and_metadata_in_order() -> None:

@@ -11,7 +11,7 @@ import pytest
 from minikafka.cli.consume_command import FORMATS
 from minikafka.cli.produce_command import parse_line_as_record, split_into_batches
 from minikafka.cli.stdin_lines import read_chunks, split_lines
-from minikafka.cluster.client.values import Outgoing
+from minikafka.cluster.client.values import OutgoingRecord
 from minikafka.cluster.views.partition_state import Record
 
 RECORD = Record("orders", 2, 7, 1_700, b"k", b"v", (("h", b"\xff"),))
@@ -19,13 +19,13 @@ RECORD = Record("orders", 2, 7, 1_700, b"k", b"v", (("h", b"\xff"),))
 
 def test_record_key_is_the_text_before_the_first_separator() -> None:
     """The rest of the line, further separators included, is the value."""
-    assert parse_line_as_record(b"k::a::b", b"::", ()) == Outgoing(b"k", b"a::b")
+    assert parse_line_as_record(b"k::a::b", b"::", ()) == OutgoingRecord(b"k", b"a::b")
 
 
 def test_line_without_separator_has_no_key() -> None:
     """No key is not an empty key."""
-    assert parse_line_as_record(b"value", b":", ()) == Outgoing(None, b"value")
-    assert parse_line_as_record(b":value", b":", ()) == Outgoing(b"", b"value")
+    assert parse_line_as_record(b"value", b":", ()) == OutgoingRecord(None, b"value")
+    assert parse_line_as_record(b":value", b":", ()) == OutgoingRecord(b"", b"value")
 
 
 def test_given_headers_are_attached_to_the_record_parsed_from_a_line() -> None:
@@ -36,7 +36,7 @@ def test_given_headers_are_attached_to_the_record_parsed_from_a_line() -> None:
 def test_records_are_split_in_order_into_batches_of_bounded_size() -> None:
     """Batches stay below half a megabyte; a larger record gets its own batch."""
     sizes = [300_000, 300_000, 100_000, 2_000_000, 1]
-    records = [Outgoing(None, bytes(size)) for size in sizes]
+    records = [OutgoingRecord(None, bytes(size)) for size in sizes]
     runs = [[len(record.value or b"") for record in run] for run in split_into_batches(records)]
     assert runs == [[300_000], [300_000, 100_000], [2_000_000], [1]]
 

@@ -7,7 +7,7 @@ import warnings
 import pytest
 
 from minikafka import AsyncCluster, Cluster, ConfigWarning
-from minikafka.cluster.cluster_config import shared_config
+from minikafka.cluster.cluster_config import config_for_all_brokers
 
 
 @pytest.mark.parametrize("cluster", [Cluster, AsyncCluster])
@@ -29,7 +29,9 @@ def test_known_configs_cause_no_warning() -> None:
     """The ids of a single broker are left out: a cluster numbers its brokers itself."""
     with warnings.catch_warnings():
         warnings.simplefilter("error")
-        assert shared_config({"num.partitions": 3, "broker.id": 0}) == {"num.partitions": 3}
+        assert config_for_all_brokers({"num.partitions": 3, "broker.id": 0}) == {
+            "num.partitions": 3
+        }
 
 
 def test_config_names_must_be_strings() -> None:

@@ -8,7 +8,7 @@ from collections.abc import Callable
 import pytest
 
 from minikafka.cluster.client.errors import ConnectionLost
-from minikafka.cluster.polling import Changes, Pace, add_blocked_loop_hint
+from minikafka.cluster.polling import ChangeNotifier, PollThrottle, add_blocked_loop_hint
 from minikafka.cluster.waits.conditions import predicate_condition
 from minikafka.core.base.errors import ErrorCode, KafkaError
 
@@ -19,12 +19,12 @@ def unused() -> str:
 
 
 async def test_wait_returns_at_once_if_the_condition_holds() -> None:
-    await Changes().wait_until(predicate_condition(lambda: True), 0.0, unused)
+    await ChangeNotifier().wait_until(predicate_condition(lambda: True), 0.0, unused)
 
 
 async def test_cluster_change_wakes_a_waiter_in_the_same_event_loop_iteration() -> None:
     """After a change the predicate is asked again without any time passing."""
-    changes, seen = Changes(), [False]
+    changes, seen = ChangeNotifier(), [False]
     loop = asyncio.get_running_loop()
     task = loop.create_task(
         changes.wait_until(predicate_condition(lambda: seen[0]), 5.0, unused)
@@ -42,13 +42,13 @@ async def test_cluster_change_wakes_a_waiter_in_the_same_event_loop_iteration() 
 async def test_condition_is_polled_even_without_a_cluster_change() -> None:
     seen: list[int] = []
     asyncio.get_running_loop().call_soon(seen.append, 1)
-    await Changes().wait_until(predicate_condition(lambda: bool(seen)), 5.0, unused)
+    await ChangeNotifier().wait_until(predicate_condition(lambda: bool(seen)), 5.0, unused)
 
 
 @pytest.mark.realtime
 async def test_timeout_message_includes_the_cluster_state() -> None:
     with pytest.raises(TimeoutError, match=r"after 0\.02 s(.|\n)*leader=none"):
-        await Changes().wait_until(
+        await ChangeNotifier().wait_until(
             predicate_condition(lambda: False), 0.02, lambda: "orders-0: leader=none"
         )
 
@@ -74,13 +74,13 @@ async def test_retriable_error_does_not_end_the_wait() -> None:
         KafkaError(ErrorCode.BROKER_NOT_AVAILABLE),
         ConnectionLost("closed"),
     )
-    await Changes().wait_until(predicate_condition(condition), 5.0, unused)
+    await ChangeNotifier().wait_until(predicate_condition(condition), 5.0, unused)
 
 
 async def test_non_retriable_error_ends_the_wait() -> None:
     for error in (KafkaError(ErrorCode.TOPIC_AUTHORIZATION_FAILED), ZeroDivisionError()):
         with pytest.raises(type(error)):
-            await Changes().wait_until(predicate_condition(failing(error)), 5.0, unused)
+            await ChangeNotifier().wait_until(predicate_condition(failing(error)), 5.0, unused)
 
 
 async def test_wait_timeout_message_includes_the_last_error() -> None:
@@ -90,7 +90,7 @@ async def test_wait_timeout_message_includes_the_last_error() -> None:
         raise KafkaError(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "there is no topic 'order'")
 
     with pytest.raises(TimeoutError, match="there is no topic 'order'"):
-        await Changes().wait_until(predicate_condition(condition), 0.0, lambda: "state")
+        await ChangeNotifier().wait_until(predicate_condition(condition), 0.0, lambda: "state")
 
 
 async def test_async_predicate_is_refused() -> None:
@@ -100,7 +100,7 @@ async def test_async_predicate_is_refused() -> None:
         return False
 
     with pytest.raises(TypeError, match="plain function"):
-        await Changes().wait_until(predicate_condition(condition), 5.0, unused)  # type: ignore[arg-type]
+        await ChangeNotifier().wait_until(predicate_condition(condition), 5.0, unused)  # type: ignore[arg-type]
 
 
 async def test_timeout_of_a_blocking_wait_inside_an_event_loop_blames_the_blocked_loop() -> (
@@ -123,7 +123,7 @@ def test_timeout_outside_an_event_loop_gets_no_blocked_loop_hint() -> None:
 
 async def test_cancelled_waiter_is_forgotten() -> None:
     """Cancelling a wait leaves nothing for the next change to wake."""
-    changes = Changes()
+    changes = ChangeNotifier()
     task = asyncio.get_running_loop().create_task(changes.wait(5.0))
     await asyncio.sleep(0)
     task.cancel()
@@ -132,11 +132,16 @@ async def test_cancelled_waiter_is_forgotten() -> None:
 
 
 def test_expensive_wait_conditions_are_polled_less_often() -> None:
-    pace = Pace()
-    rests = [pace.rest_s(0.01) for _ in range(100)]
+    pace = PollThrottle()
+    rests = [pace.delay_before_next_check_s(0.01) for _ in range(100)]
     assert sum(rests) / 10 > 100 * 0.01
 
 
 def test_single_slow_condition_check_does_not_lengthen_the_polling_interval() -> None:
-    pace = Pace()
-    assert [pace.rest_s(cost) for cost in (0.5, 0.0, 0.5, 0.0)] == [0, 0, 0, 0]
+    pace = PollThrottle()
+    assert [pace.delay_before_next_check_s(cost) for cost in (0.5, 0.0, 0.5, 0.0)] == [
+        0,
+        0,
+        0,
+        0,
+    ]

@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 
 from minikafka import Cluster, ConfigError
-from minikafka.cluster.security.client_settings import ClientAccess, client_settings
+from minikafka.cluster.security.client_settings import ConnectionDetails, client_settings
 from tests.support.tls_files import TlsFiles
 
 pytestmark = pytest.mark.realtime
@@ -65,11 +65,11 @@ def test_sasl_settings_use_the_first_or_the_named_user() -> None:
 
 def test_plaintext_client_settings_contain_only_the_bootstrap_servers() -> None:
     """An unknown client is an error."""
-    assert client_settings("confluent-kafka", ClientAccess("a:1")) == {
+    assert client_settings("confluent-kafka", ConnectionDetails("a:1")) == {
         "bootstrap.servers": "a:1"
     }
     with pytest.raises(ValueError, match="client must be 'aiokafka', 'confluent-kafka'"):
-        client_settings("pykafka", ClientAccess("a:1"))
+        client_settings("pykafka", ConnectionDetails("a:1"))
     with pytest.raises(ValueError, match="users need a listener with SASL"):
         Cluster(users=USERS)
 

@@ -12,7 +12,7 @@ from uuid import UUID
 import pytest
 
 from minikafka.cluster.nodes.data_directory import DataDirectoryRefused
-from minikafka.cluster.standalone import StandaloneBroker, StandaloneOptions, cluster_id_of
+from minikafka.cluster.standalone import StandaloneBroker, StandaloneOptions, derive_cluster_id
 from minikafka.core.base.errors import ErrorCode
 from minikafka.core.metadata.controller_commands import CreateTopics, NewTopic
 from minikafka.core.wire.shapes import build_request
@@ -31,9 +31,9 @@ def alone(**more: Any) -> StandaloneOptions:
 
 def test_cluster_id_is_derived_only_from_the_voter_list() -> None:
     """Processes that are given the same list agree on it, in whatever order it is."""
-    first = cluster_id_of({1: ("a", 1), 2: ("b", 2)})
-    assert first == cluster_id_of({2: ("b", 2), 1: ("a", 1)})
-    assert first != cluster_id_of({1: ("a", 1), 2: ("b", 3)})
+    first = derive_cluster_id({1: ("a", 1), 2: ("b", 2)})
+    assert first == derive_cluster_id({2: ("b", 2), 1: ("a", 1)})
+    assert first != derive_cluster_id({1: ("a", 1), 2: ("b", 3)})
     assert len(first) == 22
 
 
@@ -54,7 +54,7 @@ async def test_broker_advertises_a_reachable_inter_broker_address(
         node_id, {1: ("voter", 9193)}, ("10.0.0.5", 0), broker_listen=broker_listen
     )
     broker = StandaloneBroker(options)
-    assert broker.node._location.advertised_to_brokers == told
+    assert broker.node._environment.advertised_to_brokers == told
     await broker.stop()
 
 
@@ -73,7 +73,7 @@ async def test_every_broker_start_gets_a_new_incarnation_id(tmp_path: Path) -> N
         await broker.stop()
     assert seen[0][0] != seen[1][0]
     assert seen[0][1] < seen[1][1]
-    assert seen[0][2] == seen[1][2] == cluster_id_of(options.voters)
+    assert seen[0][2] == seen[1][2] == derive_cluster_id(options.voters)
 
 
 @pytest.mark.parametrize(
@@ -126,7 +126,9 @@ async def test_static_quorum_rejects_voter_changes(
     await broker.start()
     await broker.ready()
     voter = {"cluster_id": None, "voter_id": 2, "voter_directory_id": UUID(int=7)}
-    answer = await broker.node.call(api, 0, build_request(api, 0, {**voter, **fields}), "tool")
+    answer = await broker.node.handle_local_request(
+        api, 0, build_request(api, 0, {**voter, **fields}), "tool"
+    )
     await broker.stop()
     assert (answer.error_code, answer.error_message) == (
         ErrorCode.UNSUPPORTED_VERSION,

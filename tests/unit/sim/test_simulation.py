@@ -166,7 +166,7 @@ def test_each_listener_advertises_every_broker_host_with_its_port() -> None:
 
     async def brokers_at(host: str, port: int) -> list[str]:
         connection = await ClientConnection.open(host, port, "test", 5.0)
-        answer = await connection.ask(ApiKey.METADATA, {"topics": []})
+        answer = await connection.request_from_fields(ApiKey.METADATA, {"topics": []})
         await connection.close()
         return [f"{each.host}:{each.port}" for each in answer.brokers]
 

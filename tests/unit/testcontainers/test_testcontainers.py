@@ -10,7 +10,10 @@ from aiokafka import AIOKafkaProducer
 
 from minikafka.core.base.config import NEWEST_RELEASE
 from minikafka.testcontainers import KafkaContainer, RedpandaContainer
-from minikafka.testcontainers.container_settings import kafka_release_of_image, script_variables
+from minikafka.testcontainers.container_settings import (
+    kafka_release_of_image,
+    parse_exported_variables,
+)
 
 pytestmark = pytest.mark.realtime
 
@@ -72,9 +75,11 @@ def test_container_calls_that_need_docker_raise_a_clear_error(tmp_path):
             container.get_docker_client,
             KafkaContainer().with_network(object()).start,
             KafkaContainer().with_volume_mapping(tmp_path, "/var/lib/kafka/data").start,
-            lambda: script_variables("kafka-storage format --add-scram x"),
-            lambda: script_variables("echo num.partitions=2 >> /etc/kafka/kafka.properties"),
-            lambda: script_variables("export KAFKA_BROKER_RACK=$(hostname)"),
+            lambda: parse_exported_variables("kafka-storage format --add-scram x"),
+            lambda: parse_exported_variables(
+                "echo num.partitions=2 >> /etc/kafka/kafka.properties"
+            ),
+            lambda: parse_exported_variables("export KAFKA_BROKER_RACK=$(hostname)"),
         ):
             with pytest.raises(NotImplementedError, match="needs a real container"):
                 call()

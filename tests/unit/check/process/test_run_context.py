@@ -10,7 +10,7 @@ from minikafka.check.check_impossible import CheckImpossible
 from minikafka.check.check_options import CheckOptions
 from minikafka.check.process.run_context import run_context
 from minikafka.core.base.placeholders import expand_placeholders
-from minikafka.system import command_line
+from minikafka.system import join_shell_command
 
 pytestmark = pytest.mark.realtime
 
@@ -19,7 +19,7 @@ pytestmark = pytest.mark.realtime
 @pytest.mark.parametrize("line", ["'row'", "'x' * 100_000"])
 async def test_results_command_with_endless_output_aborts_the_check(line: str) -> None:
     """Both the number of lines and their size have a limit."""
-    endless = command_line([sys.executable, "-c", f"while True: print({line})"])
+    endless = join_shell_command([sys.executable, "-c", f"while True: print({line})"])
     async with run_context(CheckOptions(program=("worker",)), "1") as context:
         with pytest.raises(CheckImpossible, match="more than 200,000 lines or 32 MiB"):
             await context.run_command("results", endless)

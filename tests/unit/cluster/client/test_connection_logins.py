@@ -29,7 +29,7 @@ def test_client_logs_in_again_before_its_session_ends() -> None:
         counts = []
         for pause_s in (8, 1, 9, 9):
             await asyncio.sleep(pause_s)
-            answer = await connection.ask(ApiKey.METADATA, {"topics": []})
+            answer = await connection.request_from_fields(ApiKey.METADATA, {"topics": []})
             assert len(answer.brokers) == 1
             counts.append(len(logins))
         await connection.close()

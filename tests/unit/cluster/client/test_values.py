@@ -16,10 +16,10 @@ from aiokafka.partitioner import DefaultPartitioner
 
 from minikafka import Record
 from minikafka.cluster.client.values import (
-    Outgoing,
+    OutgoingRecord,
     murmur2,
-    outgoing_records,
     partition_for_key,
+    to_outgoing_records,
 )
 
 # Input and signed result, as asserted by Kafka's own clients.
@@ -90,25 +90,27 @@ def test_object_encodes_to_the_same_bytes_as_a_value_key_or_header(
     given: object, encoded: bytes
 ) -> None:
     """Each of these is one value, alone and in a list."""
-    expected = [Outgoing(encoded, encoded, (("h", encoded),))]
-    assert outgoing_records("values", given, given, {"h": given}) == expected
-    assert outgoing_records("values", [(given, given)], None, [("h", given)]) == expected
+    expected = [OutgoingRecord(encoded, encoded, (("h", encoded),))]
+    assert to_outgoing_records("values", given, given, {"h": given}) == expected
+    assert to_outgoing_records("values", [(given, given)], None, [("h", given)]) == expected
 
 
 def test_iterable_of_values_is_produced_as_one_record_per_value() -> None:
     """A list inside of the list is one value, and a `Record` keeps its time and headers."""
     record = Record("t", 3, 9, 1_000, b"k", b"v", (("a", None),))
-    assert outgoing_records("values", iter(["a", [1, 2], None, record]), None, {"b": "c"}) == [
-        Outgoing(None, b"a", (("b", b"c"),)),
-        Outgoing(None, b"[1,2]", (("b", b"c"),)),
-        Outgoing(None, None, (("b", b"c"),)),
-        Outgoing(b"k", b"v", (("a", None), ("b", b"c")), 1_000),
+    assert to_outgoing_records(
+        "values", iter(["a", [1, 2], None, record]), None, {"b": "c"}
+    ) == [
+        OutgoingRecord(None, b"a", (("b", b"c"),)),
+        OutgoingRecord(None, b"[1,2]", (("b", b"c"),)),
+        OutgoingRecord(None, None, (("b", b"c"),)),
+        OutgoingRecord(b"k", b"v", (("a", None), ("b", b"c")), 1_000),
     ]
 
 
 def test_none_value_with_a_key_is_produced_as_a_tombstone() -> None:
     """Without a key, None is a mistake."""
-    assert outgoing_records("values", None, "k", None) == [Outgoing(b"k", None)]
+    assert to_outgoing_records("values", None, "k", None) == [OutgoingRecord(b"k", None)]
 
 
 @pytest.mark.parametrize(
@@ -141,7 +143,7 @@ def test_unencodable_value_key_or_header_is_named_in_the_error(
     values: Any, key: Any, headers: Any, message: str
 ) -> None:
     with pytest.raises(TypeError, match=f"^{re.escape(message)}"):
-        outgoing_records("values", values, key, headers)
+        to_outgoing_records("values", values, key, headers)
 
 
 def test_named_tuple_is_produced_as_one_record() -> None:
@@ -156,14 +158,14 @@ def test_named_tuple_is_produced_as_one_record() -> None:
         value: str
 
     for given, record in {
-        Order(1, "tea"): Outgoing(None, b'{"id":1,"item":"tea"}'),
-        Pair("c7", "tea"): Outgoing(b"c7", b"tea"),
+        Order(1, "tea"): OutgoingRecord(None, b'{"id":1,"item":"tea"}'),
+        Pair("c7", "tea"): OutgoingRecord(b"c7", b"tea"),
     }.items():
-        assert outgoing_records("values", given, None, None) == [record]
+        assert to_outgoing_records("values", given, None, None) == [record]
     wide = namedtuple("wide", "a b c")(1, 2, 3)
-    assert outgoing_records("values", [Order(1, "tea"), wide], None, None) == [
-        Outgoing(b"1", b"tea"),
-        Outgoing(None, b'{"a":1,"b":2,"c":3}'),
+    assert to_outgoing_records("values", [Order(1, "tea"), wide], None, None) == [
+        OutgoingRecord(b"1", b"tea"),
+        OutgoingRecord(None, b'{"a":1,"b":2,"c":3}'),
     ]
 
 
@@ -185,6 +187,9 @@ def test_iterable_object_with_fields_is_produced_as_one_record_per_item() -> Non
         _fields = ("item",)  # as in Django
 
     for given in (Basket(["a", "b"]), QuerySet("ab")):
-        assert [each.value for each in outgoing_records("v", given, None, None)] == [b"a", b"b"]
-    one = Outgoing(None, b'{"items":["a"]}')
-    assert outgoing_records("values", Unpacked(["a"]), None, None) == [one]
+        assert [each.value for each in to_outgoing_records("v", given, None, None)] == [
+            b"a",
+            b"b",
+        ]
+    one = OutgoingRecord(None, b'{"items":["a"]}')
+    assert to_outgoing_records("values", Unpacked(["a"]), None, None) == [one]

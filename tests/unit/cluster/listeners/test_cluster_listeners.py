@@ -5,7 +5,10 @@ from __future__ import annotations
 import pytest
 
 from minikafka import Cluster
-from minikafka.cluster.listeners.cluster_listeners import ClusterListeners, listeners_of
+from minikafka.cluster.listeners.cluster_listeners import (
+    ClusterListeners,
+    resolve_cluster_listeners,
+)
 from minikafka.core.base.addresses import ClientListener
 from minikafka.core.base.config import BrokerConfig
 
@@ -16,7 +19,7 @@ PROTOCOLS = {"listener.security.protocol.map": "PLAINTEXT:PLAINTEXT,EXTERNAL:PLA
 
 def told(config: dict[str, str], *arguments: object, brokers: int = 1) -> list[list[str]]:
     """Return where each broker listens, and the address that clients get."""
-    found = listeners_of(BrokerConfig.parse(1, config), brokers, *arguments)  # type: ignore[arg-type]
+    found = resolve_cluster_listeners(BrokerConfig.parse(1, config), brokers, *arguments)  # type: ignore[arg-type]
     return [
         [
             f"{each.host}:{each.port} {each.advertised_listener.host}:{each.advertised_listener.port}"
@@ -66,7 +69,7 @@ def test_ports_of_listeners_with_adjacent_base_ports_do_not_collide(
 ) -> None:
     """Ports 9092 and 9094 are common, with 9093 for controllers."""
     config = {"listeners": f"PLAINTEXT://:9092,EXTERNAL://:{second}"} | PROTOCOLS
-    found = listeners_of(BrokerConfig.parse(1, config), brokers)
+    found = resolve_cluster_listeners(BrokerConfig.parse(1, config), brokers)
     assert found.step == step
     ports = [each.port for broker in range(1, brokers + 1) for each in found.for_broker(broker)]
     assert len(ports) == len(set(ports)) == 2 * brokers
@@ -82,7 +85,9 @@ def test_port_range_that_exceeds_65535_is_refused() -> None:
 
 
 def test_security_argument_sets_the_protocol_and_name_of_the_only_listener() -> None:
-    found = listeners_of(BrokerConfig.parse(1, {}), 1, security="sasl_SSL").first[0]
+    found = resolve_cluster_listeners(BrokerConfig.parse(1, {}), 1, security="sasl_SSL").first[
+        0
+    ]
     assert (found.name, found.protocol) == ("SASL_SSL", "SASL_SSL")
 
 
@@ -101,9 +106,9 @@ def test_invalid_or_conflicting_security_argument_is_refused(
     config: dict[str, str], security: str, message: str
 ) -> None:
     with pytest.raises(ValueError, match=message):
-        listeners_of(BrokerConfig.parse(1, config), 1, security=security)
+        resolve_cluster_listeners(BrokerConfig.parse(1, config), 1, security=security)
 
 
 def test_default_listener_is_named_plaintext() -> None:
-    found = listeners_of(BrokerConfig.parse(1, {}), 1, "127.0.0.1", 9092)
+    found = resolve_cluster_listeners(BrokerConfig.parse(1, {}), 1, "127.0.0.1", 9092)
     assert found == ClusterListeners((ClientListener("127.0.0.1", 9092, name="PLAINTEXT"),))

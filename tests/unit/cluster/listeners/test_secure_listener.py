@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 
 from minikafka import AsyncCluster
-from minikafka.cluster.local_requests import call
+from minikafka.cluster.local_requests import call_broker
 from minikafka.core.base.principal import Principal
 from minikafka.core.wire.shapes import build_request
 from minikafka.core.wire.versions import ApiKey
@@ -119,7 +119,7 @@ async def set_config(cluster: AsyncCluster, name: str, value: str) -> None:
         "validate_only": False,
     }
     key = ApiKey.INCREMENTAL_ALTER_CONFIGS
-    answer = await call(cluster._view, 1, key, 1, build_request(key, 1, shape))
+    answer = await call_broker(cluster._view, 1, key, 1, build_request(key, 1, shape))
     assert answer.responses[0].error_code == 0, answer
     await cluster.wait_until(
         lambda: cluster._view.nodes[1].broker.image.broker_overrides(1).get(name) == value

@@ -12,7 +12,7 @@ from msgspec.structs import replace
 from minikafka import AsyncCluster
 from minikafka.broker.net.network import Network
 from minikafka.cluster.listeners.cluster_listeners import ClusterListeners
-from minikafka.cluster.nodes.hosting import BrokerLocation
+from minikafka.cluster.nodes.hosting import BrokerEnvironment
 from minikafka.cluster.nodes.local_hosting import LocalHosting
 from minikafka.core.base.addresses import ClientListener
 from minikafka.core.base.clock import LoopClock
@@ -44,7 +44,9 @@ class Apart(LocalHosting):
         self.starts: list[int] = []
         self.heard: dict[str, set[str]] = {}
 
-    def locate_broker(self, broker: int, listeners: ClusterListeners) -> BrokerLocation:
+    def prepare_broker_environment(
+        self, broker: int, listeners: ClusterListeners
+    ) -> BrokerEnvironment:
         """Return the usual place, but apart from the others."""
         self.starts.append(broker)
         name = f"b{broker}"
@@ -52,7 +54,7 @@ class Apart(LocalHosting):
         context.run(RUNS_ON.set, name)
         network = Network(asyncio.get_running_loop(), "tcp", self._brokers_at)
         return replace(
-            super().locate_broker(broker, listeners),
+            super().prepare_broker_environment(broker, listeners),
             network=network,
             context=context.copy,
             observer=Listener(self.heard.setdefault(name, set())),
@@ -73,7 +75,9 @@ async def test_each_broker_keeps_its_own_storage_and_gets_a_consecutive_port() -
     """Each broker finds its own storage again, and listens where its number says."""
     hosting = local()
     listeners = ClusterListeners((ClientListener("127.0.0.1", 9092),))
-    first, other, again = [hosting.locate_broker(broker, listeners) for broker in (1, 2, 1)]
+    first, other, again = [
+        hosting.prepare_broker_environment(broker, listeners) for broker in (1, 2, 1)
+    ]
     assert first.storage is again.storage
     assert first.storage is not other.storage
     assert (first.listeners[0].port, other.listeners[0].port) == (9092, 9093)

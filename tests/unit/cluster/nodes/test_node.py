@@ -7,7 +7,7 @@ import asyncio
 import pytest
 
 from minikafka.broker.net.network import Network, Transport
-from minikafka.cluster.nodes.hosting import BrokerLocation
+from minikafka.cluster.nodes.hosting import BrokerEnvironment
 from minikafka.cluster.nodes.node import Node
 from minikafka.core.base.addresses import ClientListener
 from minikafka.core.base.clock import LoopClock
@@ -33,7 +33,7 @@ def node(transport: Transport = "memory", port: int = 0) -> Node:
         cluster_id="AAAAAAAAAAAAAAAAAAAAAQ",
         voters=static_voters((1,)),
         seeds=Seeds("node"),
-        location=BrokerLocation(
+        environment=BrokerEnvironment(
             listeners=(ClientListener(HOST, port),),
             network=Network(loop, transport),
             storage=MemoryStorage(),

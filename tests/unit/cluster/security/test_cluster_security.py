@@ -39,13 +39,16 @@ def works(settings: dict[str, Any]) -> bool:
 
     async def attempt() -> bool:
         host, port = settings["bootstrap.servers"].split(",")[0].split(":")
-        connection = await ClientSecurity(settings).open(host, int(port), "test", 30)
+        connection = await ClientSecurity(settings).connect(host, int(port), "test", 30)
         topic = {"name": "t", "num_partitions": 1, "replication_factor": 1}
         topics = [topic | {"assignments": [], "configs": []}]
         try:
             shape = {"topics": topics, "timeout": 30_000, "validate_only": True}
             return bool(
-                (await connection.ask(ApiKey.CREATE_TOPICS, shape)).topics[0].error_code == 0
+                (await connection.request_from_fields(ApiKey.CREATE_TOPICS, shape))
+                .topics[0]
+                .error_code
+                == 0
             )
         finally:
             await connection.close()

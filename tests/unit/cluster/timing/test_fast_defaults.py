@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-from minikafka.cluster.timing.fast_defaults import fast_defaults
+from minikafka.cluster.timing.fast_defaults import faster_timing_defaults
 
 
 def test_explicit_config_disables_the_related_fast_defaults() -> None:
     """A user's heartbeat interval could exceed the shortened session timeout."""
-    assert fast_defaults({})["broker.session.timeout.ms"] == 600
-    kept = fast_defaults({"broker.heartbeat.interval.ms": 5_000})
+    assert faster_timing_defaults({})["broker.session.timeout.ms"] == 600
+    kept = faster_timing_defaults({"broker.heartbeat.interval.ms": 5_000})
     assert "broker.session.timeout.ms" not in kept
     assert "broker.heartbeat.interval.ms" not in kept
     assert kept["controller.quorum.fetch.timeout.ms"] == 750

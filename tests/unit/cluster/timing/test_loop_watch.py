@@ -12,7 +12,7 @@ import pytest
 
 from minikafka import AsyncCluster
 from minikafka.cluster.timing import loop_watch
-from minikafka.cluster.timing.cluster_clock import pause
+from minikafka.cluster.timing.cluster_clock import sleep_on_timers
 from minikafka.cluster.timing.loop_watch import LoopWatch
 
 pytestmark = pytest.mark.realtime
@@ -41,10 +41,10 @@ def test_blocking_call_is_reported_even_while_the_event_loop_is_not_running() ->
     """The loop does not run during a synchronous fixture that uses `async_kafka`."""
     loop = asyncio.SelectorEventLoop()
     watch = LoopWatch(loop)
-    block_until(lambda: "time.sleep(0.1)" in (watch.describe_longest_block() or ""))
+    block_until(lambda: "time.sleep(0.1)" in (watch.describe_longest_blocking_call() or ""))
     watch.close()
     loop.close()
-    assert "needs the fixture `kafka`" in watch.describe_longest_block()
+    assert "needs the fixture `kafka`" in watch.describe_longest_blocking_call()
 
 
 @pytest.mark.long
@@ -58,7 +58,7 @@ def test_event_loop_stall_in_a_library_callback_is_not_blamed_on_the_test() -> N
     loop.run_forever()
     made[0].close()
     loop.close()
-    assert "run_forever" not in (made[0].describe_longest_block() or "")
+    assert "run_forever" not in (made[0].describe_longest_blocking_call() or "")
 
 
 def test_cluster_timers_fire_while_time_monotonic_is_mocked_and_afterwards() -> None:
@@ -68,7 +68,7 @@ def test_cluster_timers_fire_while_time_monotonic_is_mocked_and_afterwards() -> 
         watch = LoopWatch(asyncio.get_running_loop())
         began = watch.time.time()
         with mock.patch("time.monotonic", return_value=1e10):
-            await pause(watch.time, 0.01)
+            await sleep_on_timers(watch.time, 0.01)
             later = asyncio.Event()
             watch.time.call_later(0.01, later.set)
         await later.wait()

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from minikafka.cluster.views.fetched_records import (
     consumer_records,
-    whole_batches,
+    parse_complete_batches,
     without_aborted,
 )
 from minikafka.core.base.ids import TopicPartition
@@ -55,15 +55,17 @@ def test_batch_cut_short_at_the_end_of_a_fetch_is_left_for_the_next_one() -> Non
     whole = bytes(first.view) + bytes(second.view)
     for cut in range(len(first.view), len(whole)):
         span = memoryview(bytearray(whole[:cut]))
-        assert [each.base_offset for each in whole_batches(span)] == [0]
-    assert [each.base_offset for each in whole_batches(memoryview(bytearray(whole)))] == [0, 1]
+        assert [each.base_offset for each in parse_complete_batches(span)] == [0]
+    assert [
+        each.base_offset for each in parse_complete_batches(memoryview(bytearray(whole)))
+    ] == [0, 1]
 
 
 def test_fetch_with_only_a_partial_batch_yields_no_batches() -> None:
     """Less than one batch is no batch, not an error."""
     span = memoryview(bytearray(bytes(batch(0, b"a").view)[:-1]))
-    assert whole_batches(span) == []
-    assert whole_batches(None) == []
+    assert parse_complete_batches(span) == []
+    assert parse_complete_batches(None) == []
 
 
 def test_aborted_transaction_is_dropped_and_the_next_of_that_producer_kept() -> None:

@@ -6,7 +6,7 @@ from minikafka.cluster.overview import BrokerState, Overview, TopicState
 from minikafka.cluster.views.partition_state import PartitionState
 from minikafka.cluster.waits.group_view import Group, GroupMember
 from minikafka.cluster.waits.log_progress import RecordCount
-from minikafka.cluster.waits.summary import LINES_MAX, summary
+from minikafka.cluster.waits.summary import LINES_MAX, format_cluster_summary
 
 
 def topic(name: str, partitions: int, leader: int | None = 1, isr: int = 3) -> TopicState:
@@ -32,7 +32,9 @@ def text(*topics: TopicState, groups: tuple[Group, ...] = (), records: int = 0) 
     brokers.append(BrokerState(2, "paused", False, None, None, None))
     brokers.append(BrokerState(3, "down", None, None, None, None))
     state = Overview("c", 1, 7, tuple(brokers), {each.name: each for each in topics}, 0)
-    return summary(state, groups, lambda _, number: RecordCount(records) if number else None)
+    return format_cluster_summary(
+        state, groups, lambda _, number: RecordCount(records) if number else None
+    )
 
 
 def test_topics_are_shown_with_leader_isr_and_records() -> None:

@@ -10,7 +10,7 @@ from typing import Any
 import pytest
 
 from minikafka import AsyncCluster, Client, Cluster
-from minikafka.cluster.sync import parts_of
+from minikafka.cluster.sync import async_cluster_and_thread_of
 from minikafka.core.base.arguments import with_argument_type_checks
 
 TYPES = ("int", "float", "str", "Sequence[int]", "Callable[[], object]")
@@ -43,7 +43,7 @@ async def test_type_error_names_the_wrong_argument_in_every_public_method(cls: t
     assert len(arguments) > 5
     with Cluster(1) as cluster:
         # The error comes before a method does anything, so the thread does not matter.
-        inner, _ = parts_of(cluster)
+        inner, _ = async_cluster_and_thread_of(cluster)
         owner = {Cluster: cluster, AsyncCluster: inner, Client: inner.client()}[cls]
         for name, argument in arguments:
             error = await error_of(owner, name, argument)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import errno
 
-from minikafka.cluster.internals import image_of
+from minikafka.cluster.internals import metadata_image_of
 from minikafka.core.base.ids import TopicPartition
 from minikafka.sim.scenario import run
 from minikafka.sim.simulation import Simulation
@@ -60,7 +60,7 @@ def test_recorder_tracks_a_record_from_append_to_acknowledgement() -> None:
 def test_commit_by_topic_id_is_recorded_with_the_topic_name() -> None:
     async def commit(s: Simulation) -> None:
         partition = {"partition_index": 0, "committed_offset": 7, "committed_metadata": ""}
-        topic_id = image_of(s.cluster).topics["t"].topic_id
+        topic_id = metadata_image_of(s.cluster).topics["t"].topic_id
         request = {
             "group_id": "g",
             "generation_id_or_member_epoch": -1,

@@ -29,7 +29,7 @@ class Echo:
         self._context = context
         self.certificates: list[bytes | None] = []
 
-    def protect(self, connection: Connection) -> asyncio.BaseProtocol:
+    def add_tls_and_sasl(self, connection: Connection) -> asyncio.BaseProtocol:
         return TlsTransport(
             self._context,
             connection,
