@@ -79,7 +79,7 @@ BUGS = {
     ),
     "the order of results is ignored": PlantedBug(
         "application_anomalies.py",
-        "return anomalies + list(finder.find_reordered())",
+        "return anomalies + list(finder.find_reordered_results())",
         "return anomalies",
     ),
     "an accepted request needs no result": PlantedBug(
@@ -91,7 +91,9 @@ BUGS = {
         "findings.py", 'self.anomaly == "duplicated" or', 'self.anomaly != "lost" or'
     ),
     "at-least-once accepts losses": PlantedBug(
-        "findings.py", "return self.is_repeat and (repeats", "return (repeats"
+        "findings.py",
+        "return self.is_repeat and (duplicate_tolerance",
+        "return (duplicate_tolerance",
     ),
     "no value is compared": PlantedBug(
         "baseline_reading.py",

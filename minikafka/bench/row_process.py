@@ -47,7 +47,7 @@ def run_row(
         with suppress(DecodeError):  # a library may print
             if isinstance(message := _LINES.decode(line), dict):
                 outcome.update(message)
-                process.write(None)
+                process.write_stdin_line(None)
             else:
                 progress(message)
 
@@ -57,14 +57,14 @@ def run_row(
     with asyncio.Runner() as runner:
         runner.run(process.start())
         try:
-            process.write(json.encode(experiment))
+            process.write_stdin_line(json.encode(experiment))
             runner.run(process.wait())
         finally:
             try:  # after a signal, wait until the run has repaired its faults
-                process.write(None)
+                process.write_stdin_line(None)
                 runner.run(process.wait())
             finally:
-                process.abandon()
+                process.kill_but_leave_descendants()
     if not outcome:
         ending = describe_exit_code(process.exit_code or 0)
         raise ExperimentFailed(f"the run ended early, {ending}:\n{process.tail}")

@@ -321,12 +321,12 @@ def suggest_fixes_for_cause(cause: AnomalyCause, client: str, *, has_topics: boo
         if cured is cause and name in client
     ]
     if _WITH_KEYWORDS.search(client):
-        return [_CLIENT_SETTING.sub(_as_keyword_argument, cure) for cure in cures]
+        return [_CLIENT_SETTING.sub(_config_as_python_keyword_argument, cure) for cure in cures]
     spelling = next((table for name, table in _SPELLINGS.items() if name in client), {})
     return [_CLIENT_SETTING.sub(lambda s: spelling.get(s[0], s[0]), cure) for cure in cures]
 
 
-def _as_keyword_argument(setting: re.Match[str]) -> str:
+def _config_as_python_keyword_argument(setting: re.Match[str]) -> str:
     name, equals, value = setting[0].partition("=")
     return (
         name.replace(".", "_")

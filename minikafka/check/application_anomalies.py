@@ -63,7 +63,7 @@ def find_anomalies(run: ApplicationRun) -> list[ApplicationAnomaly]:
             anomalies.append(
                 ApplicationAnomaly("duplicated", record, finder.cause_of_duplicate(record))
             )
-    return anomalies + list(finder.find_reordered())
+    return anomalies + list(finder.find_reordered_results())
 
 
 class _AnomalyCauseFinder:
@@ -114,11 +114,11 @@ class _AnomalyCauseFinder:
                 if cause is AnomalyCause.SKIPPED_AFTER_ERROR:
                     other = self._find_rejected_write_before_commit(record, commit)
                 if cause in (AnomalyCause.HIGHEST_OFFSET, AnomalyCause.WRONG_OFFSET):
-                    other = self._delivery_matching_commit(
+                    other = self._find_delivery_of_last_committed_record(
                         commit, same_partition=cause is AnomalyCause.HIGHEST_OFFSET
                     )
                 return ApplicationAnomaly("lost", record, cause, commit, other)
-        if self._is_skipped(record, position):
+        if self._did_consumer_skip_record(record, position):
             cause = self._cause_of_skip(record, position, 0.0, inf)
             return ApplicationAnomaly("lost", record, cause)
         if self._never_commits_but_processed_later_record(position):
@@ -253,7 +253,7 @@ class _AnomalyCauseFinder:
         """Return the last failed request before a response."""
         return next(reversed(_steps_between(self._by_kind["fault"], 0, answer.at_s)), None)
 
-    def _delivery_matching_commit(
+    def _find_delivery_of_last_committed_record(
         self, commit: RunStep, *, same_partition: bool
     ) -> RunStep | None:
         """Return the delivery of the record whose offset plus 1 was committed.
@@ -271,7 +271,9 @@ class _AnomalyCauseFinder:
                 return step
         return None
 
-    def _is_skipped(self, record: str, position: Position, until_s: float = inf) -> bool:
+    def _did_consumer_skip_record(
+        self, record: str, position: Position, until_s: float = inf
+    ) -> bool:
         """Return True if the consumer read past the record without receiving it.
 
         A record that the consumer received before a restart or a rebalance must come again.
@@ -285,13 +287,13 @@ class _AnomalyCauseFinder:
             *self._steps_in_partition(position, "received"),
             *self._steps_in_partition(position, "began"),
         ]
-        return _any_offset_after(_steps_between(reads, since_s, until_s), position)
+        return _has_step_beyond_position(_steps_between(reads, since_s, until_s), position)
 
     def _cause_of_skip(
         self, record: str, position: Position, since_s: float, until_s: float
     ) -> AnomalyCause:
         """Return why the consumer did not receive a record between two times."""
-        if _any_offset_after(self._steps_in_partition(position, "sought"), position):
+        if _has_step_beyond_position(self._steps_in_partition(position, "sought"), position):
             return AnomalyCause.SOUGHT_PAST
         stored = self._steps_of_record(record, "stored")
         if stored:
@@ -301,7 +303,7 @@ class _AnomalyCauseFinder:
         )
         if any(_offset_of(step) < 0 for step in resumed):
             return AnomalyCause.SKIPPED
-        if not self._is_skipped(record, position, until_s):
+        if not self._did_consumer_skip_record(record, position, until_s):
             return AnomalyCause.WRONG_OFFSET
         if not self._steps_in_partition(position, "resumed") and self._by_kind["started"]:
             return AnomalyCause.NO_GROUP
@@ -429,7 +431,7 @@ class _AnomalyCauseFinder:
     ) -> AnomalyCause | None:
         """Return why the consumer received the record at a position twice; None if unknown."""
         commits = _steps_between(self._steps_in_partition(position, "committed"), 0, until_s)
-        is_committed = _any_offset_after(commits, position)
+        is_committed = _has_step_beyond_position(commits, position)
         resumed = _steps_between(
             self._steps_in_partition(position, "resumed"), since_s, until_s
         )
@@ -483,7 +485,7 @@ class _AnomalyCauseFinder:
             for source in last.values()
         )
 
-    def find_reordered(self) -> Iterator[ApplicationAnomaly]:
+    def find_reordered_results(self) -> Iterator[ApplicationAnomaly]:
         """Yield each record whose result was sent before another one and stored after it.
 
         An application that works on records in parallel sends results in any order.
@@ -516,6 +518,6 @@ def _steps_between(
     return [step for step in steps if since_s <= step.at_s <= until_s]
 
 
-def _any_offset_after(steps: Iterable[RunStep], position: Position) -> bool:
+def _has_step_beyond_position(steps: Iterable[RunStep], position: Position) -> bool:
     """Return True if any step has a higher offset than the position."""
     return any(_offset_of(step) > position.offset for step in steps)

@@ -90,7 +90,7 @@ class Baseline(Struct):
         ]
 
     @property
-    def repartitionable_topics(self) -> list[str]:
+    def output_topics_allowing_more_partitions(self) -> list[str]:
         """The output topics that a run may give more partitions, because order does not matter."""
         fixed = {*self.usage.created, *self.usage.fetched, *(total.sink for total in self.sums)}
         is_unordered = self.compare == "ids" and not self.totals

@@ -16,17 +16,17 @@ from minikafka.check.check_impossible import (
     OWN_INPUT,
     CheckImpossible,
     SharedState,
-    suggest_error_fix,
+    suggest_fix_for_program_errors,
 )
 from minikafka.check.check_options import CheckOptions
 from minikafka.check.input_records import find_record_ids
 from minikafka.check.observed_run import ObservedRun
-from minikafka.check.omissions import describe_ignored_fields, format_fields
+from minikafka.check.omissions import describe_ignored_fields, format_field_names
 from minikafka.check.result_fields import (
     BYTES,
     KEY,
-    differing_fields,
     field_matches_name,
+    fields_differing_between_runs,
     fields_of,
     fingerprint,
     last_result_per_key,
@@ -70,7 +70,7 @@ def derive_baseline(
     baseline = Baseline(list(topics), candidates, usage=_merge_kafka_usage(runs))
     baseline.dead_letter_topics = list(options.dead_letters)
     baseline.dead_letter_count = len(baseline.dead_letters(first.results))
-    _check_input_accepted(options, baseline, first)
+    _check_application_accepted_input(options, baseline, first)
     named = dict.fromkeys(
         result.sink for result in baseline.select_results_to_compare(first.results)
     )
@@ -100,7 +100,7 @@ def derive_baseline(
         )
     else:
         _choose_result_comparison_mode(baseline, runs, may_compare_last=options.compare is None)
-    _check_values_comparable(baseline, has_ignored=BYTES in user_ignored)
+    _check_result_values_are_comparable(baseline, has_ignored=BYTES in user_ignored)
     passed_on = [
         result for result in first.results if result.sink in baseline.intermediate_topics
     ]
@@ -151,9 +151,11 @@ def _find_result_sinks(
     sinks = list(options.output)
     if options.results is not None:
         other = COMMAND if options.results_command else RECEIVER
-        sinks.append(LOGS.get(options.stream or "", other))
+        sinks.append(LOGS.get(options.results_stream_name or "", other))
     written = [
-        result for result in _records_written(run) if result.sink not in options.dead_letters
+        result
+        for result in _results_in_user_topics(run)
+        if result.sink not in options.dead_letters
     ]
     if sinks or all(result.looks_like_dead_letter for result in written):
         return sinks or [LOGS["stdout"]]
@@ -171,17 +173,19 @@ def _find_result_sinks(
     )
 
 
-def _records_written(run: ObservedRun) -> list[AppResult]:
+def _results_in_user_topics(run: ObservedRun) -> list[AppResult]:
     return [
         r for r in run.results if r.position.partition >= 0 and not is_internal_topic(r.sink)
     ]
 
 
-def _check_input_accepted(options: CheckOptions, baseline: Baseline, run: ObservedRun) -> None:
+def _check_application_accepted_input(
+    options: CheckOptions, baseline: Baseline, run: ObservedRun
+) -> None:
     """Refuse a run in which the application rejected its input."""
     dead = [
         result
-        for result in _records_written(run)
+        for result in _results_in_user_topics(run)
         if result.sink not in baseline.sinks
         and (result.looks_like_dead_letter or result.sink in options.dead_letters)
     ]
@@ -192,7 +196,7 @@ def _check_input_accepted(options: CheckOptions, baseline: Baseline, run: Observ
     if dead and not has_results and 2 * len(dead) >= len(run.inputs):
         topics = format_list(dict.fromkeys(result.sink for result in dead))
         fix = (
-            suggest_error_fix(run.output)
+            suggest_fix_for_program_errors(run.output)
             if run.errors
             else f"if it cannot read them, {OWN_INPUT}"
         )
@@ -204,12 +208,12 @@ def _check_input_accepted(options: CheckOptions, baseline: Baseline, run: Observ
     if not has_results and run.inputs and 2 * run.errors >= len(run.inputs):
         raise CheckImpossible(
             f"without faults, the application printed {format_count(run.errors, 'error')} for "
-            f"{format_count(len(run.inputs), 'record')}: {suggest_error_fix(run.output)}",
+            f"{format_count(len(run.inputs), 'record')}: {suggest_fix_for_program_errors(run.output)}",
             run.output,
         )
 
 
-def _check_values_comparable(baseline: Baseline, *, has_ignored: bool) -> None:
+def _check_result_values_are_comparable(baseline: Baseline, *, has_ignored: bool) -> None:
     """Refuse values that can neither be decoded nor be compared byte for byte."""
     raw = [result for result in baseline.results if result.undecoded]
     if not raw or has_ignored:
@@ -243,7 +247,7 @@ def _explain_no_results(options: CheckOptions, baseline: Baseline, run: Observed
             "a command that prints the stored results, or --results stdout if its lines are the results"
         )
     if ends and not options.program:
-        why = f"it ended: {ends[0]}; {suggest_error_fix([*run.output, ends[0]])}"
+        why = f"it ended: {ends[0]}; {suggest_fix_for_program_errors([*run.output, ends[0]])}"
     elif baseline.topics and not any(step.kind == "received" for step in run.steps):
         why = f"it received no record of {format_list(baseline.topics)}; name the topic that it reads with --topic"
     elif baseline.compare == "ids" and options.compare:
@@ -266,7 +270,7 @@ def _explain_no_results(options: CheckOptions, baseline: Baseline, run: Observed
 def _describe_run_without_results(options: CheckOptions, run: ObservedRun) -> str:
     """Return what an application without results did instead, and the option that fits that."""
     if run.errors:
-        return f", and printed {format_count(run.errors, 'error')}; {suggest_error_fix(run.output)}"
+        return f", and printed {format_count(run.errors, 'error')}; {suggest_fix_for_program_errors(run.output)}"
     if run.unreached is not None and options.program:
         return (
             f", and had not committed {run.unreached} when the wait ended; if it writes its "
@@ -318,8 +322,8 @@ def _store_expected_result_counts(baseline: Baseline, runs: Sequence[ObservedRun
                 [result for results in by_record[name].values() for result in results]
                 for by_record in grouped_runs
             ]
-            baseline.ignore_fields("varying", differing_fields(own))
-    agreed = sum(map(_has_result, baseline.counts.values()))
+            baseline.ignore_fields("varying", fields_differing_between_runs(own))
+    agreed = sum(map(_expects_result_in_any_sink, baseline.counts.values()))
     if agreed < AGREEMENT * (agreed + disputed) or not agreed:
         raise _build_runs_differ_error(baseline, runs)
     baseline.results = baseline.select_results_to_compare(runs[0].results)
@@ -334,7 +338,7 @@ def _store_expected_result_counts(baseline: Baseline, runs: Sequence[ObservedRun
         and not baseline.has_only_log_sinks
     ):
         # Only numbers are totals. Other fields of the last result belong to its record.
-        steady = baseline.ignored.keys() - differing_fields(lasts)
+        steady = baseline.ignored.keys() - fields_differing_between_runs(lasts)
         values = [fields_of(result) for result in baseline.results]
         baseline.totals = {
             n for n in steady if all(_is_number(row.get(n, "")) for row in values)
@@ -364,7 +368,7 @@ def _store_expected_totals(
     rules = {
         "attempts": attempts,
         "sequence": serials,
-        "varying": differing_fields(without_id),
+        "varying": fields_differing_between_runs(without_id),
         "ignored": user_ignored,
     }
     ignored = {name: rule for rule, names in rules.items() for name in names}
@@ -391,7 +395,7 @@ def _preserves_input_order(baseline: Baseline, run: ObservedRun) -> bool:
     return all(sequence == sorted(sequence) for sequence in offsets.values())
 
 
-def _has_result(counts: dict[str, tuple[int, int]]) -> bool:
+def _expects_result_in_any_sink(counts: dict[str, tuple[int, int]]) -> bool:
     return any(least for least, _ in counts.values())
 
 
@@ -458,17 +462,17 @@ def _choose_result_comparison_mode(
     lasts = [last_result_per_key(results) for results in everything]
     baseline.overwrites = any(run.overwrites for run in runs)
     if baseline.has_only_log_sinks and baseline.compare == "all":
-        _keep_common_log_lines(baseline, runs, everything)
+        _keep_log_lines_common_to_all_runs(baseline, runs, everything)
         return
     is_steadier = _have_equal_result_counts(lasts) and (
         not _have_equal_result_counts(everything)
-        or differing_fields(lasts) < differing_fields(everything)
+        or fields_differing_between_runs(lasts) < fields_differing_between_runs(everything)
     )
     # Only a program that updates its keys, twice on average, has a last state to compare.
     if may_compare_last and is_steadier and 2 * len(lasts[0]) <= len(everything[0]):
         baseline.compare = "last"
     compared = lasts if baseline.compare == "last" else everything
-    differing = differing_fields(compared) - baseline.ignored.keys()
+    differing = fields_differing_between_runs(compared) - baseline.ignored.keys()
     baseline.ignore_fields("varying", differing)
     if baseline.compare == "all" and baseline.sinks == [COMMAND] and len(runs) > 1:
         # A table numbers its rows in order of arrival, usually in its first column or in `id`.
@@ -530,11 +534,11 @@ def _accumulates_across_runs(
     )
 
 
-def _keep_common_log_lines(
+def _keep_log_lines_common_to_all_runs(
     baseline: Baseline, runs: Sequence[ObservedRun], lines: Sequence[Sequence[AppResult]]
 ) -> None:
     """Keep the lines of a log that all runs have, and that appeared after an input record."""
-    for name in differing_fields(lines):
+    for name in fields_differing_between_runs(lines):
         values = [
             {fields_of(line).get(name) for line in run_lines} - {None} for run_lines in lines
         ]
@@ -606,7 +610,7 @@ def _describe_baseline(
     records = len(runs[0].inputs)
     where = _describe_sinks(baseline.sinks)
     results = format_count(len(baseline.results), "result")
-    assigned = sum(map(_has_result, baseline.counts.values()))
+    assigned = sum(map(_expects_result_in_any_sink, baseline.counts.values()))
     is_assigned = all(baseline.record_ids_of(result) for result in baseline.results)
     if baseline.compare == "ids" or (assigned and is_assigned):
         verb = "has" if assigned == 1 else "have"
@@ -623,7 +627,7 @@ def _describe_baseline(
         keys = format_count(len(last_result_per_key(baseline.results)), "key")
         text += f"; the last result of each of {keys} is compared"
     if ignored and baseline.compare != "ids":
-        text += f", without {format_fields(ignored)}"
+        text += f", without {format_field_names(ignored)}"
     return f"Without faults, {text}"
 
 
@@ -642,7 +646,9 @@ def _describe_baseline_caveats(
         topics = format_list(dict.fromkeys(result.sink for result in dead))
         yield f"without faults, the application wrote {format_count(len(dead), 'dead letter')} to {topics}"
     known = (*candidates, *options.dead_letters, *run.usage.fetched)
-    if others := [result.sink for result in _records_written(run) if result.sink not in known]:
+    if others := [
+        result.sink for result in _results_in_user_topics(run) if result.sink not in known
+    ]:
         yield (
             f"the application also wrote to {format_list(dict.fromkeys(others))}, which is not judged; "
             "to judge it, add --output [other-topic]"
@@ -659,7 +665,9 @@ def _describe_baseline_caveats(
     )
     if nameless and baseline.compare == "ids" and not baseline.has_only_log_sinks:
         yield f"the check ignores {format_count(nameless, 'result')} without an id; add --compare all [no-id]"
-    without = sum(not _has_result(counts) for counts in baseline.counts.values()) - len(dead)
+    without = sum(
+        not _expects_result_in_any_sink(counts) for counts in baseline.counts.values()
+    ) - len(dead)
     if without > 0:
         yield (
             f"{without} of {format_count(len(run.inputs), 'record')} had no result even without faults, "

@@ -42,7 +42,7 @@ class TopicsMissing(Exception):
 
 
 @contextmanager
-def translate_input_errors() -> Iterator[None]:
+def reraise_invalid_input_as_check_impossible() -> Iterator[None]:
     """Report an invalid file, record or schema as `CheckImpossible`."""
     try:
         yield
@@ -50,10 +50,10 @@ def translate_input_errors() -> Iterator[None]:
         raise CheckImpossible(str(error)) from error
 
 
-read_user_file = translate_input_errors()(read_text)
+read_user_file = reraise_invalid_input_as_check_impossible()(read_text)
 
 
-def suggest_error_fix(output: Sequence[str]) -> str:
+def suggest_fix_for_program_errors(output: Sequence[str]) -> str:
     """Return the fix for the errors that a program printed for its input.
 
     The input is blamed only if an error is that of a parser or of a missing field.

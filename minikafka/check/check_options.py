@@ -22,8 +22,8 @@ from minikafka.core.base.placeholders import (
     reject_unknown_placeholders,
 )
 from minikafka.harness.input_sources import TOPIC
-from minikafka.harness.passwords import make_value_masker, password_mask
-from minikafka.harness.template import from_template
+from minikafka.harness.passwords import make_password_masker, make_value_masker
+from minikafka.harness.template import fill_record_template
 from minikafka.system import join_shell_command, split_command
 
 FAULTS: Mapping[str, str] = {
@@ -184,7 +184,7 @@ class CheckOptions(Struct, frozen=True, kw_only=True):
         return fault in self.fault or "all" in self.fault
 
     @property
-    def accepted_repeats(self) -> str:
+    def duplicate_tolerance(self) -> str:
         """The value of `--repeats`, or the one that `--at-least-once` stands for."""
         return self.repeats or ("any" if self.at_least_once else "none")
 
@@ -196,7 +196,7 @@ class CheckOptions(Struct, frozen=True, kw_only=True):
         return range(self.runs or (24 if self.program else 100))
 
     @property
-    def stream(self) -> str | None:
+    def results_stream_name(self) -> str | None:
         """`stdout` or `stderr`, if the lines of the program are its results."""
         name = (self.results or "").strip().lower()
         return name if name in ("stdout", "stderr") else None
@@ -210,7 +210,11 @@ class CheckOptions(Struct, frozen=True, kw_only=True):
     @property
     def results_command(self) -> str | None:
         """The command that prints the results, if there is one."""
-        return self.results if self.stream is None and self.receiver_port is None else None
+        return (
+            self.results
+            if self.results_stream_name is None and self.receiver_port is None
+            else None
+        )
 
     @property
     def fixed_address(self) -> tuple[str, int] | None:
@@ -235,12 +239,12 @@ class CheckOptions(Struct, frozen=True, kw_only=True):
             pairs.append((name.strip(), value))
         return pairs
 
-    def path(self, name: str) -> Path:
+    def resolve_file_path(self, name: str) -> Path:
         """Return the path of a file that an option names."""
         return Path(self.folder, os.path.expanduser(name.strip()))
 
     @property
-    def request_target(self) -> tuple[str, str] | None:
+    def request_method_and_url(self) -> tuple[str, str] | None:
         """The method and the URL of `--request`."""
         if self.request is None:
             return None
@@ -273,21 +277,23 @@ class CheckOptions(Struct, frozen=True, kw_only=True):
         return servers
 
     def _texts_with_placeholders(self) -> list[str | None]:
-        files = (read_user_file(self.path(name), "--file") for name in self.file)
+        files = (read_user_file(self.resolve_file_path(name), "--file") for name in self.file)
         return [*self.program, *self.env, *(getattr(self, name) for name in _COMMANDS), *files]
 
     def uses_placeholder(self, placeholder: str) -> bool:
         """Return True if an argument, a variable, a file or a command has the placeholder."""
         return placeholder in placeholder_names_in(self._texts_with_placeholders())
 
-    def password_mask(self, *, is_shared: bool = False) -> Callable[[str], str]:
+    def make_password_masker(self, *, is_shared: bool = False) -> Callable[[str], str]:
         """Return a function that removes the passwords of these options from a text.
 
         Args:
             is_shared: also remove each value of `--env` and `--header` that may be a secret.
         """
         commands = (getattr(self, name) or "" for name in _COMMANDS)
-        mask = password_mask([*self.env, *self.header, *self.config, *commands, *self.program])
+        mask = make_password_masker(
+            [*self.env, *self.header, *self.config, *commands, *self.program]
+        )
         if not is_shared:
             return mask
         topics = [*self.topics, *self.output, *self.dead_letters]
@@ -311,7 +317,7 @@ class CheckOptions(Struct, frozen=True, kw_only=True):
         words += ["--episode" if isinstance(selection, str) else "--seed", str(selection)]
         if self.program != stored.program:
             words += ["--", *self.program]
-        mask = self.password_mask(is_shared=is_shared)
+        mask = self.make_password_masker(is_shared=is_shared)
         return mask(
             join_shell_command(map(mask, words))
         )  # a flag and its password are two words
@@ -352,10 +358,10 @@ def read_options(
         why = f"must be {_CHOICES[flag]}" if flag in _CHOICES else f"is wrong: {why}"
         raise CheckImpossible(f"--{flag} {why}") from error
     if require_complete:
-        _check_application(options)
-        _check_input(options)
-        _check_program(options)
-        _check_faults(options)
+        _validate_application_options(options)
+        _validate_input_options(options)
+        _validate_program_options(options)
+        _validate_fault_options(options)
     return options
 
 
@@ -432,7 +438,7 @@ def _parse_topic_option(text: str) -> tuple[str, int]:
     return name, int(partitions) if colon else PARTITIONS
 
 
-def _check_application(options: CheckOptions) -> None:
+def _validate_application_options(options: CheckOptions) -> None:
     if options.application and options.program:
         raise CheckImpossible(
             f"give either {options.application} or a program after --, not both"
@@ -449,12 +455,15 @@ def _check_application(options: CheckOptions) -> None:
     ):
         raise CheckImpossible(f"--config: Kafka has no {', '.join(unknown)}")
     for name in filter(None, (options.junit, options.report)):
-        if not options.path(name).parent.is_dir() or options.path(name).is_dir():
+        if (
+            not options.resolve_file_path(name).parent.is_dir()
+            or options.resolve_file_path(name).is_dir()
+        ):
             raise CheckImpossible(f"cannot write {name}: name a file in a folder that exists")
     if options.program:
         return
     given = [name for name in _OF_PROCESSES if getattr(options, name)]
-    if options.results and not options.stream:
+    if options.results and not options.results_stream_name:
         given.append("results")
     given += [
         f"{{{name}}}"
@@ -466,7 +475,7 @@ def _check_application(options: CheckOptions) -> None:
         raise CheckImpossible(f"{flag} needs a real process: leave it out, or {_AS_PROGRAM}")
 
 
-def _check_input(options: CheckOptions) -> None:
+def _validate_input_options(options: CheckOptions) -> None:
     topics = options.topics
     for flag, names in (("--output", options.output), ("--dead-letters", options.dead_letters)):
         for name in names:
@@ -485,13 +494,13 @@ def _check_input(options: CheckOptions) -> None:
             f"leave out --{record_options[0]}: --feed writes the input records"
         )
     of_topics = [name for name in ("topic", "key", "schema", "feed") if getattr(options, name)]
-    if options.request_target and of_topics:
+    if options.request_method_and_url and of_topics:
         raise CheckImpossible(
             f"leave out --{of_topics[0]}: --request sends the input over HTTP"
         )
 
 
-def _check_placeholders(text: str, where: str, *, foreign: bool = False) -> None:
+def _reject_unknown_placeholders(text: str, where: str, *, foreign: bool = False) -> None:
     relays = [
         name for name in placeholder_names_in([text]) if ":" in name
     ]  # see `proxied_servers`
@@ -503,19 +512,21 @@ def _check_placeholders(text: str, where: str, *, foreign: bool = False) -> None
         raise CheckImpossible(str(error)) from None
 
 
-def _check_program(options: CheckOptions) -> None:
+def _validate_program_options(options: CheckOptions) -> None:
     options.proxied_servers  # noqa: B018 - it checks their form
     for name, value in options.name_value_pairs("env"):
-        _check_placeholders(value, f"--env {name}")
+        _reject_unknown_placeholders(value, f"--env {name}")
     for name in _COMMANDS:
         command = getattr(options, name)
         if command is not None and not command.strip():
             raise CheckImpossible(f"--{name} is empty: give it a command")
         if name == "request" and command:
-            command = from_template(command.encode(), 1, "record-1").decode()
-        _check_placeholders(command or "", f"--{name}")
+            command = fill_record_template(command.encode(), 1, "record-1").decode()
+        _reject_unknown_placeholders(command or "", f"--{name}")
     for name in options.file:
-        _check_placeholders(read_user_file(options.path(name), "--file"), name, foreign=True)
+        _reject_unknown_placeholders(
+            read_user_file(options.resolve_file_path(name), "--file"), name, foreign=True
+        )
     if options.receiver_port == 0 and not options.uses_placeholder("http"):
         raise CheckImpossible(
             "--results http needs the placeholder {http}, for example --env URL={http}/orders; "
@@ -529,12 +540,12 @@ def _check_program(options: CheckOptions) -> None:
         )
 
 
-def _check_faults(options: CheckOptions) -> None:
+def _validate_fault_options(options: CheckOptions) -> None:
     if options.episode is not None and options.seed is not None:
         raise CheckImpossible(
             "--episode and --seed both select what runs: give only one of them"
         )
-    if options.at_least_once and options.accepted_repeats != "any":
+    if options.at_least_once and options.duplicate_tolerance != "any":
         raise CheckImpossible("--at-least-once means --repeats any: give only one of them")
     for name in (*options.fault, *options.skip_fault):
         if name not in (*FAULTS, "all"):

@@ -12,7 +12,7 @@ from typing import Any
 from minikafka.check.check_impossible import CheckImpossible
 from minikafka.check.check_options import CheckOptions, read_options
 from minikafka.check.verdict import ApplicationFailed, Drive, Progress, Verdict
-from minikafka.check.verdict_files import write_files
+from minikafka.check.verdict_files import write_junit_and_html_reports
 from minikafka.core.base.arguments import with_argument_type_checks
 from minikafka.core.base.config_keys import ConfigInput
 from minikafka.core.base.placeholders import placeholder_warnings
@@ -48,7 +48,7 @@ def run_check(name: str | None = None, **options: Any) -> Verdict:
     """
     __tracebackhide__ = True
     try:
-        verdict = execute_check(read_options(name, options))
+        verdict = run_check_and_write_reports(read_options(name, options))
     except CheckImpossible as error:
         if error.output:
             error.add_note("\n".join(error.output))
@@ -115,7 +115,7 @@ def check_application(
     )
 
 
-def execute_check(
+def run_check_and_write_reports(
     options: CheckOptions, progress: Progress | None = None, run_coroutine: Drive | None = None
 ) -> Verdict:
     """Run a check, and write the files that the options name.
@@ -140,22 +140,22 @@ def execute_check(
     def finalize_verdict(verdict: Verdict) -> Verdict:
         seconds = time.monotonic() - began_s  # noqa: TID251
         verdict = replace(verdict, remarks=[*remarks, *verdict.remarks], seconds=seconds)
-        write_files(options, verdict)
+        write_junit_and_html_reports(options, verdict)
         return verdict
 
     try:
         verdict = check.run()
     except CheckImpossible as error:
         error.output += [f"Remark: {remark}" for remark in remarks]
-        mask = options.password_mask()
+        mask = options.make_password_masker()
         error.args = (mask(str(error)),)
         error.output = list(map(mask, error.output))
-        write_files(options, error)
+        write_junit_and_html_reports(options, error)
         raise
     except KeyboardInterrupt:
         # Otherwise the files of an earlier check would stay, and could show a pass.
         if (partial := check.verdict_so_far()) is None:
-            write_files(options, CheckImpossible("the check was interrupted"))
+            write_junit_and_html_reports(options, CheckImpossible("the check was interrupted"))
             raise CheckInterrupted(None) from None
         raise CheckInterrupted(finalize_verdict(replace(partial, interrupted=True))) from None
     return finalize_verdict(verdict)

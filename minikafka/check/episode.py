@@ -72,35 +72,37 @@ class Episode(NamedTuple):
     is_generated: bool = False
 
     @property
-    def fault(self) -> str:
+    def first_fault_name(self) -> str:
         """The `--fault` name of the episode's first fault."""
         if self.is_generated:
             return FATES[self.fate][self.sink.kind] if self.sink else "kill"
         return "kill" if self.name.startswith("kill-") else self.name.partition(".")[0]
 
     @property
-    def kill_step(self) -> str:
+    def step_targeted_by_kill(self) -> str:
         """`fetch`, `result` or `commit` for a kill that is aimed at such a step, and otherwise ""."""
         return (
             self.name.partition(".")[0].split("-")[2] if self.name.startswith("kill-") else ""
         )
 
     @property
-    def faults(self) -> list[str]:
+    def fault_descriptions(self) -> list[str]:
         """Its faults in the words of a verdict, such as `a kill after a commit`."""
-        if self.kill_step:
-            return [f"{FAULTS['kill']} {self.name.split('-')[1]} a {self.kill_step}"]
+        if self.step_targeted_by_kill:
+            return [
+                f"{FAULTS['kill']} {self.name.split('-')[1]} a {self.step_targeted_by_kill}"
+            ]
         if not self.is_generated:
-            return [FAULTS[self.fault]]
+            return [FAULTS[self.first_fault_name]]
         if not self.fate:
             return ["input that arrives during commits"]
-        first = _FATE_WORDS.get(self.fate, FAULTS[self.fault])
+        first = _FATE_WORDS.get(self.fate, FAULTS[self.first_fault_name])
         return [first, SECOND_EVENTS[self.event][1]] if self.event else [first]
 
     @property
     def description(self) -> str:
         """The episode's faults as a phrase, for example `a refused result and a rebalance`."""
-        return " and ".join(self.faults)
+        return " and ".join(self.fault_descriptions)
 
 
 def _episode_without_write_fault(name: str) -> Episode:
@@ -137,11 +139,13 @@ The order is fixed, because users keep seeds in their scripts.
 STEADY_INPUT = Episode("steady-input", event="steady-input", is_generated=True)
 
 
-def build_write_fault_episode(fate: str, position: str, event: str) -> Episode:
+def build_write_fault_episode(
+    write_fault: str, position: str, overlapping_fault: str
+) -> Episode:
     """Return the episode that combines a write fault, its position and a second event.
 
     >>> build_write_fault_episode("error", "middle", "rebalance").name
     'error-middle+rebalance'
     """
-    name = f"{fate}-{position}+{event}".removesuffix("+")
-    return Episode(name, fate, event, position, is_generated=True)
+    name = f"{write_fault}-{position}+{overlapping_fault}".removesuffix("+")
+    return Episode(name, write_fault, overlapping_fault, position, is_generated=True)

@@ -83,24 +83,24 @@ class Finding(Struct, frozen=True):
     is_avoidable: bool = True
 
     @property
-    def identity(self) -> tuple[str, str, bool]:
+    def merge_key(self) -> tuple[str, str, bool]:
         """The key by which findings are merged in a verdict."""
         return self.anomaly, self.cause, self.is_avoidable
 
     @property
-    def rule(self) -> str:
+    def violated_rule(self) -> str:
         """The rule that the application broke."""
         return _RULES[self.anomaly]
 
     @property
-    def labels(self) -> Sequence[str]:
-        """The episodes with the anomaly, or else its seeds, as `Verdict.faults_by_label` names them."""
+    def episode_or_seed_labels(self) -> Sequence[str]:
+        """The episodes with the anomaly, or else its seeds, as `Verdict.faults_by_episode_or_seed` names them."""
         return self.episodes or [str(seed) for seed in self.seeds]
 
-    def is_accepted(self, repeats: str) -> bool:
+    def is_accepted(self, duplicate_tolerance: str) -> bool:
         """Return True if a value of `--repeats` accepts the finding."""
-        is_excused = repeats == "unavoidable" and not self.is_avoidable
-        return self.is_repeat and (repeats == "any" or is_excused)
+        is_excused = duplicate_tolerance == "unavoidable" and not self.is_avoidable
+        return self.is_repeat and (duplicate_tolerance == "any" or is_excused)
 
     @property
     def is_repeat(self) -> bool:
@@ -119,7 +119,7 @@ class Finding(Struct, frozen=True):
         """Return the finding as it is printed with --json."""
         fields: dict[str, Any] = to_builtins(self)
         fields["kind"] = "repeated" if self.anomaly == "duplicated" else self.anomaly
-        fields["rule"] = self.rule
+        fields["rule"] = self.violated_rule
         hidden = ["marks", "fatal_s", "output"]
         if not self.episode:
             hidden += ["episode", "episodes", "faults", "is_avoidable", "rule"]
@@ -137,7 +137,7 @@ def merge_findings(findings: Iterable[Finding]) -> list[Finding]:
     """Return the findings of all runs, each cause once, the worst first."""
     by_identity: dict[object, list[Finding]] = {}
     for finding in findings:
-        by_identity.setdefault(finding.identity, []).append(finding)
+        by_identity.setdefault(finding.merge_key, []).append(finding)
     merged = [
         replace(
             min(
@@ -161,7 +161,7 @@ def merge_findings(findings: Iterable[Finding]) -> list[Finding]:
     )
 
 
-def findings_summary(findings: Sequence[Finding], *, unit: str | None = "run") -> str:
+def summarize_findings(findings: Sequence[Finding], *, unit: str | None = "run") -> str:
     """Return e.g. `3 records lost in 2 runs`; without a unit, only the records are counted."""
     parts = []
     for anomaly, word in _WORDS.items():
@@ -169,20 +169,24 @@ def findings_summary(findings: Sequence[Finding], *, unit: str | None = "run") -
         if same:
             noun = "result" if anomaly == "different" else "record"
             records = format_count(sum(finding.records for finding in same), noun)
-            count = len({label for finding in same for label in finding.labels})
+            count = len({label for finding in same for label in finding.episode_or_seed_labels})
             parts.append(
                 f"{records} {word}" + (f" in {format_count(count, unit)}" if unit else "")
             )
     return ", ".join(parts)
 
 
-def finding_text(finding: Finding, replay_command: str) -> str:
-    """Return the title and the story of a finding, followed by its `finding_advice`."""
-    advice = (f"{label}: {text}" for label, text in finding_advice(finding, replay_command))
+def format_finding(finding: Finding, replay_command: str) -> str:
+    """Return the title and the story of a finding, followed by its `labelled_cause_and_fixes`."""
+    advice = (
+        f"{label}: {text}" for label, text in labelled_cause_and_fixes(finding, replay_command)
+    )
     return "\n".join([finding.title, *finding.story, *advice])
 
 
-def finding_advice(finding: Finding, replay_command: str) -> Iterator[tuple[str, str]]:
+def labelled_cause_and_fixes(
+    finding: Finding, replay_command: str
+) -> Iterator[tuple[str, str]]:
     """Yield the cause, the cures and the command that repeats the run, each with its label."""
     yield "Why", finding.cause
     for number, cure in enumerate(finding.cures):

@@ -9,14 +9,17 @@ from itertools import cycle, islice
 
 from msgspec import Struct
 
-from minikafka.check.check_impossible import CheckImpossible, translate_input_errors
+from minikafka.check.check_impossible import (
+    CheckImpossible,
+    reraise_invalid_input_as_check_impossible,
+)
 from minikafka.check.check_options import PARTITIONS, RECORDS_MAX, CheckOptions
 from minikafka.harness.input_sources import (
     RECORDS,
     InputSource,
     RecordMaker,
-    read_sources,
-    record_name,
+    make_record_id,
+    read_input_option,
 )
 from minikafka.harness.record_reader import InputRecord
 from minikafka.harness.registry_client import InputSchema
@@ -49,28 +52,32 @@ class CheckInput(Struct, frozen=True):
 
 def find_record_ids(topics: Iterable[str], text: str) -> tuple[str, ...]:
     """Return the input records that a text mentions by id or by UUID, ignoring case."""
-    pattern, prefixes = _id_pattern(tuple(topics))
+    pattern, prefixes = _record_id_regex_and_prefixes(tuple(topics))
     by_id = (f"{prefixes[word.lower()]}-{number}" for word, number in pattern.findall(text))
     uuids = (uuid.replace("-", "").lower() for uuid in _UUID.findall(text))
-    by_uuid = (_ids_by_uuid(prefix).get(uuid) for uuid in uuids for prefix in prefixes.values())
+    by_uuid = (
+        _record_ids_by_uuid(prefix).get(uuid) for uuid in uuids for prefix in prefixes.values()
+    )
     return tuple(dict.fromkeys([*by_id, *filter(None, by_uuid)]))
 
 
 @lru_cache(maxsize=128)
-def _ids_by_uuid(prefix: str) -> dict[str, str]:
+def _record_ids_by_uuid(prefix: str) -> dict[str, str]:
     names = (f"{prefix}-{number}" for number in range(1, RECORDS_MAX + SPARE_RECORDS + 1))
     return {record_uuid(name).hex: name for name in names}
 
 
 @lru_cache(maxsize=16)
-def _id_pattern(topics: tuple[str, ...]) -> tuple[re.Pattern[str], dict[str, str]]:
-    words = [record_name(topic, 0).removesuffix("-0") for topic in topics] or ["record"]
+def _record_id_regex_and_prefixes(
+    topics: tuple[str, ...],
+) -> tuple[re.Pattern[str], dict[str, str]]:
+    words = [make_record_id(topic, 0).removesuffix("-0") for topic in topics] or ["record"]
     pattern = rf"(?<![\w-])({'|'.join(map(re.escape, words))})-(\d+)(?!\w)"
     return re.compile(pattern, re.ASCII | re.IGNORECASE), {word.lower(): word for word in words}
 
 
-@translate_input_errors()
-def input_sources(options: CheckOptions) -> list[InputSource]:
+@reraise_invalid_input_as_check_impossible()
+def load_input_sources(options: CheckOptions) -> list[InputSource]:
     """Return the templates and files of `--input`.
 
     Raises:
@@ -78,7 +85,7 @@ def input_sources(options: CheckOptions) -> list[InputSource]:
     """
     sources = []
     for text in options.input:
-        parts = read_sources(text, options.topics, options.folder, options.records)
+        parts = read_input_option(text, options.topics, options.folder, options.records)
         if options.records is None and sum(len(part.lines) for part in parts) > RECORDS_MAX:
             raise CheckImpossible(
                 f"--input: {text} has more than {RECORDS_MAX:,} records: add --records 1000"
@@ -87,7 +94,7 @@ def input_sources(options: CheckOptions) -> list[InputSource]:
     return sources
 
 
-def build_input(
+def build_input_records(
     options: CheckOptions, sources: Sequence[InputSource], topics: Mapping[str, int]
 ) -> CheckInput:
     """Return the input records, before a schema encodes them.

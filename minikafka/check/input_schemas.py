@@ -7,7 +7,10 @@ from collections.abc import Iterable, Mapping
 
 from msgspec.structs import replace
 
-from minikafka.check.check_impossible import CheckImpossible, translate_input_errors
+from minikafka.check.check_impossible import (
+    CheckImpossible,
+    reraise_invalid_input_as_check_impossible,
+)
 from minikafka.check.check_options import CheckOptions
 from minikafka.check.input_records import CheckInput
 from minikafka.cluster.cluster import AsyncCluster
@@ -31,7 +34,9 @@ _MESSAGE = re.compile(r"(.+\.proto):([\w.]+)", re.IGNORECASE)
 _SHOWN_MAX = 80
 
 
-async def encode_input(options: CheckOptions, unencoded_input: CheckInput) -> CheckInput:
+async def encode_input_with_schemas(
+    options: CheckOptions, unencoded_input: CheckInput
+) -> CheckInput:
     """Return the input with the schemas of `--schema`, and with values that they encode.
 
     Raises:
@@ -39,7 +44,7 @@ async def encode_input(options: CheckOptions, unencoded_input: CheckInput) -> Ch
     """
     if not options.schema:
         return unencoded_input
-    with translate_input_errors():
+    with reraise_invalid_input_as_check_impossible():
         schema_names = dict(
             split_topic_prefix(text, unencoded_input.topics, "--schema")
             for text in options.schema
@@ -51,10 +56,12 @@ async def encode_input(options: CheckOptions, unencoded_input: CheckInput) -> Ch
             name = schema_names.get(topic, schema_names.get(None))
             if name is not None:
                 match = _MESSAGE.fullmatch(name.strip())
-                path = options.path(match[1] if match else name)
+                path = options.resolve_file_path(match[1] if match else name)
                 message = match[2] if match else None
-                with translate_input_errors():
-                    encoders[topic] = await schemas.encoder(f"{topic}-value", path, message)
+                with reraise_invalid_input_as_check_impossible():
+                    encoders[topic] = await schemas.register_and_build_encoder(
+                        f"{topic}-value", path, message
+                    )
     return CheckInput(
         unencoded_input.topics,
         [_encode_record(record, encoders) for record in unencoded_input.records],
@@ -87,7 +94,7 @@ def _encode_record(
         ) from error
 
 
-def with_schema_ids(record: InputRecord, ids: Mapping[int, int]) -> InputRecord:
+def remap_schema_ids(record: InputRecord, ids: Mapping[int, int]) -> InputRecord:
     """Return a record that refers to its schemas by the ids of another registry."""
 
     def replace_schema_id(data: bytes | None) -> bytes | None:
@@ -107,8 +114,8 @@ async def register_schemas(
     registry: RegistryClient, schemas: Iterable[InputSchema]
 ) -> dict[int, int]:
     """Register the schemas of the input; return the new id for each of their ids."""
-    with translate_input_errors():
+    with reraise_invalid_input_as_check_impossible():
         return {
-            schema.id: await registry.register(schema.subject, schema.body)
+            schema.id: await registry.register_schema(schema.subject, schema.body)
             for schema in schemas
         }

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Mapping
 
 from minikafka.check.baseline import Baseline
-from minikafka.check.result_fields import fields_of, fields_with_times
+from minikafka.check.result_fields import fields_containing_timestamps, fields_of
 from minikafka.check.results import AppResult
 from minikafka.core.base.words import format_list
 
@@ -37,16 +37,16 @@ def describe_ignored_fields(baseline: Baseline, results: Iterable[AppResult]) ->
         fields["running-total" if name in baseline.totals else rule].add(name)
     for result in results:
         compared = fields_of(result).keys() - baseline.ignored
-        fields["time"] |= fields_with_times(result) & compared
+        fields["time"] |= fields_containing_timestamps(result) & compared
         fields["header"] |= {line.partition("=")[0] for line in result.headers.splitlines()}
-        if rule := _ignore_rule_for_result(baseline, result):
+        if rule := _rule_excluding_result_from_comparison(baseline, result):
             fields[rule] |= compared
     for rule, names in fields.items():
         if names:
-            yield f"the values of {format_fields(names)} are not compared: {REASONS[rule]} [{rule}]"
+            yield f"the values of {format_field_names(names)} are not compared: {REASONS[rule]} [{rule}]"
 
 
-def _ignore_rule_for_result(baseline: Baseline, result: AppResult) -> str:
+def _rule_excluding_result_from_comparison(baseline: Baseline, result: AppResult) -> str:
     """Return the rule that can leave out all values of a result, or ""."""
     records = baseline.record_ids_of(result)
     has_ids = baseline.compare == "ids"
@@ -63,10 +63,10 @@ def _ignore_rule_for_result(baseline: Baseline, result: AppResult) -> str:
     return next((rule for rule, is_true in applies.items() if is_true), "")
 
 
-def format_fields(names: Iterable[str]) -> str:
+def format_field_names(names: Iterable[str]) -> str:
     """Format field names as a list for use in a sentence.
 
-    >>> format_fields({"cents", "2"})
+    >>> format_field_names({"cents", "2"})
     'column 2 and cents'
     """
     words = [f"column {name}" if name.isdecimal() else name for name in sorted(names)]

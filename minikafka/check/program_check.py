@@ -27,22 +27,22 @@ from minikafka.check.check_options import CheckOptions
 from minikafka.check.episode import Episode
 from minikafka.check.episodes.episode_choice import FaultEpisodeSelector
 from minikafka.check.episodes.run_program import run_program
-from minikafka.check.episodes.schedule import schedule_runs
+from minikafka.check.episodes.schedule import distribute_episodes_over_runs
 from minikafka.check.episodes.search import EpisodeSearch
 from minikafka.check.episodes.stage import record_counts_per_episode
 from minikafka.check.findings import Finding
-from minikafka.check.input_records import CheckInput, build_input, input_sources
-from minikafka.check.input_schemas import encode_input
+from minikafka.check.input_records import CheckInput, build_input_records, load_input_sources
+from minikafka.check.input_schemas import encode_input_with_schemas
 from minikafka.check.observed_run import ObservedRun
 from minikafka.check.process.further_input import (
     RECORDS_WITH_FURTHER,
     can_combine_episodes_in_one_run,
     drop_extra_records_from_run,
-    extend_baseline,
+    extend_baseline_with_extra_records,
 )
 from minikafka.check.process.program_engines import (
     ProgramEngine,
-    gather_all,
+    gather_or_cancel_on_error,
     open_local_or_dask_engine,
 )
 from minikafka.check.process.program_input import (
@@ -51,7 +51,7 @@ from minikafka.check.process.program_input import (
 )
 from minikafka.check.process.run_plan import RunPlan
 from minikafka.check.process.sqlite_sink import SQLITE
-from minikafka.check.run_findings import run_findings
+from minikafka.check.run_findings import compare_run_with_baseline
 from minikafka.check.verdict import Drive, Progress, Verdict, build_verdict
 from minikafka.cluster.runtime.seed_and_clock import wall_ms
 
@@ -95,12 +95,12 @@ class ProgramCheck:
         Raises:
             CheckImpossible: the program cannot be checked.
         """
-        verdict: Verdict = self._drive(self._run_on_engine())
+        verdict: Verdict = self._drive(self._run_check_locally_or_on_dask())
         return verdict
 
-    async def _run_on_engine(self) -> Verdict:
+    async def _run_check_locally_or_on_dask(self) -> Verdict:
         async with open_local_or_dask_engine(self._options.scheduler) as self._engine:
-            await self._run_all()
+            await self._run_baseline_and_fault_episodes()
         return self._final_verdict()
 
     def _final_verdict(self) -> Verdict:
@@ -113,21 +113,21 @@ class ProgramCheck:
         self._raise_if_losses_are_unverifiable(verdict)
         return verdict
 
-    async def _run_all(self) -> None:
+    async def _run_baseline_and_fault_episodes(self) -> None:
         options = self._options
         if "stop" in options.fault and not system.HAS_SIGTERM:
             raise CheckImpossible(
                 "--fault stop needs SIGTERM, which this system lacks: choose other faults"
             )
         self._progress.advance("finding the input", 0)
-        self._input = _with_timestamps(await self._find_input(), wall_ms())
+        self._input = _fill_missing_timestamps(await self._build_or_capture_input(), wall_ms())
         self._progress.advance("without faults", 0)
         self._baseline = await self._measure_fault_free_baseline()
         if self._can_episodes_share_runs(self._baseline):
             size = record_counts_per_episode(len(self._baseline.usage.located))
             self._capacity = max(1, (len(self._input.records) - size.during) // size.total)
         if self._capacity > 1 and not self._is_single:
-            self._jobs = self._parallel_jobs_for_load(
+            self._jobs = self._parallel_jobs_for_cpu_load(
                 self._first.usage.load * SHARED_LOAD_RATIO
             )
         choice = FaultEpisodeSelector(
@@ -142,19 +142,23 @@ class ProgramCheck:
         self._search = EpisodeSearch(
             options, choice, self._run_episodes_and_find_anomalies, self._progress
         )
-        await self._search.run(self._schedule(choice), self._jobs)
+        await self._search.run_scheduled_episodes(
+            self._plan_episodes_per_run(choice), self._jobs
+        )
 
     def verdict_so_far(self) -> Verdict | None:
         """Return the verdict of the episodes that have ended, or None if there are none."""
         search = self._search
         if search is None or not search.outcomes:
             return None
-        judged = list(search.judged_runs())
+        judged = list(search.finished_episodes_with_findings())
         remarks = [
             *self._baseline.remarks,
             *self._remarks,
-            *dict.fromkeys(search.remarks()),
-            *self._suggest_late_option(finding for run in judged for finding in run.findings),
+            *dict.fromkeys(search.remarks_for_verdict()),
+            *self._suggest_waiting_for_late_results(
+                finding for run in judged for finding in run.findings
+            ),
         ]
         missed = self._missed | search.not_covered
         verdict = build_verdict(self._options, self._baseline.basis, judged, remarks, missed)
@@ -162,39 +166,43 @@ class ProgramCheck:
 
     # --- without faults ------------------------------------------------------------------------
 
-    async def _find_input(self) -> CheckInput:
+    async def _build_or_capture_input(self) -> CheckInput:
         options = self._options
         if options.feed is not None:
-            return await self._engine.call(
-                capture_feed_command_input, options, _next_run_number()
+            return await self._engine.run_function(
+                capture_feed_command_input, options, _next_run_id()
             )
-        sources = input_sources(options)
+        sources = load_input_sources(options)
         topics = options.topics
         if options.request is not None:
             if any(source.topic for source in sources):
                 raise CheckImpossible("--input names a topic, but --request sends the records")
-            return CheckInput({}, build_input(options, sources, {"request": 1}).records)
+            return CheckInput({}, build_input_records(options, sources, {"request": 1}).records)
         # Mistakes of the template show before the program is started to find its topics.
         known = topics or {source.topic: 1 for source in sources if source.topic}
         if not topics and not (sources and all(source.topic for source in sources)):
             if options.schema and not any("=" in schema for schema in options.schema):
-                await encode_input(
-                    options, build_input(options, sources, known or {"input": 1})
+                await encode_input_with_schemas(
+                    options, build_input_records(options, sources, known or {"input": 1})
                 )
-            topics = await self._engine.call(discover_input_topics, options, _next_run_number())
+            topics = await self._engine.run_function(
+                discover_input_topics, options, _next_run_id()
+            )
             if not topics and (sources or options.schema):
                 raise CheckImpossible(
                     "the program reads no topic: leave out --input, or add --topic"
                 )
             if not topics:
                 return CheckInput()
-        return await encode_input(options, build_input(options, sources, topics))
-
-    async def _run(self, plan: RunPlan, check_input: CheckInput) -> ObservedRun:
-        plan = replace(
-            plan, number=_next_run_number(), topics=self._topics, is_single=self._is_single
+        return await encode_input_with_schemas(
+            options, build_input_records(options, sources, topics)
         )
-        return await self._engine.call(run_program, self._options, check_input, plan)
+
+    async def _run_program_once(self, plan: RunPlan, check_input: CheckInput) -> ObservedRun:
+        plan = replace(
+            plan, number=_next_run_id(), topics=self._topics, is_single=self._is_single
+        )
+        return await self._engine.run_function(run_program, self._options, check_input, plan)
 
     async def _measure_fault_free_baseline(self) -> Baseline:
         """Run the program without faults: once alone, and then in other orders at the same time."""
@@ -202,7 +210,7 @@ class ProgramCheck:
         topics = list(self._input.topics)
         while True:
             try:
-                self._first = first = await self._run(RunPlan(""), self._input)
+                self._first = first = await self._run_program_once(RunPlan(""), self._input)
                 break
             except TopicsMissing as error:
                 self._topics = [*self._topics, *error.args[0]]
@@ -216,7 +224,7 @@ class ProgramCheck:
                 "--request needs results with ids, to tell which requests they belong to: put {id} "
                 "into a field of --input that the results keep, and leave out --compare"
             )
-        self._jobs = self._parallel_jobs_for_load(first.usage.load)
+        self._jobs = self._parallel_jobs_for_cpu_load(first.usage.load)
         if self._can_episodes_share_runs(rough) and self._can_generate_more_input:
             with suppress(CheckImpossible):  # the program may know only the usual records
                 return await self._measure_baseline_with_extra_records(rough)
@@ -226,7 +234,9 @@ class ProgramCheck:
     def _can_generate_more_input(self) -> bool:
         """True if the records come from templates, and the user has not chosen their number."""
         options = self._options
-        has_templates = all(source.template is not None for source in input_sources(options))
+        has_templates = all(
+            source.template is not None for source in load_input_sources(options)
+        )
         return has_templates and not options.feed and options.records is None
 
     def _can_episodes_share_runs(self, baseline: Baseline) -> bool:
@@ -241,13 +251,15 @@ class ProgramCheck:
         """Return the baseline, and extend the input with the further records that it covers."""
         usual = self._input.records
         options = replace(self._options, records=RECORDS_WITH_FURTHER)
-        plain = build_input(options, input_sources(options), self._input.topics)
-        longer = _with_timestamps(await encode_input(options, plain), usual[0].timestamp_ms)
+        plain = build_input_records(options, load_input_sources(options), self._input.topics)
+        longer = _fill_missing_timestamps(
+            await encode_input_with_schemas(options, plain), usual[0].timestamp_ms
+        )
         baseline, runs = await self._run_with_reordered_input(initial_baseline, longer)
         if not self._can_episodes_share_runs(baseline):
             return baseline
         further = [record.name for record in longer.records[len(usual) :]]
-        baseline = extend_baseline(baseline, runs, further)
+        baseline = extend_baseline_with_extra_records(baseline, runs, further)
         count = len(baseline.counts)
         spare = [*longer.records[count:], *longer.spare][: len(longer.spare)]
         self._input = replace(longer, records=longer.records[:count], spare=spare)
@@ -281,13 +293,17 @@ class ProgramCheck:
         if self._jobs > 1:
             try:
                 return derive_baseline_from(
-                    await gather_all(self._run(plan, check_input) for plan in plans)
+                    await gather_or_cancel_on_error(
+                        self._run_program_once(plan, check_input) for plan in plans
+                    )
                 )
             except SharedState:
                 raise
             except CheckImpossible:
                 pass  # the runs below show whether the program fails by itself, too
-        outcome = derive_baseline_from([await self._run(plan, check_input) for plan in plans])
+        outcome = derive_baseline_from(
+            [await self._run_program_once(plan, check_input) for plan in plans]
+        )
         if self._jobs > 1:
             self._jobs = 1
             self._is_single = True
@@ -297,7 +313,7 @@ class ProgramCheck:
             )
         return outcome
 
-    def _parallel_jobs_for_load(self, load: float) -> int:
+    def _parallel_jobs_for_cpu_load(self, load: float) -> int:
         """Return the number of runs that can take place at a time."""
         options = self._options
         if options.jobs is not None:
@@ -320,7 +336,7 @@ class ProgramCheck:
 
     # --- with faults ---------------------------------------------------------------------------
 
-    def _schedule(self, choice: FaultEpisodeSelector) -> list[list[Episode]]:
+    def _plan_episodes_per_run(self, choice: FaultEpisodeSelector) -> list[list[Episode]]:
         """Return the episodes of each run, and note those for which there are too few runs."""
         options = self._options
         if options.episode is not None:
@@ -338,11 +354,11 @@ class ProgramCheck:
             why = "--runs selects only seeds"
         for episode in wanted:
             reason = why if episode.is_generated and episode not in episodes else "too few runs"
-            self._missed = dict.fromkeys(episode.faults, reason) | self._missed
+            self._missed = dict.fromkeys(episode.fault_descriptions, reason) | self._missed
         if any(episode.is_generated and episode not in episodes for episode in wanted):
             self._missed["some combinations of faults"] = why
         start_s = next((step.at_s for step in self._first.steps if step.kind == "stored"), 0.0)
-        return schedule_runs(episodes, self._capacity, self._jobs, start_s)
+        return distribute_episodes_over_runs(episodes, self._capacity, self._jobs, start_s)
 
     async def _run_episodes_and_find_anomalies(
         self, episodes: Sequence[Episode], wait_factor: float
@@ -357,13 +373,13 @@ class ProgramCheck:
             baseline=baseline,
             wait_factor=wait_factor,
         )
-        run = await self._run(plan, self._input)
+        run = await self._run_program_once(plan, self._input)
         check_no_results_from_earlier_run(baseline, run, self._first)
         if is_shared:
             baseline = baseline.restrict_to_records(run.inputs)
-        return run, run_findings(run, baseline, self._name, episodes[0].seed)
+        return run, compare_run_with_baseline(run, baseline, self._name, episodes[0].seed)
 
-    def _suggest_late_option(self, findings: Iterable[Finding]) -> list[str]:
+    def _suggest_waiting_for_late_results(self, findings: Iterable[Finding]) -> list[str]:
         """Suggest `--late` after a loss if the program may keep unfinished work in a server."""
         usage = self._baseline.usage
         has_server = usage.servers or any(name != SQLITE for name in usage.stores)
@@ -384,12 +400,12 @@ class ProgramCheck:
             )
 
 
-def _next_run_number() -> str:
+def _next_run_id() -> str:
     """Return a value for `{run}`, which no other check on this machine has at the same time."""
     return f"{os.getpid()}{next(_RUNS):04}"
 
 
-def _with_timestamps(check_input: CheckInput, now_ms: int) -> CheckInput:
+def _fill_missing_timestamps(check_input: CheckInput, now_ms: int) -> CheckInput:
     """Return the input with the same timestamps for all runs, so that windows are the same."""
     records = [
         replace(record, timestamp_ms=now_ms) if record.timestamp_ms < 0 else record

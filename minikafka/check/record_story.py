@@ -8,7 +8,7 @@ from dataclasses import replace
 from minikafka.check.anomaly_cause import AnomalyCause
 from minikafka.check.application_anomalies import ApplicationAnomaly
 from minikafka.check.application_run import ApplicationRun, RunStep
-from minikafka.harness.story import STORY_LINES_MAX, Story, story_lines
+from minikafka.harness.story import STORY_LINES_MAX, Story, format_timestamped_lines
 
 _SENTENCES = {
     "stored": "{text} stored {record} as {position}",
@@ -71,7 +71,9 @@ _FAULTS = (
 _ANSWERS = ("acknowledged", "refused", "committed")
 
 
-def record_story(run: ApplicationRun, anomaly: ApplicationAnomaly, name: str) -> list[str]:
+def format_record_history(
+    run: ApplicationRun, anomaly: ApplicationAnomaly, name: str
+) -> list[str]:
     """Return the story of the anomaly's record, oldest line first.
 
     Args:
@@ -92,7 +94,7 @@ def record_story(run: ApplicationRun, anomaly: ApplicationAnomaly, name: str) ->
     positions = ", ".join(map(str, results[:4])) + (", …" if len(results) > 4 else "")
     ending = _ENDINGS[anomaly.name]
     last_line = ending.format(record=record, name=name, count=len(results), positions=positions)
-    return _format_story(steps, [last_line], anomaly, name)
+    return _format_steps_as_timeline(steps, [last_line], anomaly, name)
 
 
 def _add_fault_steps(steps: list[RunStep], run: ApplicationRun) -> list[RunStep]:
@@ -120,10 +122,10 @@ def format_run_history(steps: Sequence[RunStep], ending: Sequence[str], name: st
     """
     refusal = next((step for step in steps if step.kind == "refused"), None)
     chosen = [step for step in steps if step.kind in _OF_RUN or step is refusal]
-    return _format_story(chosen, ending, None, name)
+    return _format_steps_as_timeline(chosen, ending, None, name)
 
 
-def _format_story(
+def _format_steps_as_timeline(
     steps: Sequence[RunStep],
     ending: Sequence[str],
     anomaly: ApplicationAnomaly | None,
@@ -139,7 +141,7 @@ def _format_story(
         if fault is not None and fault in cut:
             lines[half - 1] = lines[fault]  # in place of the line before the cut
         lines[half : half + left_out] = [(None, f"({left_out} more events)")]
-    return story_lines(lines, ending)
+    return format_timestamped_lines(lines, ending)
 
 
 def _describe_step(step: RunStep, anomaly: ApplicationAnomaly | None, name: str) -> str:
@@ -192,12 +194,13 @@ class _RecordStepSelector:
 
     def steps(self) -> list[RunStep]:
         """Return the selected steps, oldest first."""
-        first = self._first_step_index()
-        last = self._last_step_index()
+        first = self._first_relevant_step_index()
+        last = self._last_relevant_step_index()
         chosen = [
             step
             for index, step in enumerate(self._run.steps[: last + 1])
-            if (index >= first or step.kind == "stored") and self._belongs_in_story(index, step)
+            if (index >= first or step.kind == "stored")
+            and self._is_relevant_to_anomaly(index, step)
         ]
         # A consumer may receive a record before its producer gets the response.
         stored = [step for step in chosen if step.kind == "stored"]
@@ -206,7 +209,7 @@ class _RecordStepSelector:
             stored = [step._replace(at_s=min(step.at_s, rest[0].at_s)) for step in stored]
         return stored + rest
 
-    def _first_step_index(self) -> int:
+    def _first_relevant_step_index(self) -> int:
         """Return the index of the delivery without a result, or of the record's first step."""
         first = min(self._own)
         if (
@@ -221,7 +224,7 @@ class _RecordStepSelector:
                     first = index
         return first
 
-    def _last_step_index(self) -> int:
+    def _last_relevant_step_index(self) -> int:
         """Return the index of the record's last step.
 
         For a record without a result, that is the step in which the next process of the
@@ -235,11 +238,11 @@ class _RecordStepSelector:
         last = max(
             [last, *(n for n, step in enumerate(steps) if step.kind in ("event", "disrupted"))]
         )
-        for index in range(self._first_step_index(), len(steps)):
+        for index in range(self._first_relevant_step_index(), len(steps)):
             ended = ended or steps[index].kind in _ENDS
             if (
                 ended
-                and index >= min(last, self._commit_index())
+                and index >= min(last, self._index_of_final_commit_step())
                 and self._is_resume_from_offset_step(steps[index])
             ):
                 return max(self._first_fetch_index(index), last)
@@ -256,7 +259,7 @@ class _RecordStepSelector:
             (n for n in later if self._is_resume_from_offset_step(steps[n])), resume_index
         )
 
-    def _commit_index(self) -> int:
+    def _index_of_final_commit_step(self) -> int:
         """Return the index of the commit after which the record was not delivered again."""
         return next(
             (i for i in self._own if self._run.steps[i] is self._anomaly.commit), max(self._own)
@@ -270,7 +273,7 @@ class _RecordStepSelector:
             and position[:2] == self._partition
         )
 
-    def _belongs_in_story(self, index: int, step: RunStep) -> bool:
+    def _is_relevant_to_anomaly(self, index: int, step: RunStep) -> bool:
         """Return True if the step belongs to the story. To be called for all steps, in order."""
         if index in self._own:
             if step.kind == "sent":

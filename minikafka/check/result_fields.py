@@ -47,7 +47,7 @@ def fields_of(result: AppResult) -> Mapping[str, str]:
     return key_field | {str(number): column.strip() for number, column in enumerate(columns, 1)}
 
 
-def fields_with_times(result: AppResult) -> set[str]:
+def fields_containing_timestamps(result: AppResult) -> set[str]:
     """Return the fields in which `fields_of` has replaced a date or a time."""
     if not _TIME.search(result.text):
         return set()
@@ -69,11 +69,11 @@ def field_matches_name(field: str, name: str) -> bool:
 
 def fingerprint(result: AppResult, ignored: Collection[str]) -> str:
     """Return a text that is the same for two results if they differ only in ignored fields."""
-    return _fingerprint(result, frozenset(ignored))
+    return _cached_fingerprint(result, frozenset(ignored))
 
 
 @lru_cache(maxsize=1 << 16)
-def _fingerprint(result: AppResult, ignored: frozenset[str]) -> str:
+def _cached_fingerprint(result: AppResult, ignored: frozenset[str]) -> str:
     kept = sorted(pair for pair in fields_of(result).items() if pair[0] not in ignored)
     return json.dumps([result.sink, kept], ensure_ascii=False)
 
@@ -89,7 +89,7 @@ def last_result_per_key(results: Iterable[AppResult]) -> list[AppResult]:
     return list(last.values())
 
 
-def differing_fields(runs: Sequence[Sequence[AppResult]]) -> set[str]:
+def fields_differing_between_runs(runs: Sequence[Sequence[AppResult]]) -> set[str]:
     """Return the fields whose values are not the same in all runs, in any order."""
     values: dict[str, list[Counter[str]]] = defaultdict(lambda: [Counter() for _ in runs])
     for number, results in enumerate(runs):

@@ -131,7 +131,7 @@ class LogResults:
         self._error_at = -_ERROR_LINES - 1
         self.errors = 0
 
-    def add(self, line: str) -> AppResult | None:
+    def add_line(self, line: str) -> AppResult | None:
         """Add a line; return its result, or None if it is empty or belongs to an error."""
         self._count += 1
         if set(ERROR.findall(line)) - self._own:
@@ -175,7 +175,7 @@ class ResultDecoder:
             encoded = split_schema_id(part, bytes(data), record.headers)
             try:
                 if encoded is not None and encoded.schema != 0:
-                    return await self._registry.decode(encoded), ""
+                    return await self._registry.decode_to_json(encoded), ""
             except ValueError as error:
                 problem = str(error)
         text = _decode_without_schema(

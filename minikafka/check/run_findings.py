@@ -19,7 +19,7 @@ from minikafka.check.baseline import Baseline, subtract_results
 from minikafka.check.findings import Finding
 from minikafka.check.input_records import find_record_ids
 from minikafka.check.observed_run import ObservedRun
-from minikafka.check.record_story import format_run_history, record_story
+from minikafka.check.record_story import format_record_history, format_run_history
 from minikafka.check.result_fields import (
     KEY,
     are_all_totals_higher,
@@ -60,7 +60,7 @@ def assign_results_to_records(run: ObservedRun, baseline: Baseline) -> Applicati
     ]
     stored = {result.position: result for result in run.results}
     for index, step in enumerate(steps):
-        if step.kind == "acknowledged" and _is_forwarding_topic(
+        if step.kind == "acknowledged" and _is_intermediate_or_fallback_topic(
             run.sent[step.number].sink, baseline
         ):
             records = baseline.record_ids_of(run.sent[step.number])
@@ -104,13 +104,13 @@ def assign_results_to_records(run: ObservedRun, baseline: Baseline) -> Applicati
     )
 
 
-def _is_forwarding_topic(topic: str, baseline: Baseline) -> bool:
+def _is_intermediate_or_fallback_topic(topic: str, baseline: Baseline) -> bool:
     """Return True for a topic that the application reads back, or writes to only after a fault."""
     is_usual = topic in (*baseline.sinks, *baseline.usage.written) or is_internal_topic(topic)
     return topic in baseline.intermediate_topics or not is_usual
 
 
-def run_findings(
+def compare_run_with_baseline(
     run: ObservedRun,
     baseline: Baseline,
     name: str,
@@ -132,9 +132,11 @@ def run_findings(
     )
     merged: dict[object, Finding] = {}
     for finding in (
-        judge.compare_by_ids() if baseline.compare == "ids" else judge.compare_by_values()
+        judge.compare_by_record_ids()
+        if baseline.compare == "ids"
+        else judge.compare_by_result_values()
     ):
-        key = finding.episode, finding.identity
+        key = finding.episode, finding.merge_key
         known = merged.setdefault(key, replace(finding, records=0))
         merged[key] = replace(known, records=known.records + finding.records)
     return list(merged.values())
@@ -149,7 +151,7 @@ class _BaselineComparer:
     _seed: int
     _with_story: set[object] = field(default_factory=set)
 
-    def compare_by_ids(self) -> Iterator[Finding]:
+    def compare_by_record_ids(self) -> Iterator[Finding]:
         """Yield the anomalies of records. If none is missing, yield wrong values too."""
         baseline = self._baseline
         anomalies = find_anomalies(self._assigned)
@@ -162,7 +164,7 @@ class _BaselineComparer:
             return
         if self._new_dead_letter_count() or baseline.counts.keys() - self._run.inputs.keys():
             return  # a request that was not accepted changes the totals, too
-        missing, extra = self._changed_values()
+        missing, extra = self._expected_and_actual_changed_results()
         ignored = set(baseline.ignored)
         if not missing and baseline.totals:
             judged = [
@@ -187,7 +189,7 @@ class _BaselineComparer:
         count = len(self._baseline.dead_letters(self._run.results))
         return max(0, count - self._baseline.dead_letter_count)
 
-    def _changed_values(self) -> tuple[list[AppResult], list[AppResult]]:
+    def _expected_and_actual_changed_results(self) -> tuple[list[AppResult], list[AppResult]]:
         """Return the results that a record has only without faults, and those that it has instead."""
         baseline = self._baseline
         expected, actual = map(baseline.group_by_record, (baseline.results, self._run.results))
@@ -211,7 +213,7 @@ class _BaselineComparer:
                     extra += instead
         return missing, extra
 
-    def compare_by_values(self) -> Iterator[Finding]:
+    def compare_by_result_values(self) -> Iterator[Finding]:
         """Yield the differences from the baseline, by record if one record explains them."""
         baseline = self._baseline
         run = self._run
@@ -242,11 +244,11 @@ class _BaselineComparer:
         if missing and run.inputs:
             yield from self._findings_for_differences(missing, [])
         elif missing:
-            yield self._finding_for_unassigned_results(
+            yield self._finding_for_results_without_input_record(
                 "lost", self._cause_of_missing_results(missing), missing, "is missing"
             )
         if copies:
-            yield self._finding_for_unassigned_results(
+            yield self._finding_for_results_without_input_record(
                 "duplicated", AnomalyCause.SENT_TWICE, copies, "is repeated"
             )
 
@@ -290,10 +292,10 @@ class _BaselineComparer:
 
     def _finding_for_record(self, anomaly: ApplicationAnomaly) -> Finding:
         finding = self._build_finding(anomaly.name, anomaly.record, anomaly.cause, [], 1)
-        if (finding.episode, finding.identity) in self._with_story:
+        if (finding.episode, finding.merge_key) in self._with_story:
             return finding
-        self._with_story.add((finding.episode, finding.identity))
-        story = record_story(self._assigned, anomaly, self._name)
+        self._with_story.add((finding.episode, finding.merge_key))
+        story = format_record_history(self._assigned, anomaly, self._name)
         finding = self._build_finding(anomaly.name, anomaly.record, anomaly.cause, story, 1)
         return replace(finding, fatal_s=self._anomaly_time_s(anomaly))
 
@@ -359,7 +361,7 @@ class _BaselineComparer:
             s.kind in ("fault", "failed") for s in steps
         )
 
-    def _finding_for_unassigned_results(
+    def _finding_for_results_without_input_record(
         self, anomaly: str, cause: AnomalyCause, results: Sequence[AppResult], verb: str
     ) -> Finding:
         """Return the finding for results that belong to no known input record."""
@@ -386,7 +388,7 @@ class _BaselineComparer:
             episode=episode.name,
             faults=episode.faults,
             is_avoidable=not finding.is_repeat or self._is_duplicate_avoidable(finding),
-            marks=_timeline_marks(list(steps), record) if story else [],
+            marks=_sample_steps_for_report_timeline(list(steps), record) if story else [],
             output=episode.output,
         )
 
@@ -413,7 +415,9 @@ class _BaselineComparer:
         return repeat.cause in ALWAYS_AVOIDABLE or not is_excused
 
 
-def _timeline_marks(steps: Sequence[RunStep], record: str) -> list[tuple[float, str, bool]]:
+def _sample_steps_for_report_timeline(
+    steps: Sequence[RunStep], record: str
+) -> list[tuple[float, str, bool]]:
     """Return the marks for the report's timeline. In a long run, other records are sampled."""
     every = len(steps) // MARKS_MAX + 1
     return [

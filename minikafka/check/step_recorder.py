@@ -87,7 +87,7 @@ class StepRecorder:
         self.commits_automatically = self.usage.sees_calls
         self.lent: Callable[[], Iterable[tuple[str, int]]] = tuple
 
-    def is_input(self, topic: str) -> bool:
+    def is_input_topic(self, topic: str) -> bool:
         """Return True if the topic is an input topic."""
         return self._topics is None or topic in self._topics
 
@@ -95,12 +95,12 @@ class StepRecorder:
         """Return True if the record will not come again. An accepted request never does."""
         return position.partition < 0 or self.committed.get(position[:2], -1) > position.offset
 
-    def topic_of(self, part: Any) -> str:
+    def resolve_topic_name(self, topic_entry: Any) -> str:
         """Return the name of a topic in a message. Newer versions have only its id."""
-        name: str | None = field_or_default(part, "name", None)
-        return name or self._topic_name(part.topic_id) or str(part.topic_id)
+        name: str | None = field_or_default(topic_entry, "name", None)
+        return name or self._topic_name(topic_entry.topic_id) or str(topic_entry.topic_id)
 
-    def add(
+    def add_step(
         self,
         kind: StepKind,
         records: tuple[str, ...] = (),
@@ -109,9 +109,9 @@ class StepRecorder:
         number: int = 0,
     ) -> None:
         """Add a step that happens now."""
-        self._add(RunStep(self.now(), kind, records, position, text, number))
+        self._insert_step_and_notify(RunStep(self.now(), kind, records, position, text, number))
 
-    def _add(self, step: RunStep, *, is_after_exit: bool = False) -> None:
+    def _insert_step_and_notify(self, step: RunStep, *, is_after_exit: bool = False) -> None:
         """Add a step. A request of a process that has ended is inserted before that end."""
         if self._last_end is not None and (
             is_after_exit or (not self._is_running and step.kind in _OF_REQUESTS)
@@ -147,7 +147,7 @@ class StepRecorder:
     def add_input_record(self, name: str, position: Position, broker: str) -> None:
         """Add an input record whose results are judged."""
         self.inputs[name] = position
-        self.add("stored", (name,), position, broker)
+        self.add_step("stored", (name,), position, broker)
 
     def add_sent_result(self, sink: str, record: Any) -> int:
         """Add a result that the application sent; return its number.
@@ -157,7 +157,7 @@ class StepRecorder:
         """
         number = len(self.sent) + 1
         self.sent[number] = sink, record
-        self.add("sent", text=sink, number=number)
+        self.add_step("sent", text=sink, number=number)
         return number
 
     def note_written_topic(self, topic: str) -> None:
@@ -167,7 +167,7 @@ class StepRecorder:
 
     def note_fetched_topic(self, topic: str) -> None:
         """Note a topic whose records the application asks for."""
-        if not self.is_input(topic) and topic not in self.usage.fetched:
+        if not self.is_input_topic(topic) and topic not in self.usage.fetched:
             self.usage.fetched.append(topic)
 
     async def build_observed_run(
@@ -199,7 +199,7 @@ class StepRecorder:
     # --- the process ---------------------------------------------------------------------------
 
     @property
-    def has_ended(self) -> bool:
+    def has_process_exited(self) -> bool:
         """True between the end of the application's process and its next start."""
         return not self._is_running
 
@@ -209,12 +209,12 @@ class StepRecorder:
         self._signalled = self._commits_ending = False
         self._resumed.clear()
         self.committing = 0
-        self.add("started")
+        self.add_step("started")
 
     def add_sigterm(self) -> None:
         """Add a SIGTERM that the application's process got."""
         self._signalled = True
-        self.add("signalled")
+        self.add_step("signalled")
 
     def add_process_exit(
         self, kind: Literal["killed", "stopped"], text: str = "", *, clean: bool = False
@@ -226,17 +226,17 @@ class StepRecorder:
             self._ended_ending = self._commits_ending
             self._is_running = False
             self._last_end = len(self.steps)
-            self._add(RunStep(self.now(), kind, text=text, clean=clean))
+            self._insert_step_and_notify(RunStep(self.now(), kind, text=text, clean=clean))
 
     # --- offsets -------------------------------------------------------------------------------
 
     def add_seek(self, topic: str, partition: int, offset: int) -> None:
         """Add a seek of the application."""
-        if self.is_input(topic):
-            text = self._reread_reason(topic, partition)
-            self.add("sought", position=Position(topic, partition, offset), text=text)
+        if self.is_input_topic(topic):
+            text = self._reason_for_rereading_partition(topic, partition)
+            self.add_step("sought", position=Position(topic, partition, offset), text=text)
 
-    def _reread_reason(self, topic: str, partition: int) -> str:
+    def _reason_for_rereading_partition(self, topic: str, partition: int) -> str:
         """Return why the process reads a partition again; empty if it is the first time."""
         return "after a rebalance" if (topic, partition) in self._resumed else ""
 
@@ -249,12 +249,14 @@ class StepRecorder:
         """Add the offsets that a broker commits or returns in the response to one of `OFFSET_APIS`."""
         if api == ApiKey.OFFSET_FETCH:
             lent = {tuple(partition) for partition in self.lent()}
-            for position in self.fetched_offsets(response):
-                if self.is_input(position.topic) and position[:2] not in lent:
+            for position in self.parse_offset_fetch_response(response):
+                if self.is_input_topic(position.topic) and position[:2] not in lent:
                     self._record_resume_offset(position)
         elif api != ApiKey.END_TXN:
-            accepted = self.accepted_offsets(request, response)
-            positions = [position for position in accepted if self.is_input(position.topic)]
+            accepted = self.successfully_committed_offsets(request, response)
+            positions = [
+                position for position in accepted if self.is_input_topic(position.topic)
+            ]
             if api == ApiKey.TXN_OFFSET_COMMIT:
                 self._pending.setdefault(request.transactional_id, []).extend(positions)
             else:
@@ -266,13 +268,13 @@ class StepRecorder:
             if request.committed:
                 self._add_commit_steps(pending, automatic=False)
 
-    def fetched_offsets(self, response: Any) -> Iterator[Position]:
+    def parse_offset_fetch_response(self, response: Any) -> Iterator[Position]:
         """Yield the offsets that a response to OffsetFetch has."""
         for group in getattr(response, "groups", None) or [response]:
             for topic in group.topics:
                 for partition in filter(lambda part: not error_code(part), topic.partitions):
                     yield Position(
-                        self.topic_of(topic),
+                        self.resolve_topic_name(topic),
                         partition.partition_index,
                         partition.committed_offset,
                     )
@@ -284,9 +286,9 @@ class StepRecorder:
             self._record_commit_after_process_exit(
                 position
             )  # the process ended before the response
-        text = self._reread_reason(*position[:2])
+        text = self._reason_for_rereading_partition(*position[:2])
         self._resumed.add(position[:2])
-        self.add("resumed", position=position, text=text)
+        self.add_step("resumed", position=position, text=text)
 
     def _add_commit_steps(self, positions: Iterable[Position], *, automatic: bool) -> None:
         new = [
@@ -302,27 +304,29 @@ class StepRecorder:
                 continue
             self.committed[position[:2]] = position.offset
             ending = self._commits_ending and not automatic
-            self._add(RunStep(self.now(), "committed", (), position, "", 0, automatic, ending))
+            self._insert_step_and_notify(
+                RunStep(self.now(), "committed", (), position, "", 0, automatic, ending)
+            )
 
     def _record_commit_after_process_exit(self, position: Position) -> None:
         """Add a commit that took effect after the end of the process, just before that end."""
         automatic = not self._ended_committing
         self.committed[position[:2]] = position.offset
         ending = self._ended_ending and not automatic
-        self._add(
+        self._insert_step_and_notify(
             RunStep(0, "committed", (), position, "", 0, automatic, ending), is_after_exit=True
         )
 
-    def accepted_offsets(self, request: Any, response: Any) -> Iterator[Position]:
+    def successfully_committed_offsets(self, request: Any, response: Any) -> Iterator[Position]:
         """Yield the offsets of a request that the coordinator accepted."""
         accepted = {
-            (self.topic_of(topic), partition.partition_index)
+            (self.resolve_topic_name(topic), partition.partition_index)
             for topic in response.topics
             for partition in topic.partitions
             if error_code(partition) == ErrorCode.NONE
         }
         for topic in request.topics:
-            name = self.topic_of(topic)
+            name = self.resolve_topic_name(topic)
             for partition in topic.partitions:
                 if (name, partition.partition_index) in accepted:
                     yield Position(name, partition.partition_index, partition.committed_offset)

@@ -9,7 +9,7 @@ from typing import Any, NamedTuple, TypeAlias
 from msgspec import structs
 
 from minikafka.check.check_options import FAULTS, CheckOptions
-from minikafka.check.findings import Finding, finding_text, findings_summary, merge_findings
+from minikafka.check.findings import Finding, format_finding, merge_findings, summarize_findings
 from minikafka.core.base.words import format_count, format_list
 
 Drive: TypeAlias = Callable[[Coroutine[Any, Any, Any]], Any]
@@ -25,7 +25,7 @@ class Progress:
     def advance(self, stage: str, finished_count: int) -> None:
         """Note the present stage, and the runs or episodes that have ended since the last call."""
 
-    def announce(self, finding: str) -> None:
+    def announce_finding(self, finding: str) -> None:
         """Show a finding that is confirmed, while the check goes on."""
 
 
@@ -87,7 +87,7 @@ class Verdict:
     is_shared: bool = False
 
     @property
-    def faults_by_label(self) -> Mapping[str, Sequence[str]]:
+    def faults_by_episode_or_seed(self) -> Mapping[str, Sequence[str]]:
         """The faults of each episode, or else of each seed."""
         groups = [*self.covered.values(), *(f.seeds for f in (*self.findings, *self.accepted))]
         return self.episodes or {
@@ -100,7 +100,7 @@ class Verdict:
         """The summary line, for example `24 runs in 20 s: 3 records lost in 2 runs`."""
         unit = "episode" if len(self.episodes) > self.runs else "run"
         total = format_count(max(self.runs, len(self.episodes)), unit)
-        outcome = findings_summary(self.findings, unit=unit)
+        outcome = summarize_findings(self.findings, unit=unit)
         if self.interrupted:
             return f"Interrupted after {total}: {outcome or 'no finding so far'}"
         if self.accepted:
@@ -109,7 +109,7 @@ class Verdict:
                 if self.options.repeats
                 else "--at-least-once"
             )
-            accepted = findings_summary(self.accepted, unit=unit)
+            accepted = summarize_findings(self.accepted, unit=unit)
             outcome = f"{outcome or 'nothing lost'}; {flag} accepts {accepted}"
         return f"{total} in {self.seconds:.0f} s: {outcome or 'nothing lost, nothing repeated'}"
 
@@ -136,7 +136,7 @@ class Verdict:
 
     def story(self, finding: Finding) -> str:
         """Return the story of a finding, with its cures and the command that repeats its run."""
-        return finding_text(finding, self.replay_command(finding))
+        return format_finding(finding, self.replay_command(finding))
 
     def text(self) -> str:
         """Return the verdict as the command prints it."""
@@ -155,7 +155,7 @@ class Verdict:
 
     def without_secrets(self, *, is_shared: bool = False) -> Verdict:
         """Return a copy of the verdict in which secrets are replaced with `***`."""
-        mask = self.options.password_mask(is_shared=is_shared)
+        mask = self.options.make_password_masker(is_shared=is_shared)
 
         def mask_secrets(finding: Finding) -> Finding:
             return structs.replace(
@@ -202,7 +202,9 @@ def build_verdict(
         for name in dict.fromkeys(run.faults):
             covered.setdefault(name, []).extend([] if run.seed is None else [run.seed])
     merged = merge_findings(finding for run in runs for finding in run.findings)
-    accepted = [finding for finding in merged if finding.is_accepted(options.accepted_repeats)]
+    accepted = [
+        finding for finding in merged if finding.is_accepted(options.duplicate_tolerance)
+    ]
     return Verdict(
         options,
         baseline_summary,

@@ -10,18 +10,18 @@ from xml.etree.ElementTree import Element, SubElement, indent, tostring
 from minikafka import __version__
 from minikafka.check.check_impossible import CheckImpossible
 from minikafka.check.check_options import CheckOptions
-from minikafka.check.findings import Finding, finding_advice
+from minikafka.check.findings import Finding, labelled_cause_and_fixes
 from minikafka.check.verdict import Verdict
 from minikafka.core.base.words import format_list
-from minikafka.harness.axes import number_text, time_axis
+from minikafka.harness.axes import format_number, time_axis
 from minikafka.harness.page import (
     Markup,
-    document,
-    element,
+    escape_unsafe_xml_characters,
+    html_element,
     join_markup,
+    render_html_document,
+    render_html_table,
     responsive_svg,
-    table,
-    xml_text,
 )
 
 _LANES = {
@@ -53,14 +53,16 @@ svg .onset { stroke-dasharray: 3 3 } svg .fatal { fill: none; stroke: var(--bad)
 """
 
 
-def write_files(options: CheckOptions, outcome: Verdict | CheckImpossible) -> None:
+def write_junit_and_html_reports(
+    options: CheckOptions, outcome: Verdict | CheckImpossible
+) -> None:
     """Write the files that `--junit` and `--report` name, also if there is no verdict.
 
     Raises:
         CheckImpossible: a file cannot be written.
     """
     title = options.name or options.application or " ".join(options.program)
-    mask = options.password_mask(is_shared=True)
+    mask = options.make_password_masker(is_shared=True)
     title = mask(title)
     if isinstance(outcome, Verdict):
         outcome = outcome.without_secrets(is_shared=True)
@@ -69,7 +71,9 @@ def write_files(options: CheckOptions, outcome: Verdict | CheckImpossible) -> No
     for name, text_of in ((options.junit, _render_junit), (options.report, _render_page)):
         if name is not None:
             try:
-                options.path(name).write_text(xml_text(text_of(title, outcome)), "utf-8")
+                options.resolve_file_path(name).write_text(
+                    escape_unsafe_xml_characters(text_of(title, outcome)), "utf-8"
+                )
             except OSError as error:
                 raise CheckImpossible(f"cannot write {name}: {error.strerror}") from error
 
@@ -88,12 +92,18 @@ def _render_junit(title: str, outcome: Verdict | CheckImpossible) -> str:
     else:
         suite.set("time", f"{outcome.seconds:.1f}")
         cases: dict[str, set[str]] = {name: set() for name in outcome.covered}
-        failed = {label for finding in outcome.findings for label in finding.labels}
-        for label, faults in outcome.faults_by_label.items():
+        failed = {
+            label for finding in outcome.findings for label in finding.episode_or_seed_labels
+        }
+        for label, faults in outcome.faults_by_episode_or_seed.items():
             for name in faults or (["other runs"] if label in failed else []):
                 cases.setdefault(name, set()).add(label)
         for name, labels in cases.items():
-            findings = [finding for finding in outcome.findings if labels & set(finding.labels)]
+            findings = [
+                finding
+                for finding in outcome.findings
+                if labels & set(finding.episode_or_seed_labels)
+            ]
             test_case = add_test_case(name)
             if findings:
                 failure = SubElement(
@@ -114,21 +124,21 @@ def _render_junit(title: str, outcome: Verdict | CheckImpossible) -> str:
 
 def _render_page(title: str, outcome: Verdict | CheckImpossible) -> str:
     if isinstance(outcome, CheckImpossible):
-        output = element("pre", "panel", "\n".join(outcome.output))
-        parts = [element("p", "bad", f"No verdict: {outcome}"), output]
+        output = html_element("pre", "panel", "\n".join(outcome.output))
+        parts = [html_element("p", "bad", f"No verdict: {outcome}"), output]
     else:
         parts = list(_render_sections(outcome))
-    return document(f"minikafka check: {title}", _STYLE, parts)
+    return render_html_document(f"minikafka check: {title}", _STYLE, parts)
 
 
 def _render_sections(verdict: Verdict) -> Iterator[Markup]:
     kind = "bad" if verdict.findings or verdict.interrupted else "good"
-    yield element("p", "dim", f"{verdict.basis}. minikafka {__version__}")
-    yield element("p", kind, element("b", "", verdict.summary))
+    yield html_element("p", "dim", f"{verdict.basis}. minikafka {__version__}")
+    yield html_element("p", kind, html_element("b", "", verdict.summary))
     findings = [*verdict.findings, *verdict.accepted]
     rows = [
         (
-            element("a", "", finding.rule, href=f"#finding-{number}"),
+            html_element("a", "", finding.violated_rule, href=f"#finding-{number}"),
             format_list(finding.faults) if finding.faults else f"seed {finding.seed}",
             ("fails" if finding in verdict.findings else "accepted")
             + ("" if finding.is_avoidable else ", unavoidable"),
@@ -138,12 +148,12 @@ def _render_sections(verdict: Verdict) -> Iterator[Markup]:
     ]
     if rows:
         heads = ("broken rule", "smallest set of faults", "outcome", "records")
-        yield element("div", "panel findings", table(heads, rows, 0, 1, 2))
+        yield html_element("div", "panel findings", render_html_table(heads, rows, 0, 1, 2))
     for number, finding in enumerate(findings, 1):
         is_accepted = number > len(verdict.findings)
         title = f"{finding.title}, accepted" if is_accepted else finding.title
         parts = _render_finding(verdict, finding, title)
-        yield element(
+        yield html_element(
             "section",
             "panel" if is_accepted else "panel harmed",
             *parts,
@@ -152,30 +162,34 @@ def _render_sections(verdict: Verdict) -> Iterator[Markup]:
     missing = [f"{name}: {why}" for name, why in verdict.not_covered.items()]
     for heading, lines in {"Not covered": missing, "Remarks": verdict.remarks}.items():
         if lines:
-            yield element("h2", "", heading)
-            yield element("ul", "", *(element("li", "", line) for line in lines))
+            yield html_element("h2", "", heading)
+            yield html_element("ul", "", *(html_element("li", "", line) for line in lines))
     runs = []
-    for label, faults in verdict.faults_by_label.items():
+    for label, faults in verdict.faults_by_episode_or_seed.items():
         links = [
-            element(
+            html_element(
                 "a",
                 f"badge {'bad' if f in verdict.findings else 'warn'}",
                 f.anomaly,
                 href=f"#finding-{n}",
             )
             for n, f in enumerate(findings, 1)
-            if label in f.labels
+            if label in f.episode_or_seed_labels
         ]
         runs.append(
-            (label, "; ".join(faults), join_markup(links) or element("span", "dim", "none"))
+            (
+                label,
+                "; ".join(faults),
+                join_markup(links) or html_element("span", "dim", "none"),
+            )
         )
-    yield element("h2", "", "Episodes" if verdict.episodes else "Runs")
+    yield html_element("h2", "", "Episodes" if verdict.episodes else "Runs")
     columns = ("episode" if verdict.episodes else "seed", "faults", "findings")
-    yield element("div", "panel runs", table(columns, runs, 0, 1, 2))
+    yield html_element("div", "panel runs", render_html_table(columns, runs, 0, 1, 2))
 
 
 def _render_finding(verdict: Verdict, finding: Finding, title: str) -> Iterator[Markup]:
-    yield element("h3", "", title)
+    yield html_element("h3", "", title)
     if finding.marks:
         origin = (
             f"episode {finding.episode}" if finding.episode else f"run of seed {finding.seed}"
@@ -186,13 +200,13 @@ def _render_finding(verdict: Verdict, finding: Finding, title: str) -> Iterator[
         if finding.fatal_s is not None:
             caption += " The ring marks the step after which the outcome was final."
         yield responsive_svg(caption, _WIDTH, partial(_draw_timeline, finding))
-        yield element("p", "dim", caption)
-    yield element("pre", "", "\n".join(finding.story))
-    for label, text in finding_advice(finding, verdict.replay_command(finding)):
-        yield element("p", "", element("b", "", f"{label}: "), text)
+        yield html_element("p", "dim", caption)
+    yield html_element("pre", "", "\n".join(finding.story))
+    for label, text in labelled_cause_and_fixes(finding, verdict.replay_command(finding)):
+        yield html_element("p", "", html_element("b", "", f"{label}: "), text)
     if finding.output:
-        yield element("h4", "", "The program's output at the fault")
-        yield element("pre", "output", "\n".join(finding.output))
+        yield html_element("h4", "", "The program's output at the fault")
+        yield html_element("pre", "output", "\n".join(finding.output))
 
 
 def _draw_timeline(finding: Finding, width: int) -> tuple[Markup, int]:
@@ -212,9 +226,11 @@ def _draw_timeline(finding: Finding, width: int) -> tuple[Markup, int]:
     shapes = []
     for tick in axis.ticks:
         x = time_to_x(first_s + tick)
-        text = f"{number_text(first_s + tick)} s"
-        shapes.append(element("line", "grid", x1=x, x2=x, y1=_TOP, y2=bottom + 4))
-        shapes.append(element("text", "tick", text, x=x, y=bottom + 16, text_anchor="middle"))
+        text = f"{format_number(first_s + tick)} s"
+        shapes.append(html_element("line", "grid", x1=x, x2=x, y1=_TOP, y2=bottom + 4))
+        shapes.append(
+            html_element("text", "tick", text, x=x, y=bottom + 16, text_anchor="middle")
+        )
     fatal_y = None
     for number, (name, kinds) in enumerate(_LANES.items()):
         y = _TOP + number * _LANE + _LANE // 2
@@ -222,16 +238,19 @@ def _draw_timeline(finding: Finding, width: int) -> tuple[Markup, int]:
         strokes = "".join(
             f"M{x} {y - 6}v12" for x in dict.fromkeys(time_to_x(m[0]) for m in own)
         )
-        shapes += [element("text", "", name, x=0, y=y + 4), element("path", "step", d=strokes)]
+        shapes += [
+            html_element("text", "", name, x=0, y=y + 4),
+            html_element("path", "step", d=strokes),
+        ]
         for at_s, kind, is_own in own:
-            hint = element("title", "", f"{at_s:.3f} s: {kind}")
+            hint = html_element("title", "", f"{at_s:.3f} s: {kind}")
             if is_own:
-                shapes.append(element("circle", "", hint, cx=time_to_x(at_s), cy=y, r=5))
+                shapes.append(html_element("circle", "", hint, cx=time_to_x(at_s), cy=y, r=5))
             fatal_y = y if at_s == finding.fatal_s else fatal_y
     if finding.fatal_s is not None:
-        hint = element("title", "", finding.cause)
+        hint = html_element("title", "", finding.cause)
         shapes.append(
-            element(
+            html_element(
                 "circle", "fatal", hint, cx=time_to_x(finding.fatal_s), cy=fatal_y or _TOP, r=10
             )
         )
@@ -246,6 +265,6 @@ def _draw_timeline(finding: Finding, width: int) -> tuple[Markup, int]:
         y = 12 + number % 3 * 13
         is_left = x > width - _LEFT
         anchor = {"x": x - 3, "text_anchor": "end"} if is_left else {"x": x + 3}
-        shapes.append(element("line", "onset", x1=x, x2=x, y1=y, y2=bottom))
-        shapes.append(element("text", "named", word, y=y, **anchor))
+        shapes.append(html_element("line", "onset", x1=x, x2=x, y1=y, y2=bottom))
+        shapes.append(html_element("text", "named", word, y=y, **anchor))
     return join_markup(shapes), bottom + 24

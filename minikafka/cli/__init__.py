@@ -30,7 +30,7 @@ import sys
 from collections.abc import Callable, Sequence
 from typing import TYPE_CHECKING
 
-from minikafka.cli.failures import report_failures
+from minikafka.cli.failures import run_and_report_failures
 
 if TYPE_CHECKING:
     from minikafka.cli.up_options import BrokerArguments
@@ -46,18 +46,18 @@ def main(arguments: Sequence[str] | None = None) -> int:
     """
     words = list(sys.argv[1:] if arguments is None else arguments)
     try:
-        return report_failures(lambda: _run(words))
+        return run_and_report_failures(lambda: _parse_and_run_command(words))
     except KeyboardInterrupt:
         # The signal came before or after the time in which `running` handles signals.
         return 130 if words[:1] in (["check"], ["run"], ["bench"], ["down"]) else 0
 
 
-def _run(arguments: list[str]) -> int:
+def _parse_and_run_command(arguments: list[str]) -> int:
     command = _parse_without_typer(arguments)
     if command is None:
-        from minikafka.cli.command_line import run
+        from minikafka.cli.command_line import run_command_line
 
-        return run(arguments)
+        return run_command_line(arguments)
     # Loading hundreds of modules makes no garbage; the commands enable the collector again.
     gc.disable()
     try:
@@ -87,6 +87,6 @@ def _parse_without_typer(arguments: list[str]) -> Callable[[], int] | None:
 
 
 def _run_broker(options: BrokerArguments) -> int:
-    from minikafka.cli.broker_command import broker
+    from minikafka.cli.broker_command import run_broker
 
-    return broker(options)
+    return run_broker(options)

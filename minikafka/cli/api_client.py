@@ -47,7 +47,7 @@ class ApiClient:
         """Close the connection."""
         self._connection.close()
 
-    def cluster(self) -> Mapping[str, Any]:
+    def describe_cluster(self) -> Mapping[str, Any]:
         """Return the description of the cluster; raises `CommandFailed`."""
         value = self.get("/v1/cluster")
         if not isinstance(value, dict) or "bootstrap_servers" not in value:

@@ -28,11 +28,17 @@ from minikafka.bench.file.sweep import SweepRow, parse_and_expand_sweep
 from minikafka.bench.results import ExperimentResults, ExperimentRow
 from minikafka.bench.row_process import run_row, run_rows_on_dask
 from minikafka.cli.failures import UsageFailed, translate_errors
-from minikafka.cli.output import on_terminal, progress_bar, show_lines, show_note, show_table
+from minikafka.cli.output import (
+    is_stdout_terminal,
+    print_to_stderr,
+    progress_bar,
+    show_lines,
+    show_table,
+)
 from minikafka.cli.parsing import check_output_path
 from minikafka.cli.running import interrupt_on_signals
 from minikafka.core.base.words import escape_control_characters
-from minikafka.harness.passwords import mask_passwords_in_json, password_mask
+from minikafka.harness.passwords import make_password_masker, mask_passwords_in_json
 from minikafka.harness.user_files import read_text
 from minikafka.system import discard_buffered_stdout, is_closed_pipe
 
@@ -88,20 +94,26 @@ def run_experiment_file(
         try:
             with _show_progress(len(sweep)) as show:
 
-                def report(news: str | list[str]) -> None:
+                def on_status_or_leftovers(news: str | list[str]) -> None:
                     if isinstance(news, list):
                         left_behind[:] = news
                     else:
-                        show(len(rows), _row_prefix(sweep[len(rows)]) + news)
+                        show(len(rows), _message_prefix_for_sweep_row(sweep[len(rows)]) + news)
 
                 if scheduler is not None:
                     for index, row in run_rows_on_dask(experiments, is_virtual, scheduler):
                         rows[index] = row
                         show(len(rows), "rows")
                 while len(rows) < len(sweep) and not left_behind:
-                    rows[len(rows)] = run_row(experiments[len(rows)], is_virtual, report)
+                    rows[len(rows)] = run_row(
+                        experiments[len(rows)], is_virtual, on_status_or_leftovers
+                    )
         except ExperimentFailed as error:
-            failure = str(error) if scheduler else f"{_row_prefix(sweep[len(rows)])}{error}"
+            failure = (
+                str(error)
+                if scheduler
+                else f"{_message_prefix_for_sweep_row(sweep[len(rows)])}{error}"
+            )
         except KeyboardInterrupt:
             signals.append(signal.SIGINT)
             failure = f"interrupted after {len(rows)} of {len(sweep)} rows"
@@ -110,7 +122,7 @@ def run_experiment_file(
     results.failure = failure
     results.left_behind = left_behind
     _hide_passwords(
-        results, changes, password_mask(_texts_with_possible_passwords(experiments))
+        results, changes, make_password_masker(_texts_with_possible_passwords(experiments))
     )
     return results
 
@@ -146,7 +158,7 @@ def _texts_with_possible_passwords(experiments: Sequence[Experiment]) -> Iterato
         yield from (f"{name}={value}" for table in tables for name, value in table.items())
 
 
-def report_results(
+def print_results_and_write_reports(
     command: str,
     results: ExperimentResults,
     files: BenchFiles,
@@ -181,7 +193,7 @@ def report_results(
         finally:
             with suppress(OSError):
                 for line in lines:
-                    show_note(line)
+                    print_to_stderr(line)
     has_failed = bool(lines) or any(row.unmet or row.violations for row in results.rows)
     return 128 + results.signal if results.signal else int(has_failed)
 
@@ -234,14 +246,14 @@ def _format_setting_value(value: object) -> str:
     return value if isinstance(value, str) else json.dumps(value, default=str)
 
 
-def _format_row_prefix(setting: Mapping[str, str]) -> str:
+def _format_settings_as_prefix(setting: Mapping[str, str]) -> str:
     if not setting:
         return ""
     return ", ".join(f"{name}={value}" for name, value in setting.items()) + ": "
 
 
-def _row_prefix(row: SweepRow) -> str:
-    return _format_row_prefix(_settings_by_short_name(row))
+def _message_prefix_for_sweep_row(row: SweepRow) -> str:
+    return _format_settings_as_prefix(_settings_by_short_name(row))
 
 
 def _check_report_paths(files: BenchFiles) -> None:
@@ -289,7 +301,7 @@ def _print_results(results: ExperimentResults) -> None:
     rows = results.rows
     first = results.rows[0]
     varying = [k for k, v in first.setting.items() if any(row.setting[k] != v for row in rows)]
-    if on_terminal():
+    if is_stdout_terminal():
         own = [
             t for t in first.figures if not t.startswith(tuple(f"{g}: " for g in first.groups))
         ]
@@ -309,7 +321,7 @@ def _print_results(results: ExperimentResults) -> None:
                 for row in rows
             ]
             show_table(f"Group {name}", [*varying, *_GROUP_COLUMNS], cells)
-        if same := _format_row_prefix(
+        if same := _format_settings_as_prefix(
             {k: v for k, v in first.setting.items() if k not in varying}
         ):
             show_lines([f"In all rows: {same[:-2]}.", ""])
@@ -319,7 +331,7 @@ def _print_results(results: ExperimentResults) -> None:
         show_lines("\t".join(map(escape_control_characters, line)) for line in lines)
     common = [text for text in first.conditions if all(text in row.conditions for row in rows)]
     for row in rows:
-        label = _format_row_prefix({name: row.setting[name] for name in varying})
+        label = _format_settings_as_prefix({name: row.setting[name] for name in varying})
         unmet = [f"Not as expected: {text}" for text in row.unmet]
         show_lines([label + row.sentence])
         missing = [

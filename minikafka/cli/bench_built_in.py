@@ -14,10 +14,10 @@ from minikafka.bench.clients.client_configs import CommitPolicy
 from minikafka.bench.figures import format_metric, metric_paths_by_column_title
 from minikafka.bench.file.sweep import parse_and_expand_sweep, parse_override_value
 from minikafka.bench.results import ExperimentResults, ExperimentRow, FaultSpan
-from minikafka.cli.bench import BenchFiles, report_results, run_experiment_file
+from minikafka.cli.bench import BenchFiles, print_results_and_write_reports, run_experiment_file
 from minikafka.cli.failures import translate_errors
-from minikafka.cli.parsing import parse_choice, parse_pairs
-from minikafka.harness.passwords import mask_passwords_in_json, password_mask
+from minikafka.cli.parsing import parse_choice, parse_key_value_pairs
+from minikafka.harness.passwords import make_password_masker, mask_passwords_in_json
 
 _CLIENTS = ("aiokafka", "confluent-kafka", "kafka-python")
 _FAULTS = ("kill", "power", "pause", "isolate", "cut-in", "cut-out", "alone", "cut")
@@ -92,7 +92,8 @@ def read_experiment_title(file: Path) -> str:
 def parse_set_options(settings: Sequence[str]) -> dict[str, Any]:
     """Return the values of `--set`; raise ValueError."""
     return {
-        key: parse_override_value(text) for key, text in parse_pairs("--set", settings).items()
+        key: parse_override_value(text)
+        for key, text in parse_key_value_pairs("--set", settings).items()
     }
 
 
@@ -123,7 +124,7 @@ def run_built_in_experiment(
         if is_failover:
             _add_failover_violations_and_columns(row)
         elif name == "commit-frequency":
-            span = _records_between_commits(flags).get(row.setting["commit"], "-")
+            span = _records_per_commit_by_policy(flags).get(row.setting["commit"], "-")
             row.figures[f"records between two commits at {flags['rate']}/s"] = str(span)
     content = msgspec.to_builtins(results) | {
         "python": results.versions["python"],
@@ -132,14 +133,16 @@ def run_built_in_experiment(
     if is_failover:
         for data, row in zip(content["rows"], results.rows, strict=True):
             data |= _failover_json_row(row)
-        return report_results(
-            command, results, files, content | _failover_json_header(results, file, changes)
+        return print_results_and_write_reports(
+            command, results, files, content | _failover_json_metadata(results, file, changes)
         )
     content["client"] = _parse_flag_value("client", flags.get("client", "confluent-kafka"))
     columns = metric_paths_by_column_title(
         parse_and_expand_sweep(file.read_text("utf-8"), file, changes)[0].experiment
     )
-    return report_results(command, results, files, content, bars=next(iter(columns.items())))
+    return print_results_and_write_reports(
+        command, results, files, content, bars=next(iter(columns.items()))
+    )
 
 
 def _parse_flag_value(flag: str, raw_value: Any, *, is_list: bool = False) -> Any:
@@ -155,7 +158,7 @@ def _parse_flag_value(flag: str, raw_value: Any, *, is_list: bool = False) -> An
     ]
 
 
-def _failover_overrides(flags: Mapping[str, Any]) -> dict[str, Any]:
+def _failover_settings_from_flags(flags: Mapping[str, Any]) -> dict[str, Any]:
     for word in flags["fault"].split(",") if flags["processes"] else ():
         parse_choice("--fault with --processes", word.strip(), ("kill", "pause"))
     faults, targets, idempotence = (
@@ -169,14 +172,14 @@ def _failover_overrides(flags: Mapping[str, Any]) -> dict[str, Any]:
     if "on" in idempotence and acks != ["all"]:
         raise ValueError("--idempotence on needs --acks all")
     changes = {"sweep.producers.config.acks": acks, "faults.lag.latency": flags["lag"] / 1000}
-    for name, value in parse_pairs("--config", flags["config"] or ()).items():
+    for name, value in parse_key_value_pairs("--config", flags["config"] or ()).items():
         changes[f"cluster.config.{name}"] = value
     if flags["processes"]:
         changes |= {"cluster.processes": True, "faults.lag.repeat": 0, "faults.heal.repeat": 0}
     return changes
 
 
-def _slow_follower_overrides(flags: Mapping[str, Any]) -> dict[str, Any]:
+def _slow_follower_settings_from_flags(flags: Mapping[str, Any]) -> dict[str, Any]:
     changes = {}
     names = []
     for text in flags["delay"].split(","):
@@ -188,7 +191,7 @@ def _slow_follower_overrides(flags: Mapping[str, Any]) -> dict[str, Any]:
     return {**changes, "sweep.one follower": [*names, "cut off"]}
 
 
-def _coordinator_overrides(flags: Mapping[str, Any]) -> dict[str, Any]:
+def _coordinator_settings_from_flags(flags: Mapping[str, Any]) -> dict[str, Any]:
     return {
         "sweep.consumers.commit": list(_parse_commit_policies(flags["commit"])),
         "consumers.work_ms": 1000 / flags["rate"],
@@ -196,8 +199,8 @@ def _coordinator_overrides(flags: Mapping[str, Any]) -> dict[str, Any]:
     }
 
 
-def _commit_frequency_overrides(flags: Mapping[str, Any]) -> dict[str, Any]:
-    spans = _records_between_commits(flags)
+def _commit_frequency_settings_from_flags(flags: Mapping[str, Any]) -> dict[str, Any]:
+    spans = _records_per_commit_by_policy(flags)
     changes: dict[str, Any] = {"sweep.commit": list(spans)}
     for name, records in spans.items():
         span_s = max(0.5, records / flags["rate"])
@@ -208,15 +211,15 @@ def _commit_frequency_overrides(flags: Mapping[str, Any]) -> dict[str, Any]:
 
 
 _DERIVED = {
-    "failover": _failover_overrides,
-    "slow-follower": _slow_follower_overrides,
-    "coordinator": _coordinator_overrides,
-    "commit-frequency": _commit_frequency_overrides,
+    "failover": _failover_settings_from_flags,
+    "slow-follower": _slow_follower_settings_from_flags,
+    "coordinator": _coordinator_settings_from_flags,
+    "commit-frequency": _commit_frequency_settings_from_flags,
 }
 """Functions that return the further changes of a file, which are computed from the flags."""
 
 
-def _records_between_commits(flags: Mapping[str, Any]) -> dict[str, int]:
+def _records_per_commit_by_policy(flags: Mapping[str, Any]) -> dict[str, int]:
     """Return the number of records between two commits, for each word of `--commit`."""
     return {
         name: rule.every or max(1, flags["rate"] * rule.interval_ms // 1000)
@@ -247,10 +250,12 @@ def _add_failover_violations_and_columns(row: ExperimentRow) -> None:
         row.violations.append("not-resumed")
         row.sentence += " Writes did not resume during the fault."
     known = row.setting | row.figures
-    row.figures |= {k: v for k, v in _failover_columns(row).items() if k not in known}
+    row.figures |= {
+        k: v for k, v in _format_failover_table_cells(row).items() if k not in known
+    }
 
 
-def _failover_json_header(
+def _failover_json_metadata(
     results: ExperimentResults, file: Path, changes: Mapping[str, Any]
 ) -> dict[str, Any]:
     """Return the keys beside `rows` that programs read from the JSON of `bench failover`."""
@@ -275,7 +280,7 @@ def _failover_json_header(
         "cluster_config": {
             name: value
             for name, value in mask_passwords_in_json(
-                first.cluster.config, password_mask(())
+                first.cluster.config, make_password_masker(())
             ).items()
             if all(
                 other.cluster.config.get(name) == first.cluster.config[name] for other in others
@@ -296,7 +301,7 @@ def _failover_json_header(
     }
 
 
-def _failover_columns(row: ExperimentRow) -> dict[str, str]:
+def _format_failover_table_cells(row: ExperimentRow) -> dict[str, str]:
     """Return the columns that programs look up by title in `bench failover` and `unclean`."""
     phases = {name: f"{v.p50:.0f}/{v.p99:.0f}" for name, v in row.latency_by_phase_ms.items()}
     return {

@@ -8,7 +8,7 @@ from typing import Annotated, Any
 
 import typer
 
-from minikafka.cli.typer_commands import with_options_of
+from minikafka.cli.typer_commands import with_shared_options
 
 bench_app = typer.Typer()
 
@@ -143,7 +143,11 @@ def bench_run(
     """
     from pathlib import Path
 
-    from minikafka.cli.bench import BenchFiles, report_results, run_experiment_file
+    from minikafka.cli.bench import (
+        BenchFiles,
+        print_results_and_write_reports,
+        run_experiment_file,
+    )
     from minikafka.cli.bench_built_in import parse_set_options
     from minikafka.cli.engines import resolve_dask_scheduler
     from minikafka.cli.failures import translate_errors
@@ -156,11 +160,11 @@ def bench_run(
     results = run_experiment_file(
         command, Path(file), changes, files, is_virtual=virtual, scheduler=address
     )
-    return report_results(command, results, files)
+    return print_results_and_write_reports(command, results, files)
 
 
 @bench_app.command("show")
-def bench_show(
+def print_built_in_experiment(
     name: Annotated[str, typer.Argument(metavar="NAME", help="Name of a built-in experiment.")],
 ) -> int:
     """Print a built-in experiment, as a starting point for your own."""
@@ -192,9 +196,9 @@ def _built_in_experiment_runner(
 
 
 @bench_app.command("failover")
-@with_options_of(_built_in_experiment_runner)
+@with_shared_options(_built_in_experiment_runner)
 def bench_failover(
-    built_in: Any,
+    run_experiment: Any,
     acks: Annotated[
         str | None,
         typer.Option(
@@ -245,13 +249,13 @@ def bench_failover(
     acknowledged records were lost, duplicated or reordered. Exits with code 1 if a row violates
     Kafka's guarantees for its settings, or if writes did not resume.
     """
-    return int(built_in("failover", locals()))
+    return int(run_experiment("failover", locals()))
 
 
 @bench_app.command("slow-follower")
-@with_options_of(_built_in_experiment_runner)
+@with_shared_options(_built_in_experiment_runner)
 def bench_slow_follower(
-    built_in: Any,
+    run_experiment: Any,
     acks: Acks = "1,all",
     delay: Annotated[
         str,
@@ -267,13 +271,13 @@ def bench_slow_follower(
     rate: Rate = 300,
 ) -> int:
     """Measure how a slow or unreachable follower affects a producer."""
-    return int(built_in("slow-follower", locals()))
+    return int(run_experiment("slow-follower", locals()))
 
 
 @bench_app.command("rolling-restart")
-@with_options_of(_built_in_experiment_runner)
+@with_shared_options(_built_in_experiment_runner)
 def bench_rolling_restart(
-    built_in: Any,
+    run_experiment: Any,
     acks: Acks = "1,all",
     how: Annotated[
         str,
@@ -285,26 +289,26 @@ def bench_rolling_restart(
     rate: Rate = 300,
 ) -> int:
     """Measure how long writes pause during a rolling restart."""
-    return int(built_in("rolling-restart", locals()))
+    return int(run_experiment("rolling-restart", locals()))
 
 
 @bench_app.command("unclean")
-@with_options_of(_built_in_experiment_runner)
-def bench_unclean(
-    built_in: Any,
+@with_shared_options(_built_in_experiment_runner)
+def bench_unclean_election(
+    run_experiment: Any,
     unclean: Unclean = "off,on",
     faults: Rounds = 1,
     client: Client = "aiokafka",
     rate: Rate = 300,
 ) -> int:
     """Measure data loss and downtime when the last in-sync replica fails."""
-    return int(built_in("unclean", locals()))
+    return int(run_experiment("unclean", locals()))
 
 
 @bench_app.command("coordinator")
-@with_options_of(_built_in_experiment_runner)
-def bench_coordinator(
-    built_in: Any,
+@with_shared_options(_built_in_experiment_runner)
+def bench_coordinator_failover(
+    run_experiment: Any,
     commit: Commits = "each,auto-1000",
     faults: Annotated[
         int, typer.Option(min=1, max=100, help="Number of times to kill the coordinator.")
@@ -313,13 +317,13 @@ def bench_coordinator(
     rate: Rate = 200,
 ) -> int:
     """Measure how long a consumer pauses when its coordinator is killed."""
-    return int(built_in("coordinator", locals()))
+    return int(run_experiment("coordinator", locals()))
 
 
 @bench_app.command("rebalance")
-@with_options_of(_built_in_experiment_runner)
+@with_shared_options(_built_in_experiment_runner)
 def bench_rebalance(
-    built_in: Any,
+    run_experiment: Any,
     protocol: Annotated[
         str,
         typer.Option(
@@ -329,13 +333,13 @@ def bench_rebalance(
     ] = "eager,cooperative,consumer",
 ) -> int:
     """Measure which partitions pause when a consumer joins. Requires confluent-kafka."""
-    return int(built_in("rebalance", locals()))
+    return int(run_experiment("rebalance", locals()))
 
 
 @bench_app.command("commit-frequency")
-@with_options_of(_built_in_experiment_runner)
+@with_shared_options(_built_in_experiment_runner)
 def bench_commit_frequency(
-    built_in: Any,
+    run_experiment: Any,
     commit: Commits = "each,every-100,auto-1000,auto-5000",
     crashes: Annotated[
         int, typer.Option(min=1, max=100, help="Number of times to kill the consumer.")
@@ -371,4 +375,4 @@ def bench_commit_frequency(
     client: Client = "aiokafka",
 ) -> int:
     """Measure how commit frequency affects throughput and duplicates."""
-    return int(built_in("commit-frequency", locals()))
+    return int(run_experiment("commit-frequency", locals()))

@@ -14,15 +14,15 @@ from pathlib import Path
 from typing import Any
 
 from minikafka.cli.broker_settings import (
-    broker_properties,
-    format_client_access,
+    format_client_security_properties,
+    merge_broker_config_sources,
     read_container_settings,
     show_warnings,
     warn_about_unused_settings,
 )
 from minikafka.cli.failures import CommandFailed, UsageFailed
-from minikafka.cli.output import show_note
-from minikafka.cli.parsing import parse_address, parse_pairs, parse_voters
+from minikafka.cli.output import print_to_stderr
+from minikafka.cli.parsing import parse_address, parse_key_value_pairs, parse_voters
 from minikafka.cli.running import reduce_garbage_collection, run_until_signal
 from minikafka.cli.up_options import BrokerArguments
 from minikafka.cluster.cluster_config import first_broker_id, resolve_config_providers
@@ -61,7 +61,7 @@ TIMEOUT_S = 3.0
 """Time until a broker that has not found its controller prints a note."""
 
 
-def broker(arguments: BrokerArguments) -> int:
+def run_broker(arguments: BrokerArguments) -> int:
     """Run one broker until a signal; 0 after a controlled shutdown.
 
     Raises:
@@ -74,7 +74,9 @@ def broker(arguments: BrokerArguments) -> int:
         servers = _bootstrap_servers(options)
     except ValueError as error:
         raise UsageFailed(COMMAND, str(error)) from error
-    return run_until_signal(_serve(options, servers), exit_on_second_signal=True)
+    return run_until_signal(
+        _serve_broker_until_stopped(options, servers), exit_on_second_signal=True
+    )
 
 
 def _resolve_options(arguments: BrokerArguments) -> StandaloneOptions:
@@ -86,9 +88,9 @@ def _resolve_options(arguments: BrokerArguments) -> StandaloneOptions:
         raise ValueError("--cluster-id must not be empty")
     check_host("--advertised-host", arguments.advertised_host or "")
     image = read_container_settings(COMMAND) if arguments.from_env else None
-    config = broker_properties(
+    config = merge_broker_config_sources(
         arguments.properties,
-        parse_pairs("--config", arguments.config),
+        parse_key_value_pairs("--config", arguments.config),
         has_address=arguments.listen is not None,
         has_security=arguments.security is not None,
         variables=image.config if image else None,
@@ -105,7 +107,7 @@ def _resolve_options(arguments: BrokerArguments) -> StandaloneOptions:
     if arguments.from_env and config.get("process.roles", "").strip() == "controller":
         # Clients could not reach it: a compose file publishes no port of a controller.
         config.setdefault(REGISTERS, "false")
-    users = parse_pairs("--user", arguments.users, "NAME=PASSWORD")
+    users = parse_key_value_pairs("--user", arguments.users, "NAME=PASSWORD")
     voters = _resolve_voters(arguments, config, node_id)
     configured = controller_listener(config)
     if arguments.listen is not None and configured == ("", 0):
@@ -232,7 +234,9 @@ async def _discover_voters(
             raise CommandFailed(COMMAND, str(error)) from error
 
 
-async def _serve(options: StandaloneOptions, servers: list[Address]) -> int:
+async def _serve_broker_until_stopped(
+    options: StandaloneOptions, servers: list[Address]
+) -> int:
     try:
         options = await _discover_voters(options, servers) if servers else options
         running = StandaloneBroker(options)
@@ -246,7 +250,7 @@ async def _serve(options: StandaloneOptions, servers: list[Address]) -> int:
     _install_fatal_error_handler(running)
     try:
         show_warnings(COMMAND, running.security.warnings)
-        await _start(running)
+        await _start_broker_and_wait_until_ready(running)
         reduce_garbage_collection()
         sys.stdout.write(_format_ready_message(running))
         sys.stdout.flush()
@@ -269,13 +273,13 @@ def _install_fatal_error_handler(running: StandaloneBroker) -> None:
         error = context.get("exception")
         if isinstance(error, QuorumDataLost):
             # No orderly stop: it would follow the decisions of that controller.
-            show_note(
+            print_to_stderr(
                 f"{COMMAND}: {error}, so other voters have lost their data. Restore their data "
                 "directories before you start this broker again, or it can lose its topics"
             )
             running.security.close()
             os._exit(1)
-        # Each part that uses the failed disk raises this; `_serve` names the cause once.
+        # Each part that uses the failed disk raises this; `_serve_broker_until_stopped` names the cause once.
         if not (is_storage_error(error) and running.failed.done()):
             report(loop, context)
 
@@ -287,11 +291,11 @@ def _format_ready_message(running: StandaloneBroker) -> str:
         return f"controller={running.options.node_id}\n"
     _, *others = running.node.addresses.items()
     lines = [f"bootstrap.servers.{name}={address}\n" for name, address in others]
-    lines.append(format_client_access(COMMAND, running.connection_details))
+    lines.append(format_client_security_properties(COMMAND, running.connection_details))
     return f"bootstrap.servers={running.address}\n{''.join(lines)}"
 
 
-async def _start(running: StandaloneBroker) -> None:
+async def _start_broker_and_wait_until_ready(running: StandaloneBroker) -> None:
     try:
         await running.start()
     except DataDirectoryRefused as error:
@@ -335,4 +339,4 @@ def _explain_slow_start(running: StandaloneBroker) -> None:
             f"session ends within {timeout_s:g} s, and this broker starts then"
         )
     with contextlib.suppress(OSError):
-        show_note(f"{COMMAND}: {reason}")
+        print_to_stderr(f"{COMMAND}: {reason}")

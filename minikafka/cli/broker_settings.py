@@ -45,7 +45,7 @@ def read_properties(path: str, option: str = "--properties") -> dict[str, str]:
         raise ValueError(f"{option} {path} is no properties file: {error}") from error
 
 
-def broker_properties(
+def merge_broker_config_sources(
     path: str | None,
     command_line_configs: Mapping[str, str],
     *,
@@ -100,9 +100,9 @@ def read_container_settings(command: str) -> ImageSettings:
     Raises:
         ValueError: a variable is invalid, or its file cannot be read.
     """
-    from minikafka.cli.image_variables import image_settings
+    from minikafka.cli.image_variables import parse_container_environment
 
-    image = image_settings(os.environ)
+    image = parse_container_environment(os.environ)
     if "zookeeper.connect" in image.config and not image.voters:
         line = (
             "minikafka has no ZooKeeper, so this is a cluster of its own; the brokers of several "
@@ -118,7 +118,7 @@ def show_warnings(command: str, lines: Iterable[str]) -> None:
         sys.stderr.write(f"{command}: {escape_control_characters(line)}\n")
 
 
-def format_client_access(command: str, access: ConnectionDetails) -> str:
+def format_client_security_properties(command: str, access: ConnectionDetails) -> str:
     """Return the security settings of a Java client as lines of a properties file.
 
     If a client needs more to log in, write a line about that.

@@ -15,11 +15,11 @@ from typing import Any
 
 from minikafka.check.check_impossible import CheckImpossible
 from minikafka.check.check_options import PAIR_OPTIONS, PROJECT_FILE, CheckOptions, read_options
-from minikafka.check.checking import CheckInterrupted, execute_check
+from minikafka.check.checking import CheckInterrupted, run_check_and_write_reports
 from minikafka.check.verdict import Progress, Verdict
 from minikafka.cli.engines import resolve_dask_scheduler
 from minikafka.cli.failures import UsageFailed
-from minikafka.cli.output import progress_bar, show_note, show_text
+from minikafka.cli.output import print_to_stderr, progress_bar, show_text
 from minikafka.cli.running import interrupt_on_signals, run_until_signal
 from minikafka.system import (
     discard_buffered_stdout,
@@ -33,7 +33,7 @@ LOG_INTERVAL_S = 2.0
 """The least time between two lines of progress in a log. A simulated run takes milliseconds."""
 
 
-def check_command(
+def run_check_and_print_verdict(
     name: str | None, extra: Sequence[str], option_values: Mapping[str, Any], *, as_json: bool
 ) -> int:
     """Print the verdict. Return 1 if it has a finding, and 128 plus the signal if interrupted.
@@ -54,16 +54,18 @@ def check_command(
             interrupt_on_signals() as signals,
             _show_progress(1 if options.episode else len(options.seeds)) as progress,
         ):
-            verdict = execute_check(options, progress, partial(_run_interruptibly, signals))
+            verdict = run_check_and_write_reports(
+                options, progress, partial(_run_interruptibly, signals)
+            )
     except CheckImpossible as error:
         for line in error.output:
-            show_note(line)
+            print_to_stderr(line)
         raise UsageFailed(COMMAND, str(error)) from error
     except KeyboardInterrupt as interruption:
         with suppress(OSError):  # after SIGHUP, the terminal is gone
             if isinstance(interruption, CheckInterrupted) and interruption.verdict:
                 _print_verdict(interruption.verdict, as_json=as_json)
-            show_note(f"{COMMAND}: interrupted, so there is no verdict")
+            print_to_stderr(f"{COMMAND}: interrupted, so there is no verdict")
         return 128 + next(iter(signals), signal.SIGINT)
     _print_verdict(verdict, as_json=as_json)
     return 1 if verdict.findings else 0
@@ -78,7 +80,7 @@ def _warn_about_replaced_options(options: CheckOptions) -> None:
             for source in (stored, options)
         )
         if dropped := sorted(before - after):
-            show_note(
+            print_to_stderr(
                 f"{COMMAND}: --{option} replaces all of {option} in {PROJECT_FILE}, so "
                 f"{', '.join(dropped)} will not be set; repeat --{option} for each that you need"
             )
@@ -105,21 +107,21 @@ def _run_interruptibly(received_signals: list[int], work: Coroutine[Any, Any, An
     numbers = numbers if threading.current_thread() is threading.main_thread() else ()
     handlers = {number: signal.getsignal(number) for number in numbers}
 
-    async def run() -> int:
+    async def await_work_with_signal_handlers() -> int:
         task = asyncio.current_task()
         assert task is not None
 
-        def cancel(signal_number: int) -> None:
+        def cancel_on_signal(signal_number: int) -> None:
             # A closed terminal sends SIGHUP twice. Only Ctrl-C may cut `--after` short.
             if not received_signals or signal_number == signal.SIGINT:
                 task.cancel()
             received_signals.append(signal_number)
 
-        install_signal_handlers(asyncio.get_running_loop(), cancel, numbers)
+        install_signal_handlers(asyncio.get_running_loop(), cancel_on_signal, numbers)
         results.append(await work)
         return 0
 
-    run_until_signal(run())
+    run_until_signal(await_work_with_signal_handlers())
     for number, handler in handlers.items():  # a loop that closes restores the default handlers
         signal.signal(number, handler)
     if received_signals or not results:
@@ -147,12 +149,12 @@ class _LogProgress(Progress):
         if now_s - self._shown_s >= LOG_INTERVAL_S:
             self._shown_s = now_s
             parts = [f"{self._done} of {self._total} {self._unit} done"] if self._done else []
-            self.announce("; ".join([*parts, f"now: {stage}"] if stage else parts))
+            self.announce_finding("; ".join([*parts, f"now: {stage}"] if stage else parts))
 
-    def announce(self, finding: str) -> None:
+    def announce_finding(self, finding: str) -> None:
         if self._total > 1:
             with suppress(OSError):  # the reader of the log has gone
-                show_note(f"{COMMAND}: {finding}")
+                print_to_stderr(f"{COMMAND}: {finding}")
 
 
 class _BarProgress(_LogProgress):

@@ -12,7 +12,7 @@ _PROGRAM = "The program"
 _RUNS = "Runs and reports"
 
 
-def _option(panel: str, metavar: str, text: str, *names: str) -> Any:
+def _typer_option_in_help_panel(panel: str, metavar: str, text: str, *names: str) -> Any:
     return typer.Option(
         *names, metavar=metavar, help=text, rich_help_panel=panel, show_default=False
     )
@@ -47,7 +47,7 @@ Name = Annotated[
 ]
 Topic = Annotated[
     Texts,
-    _option(
+    _typer_option_in_help_panel(
         _INPUT,
         "NAME[:PARTITIONS]",
         "Input topic. Can be repeated. Default: the topics that the application subscribes to, with 3 partitions each.",
@@ -55,7 +55,7 @@ Topic = Annotated[
 ]
 Records = Annotated[
     int | None,
-    _option(
+    _typer_option_in_help_panel(
         _INPUT,
         "N",
         "Number of input records in each run. Default: 50, or more if a run includes several faults. With an input file, all of its records.",
@@ -63,7 +63,7 @@ Records = Annotated[
 ]
 Input = Annotated[
     Texts,
-    _option(
+    _typer_option_in_help_panel(
         _INPUT,
         "[TOPIC=]TEMPLATE|@FILE",
         "Values of the input records: a file with one per line, or a template in "
@@ -73,7 +73,7 @@ Input = Annotated[
 ]
 Key = Annotated[
     Text,
-    _option(
+    _typer_option_in_help_panel(
         _INPUT,
         "TEMPLATE",
         "Template for the key of each input record, such as user-{n}. {n} is the "
@@ -82,7 +82,7 @@ Key = Annotated[
 ]
 Header = Annotated[
     Texts,
-    _option(
+    _typer_option_in_help_panel(
         _INPUT,
         "NAME=TEMPLATE",
         "Add a header to each input record or HTTP request. Can be repeated.",
@@ -90,7 +90,7 @@ Header = Annotated[
 ]
 Feed = Annotated[
     Text,
-    _option(
+    _typer_option_in_help_panel(
         _INPUT,
         "COMMAND",
         "Shell command that writes the input records to Kafka. It runs once, and its "
@@ -99,7 +99,7 @@ Feed = Annotated[
 ]
 Request = Annotated[
     Text,
-    _option(
+    _typer_option_in_help_panel(
         _INPUT,
         "'METHOD URL'",
         "Send each input record to the program as the body of this HTTP request, not "
@@ -108,7 +108,7 @@ Request = Annotated[
 ]
 Schema = Annotated[
     Texts,
-    _option(
+    _typer_option_in_help_panel(
         _INPUT,
         "[TOPIC=]FILE",
         "Encode the input with an .avsc, .proto or JSON Schema file, through a registry. Can be repeated.",
@@ -116,7 +116,7 @@ Schema = Annotated[
 ]
 Output = Annotated[
     Texts,
-    _option(
+    _typer_option_in_help_panel(
         _RESULTS,
         "TOPIC",
         "Output topic to check for missing and duplicate records. Can be repeated. "
@@ -125,7 +125,7 @@ Output = Annotated[
 ]
 DeadLetters = Annotated[
     Texts,
-    _option(
+    _typer_option_in_help_panel(
         _RESULTS,
         "TOPIC",
         "Dead-letter topic. A record that ends up there does not count as lost. Can be repeated.",
@@ -133,7 +133,7 @@ DeadLetters = Annotated[
 ]
 Results = Annotated[
     Text,
-    _option(
+    _typer_option_in_help_panel(
         _RESULTS,
         "COMMAND|stdout|stderr|http",
         "Where to read the program's output if it is not in a topic. Give a shell "
@@ -144,7 +144,7 @@ Results = Annotated[
 ]
 Compare = Annotated[
     Text,
-    _option(
+    _typer_option_in_help_panel(
         _RESULTS,
         "ids|all|last",
         "How to compare the application's output with that of a run without faults. "
@@ -156,7 +156,7 @@ Compare = Annotated[
 ]
 Ignore = Annotated[
     Texts,
-    _option(
+    _typer_option_in_help_panel(
         _RESULTS,
         "FIELD",
         "Ignore this field or column when comparing the application's output between "
@@ -165,7 +165,7 @@ Ignore = Annotated[
 ]
 AtLeastOnce = Annotated[
     bool,
-    _option(
+    _typer_option_in_help_panel(
         _RESULTS,
         "",
         "Let the check pass if the application processes a record more than once "
@@ -175,7 +175,7 @@ AtLeastOnce = Annotated[
 ]
 Repeats = Annotated[
     Text,
-    _option(
+    _typer_option_in_help_panel(
         _RESULTS,
         "none|unavoidable|any",
         "Which duplicate processing the check accepts: 'none', 'any', or "
@@ -185,7 +185,7 @@ Repeats = Annotated[
 ]
 Late = Annotated[
     float | None,
-    _option(
+    _typer_option_in_help_panel(
         _RESULTS,
         "SECONDS",
         "Seconds to wait for a record's output before reporting it as lost, counted "
@@ -194,7 +194,7 @@ Late = Annotated[
 ]
 Env = Annotated[
     Texts,
-    _option(
+    _typer_option_in_help_panel(
         _PROGRAM,
         "NAME=VALUE",
         "Set an environment variable for the program, such as BROKER={address}. Can be repeated.",
@@ -202,7 +202,7 @@ Env = Annotated[
 ]
 File = Annotated[
     Texts,
-    _option(
+    _typer_option_in_help_panel(
         _PROGRAM,
         "TEMPLATE",
         "Copy this config file into each run's temporary directory, and fill in its "
@@ -212,7 +212,7 @@ File = Annotated[
 ]
 Address = Annotated[
     Text,
-    _option(
+    _typer_option_in_help_panel(
         _PROGRAM,
         "HOST:PORT",
         "Start the brokers at this HOST:PORT. Use this if the program has a "
@@ -221,13 +221,13 @@ Address = Annotated[
 ]
 Before = Annotated[
     Text,
-    _option(
+    _typer_option_in_help_panel(
         _PROGRAM, "COMMAND", "Command to run before each run, for example to create a database."
     ),
 ]
 After = Annotated[
     Text,
-    _option(
+    _typer_option_in_help_panel(
         _PROGRAM,
         "COMMAND",
         "Command to run after each test run, for example to drop a database.",
@@ -235,7 +235,7 @@ After = Annotated[
 ]
 StartTimeout = Annotated[
     float | None,
-    _option(
+    _typer_option_in_help_panel(
         _PROGRAM,
         "SECONDS",
         "Seconds that the program may take to start reading its input. Default: 60.",
@@ -243,7 +243,7 @@ StartTimeout = Annotated[
 ]
 Timeout = Annotated[
     float | None,
-    _option(
+    _typer_option_in_help_panel(
         _PROGRAM,
         "SECONDS",
         "Seconds that the program may take to process the input records of each fault "
@@ -252,7 +252,7 @@ Timeout = Annotated[
 ]
 Config = Annotated[
     Texts,
-    _option(
+    _typer_option_in_help_panel(
         _RUNS,
         "KEY=VALUE",
         "Set a Kafka broker config, such as min.insync.replicas=1. Can be repeated.",
@@ -260,7 +260,7 @@ Config = Annotated[
 ]
 Fault = Annotated[
     Texts,
-    _option(
+    _typer_option_in_help_panel(
         _RUNS,
         "NAME",
         "Inject only this fault, such as 'kill' or 'pause'. Can be repeated. 'all' "
@@ -269,11 +269,12 @@ Fault = Annotated[
     ),
 ]
 SkipFault = Annotated[
-    Texts, _option(_RUNS, "NAME", "Do not inject this fault. Can be repeated.")
+    Texts,
+    _typer_option_in_help_panel(_RUNS, "NAME", "Do not inject this fault. Can be repeated."),
 ]
 Runs = Annotated[
     int | None,
-    _option(
+    _typer_option_in_help_panel(
         _RUNS,
         "N",
         "Test the application N times, each on a new cluster with another random "
@@ -283,7 +284,7 @@ Runs = Annotated[
 ]
 Seed = Annotated[
     int | None,
-    _option(
+    _typer_option_in_help_panel(
         _RUNS,
         "N",
         "Do a single test run with this random seed, which selects the fault. Use it "
@@ -292,7 +293,7 @@ Seed = Annotated[
 ]
 Episode = Annotated[
     Text,
-    _option(
+    _typer_option_in_help_panel(
         _RUNS,
         "NAME",
         "Run only the fault scenario with this name, such as kill-after-commit. A "
@@ -301,21 +302,28 @@ Episode = Annotated[
 ]
 Jobs = Annotated[
     int | None,
-    _option(
+    _typer_option_in_help_panel(
         _RUNS,
         "N",
         "Number of parallel runs of a program. Default: 2 to 8, depending on the CPU.",
     ),
 ]
-Json = Annotated[bool, _option(_RUNS, "", "Print the check's findings as JSON.", "--json")]
-Junit = Annotated[Text, _option(_RUNS, "FILE", "Write the check's findings as JUnit XML.")]
+Json = Annotated[
+    bool,
+    _typer_option_in_help_panel(_RUNS, "", "Print the check's findings as JSON.", "--json"),
+]
+Junit = Annotated[
+    Text, _typer_option_in_help_panel(_RUNS, "FILE", "Write the check's findings as JUnit XML.")
+]
 Report = Annotated[
     Text,
-    _option(_RUNS, "FILE.html", "Write the check's findings as an HTML page with diagrams."),
+    _typer_option_in_help_panel(
+        _RUNS, "FILE.html", "Write the check's findings as an HTML page with diagrams."
+    ),
 ]
 
 
-def check(
+def check_application_under_faults(
     context: typer.Context,
     application: Name = None,
     topic: Topic = None,
@@ -363,7 +371,7 @@ def check(
     {registry}, {http}, {dir}, {run}, {instance} and {free_port}. To inject faults into a database
     connection, write its address as {via:HOST:PORT}.
     """
-    from minikafka.cli.check_command import check_command
+    from minikafka.cli.check_command import run_check_and_print_verdict
 
     given = {
         name: value
@@ -372,6 +380,6 @@ def check(
     }
     del given["application"]
     given.pop("as_json", None)
-    return check_command(
+    return run_check_and_print_verdict(
         application, context.args, {**given, "program": context.obj or None}, as_json=as_json
     )

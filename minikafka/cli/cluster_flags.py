@@ -198,10 +198,10 @@ _BROKER = {
 }
 
 
-def _make_options_function(
+def _make_typer_options_collector(
     options_class: type[S], sections: Mapping[str, Mapping[str, _Help]]
 ) -> Callable[..., S]:
-    """Return a function for `with_options_of`, with an option for each field that has a help."""
+    """Return a function for `with_shared_options`, with an option for each field that has a help."""
 
     def collect_options(**given: Any) -> S:
         values = {name: value for name, value in given.items() if value is not None}
@@ -236,6 +236,6 @@ def _make_options_function(
     return collect_options
 
 
-cluster_options = _make_options_function(UpOptions, _CLUSTER)
-up_options = _make_options_function(UpOptions, _LIFETIME | _CLUSTER)
-broker_options = _make_options_function(BrokerArguments, _BROKER)
+cluster_options = _make_typer_options_collector(UpOptions, _CLUSTER)
+up_options = _make_typer_options_collector(UpOptions, _LIFETIME | _CLUSTER)
+broker_options = _make_typer_options_collector(BrokerArguments, _BROKER)

@@ -17,7 +17,7 @@ from msgspec import Struct
 from minikafka.cli.api_client import ApiClient
 from minikafka.cli.failures import ClusterUnreachable, CommandFailed, translate_errors
 from minikafka.cli.project_state import DetachedCluster, current_project, detached_clusters
-from minikafka.cli.running import poll_until_timeout
+from minikafka.cli.running import yield_elapsed_seconds_until_timeout
 from minikafka.cli.up_options import (
     BROKERS_VARIABLE,
     CONFIG_VARIABLE,
@@ -46,7 +46,7 @@ class ClusterAddresses(Struct, frozen=True):
     registry_url: str | None = None
 
 
-def find_brokers(
+def find_cluster_addresses(
     command: str, servers: str | None, command_config: str | None, timeout_s: float
 ) -> ClusterAddresses:
     """Return the cluster of a command that uses Kafka's protocol.
@@ -71,8 +71,8 @@ def find_brokers(
             registry = registry or settings.get("schema.registry.url")
         detached = _find_detached_cluster(servers)
     elif url := os.environ.get(HTTP_VARIABLE):
-        with closing(find_api(command, url, timeout_s)) as api:
-            described = api.cluster()
+        with closing(find_cluster_http_api(command, url, timeout_s)) as api:
+            described = api.describe_cluster()
         servers = str(described["bootstrap_servers"])
         registry = registry or described.get("schema_registry_url")
         detached = _find_detached_cluster(servers)
@@ -87,7 +87,7 @@ def find_brokers(
     )
 
 
-def find_api(
+def find_cluster_http_api(
     command: str, url: str | None, timeout_s: float, *, start_s: float | None = None
 ) -> ApiClient:
     """Return a client of the cluster's HTTP API.
@@ -108,7 +108,7 @@ def find_api(
         if servers:
             detached = _find_detached_cluster(servers)
             if detached is None:
-                _check_default_api_matches_brokers(
+                _check_default_http_api_serves_same_cluster(
                     command, ClusterAddresses(servers, security), timeout_s
                 )
         else:
@@ -124,7 +124,7 @@ def find_api(
     return ApiClient(command, detached.http_url, timeout_s, detached.token)
 
 
-def _check_default_api_matches_brokers(
+def _check_default_http_api_serves_same_cluster(
     command: str, named: ClusterAddresses, timeout_s: float
 ) -> None:
     """Raise `ClusterUnreachable` unless the API at the default address has the named brokers."""
@@ -135,7 +135,7 @@ def _check_default_api_matches_brokers(
         suppress(ClusterUnreachable, ConnectionError),
         closing(ApiClient(command, DEFAULT_HTTP, timeout_s)) as api,
     ):
-        described = api.cluster()
+        described = api.describe_cluster()
         if _share_a_broker(servers, described["bootstrap_servers"]):
             return
         # The environment may name another listener of the same brokers.
@@ -152,10 +152,10 @@ def _wait_for_project_cluster(command: str, timeout_s: float) -> DetachedCluster
     state = current_project()
     if state is None:
         return None
-    for _ in poll_until_timeout(timeout_s):
-        if (cluster := state.ready_cluster()) is not None:
+    for _ in yield_elapsed_seconds_until_timeout(timeout_s):
+        if (cluster := state.cluster_if_ready()) is not None:
             return cluster
-        if not state.is_active():
+        if not state.is_cluster_starting_or_running():
             # The default addresses may belong to the cluster of another project.
             raise ClusterUnreachable(
                 command,

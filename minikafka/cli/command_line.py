@@ -13,7 +13,7 @@ from msgspec.structs import replace
 
 from minikafka import __version__
 from minikafka.cli.bench_options import bench_app
-from minikafka.cli.check_flags import Engine, Scheduler, check
+from minikafka.cli.check_flags import Engine, Scheduler, check_application_under_faults
 from minikafka.cli.cluster_flags import broker_options, cluster_options, up_options
 from minikafka.cli.failures import UsageFailed
 from minikafka.cli.fault_commands import HTTP_SECONDS, build_fault_command
@@ -30,10 +30,10 @@ from minikafka.cli.topics_options import (
 from minikafka.cli.typer_commands import (
     CONTEXT_SETTINGS,
     CheckCommand,
+    arrange_commands_in_help_panels,
     check_click_version,
     find_command_path,
-    group_commands,
-    with_options_of,
+    with_shared_options,
 )
 from minikafka.cli.up_options import BrokerArguments, UpOptions
 from minikafka.cluster.exposed_methods import CLUSTER_CALLS, WAIT_CALLS, cli_command_for_method
@@ -210,11 +210,11 @@ def _build_click_command() -> Any:
     check_click_version()
     command = typer.main.get_command(app)
     use_help_layout(command)
-    group_commands(command, COMMANDS_BY_JOB)
+    arrange_commands_in_help_panels(command, COMMANDS_BY_JOB)
     return command
 
 
-def run(arguments: list[str]) -> int:
+def run_command_line(arguments: list[str]) -> int:
     """Return the exit code of a command line.
 
     Raises:
@@ -271,9 +271,9 @@ def _global_options(
 # --- starting a cluster ---------------------------------------------------------------------
 
 
-@app.command()
-@with_options_of(up_options)
-def up(
+@app.command("up")
+@with_shared_options(up_options)
+def bring_cluster_up(
     options: UpOptions,
     in_container: Annotated[bool, typer.Option("--in-container", hidden=True)] = False,
 ) -> int:
@@ -287,8 +287,8 @@ def up(
     return start_cluster(replace(options, in_container=in_container))
 
 
-@app.command()
-def down(
+@app.command("down")
+def stop_detached_cluster(
     timeout: Annotated[
         float,
         typer.Option(
@@ -305,12 +305,12 @@ def down(
     """
     from minikafka.cli import detach
 
-    return detach.down(timeout)
+    return detach.stop_background_cluster(timeout)
 
 
 @app.command("run", context_settings={"allow_interspersed_args": False})
-@with_options_of(cluster_options)
-def _run(
+@with_shared_options(cluster_options)
+def run_command_with_cluster(
     options: UpOptions,
     command: Annotated[
         list[str] | None,
@@ -337,8 +337,8 @@ def _run(
     return run_with_cluster(options, env or (), command or ())
 
 
-@app.command(hidden=True)
-def health(
+@app.command("health", hidden=True)
+def check_broker_health(
     address: Annotated[
         str,
         typer.Argument(
@@ -354,9 +354,9 @@ def health(
     return container.check_health(address)
 
 
-@app.command()
-@with_options_of(broker_options)
-def broker(options: BrokerArguments) -> int:
+@app.command("broker")
+@with_shared_options(broker_options)
+def run_single_broker(options: BrokerArguments) -> int:
     """Run a single broker in its own process.
 
     Once the broker has joined the cluster, it prints bootstrap.servers=HOST:PORT. Ctrl-C and
@@ -364,22 +364,22 @@ def broker(options: BrokerArguments) -> int:
     """
     from minikafka.cli import broker_command
 
-    return broker_command.broker(options)
+    return broker_command.run_broker(options)
 
 
 # --- a running `minikafka up`, over its HTTP API --------------------------------------------
 
 
-@app.command()
-def status(http: HttpUrl = None, timeout: TimeoutSeconds = HTTP_SECONDS) -> int:
+@app.command("status")
+def show_cluster_status(http: HttpUrl = None, timeout: TimeoutSeconds = HTTP_SECONDS) -> int:
     """Show the cluster's brokers, partitions and groups."""
     from minikafka.cli import running_cluster
 
-    return running_cluster.status(http, timeout)
+    return running_cluster.print_cluster_status(http, timeout)
 
 
-@app.command()
-def top(
+@app.command("top")
+def show_live_dashboard(
     interval: Annotated[
         float, typer.Option("--interval", min=0.1, help="Seconds between refreshes.")
     ] = 1.0,
@@ -391,7 +391,7 @@ def top(
     timeout: TimeoutSeconds = HTTP_SECONDS,
 ) -> int:
     """Watch the cluster's status until you press Ctrl-C."""
-    from minikafka.cli.top import top as watch
+    from minikafka.cli.top import run_dashboard as watch
 
     return watch(http, timeout, interval_s=interval, once=once, internal=internal)
 
@@ -413,7 +413,7 @@ for _wait in WAIT_CALLS:
 
 @faults_app.callback()
 def _list_faults_by_default(context: typer.Context) -> int:
-    return run(["faults", "list"]) if context.invoked_subcommand is None else 0
+    return run_command_line(["faults", "list"]) if context.invoked_subcommand is None else 0
 
 
 @faults_app.command("list")
@@ -496,8 +496,8 @@ def faults_add(
 # --- any Kafka cluster, over its protocol ---------------------------------------------------
 
 
-@app.command()
-@with_options_of(connection_options)
+@app.command("produce")
+@with_shared_options(connection_options)
 def produce(
     target: Any,
     topic: TopicName,
@@ -552,8 +552,8 @@ def produce(
     )
 
 
-@app.command()
-def recover(
+@app.command("recover")
+def print_recoverable_records(
     directory: Annotated[
         Path,
         typer.Argument(
@@ -576,11 +576,11 @@ def recover(
     """
     from minikafka.cli import recover_command
 
-    return recover_command.recover(directory, topic, only_list=only_list)
+    return recover_command.print_removed_records(directory, topic, only_list=only_list)
 
 
-@app.command()
-@with_options_of(connection_options)
+@app.command("consume")
+@with_shared_options(connection_options)
 def consume(
     target: Any,
     topic: TopicName,
@@ -630,8 +630,8 @@ def consume(
 # --- simulated clusters, and benchmarks -----------------------------------------------------
 
 
-@app.command()
-def trial(
+@app.command("trial")
+def run_fault_simulation(
     seed: Annotated[int, typer.Option(help="Random seed. The same seed repeats the same run.")],
     seconds: Seconds = 60.0,
     profile: Profile = "default",
@@ -675,9 +675,9 @@ def trial(
     shrinks = shrink or write is not None
     if shrinks and as_json:
         raise UsageFailed("minikafka trial", "--shrink prints text: leave out --json")
-    from minikafka.cli.trial_commands import trial as run_one
+    from minikafka.cli.trial_commands import simulate_seed
 
-    return run_one(
+    return simulate_seed(
         seed,
         seconds=seconds,
         profile=profile,
@@ -691,8 +691,8 @@ def trial(
     )
 
 
-@app.command()
-def trials(
+@app.command("trials")
+def run_fault_simulations(
     seeds: Annotated[
         str,
         typer.Option(
@@ -725,9 +725,9 @@ def trials(
         message = f"--seeds must look like FIRST:END, for example 0:100, not {seeds!r}"
         raise UsageFailed("minikafka trials", message)
     from minikafka.cli.engines import resolve_dask_scheduler
-    from minikafka.cli.trial_commands import trials as run_many
+    from minikafka.cli.trial_commands import simulate_seed_range
 
-    return run_many(
+    return simulate_seed_range(
         int(first),
         int(end),
         seconds=seconds,
@@ -739,11 +739,13 @@ def trials(
     )
 
 
-app.command(cls=CheckCommand, context_settings={"allow_extra_args": True})(check)
+app.command("check", cls=CheckCommand, context_settings={"allow_extra_args": True})(
+    check_application_under_faults
+)
 
 
-@app.command()
-def matrix(
+@app.command("matrix")
+def show_delivery_guarantee_matrix(
     row: Annotated[
         list[str] | None,
         typer.Option(
@@ -786,9 +788,9 @@ def matrix(
     ] = None,
 ) -> int:
     """Show which settings lose, duplicate or reorder records under faults."""
-    from minikafka.cli.matrix_command import matrix as run_matrix
+    from minikafka.cli.matrix_command import run_delivery_guarantee_matrix
 
-    return run_matrix(
+    return run_delivery_guarantee_matrix(
         row or (),
         fault or (),
         seeds=seeds,

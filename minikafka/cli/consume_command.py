@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING, cast
 import msgspec
 
 from minikafka.cli.failures import translate_errors
-from minikafka.cli.output import on_terminal
+from minikafka.cli.output import is_stdout_terminal
 from minikafka.cli.parsing import parse_choice
 from minikafka.cli.target import ClusterClients, ConnectionOptions
 from minikafka.cluster.client.consumer import RemoteConsumer
@@ -26,13 +26,18 @@ if TYPE_CHECKING:
     from minikafka.cli.record_codecs import DecodedPart
 
 
-def _bytes_or_null(data: bytes | None) -> bytes:
+def _bytes_or_null_literal(data: bytes | None) -> bytes:
     return b"null" if data is None else data
 
 
 def _format_full_record(record: Record) -> bytes:
     prefix = f"{record.partition}:{record.offset}\t{record.timestamp_ms}\t".encode()
-    return prefix + _bytes_or_null(record.key) + b"\t" + _bytes_or_null(record.value)
+    return (
+        prefix
+        + _bytes_or_null_literal(record.key)
+        + b"\t"
+        + _bytes_or_null_literal(record.value)
+    )
 
 
 def _format_json_record(
@@ -57,8 +62,10 @@ def _format_json_record(
 
 
 FORMATS: Mapping[str, Callable[[Record], bytes]] = {
-    "value": lambda record: _bytes_or_null(record.value),
-    "key": lambda record: _bytes_or_null(record.key) + b"\t" + _bytes_or_null(record.value),
+    "value": lambda record: _bytes_or_null_literal(record.value),
+    "key": lambda record: (
+        _bytes_or_null_literal(record.key) + b"\t" + _bytes_or_null_literal(record.value)
+    ),
     "full": _format_full_record,
     "json": _format_json_record,
 }
@@ -94,7 +101,7 @@ def consume(
         if decode or registry is not None:
             from minikafka.cli.record_codecs import RemoteDecoder
 
-            decoder = RemoteDecoder(clients.registry(registry))
+            decoder = RemoteDecoder(clients.schema_registry_client(registry))
 
         async def format_records(records: Sequence[Record]) -> list[bytes]:
             if decoder is None:
@@ -114,23 +121,23 @@ def consume(
             consumer, format_records, max_messages, exit_at_end=exit_at_end
         )
 
-    return target.run(command, consume_topic)
+    return target.run_with_clients(command, consume_topic)
 
 
 def _format_decoded_record(
-    line_of: Callable[[Record], bytes], record: Record, decoded: Mapping[str, DecodedPart]
+    format_record: Callable[[Record], bytes], record: Record, decoded: Mapping[str, DecodedPart]
 ) -> bytes:
-    if line_of is _format_json_record:
+    if format_record is _format_json_record:
         return _format_json_record(record, decoded)
     texts = {part: decoded_part.json.encode() for part, decoded_part in decoded.items()}
     key = texts.get("key", record.key)
     value = texts.get("value", record.value)
-    return line_of(replace(record, key=key, value=value))
+    return format_record(replace(record, key=key, value=value))
 
 
 def print_lines(lines: Iterable[bytes]) -> None:
     """Print records. Those of others must not control a terminal, so escape their characters."""
-    if on_terminal():
+    if is_stdout_terminal():
         lines = (
             escape_control_characters(line.decode("utf-8", "backslashreplace")).encode()
             for line in lines

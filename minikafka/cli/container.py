@@ -10,7 +10,7 @@ from pathlib import Path
 from msgspec.structs import asdict, replace
 
 from minikafka.cli.failures import CommandFailed, UsageFailed, translate_errors
-from minikafka.cli.image_variables import ImageSettings, image_settings
+from minikafka.cli.image_variables import ImageSettings, parse_container_environment
 from minikafka.cli.parsing import parse_address
 from minikafka.cli.up_options import BrokerArguments, UpOptions
 from minikafka.cluster.nodes.file_hosting import CLUSTER_FILE
@@ -47,7 +47,7 @@ def start_from_container_environment(options: UpOptions, up: Callable[[UpOptions
         CommandFailed: as `minikafka up` and `minikafka broker`.
     """
     with translate_errors(COMMAND):
-        image = image_settings(os.environ)
+        image = parse_container_environment(os.environ)
     options = replace(
         options,
         from_env=True,
@@ -69,7 +69,7 @@ def start_from_container_environment(options: UpOptions, up: Callable[[UpOptions
     ):
         every = None if listens else "0.0.0.0"
         return up(replace(options, host=options.host or every, data=data))
-    from minikafka.cli.broker_command import broker
+    from minikafka.cli.broker_command import run_broker
 
     if set(only_up) - {"data"}:
         raise UsageFailed(
@@ -79,7 +79,7 @@ def start_from_container_environment(options: UpOptions, up: Callable[[UpOptions
         )
     listen = None if listens else "0.0.0.0:9092"
     shared = {name: given[name] for name in _SHARED_OPTIONS if name != "in_container"}
-    return broker(BrokerArguments(listen=listen, data=data, **shared))
+    return run_broker(BrokerArguments(listen=listen, data=data, **shared))
 
 
 def _advertised_listeners_override(config: Mapping[str, str]) -> list[str]:
@@ -139,7 +139,7 @@ def check_health(address: str) -> int:
     """
     command = "minikafka health"
     with translate_errors(command):
-        config = image_settings(os.environ).config
+        config = parse_container_environment(os.environ).config
         host, port = parse_address("the address", address)
         if "listeners" in config:
             addresses = [

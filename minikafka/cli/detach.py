@@ -14,9 +14,9 @@ import msgspec
 from msgspec.structs import replace
 
 from minikafka.cli.failures import CommandFailed, UsageFailed
-from minikafka.cli.output import show_note
+from minikafka.cli.output import print_to_stderr
 from minikafka.cli.project_state import DetachedCluster, ProjectState, current_project
-from minikafka.cli.running import interrupt_on_signals, poll_until_timeout
+from minikafka.cli.running import interrupt_on_signals, yield_elapsed_seconds_until_timeout
 from minikafka.cli.up_options import UpOptions, flags_for_field
 from minikafka.system import (
     background_popen_options,
@@ -41,8 +41,8 @@ def start_background_cluster(options: UpOptions) -> int:
         raise UsageFailed(COMMAND, "a container exits with its command: leave out --detach")
     # The application that is being developed may need port 8080.
     options = replace(options, http_port=options.http_port or "0")
-    state = ProjectState.of(Path.cwd())
-    _create_folder(state)
+    state = ProjectState.for_directory(Path.cwd())
+    _create_private_state_folder(state)
     with interrupt_on_signals() as signals:
         try:
             with _hold_lock(state.start_lock):
@@ -55,11 +55,11 @@ def start_background_cluster(options: UpOptions) -> int:
         return cluster
     sys.stdout.write(cluster.output)
     sys.stdout.flush()
-    show_note(f"Stop the cluster with `minikafka down`. Its log is {state.log}")
+    print_to_stderr(f"Stop the cluster with `minikafka down`. Its log is {state.log}")
     return 0
 
 
-def _create_folder(state: ProjectState) -> None:
+def _create_private_state_folder(state: ProjectState) -> None:
     try:
         for folder in (state.folder.parent, state.folder):
             folder.mkdir(0o700, parents=True, exist_ok=True)
@@ -75,7 +75,7 @@ def _create_folder(state: ProjectState) -> None:
 def acquire_lock(lock: Path) -> int:
     """Wait for a lock, and return its descriptor."""
     lock.touch(0o600)
-    for _ in poll_until_timeout(_OTHER_COMMAND_S):
+    for _ in yield_elapsed_seconds_until_timeout(_OTHER_COMMAND_S):
         if (descriptor := open_locked(lock)) is not None:
             return descriptor
     raise CommandFailed(
@@ -94,12 +94,12 @@ def _hold_lock(lock: Path) -> Iterator[None]:
 
 def _find_running_cluster(state: ProjectState, options: UpOptions) -> DetachedCluster | None:
     """Return the cluster that already runs, after waiting for one that starts or stops."""
-    for _ in poll_until_timeout(_OTHER_COMMAND_S):
-        if not state.is_running():
+    for _ in yield_elapsed_seconds_until_timeout(_OTHER_COMMAND_S):
+        if not state.is_cluster_running():
             return None
-        cluster = state.ready_cluster()
+        cluster = state.cluster_if_ready()
         if cluster is not None and not state.stop_request.exists():
-            show_note(
+            print_to_stderr(
                 f"{COMMAND}: the cluster is already running{_describe_changed_options(cluster, options)}"
             )
             return cluster
@@ -138,8 +138,10 @@ def _start_detached_process(state: ProjectState, options: UpOptions) -> Detached
         assert process.stdin is not None
         with process.stdin:  # other users could see passwords in arguments
             process.stdin.write(msgspec.json.encode(options))
-        for _ in poll_until_timeout(inf):  # loading a large input has no time limit
-            cluster = state.ready_cluster()
+        for _ in yield_elapsed_seconds_until_timeout(
+            inf
+        ):  # loading a large input has no time limit
+            cluster = state.cluster_if_ready()
             if cluster is not None or process.poll() is not None:
                 break
     except KeyboardInterrupt:
@@ -153,20 +155,20 @@ def _start_detached_process(state: ProjectState, options: UpOptions) -> Detached
     return cluster or process.returncode
 
 
-def down(timeout_s: float) -> int:
+def stop_background_cluster(timeout_s: float) -> int:
     """Ask the cluster of this project to stop, and wait until its process has exited."""
     command = "minikafka down"
     state = current_project()
     if state is None:
-        show_note(f"{command}: no detached cluster is running for this directory")
+        print_to_stderr(f"{command}: no detached cluster is running for this directory")
         return 0
-    was_running = state.is_running()
-    for _ in poll_until_timeout(timeout_s):
-        if not state.is_active():
+    was_running = state.is_cluster_running()
+    for _ in yield_elapsed_seconds_until_timeout(timeout_s):
+        if not state.is_cluster_starting_or_running():
             break
         state.stop_request.touch(0o600)
     else:
-        cluster = state.ready_cluster()
+        cluster = state.cluster_if_ready()
         process = (
             "the cluster" if cluster is None else f"the cluster (process {cluster.process_id})"
         )
@@ -179,5 +181,5 @@ def down(timeout_s: float) -> int:
             raise CommandFailed(
                 command, f"the cluster has failed while it stopped; see {state.log}"
             )
-        show_note(f"{command}: the cluster was no longer running; its log is {state.log}")
+        print_to_stderr(f"{command}: the cluster was no longer running; its log is {state.log}")
     return 0

@@ -10,13 +10,13 @@ from pathlib import Path
 import msgspec
 
 from minikafka.cli.detach import acquire_lock
-from minikafka.cli.failures import report_failures
+from minikafka.cli.failures import run_and_report_failures
 from minikafka.cli.project_state import DetachedCluster, ProjectState
-from minikafka.cli.run_command import client_properties, local_listener
-from minikafka.cli.running import run_until_signal, run_while
+from minikafka.cli.run_command import choose_local_listener_name, client_properties
+from minikafka.cli.running import run_until_signal, run_while_condition_holds
 from minikafka.cli.up import (
     StartedCluster,
-    address_lines,
+    format_connection_properties,
     serve_cluster,
     wait_until_data_is_deleted,
 )
@@ -25,12 +25,12 @@ from minikafka.cli.up_options import TOKEN_VARIABLE, UpOptions
 
 def main() -> int:
     """Run the cluster of the current directory until `minikafka down` or a signal."""
-    return report_failures(_run)
+    return run_and_report_failures(_serve_detached_cluster)
 
 
-def _run() -> int:
+def _serve_detached_cluster() -> int:
     project = Path.cwd()
-    state = ProjectState.of(project)
+    state = ProjectState.for_directory(project)
     acquire_lock(state.run_lock)  # the system releases it when this process has exited
     options = msgspec.json.decode(sys.stdin.buffer.read(), type=UpOptions)
 
@@ -39,9 +39,9 @@ def _run() -> int:
         return project.exists() and state.run_lock.exists() and not state.stop_request.exists()
 
     code = run_until_signal(
-        run_while(
+        run_while_condition_holds(
             should_keep_running,
-            serve_cluster(options, partial(_write_state_and_wait, state, options)),
+            serve_cluster(options, partial(_write_state_file_and_keep_serving, state, options)),
         )
     )
     state.record.unlink(missing_ok=True)
@@ -49,15 +49,15 @@ def _run() -> int:
     return code
 
 
-async def _write_state_and_wait(
+async def _write_state_file_and_keep_serving(
     state: ProjectState, options: UpOptions, started: StartedCluster
 ) -> None:
-    listener = local_listener(started.cluster, options.command)
+    listener = choose_local_listener_name(started.cluster, options.command)
     settings = client_properties(started.cluster, listener, options.command)
     if settings:
-        state.write(state.client_settings, settings.encode())
+        state.write_file_atomically(state.client_settings, settings.encode())
     cluster = DetachedCluster(
-        output=address_lines(started),
+        output=format_connection_properties(started),
         options=msgspec.to_builtins(options),
         process_id=os.getpid(),
         bootstrap_servers=started.cluster.addresses(listener),
@@ -66,5 +66,5 @@ async def _write_state_and_wait(
         token=os.environ.get(TOKEN_VARIABLE),
         command_config=str(state.client_settings) if settings else None,
     )
-    state.write(state.record, msgspec.json.encode(cluster))
+    state.write_file_atomically(state.record, msgspec.json.encode(cluster))
     await wait_until_data_is_deleted(started.cluster)

@@ -52,7 +52,7 @@ def translate_errors(command: str) -> Iterator[None]:
         raise CommandFailed(command, error.strerror or str(error)) from error
 
 
-def report_failures(command: Callable[[], int]) -> int:
+def run_and_report_failures(command: Callable[[], int]) -> int:
     """Return the exit code of a command; print an expected failure as one line."""
     use_utf8_output()
     try:

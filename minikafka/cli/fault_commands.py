@@ -15,7 +15,7 @@ import typer
 from msgspec.structs import FieldInfo
 
 from minikafka.cli.failures import UsageFailed
-from minikafka.cli.parsing import parse_pairs
+from minikafka.cli.parsing import parse_key_value_pairs
 from minikafka.cluster.exposed_methods import WaitCall, cli_command_for_method
 from minikafka.faults import BrokerFault, Crash, Endpoint, Fault
 
@@ -43,12 +43,12 @@ def build_fault_command(
     words, common = (f"wait {verb}", common[:1]) if is_wait else (verb, common)
 
     def run_fault_command(*, http: str | None, power: bool = False, **given: Any) -> int:
-        from minikafka.cli.running_cluster import cause_fault, wait_for_start
+        from minikafka.cli.running_cluster import inject_fault_over_http, wait_for_cluster_start
 
         timeout = given["timeout"]
         if is_wait:
             start_s = _START_SECONDS if timeout is None else timeout
-            waited_s = wait_for_start(f"minikafka {words}", http, start_s)
+            waited_s = wait_for_cluster_start(f"minikafka {words}", http, start_s)
             if waited_s and timeout is not None:
                 given["timeout"] = round(timeout - waited_s, 3)
             timeout = HTTP_SECONDS + (_WAIT_SECONDS if timeout is None else max(timeout, 0))
@@ -60,11 +60,13 @@ def build_fault_command(
             raise UsageFailed(f"minikafka {words}", str(error)) from error
         if not issubclass(fault_class, BrokerFault):
             body = values if fault_class.arguments() else None
-            return cause_fault(words, http, timeout, f"{fault_class.path}/{verb}", body)
+            return inject_fault_over_http(
+                words, http, timeout, f"{fault_class.path}/{verb}", body
+            )
         path = (
             f"{fault_class.path.format(broker=values.pop('broker'))}/{verb}?{urlencode(values)}"
         )
-        return cause_fault(verb, http, timeout, path, None)
+        return inject_fault_over_http(verb, http, timeout, path, None)
 
     own = [
         _parameter_for_field(fault_class, field, text)
@@ -124,7 +126,9 @@ def _parse_fault_fields(
             parts = filter(None, map(str.strip, value.split(",")))
             value = [int(part) if part.isdecimal() else part for part in parts]
         elif field.type == _CONFIGS:
-            value = json.dumps(parse_pairs(f"--{field.name}", value)) if value else None
+            value = (
+                json.dumps(parse_key_value_pairs(f"--{field.name}", value)) if value else None
+            )
         elif get_origin(field.type) is Literal:
             value = value.strip().lower()
         if value != field.default:

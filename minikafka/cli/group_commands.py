@@ -9,7 +9,12 @@ from functools import partial
 from typing import Any, TypeVar
 
 from minikafka.cli.failures import translate_errors
-from minikafka.cli.output import on_terminal, show_columns, show_lines, show_note
+from minikafka.cli.output import (
+    is_stdout_terminal,
+    print_aligned_columns,
+    print_to_stderr,
+    show_lines,
+)
 from minikafka.cli.target import ClusterClients, ConnectionOptions
 from minikafka.cluster.admin.offset_reset import ResetTarget, plan_offset_reset
 from minikafka.cluster.client.admin_client import EARLIEST, LATEST
@@ -25,7 +30,7 @@ _OFFSETS_TOPIC = "__consumer_offsets"
 _SUMMARY = ("GROUP", "TYPE", "STATE", "MEMBERS", "LAG")
 
 
-class _GroupSource:
+class _BlockingGroupSource:
     """Runs the blocking functions of `group_view.py` in a thread, and sends their requests."""
 
     def __init__(self, clients: ClusterClients) -> None:
@@ -33,7 +38,7 @@ class _GroupSource:
         self._admin = clients.admin
         self._loop = asyncio.get_running_loop()
 
-    async def read(self, function: Callable[[_GroupSource], T]) -> T:
+    async def run_reader_in_thread(self, function: Callable[[_BlockingGroupSource], T]) -> T:
         """Return the result of a function that reads from this source."""
         return await self._loop.run_in_executor(None, function, self)
 
@@ -67,9 +72,9 @@ class _GroupSource:
 
 
 async def _fetch_group(clients: ClusterClients, name: str, *, must_exist: bool) -> Group:
-    source = _GroupSource(clients)
+    source = _BlockingGroupSource(clients)
     group = await clients.admin.call_with_retries(
-        lambda: source.read(partial(read_group, name=name))
+        lambda: source.run_reader_in_thread(partial(read_group, name=name))
     )
     if must_exist and group.state == "Dead":
         message = f"there is no group {name!a}; minikafka groups list shows all groups"
@@ -80,20 +85,20 @@ async def _fetch_group(clients: ClusterClients, name: str, *, must_exist: bool) 
 def list_groups(target: ConnectionOptions) -> int:
     """Show the groups, sorted by name; in a pipe only the names, one per line."""
 
-    async def show(clients: ClusterClients) -> None:
+    async def fetch_and_print(clients: ClusterClients) -> None:
         offsets_topic = (await clients.cluster.describe_topics([_OFFSETS_TOPIC]))[
             _OFFSETS_TOPIC
         ]
         brokers = list(clients.cluster.brokers)
-        if on_terminal():
-            groups = await _GroupSource(clients).read(
+        if is_stdout_terminal():
+            groups = await _BlockingGroupSource(clients).run_reader_in_thread(
                 lambda source: [
                     group
                     for broker in brokers
                     for group in read_groups_of_coordinator(source, broker)
                 ]
             )
-            show_columns(_SUMMARY, sorted(map(_summary_row, groups)))
+            print_aligned_columns(_SUMMARY, sorted(map(_group_summary_row, groups)))
         else:
             show_lines(
                 sorted(
@@ -105,15 +110,17 @@ def list_groups(target: ConnectionOptions) -> int:
                 )
             )
         if any(partition.leader < 0 for partition in offsets_topic.partitions):
-            show_note("minikafka groups list: a coordinator is down, so groups may be missing")
+            print_to_stderr(
+                "minikafka groups list: a coordinator is down, so groups may be missing"
+            )
 
-    return target.run(
+    return target.run_with_clients(
         "minikafka groups list",
-        lambda clients: clients.admin.call_with_retries(partial(show, clients)),
+        lambda clients: clients.admin.call_with_retries(partial(fetch_and_print, clients)),
     )
 
 
-def _summary_row(group: Group) -> tuple[str, ...]:
+def _group_summary_row(group: Group) -> tuple[str, ...]:
     lags = [offset.lag for offset in group.offsets.values() if offset.committed is not None]
     total = None if not lags or None in lags else sum(filter(None, lags))
     return (
@@ -135,7 +142,7 @@ def describe_group(target: ConnectionOptions, name: str) -> int:
 
     async def fetch_and_print(clients: ClusterClients) -> None:
         group = await _fetch_group(clients, name, must_exist=True)
-        show_columns(_SUMMARY, [_summary_row(group)])
+        print_aligned_columns(_SUMMARY, [_group_summary_row(group)])
         readers = {
             partition: member.member_id
             for member in group.members
@@ -163,24 +170,28 @@ def describe_group(target: ConnectionOptions, name: str) -> int:
         ]
         if offsets:
             show_lines([""])
-            show_columns(("TOPIC", "PARTITION", "OFFSET", "END", "LAG", "MEMBER"), offsets)
+            print_aligned_columns(
+                ("TOPIC", "PARTITION", "OFFSET", "END", "LAG", "MEMBER"), offsets
+            )
         if members:
             show_lines([""])
-            show_columns(("MEMBER", "CLIENT-ID", "HOST", "PARTITIONS"), members)
+            print_aligned_columns(("MEMBER", "CLIENT-ID", "HOST", "PARTITIONS"), members)
         if group.kind == "share":
-            show_note(f"{command}: for the offsets of a share group, use kafka-share-groups.sh")
+            print_to_stderr(
+                f"{command}: for the offsets of a share group, use kafka-share-groups.sh"
+            )
 
-    return target.run(command, fetch_and_print)
+    return target.run_with_clients(command, fetch_and_print)
 
 
 def delete_group(target: ConnectionOptions, name: str) -> int:
     """Delete a group without members."""
-    return target.run(
+    return target.run_with_clients(
         "minikafka groups delete", lambda clients: clients.admin.delete_group(name)
     )
 
 
-def reset_group(
+def reset_group_offsets(
     target: ConnectionOptions, name: str, to: str, topics: Sequence[str], *, dry_run: bool
 ) -> int:
     """Commit new offsets for a group without members, and show them beside the previous ones."""
@@ -203,15 +214,17 @@ def reset_group(
         if not dry_run:
             await clients.admin.commit_offsets(name, offsets)
             if group.state == "Dead":
-                show_note(f"{command}: the group {name!a} did not exist, and has been created")
+                print_to_stderr(
+                    f"{command}: the group {name!a} did not exist, and has been created"
+                )
         previous = group.committed
         rows = [
             (topic, str(number), _number_or_dash(previous.get((topic, number))), str(offset))
             for (topic, number), offset in offsets.items()
         ]
-        show_columns(("TOPIC", "PARTITION", "PREVIOUS", "NEW"), rows)
+        print_aligned_columns(("TOPIC", "PARTITION", "PREVIOUS", "NEW"), rows)
 
-    return target.run(command, reset_offsets)
+    return target.run_with_clients(command, reset_offsets)
 
 
 def parse_reset_target(text: str) -> ResetTarget:

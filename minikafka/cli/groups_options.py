@@ -7,7 +7,7 @@ from typing import Annotated, Any
 import typer
 
 from minikafka.cli.topics_options import connection_options
-from minikafka.cli.typer_commands import with_options_of
+from minikafka.cli.typer_commands import with_shared_options
 
 groups_app = typer.Typer(help="List, describe, reset and delete consumer groups.")
 
@@ -15,7 +15,7 @@ GroupName = Annotated[str, typer.Argument(metavar="GROUP", help="The group id.")
 
 
 @groups_app.command("list")
-@with_options_of(connection_options)
+@with_shared_options(connection_options)
 def groups_list(target: Any) -> int:
     """List the groups, one per line."""
     from minikafka.cli import group_commands
@@ -24,7 +24,7 @@ def groups_list(target: Any) -> int:
 
 
 @groups_app.command("describe")
-@with_options_of(connection_options)
+@with_shared_options(connection_options)
 def groups_describe(target: Any, group: GroupName) -> int:
     """Show a group's members, committed offsets and lag."""
     from minikafka.cli import group_commands
@@ -33,7 +33,7 @@ def groups_describe(target: Any, group: GroupName) -> int:
 
 
 @groups_app.command("reset")
-@with_options_of(connection_options)
+@with_shared_options(connection_options)
 def groups_reset(
     target: Any,
     group: GroupName,
@@ -59,11 +59,11 @@ def groups_reset(
     """Reset a group's offsets. Stop its consumers first."""
     from minikafka.cli import group_commands
 
-    return group_commands.reset_group(target, group, to, topic or (), dry_run=dry_run)
+    return group_commands.reset_group_offsets(target, group, to, topic or (), dry_run=dry_run)
 
 
 @groups_app.command("delete")
-@with_options_of(connection_options)
+@with_shared_options(connection_options)
 def groups_delete(target: Any, group: GroupName) -> int:
     """Delete a group and its offsets. Stop its consumers first."""
     from minikafka.cli import group_commands

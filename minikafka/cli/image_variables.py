@@ -80,7 +80,9 @@ class ImageSettings(Struct, frozen=True):
         return [voter.strip() for voter in text.split(",") if voter.strip()]
 
 
-def image_settings(environment: Mapping[str, str], root: Path = Path("/")) -> ImageSettings:
+def parse_container_environment(
+    environment: Mapping[str, str], root: Path = Path("/")
+) -> ImageSettings:
     """Return the settings in the variables of a container, and in the files that it mounts.
 
     DIVERGENCE(image-variables): both kinds of names apply, because the image is not known.
@@ -91,34 +93,40 @@ def image_settings(environment: Mapping[str, str], root: Path = Path("/")) -> Im
     Raises:
         ValueError: a file cannot be read, or variables contradict each other.
 
-    >>> image_settings({"KAFKA_NUM_PARTITIONS": "5", "KAFKA_CFG_NODE_ID": "0"}).config
+    >>> parse_container_environment(
+    ...     {"KAFKA_NUM_PARTITIONS": "5", "KAFKA_CFG_NODE_ID": "0"}
+    ... ).config
     {'node.id': '0', 'num.partitions': '5'}
     """
-    variables = _Variables(environment)
+    variables = _EnvironmentVariables(environment)
     bitnami = None
     if any(name in environment for name in _ONLY_BITNAMI):
         variables.rename(_BITNAMI_ALIASES)
-        bitnami = _Bitnami(variables, root)
-    cluster_id = variables.take("KAFKA_CLUSTER_ID", variables.take("KAFKA_KRAFT_CLUSTER_ID"))
+        bitnami = _BitnamiConfigReader(variables, root)
+    cluster_id = variables.pop_value(
+        "KAFKA_CLUSTER_ID", variables.pop_value("KAFKA_KRAFT_CLUSTER_ID")
+    )
     cluster_id = environment.get("CLUSTER_ID", "").strip() or cluster_id
     # ID@HOST:PORT:DIRECTORY-ID. Brokers in several processes have fixed voters.
     if initial := re.findall(
-        r"\d+@[^,]+?:\d+(?=:)", variables.take("KAFKA_INITIAL_CONTROLLERS")
+        r"\d+@[^,]+?:\d+(?=:)", variables.pop_value("KAFKA_INITIAL_CONTROLLERS")
     ):
         variables.values.setdefault("KAFKA_CONTROLLER_QUORUM_VOTERS", ",".join(initial))
     # NAME:PARTITIONS:REPLICAS[:POLICY], as in the image wurstmeister/kafka.
-    separator = variables.take("KAFKA_CREATE_TOPICS_SEPARATOR", ",").replace("$'\\n'", "\n")
+    separator = variables.pop_value("KAFKA_CREATE_TOPICS_SEPARATOR", ",").replace(
+        "$'\\n'", "\n"
+    )
     topics = tuple(
         re.sub(r":(?=compact|delete)", ":cleanup.policy=", topic.strip(" \n\"'"))
-        for topic in variables.take("KAFKA_CREATE_TOPICS").split(separator)
+        for topic in variables.pop_value("KAFKA_CREATE_TOPICS").split(separator)
         if topic.strip()
     )
     if bitnami is None:
-        _derive_listeners(variables)
+        _derive_listeners_from_advertised(variables)
         config = _read_mounted_properties(root / _MOUNTED) | _ssl_configs_from_secrets(
             variables, root / _SECRETS
         )
-        config = config | variables.configs()
+        config = config | variables.to_broker_configs()
     else:
         config = bitnami.config()
     if "zookeeper.connect" in config:
@@ -129,7 +137,7 @@ def image_settings(environment: Mapping[str, str], root: Path = Path("/")) -> Im
     )
 
 
-class _Variables:
+class _EnvironmentVariables:
     """The variables `KAFKA_*`. Those that no rule has taken are broker configs."""
 
     def __init__(self, environment: Mapping[str, str]) -> None:
@@ -149,13 +157,13 @@ class _Variables:
             if old in self.values:
                 self.values[new] = self.values.pop(old)
 
-    def take(self, name: str, default: str = "") -> str:
+    def pop_value(self, name: str, default: str = "") -> str:
         """Remove a variable and return its text, or the text of the file in `NAME_FILE`."""
         text = self.values.pop(name, "")
         file = self.values.pop(f"{name}_FILE", "")
         return (_read_text_file(Path(file), f"{name}_FILE") if file else text) or default
 
-    def configs(self) -> dict[str, str]:
+    def to_broker_configs(self) -> dict[str, str]:
         """Return the remaining variables as configs. `KAFKA_X` replaces `KAFKA_CFG_X`."""
         configs = {}
         for name in sorted(self.values, key=lambda name: not name.startswith("KAFKA_CFG_")):
@@ -203,7 +211,7 @@ def _read_mounted_properties(path: Path) -> dict[str, str]:
     )
 
 
-def _derive_listeners(variables: _Variables) -> None:
+def _derive_listeners_from_advertised(variables: _EnvironmentVariables) -> None:
     """Without `KAFKA_LISTENERS`, listen at the advertised ports on all interfaces."""
     advertised = variables.values.get("KAFKA_ADVERTISED_LISTENERS")
     if advertised:
@@ -211,7 +219,7 @@ def _derive_listeners(variables: _Variables) -> None:
         variables.values.setdefault("KAFKA_LISTENERS", derived)
 
 
-def _ssl_configs_from_secrets(variables: _Variables, folder: Path) -> dict[str, str]:
+def _ssl_configs_from_secrets(variables: _EnvironmentVariables, folder: Path) -> dict[str, str]:
     """Return the keystore and the truststore that Apache and Confluent name by their files."""
     if "SSL://" not in variables.values.get("KAFKA_ADVERTISED_LISTENERS", ""):
         return {}
@@ -220,23 +228,23 @@ def _ssl_configs_from_secrets(variables: _Variables, folder: Path) -> dict[str, 
         parts.append("TRUSTSTORE")
     configs = {}
     for part in parts:
-        if file := variables.take(f"KAFKA_SSL_{part}_FILENAME"):
-            variables.take(f"KAFKA_SSL_{part}_LOCATION")
+        if file := variables.pop_value(f"KAFKA_SSL_{part}_FILENAME"):
+            variables.pop_value(f"KAFKA_SSL_{part}_LOCATION")
             configs[f"ssl.{part.lower()}.location"] = str(folder / file)
-        if file := variables.take(name := f"KAFKA_SSL_{part}_CREDENTIALS"):
-            variables.take(f"KAFKA_SSL_{part}_PASSWORD")
+        if file := variables.pop_value(name := f"KAFKA_SSL_{part}_CREDENTIALS"):
+            variables.pop_value(f"KAFKA_SSL_{part}_PASSWORD")
             configs[f"ssl.{part.lower()}.password"] = _read_text_file(folder / file, name)
     return configs
 
 
-class _Bitnami:
+class _BitnamiConfigReader:
     """The configs that Bitnami's image adds, for example from its variables for users.
 
     Attributes:
         scram_users: passwords by name; valid after `config`.
     """
 
-    def __init__(self, variables: _Variables, root: Path) -> None:
+    def __init__(self, variables: _EnvironmentVariables, root: Path) -> None:
         self._variables = variables
         self._folders = [root / folder for folder in _BITNAMI_FOLDERS]
         self.scram_users: dict[str, str] = {}
@@ -248,7 +256,9 @@ class _Bitnami:
             self._variables.without_effect |= dict.fromkeys(self._variables.values)
             return mounted
         # The variables that TLS and SASL take are not configs, so the configs are read twice.
-        given = _BITNAMI_CONFIG | _Variables(self._variables.values).configs()
+        given = (
+            _BITNAMI_CONFIG | _EnvironmentVariables(self._variables.values).to_broker_configs()
+        )
         protocols = listener_protocols(given)
         added = self._tls_configs(
             [name for name, protocol in protocols.items() if protocol.endswith("SSL")]
@@ -256,7 +266,7 @@ class _Bitnami:
         added |= self._sasl_configs(
             [name for name, protocol in protocols.items() if "SASL" in protocol], given
         )
-        return _BITNAMI_CONFIG | added | self._variables.configs()
+        return _BITNAMI_CONFIG | added | self._variables.to_broker_configs()
 
     def _find_config_file(self, name: str) -> Path:
         paths = [folder / name for folder in self._folders]
@@ -265,7 +275,7 @@ class _Bitnami:
     def _tls_configs(self, listeners: list[str]) -> dict[str, str]:
         if not listeners:
             return {}
-        take = self._variables.take
+        take = self._variables.pop_value
         kind = take("KAFKA_TLS_TYPE", "JKS").upper()
         trusted = self._find_config_file(f"certs/kafka.truststore.{kind.lower()}")
         trusted = Path(take("KAFKA_TLS_TRUSTSTORE_FILE", str(trusted)))
@@ -344,7 +354,7 @@ class _Bitnami:
 
     def _client_users(self) -> dict[str, str]:
         names, passwords = (
-            re.findall(r"[^,;\s]+", self._variables.take(f"KAFKA_CLIENT_{name}", default))
+            re.findall(r"[^,;\s]+", self._variables.pop_value(f"KAFKA_CLIENT_{name}", default))
             for name, default in (("USERS", "user"), ("PASSWORDS", "bitnami"))
         )
         if len(names) != len(passwords):
@@ -355,7 +365,7 @@ class _Bitnami:
         return dict(zip(names, passwords, strict=True))
 
     def _credentials_for_role(self, role: str, name: str) -> tuple[str, str]:
-        take = self._variables.take
+        take = self._variables.pop_value
         return take(f"KAFKA_{role}_USER", name), take(f"KAFKA_{role}_PASSWORD", "bitnami")
 
 

@@ -10,13 +10,13 @@ from typing import TYPE_CHECKING
 
 from minikafka.cli.failures import CommandFailed, UsageFailed, translate_errors
 from minikafka.cli.output import (
-    on_terminal,
+    is_stdout_terminal,
+    iterate_with_progress_bar,
+    print_to_stderr,
     show_lines,
-    show_note,
     show_table,
     show_text,
     suppress_interrupt,
-    with_progress,
 )
 from minikafka.cli.parsing import check_output_path
 from minikafka.cli.trial_commands import CLIENTS, translate_simulation_errors
@@ -33,7 +33,7 @@ SEEDS_MAX = 25
 
 
 @translate_simulation_errors(COMMAND)
-def matrix(
+def run_delivery_guarantee_matrix(
     rows: Sequence[str],
     faults: Sequence[str],
     *,
@@ -51,7 +51,7 @@ def matrix(
     if seed is not None:
         if not (rows and faults):
             raise UsageFailed(COMMAND, "--seed shows one run: add --row and --fault")
-        return _show_run(cells[0], seed, as_json=as_json)
+        return _run_cell_and_print_events(cells[0], seed, as_json=as_json)
     if write is not None and (rows or faults):
         raise UsageFailed(
             COMMAND, "--write needs all rows and faults: leave out --row and --fault"
@@ -61,7 +61,7 @@ def matrix(
         _write_matrix_page(Path(write), results)
     elif as_json:
         show_text(json.dumps({"cells": [result.as_dict() for result in results]}))
-    elif explain or not on_terminal():
+    elif explain or not is_stdout_terminal():
         from minikafka.bench.matrix.results import summarize_cell
 
         show_lines(summarize_cell(result) for result in results)
@@ -71,7 +71,7 @@ def matrix(
         problem for result in results for problem in result.describe_unexpected_results()
     ]
     for problem in problems:
-        show_note(problem)
+        print_to_stderr(problem)
     return 1 if problems else 0
 
 
@@ -119,12 +119,12 @@ def _run_cell_seeds(cells: Sequence[Cell], seeds: range) -> Iterator[tuple[int, 
     )
     numbers = range(seeds.start * len(cells), seeds.stop * len(cells))
     with closing(run_seeds(job, numbers)) as reports:
-        for report in with_progress(reports, len(numbers), lambda: "runs"):
+        for report in iterate_with_progress_bar(reports, len(numbers), lambda: "runs"):
             seed, index = divmod(report.seed, len(cells))
             yield index, seed, report
 
 
-def _show_run(cell: Cell, seed: int, *, as_json: bool) -> int:
+def _run_cell_and_print_events(cell: Cell, seed: int, *, as_json: bool) -> int:
     """Run one cell with one seed, and show what happened."""
     [(_, _, report)] = _run_cell_seeds([cell], range(seed, seed + 1))
     if not report.ok:

@@ -19,15 +19,15 @@ if TYPE_CHECKING:
 T = TypeVar("T")
 
 
-def on_terminal() -> bool:
+def is_stdout_terminal() -> bool:
     """Return True if stdout is a terminal."""
     return sys.stdout.isatty()
 
 
-def printable_lines(text: str) -> str:
+def escape_controls_except_newlines(text: str) -> str:
     r"""Escape all control characters but the ends of lines.
 
-    >>> printable_lines("a\r\nb\n")
+    >>> escape_controls_except_newlines("a\r\nb\n")
     'a\\r\nb\n'
     """
     return "\n".join(map(escape_control_characters, text.split("\n")))
@@ -45,16 +45,16 @@ def show_lines(lines: Iterable[str]) -> None:
 
 def show_text(text: str) -> None:
     """Write text of any number of lines to stdout; a reader of the pipe gets it at once."""
-    sys.stdout.write(f"{printable_lines(text)}\n")
+    sys.stdout.write(f"{escape_controls_except_newlines(text)}\n")
     sys.stdout.flush()
 
 
-def show_note(text: str) -> None:
+def print_to_stderr(text: str) -> None:
     """Write text of any number of lines to stderr."""
-    sys.stderr.write(f"{printable_lines(text)}\n")
+    sys.stderr.write(f"{escape_controls_except_newlines(text)}\n")
 
 
-def show_columns(columns: Sequence[str], rows: Iterable[Sequence[str]]) -> None:
+def print_aligned_columns(columns: Sequence[str], rows: Iterable[Sequence[str]]) -> None:
     """Write aligned columns, as Kafka's tools do. Unlike a table, they never shorten a name."""
     lines = [[escape_control_characters(cell) for cell in row] for row in (columns, *rows)]
     widths = [max(map(len, column)) for column in zip(*lines, strict=True)]
@@ -109,7 +109,9 @@ def progress_bar() -> Progress:
     )
 
 
-def with_progress(items: Iterable[T], total: int, title: Callable[[], str]) -> Iterator[T]:
+def iterate_with_progress_bar(
+    items: Iterable[T], total: int, title: Callable[[], str]
+) -> Iterator[T]:
     """Yield the items; on a terminal, show a progress bar with the current title."""
     if not sys.stderr.isatty():
         yield from items

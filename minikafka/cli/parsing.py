@@ -29,22 +29,28 @@ def parse_topic(text: str, option: str = "--topic") -> TopicSpec:
     # A value can have colons, as the lists of throttled replicas do.
     head, *configs = re.split(r":(?=[a-z][\w.]*=)", text)
     name, *numbers = head.split(":")
-    if not name or len(numbers) > 2 or not all(_is_count(number) for number in numbers):
+    if (
+        not name
+        or len(numbers) > 2
+        or not all(_is_positive_integer(number) for number in numbers)
+    ):
         shape = "NAME[:PARTITIONS[:RF]][:KEY=VALUE...], for example orders:6:3"
         raise ValueError(f"{option} must look like {shape}, not {text!r}")
     counts = [int(number) for number in numbers]
     partitions = counts[0] if counts else 1
     factor = counts[1] if len(counts) == 2 else None
-    return TopicSpec(name, partitions, factor, parse_pairs(option, configs))
+    return TopicSpec(name, partitions, factor, parse_key_value_pairs(option, configs))
 
 
-def parse_pairs(option: str, items: Sequence[str], shape: str = "KEY=VALUE") -> dict[str, str]:
+def parse_key_value_pairs(
+    option: str, items: Sequence[str], metavar: str = "KEY=VALUE"
+) -> dict[str, str]:
     """Return `KEY=VALUE` items as a mapping; the last value of a key wins."""
     pairs = {}
     for item in items:
         key, equals, value = item.partition("=")
         if not equals or not key.strip():
-            raise ValueError(f"{option} must look like {shape}, not {item!r}")
+            raise ValueError(f"{option} must look like {metavar}, not {item!r}")
         pairs[key.strip()] = value
     return pairs
 
@@ -103,5 +109,5 @@ def _is_port(text: str) -> bool:
     return text.isdecimal() and text.isascii() and int(text) < 65_536
 
 
-def _is_count(text: str) -> bool:
+def _is_positive_integer(text: str) -> bool:
     return text.isdecimal() and text.isascii() and int(text) > 0

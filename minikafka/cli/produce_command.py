@@ -13,8 +13,8 @@ from typing import TYPE_CHECKING
 from msgspec import Struct
 
 from minikafka.cli.failures import CommandFailed, translate_errors
-from minikafka.cli.output import show_note
-from minikafka.cli.parsing import parse_choice, parse_pairs
+from minikafka.cli.output import print_to_stderr
+from minikafka.cli.parsing import parse_choice, parse_key_value_pairs
 from minikafka.cli.stdin_lines import read_numbered_lines
 from minikafka.cli.target import ClusterClients, ConnectionOptions
 from minikafka.cluster.client.cluster_connections import RemoteCluster
@@ -63,7 +63,7 @@ def produce(
         acks_number = _ACKS[parse_choice("--acks", acks, tuple(_ACKS))]
         given = tuple(
             (name, value.encode())
-            for name, value in parse_pairs("--header", headers, "NAME=VALUE").items()
+            for name, value in parse_key_value_pairs("--header", headers, "NAME=VALUE").items()
         )
         is_json = parse_choice("--format", form, ("value", "json")) == "json"
         if is_json and key_separator is not None:
@@ -93,13 +93,15 @@ def produce(
         if schemas:
             from minikafka.cli.record_codecs import LineEncoder
 
-            encoder = await LineEncoder.open(clients.registry(registry), topic, schemas)
+            encoder = await LineEncoder.from_schema_names(
+                clients.schema_registry_client(registry), topic, schemas
+            )
         line_format = _LineFormat(topic, is_json, separator, given, tuple(schemas), encoder)
-        oldest_ms = await _send_input(producer, line_format)
+        oldest_ms = await _send_stdin_and_return_oldest_timestamp(producer, line_format)
         if oldest_ms is not None:
             await _warn_about_expired_records(clients.cluster, topic, oldest_ms)
 
-    return target.run(COMMAND, produce_from_stdin)
+    return target.run_with_clients(COMMAND, produce_from_stdin)
 
 
 def parse_line_as_record(
@@ -181,7 +183,9 @@ class _LineFormat(Struct, frozen=True):
         )
 
 
-async def _send_input(producer: RemoteProducer, line_format: _LineFormat) -> int | None:
+async def _send_stdin_and_return_oldest_timestamp(
+    producer: RemoteProducer, line_format: _LineFormat
+) -> int | None:
     """Send the lines of stdin; return the oldest timestamp that a line has, if any."""
     oldest_ms: int | None = None
     with _show_progress() as advance:
@@ -221,9 +225,9 @@ def _parse_lines(
 def _warn_about_input_format(first_lines: Sequence[str]) -> None:
     """Warn if the input is probably not meant as plain values."""
     if has_csv_header(first_lines):
-        show_note(f"{COMMAND}: the input {CSV_NOTE}")
+        print_to_stderr(f"{COMMAND}: the input {CSV_NOTE}")
     elif is_topic_dump(first_lines) or any(map(looks_like_record, first_lines)):
-        show_note(
+        print_to_stderr(
             f"{COMMAND}: every line is sent as a value; add --format json to read keys and headers from it"
         )
 
@@ -238,7 +242,7 @@ async def _warn_about_expired_records(
         }
         has_expired = 0 <= int(configs.get("retention.ms") or -1) < wall_ms() - oldest_ms
         if has_expired and "delete" in configs.get("cleanup.policy", ""):
-            show_note(
+            print_to_stderr(
                 f"{COMMAND}: some records are older than the topic's retention.ms; to keep them, "
                 f"run: minikafka topics alter {topic} --config retention.ms=-1"
             )

@@ -61,27 +61,27 @@ class ProjectState:
         self.client_settings = folder / "client.properties"
 
     @classmethod
-    def of(cls, project: Path) -> ProjectState:
+    def for_directory(cls, project: Path) -> ProjectState:
         """Return the state of a directory, whether or not it has ever had a cluster."""
         name = os.fsencode(os.path.normcase(project.resolve()))
         return cls(_state_root_folder() / hashlib.sha256(name).hexdigest()[:16])
 
-    def is_running(self) -> bool:
+    def is_cluster_running(self) -> bool:
         """Return True if the cluster's process exists."""
         return _is_locked(self.run_lock)
 
-    def is_active(self) -> bool:
+    def is_cluster_starting_or_running(self) -> bool:
         """Return True if the cluster is starting or running."""
-        return _is_locked(self.start_lock) or self.is_running()
+        return _is_locked(self.start_lock) or self.is_cluster_running()
 
-    def ready_cluster(self) -> DetachedCluster | None:
+    def cluster_if_ready(self) -> DetachedCluster | None:
         """Return the cluster if it runs and has become ready."""
-        if self.is_running():
+        if self.is_cluster_running():
             with suppress(OSError, msgspec.DecodeError):
                 return msgspec.json.decode(self.record.read_bytes(), type=DetachedCluster)
         return None
 
-    def write(self, path: Path, data: bytes) -> None:
+    def write_file_atomically(self, path: Path, data: bytes) -> None:
         """Write a private file, so that no reader sees a part of it."""
         unfinished = self.folder / "unfinished"
         unfinished.touch(0o600)
@@ -95,8 +95,10 @@ def current_project() -> ProjectState | None:
         here = Path.cwd()
     except FileNotFoundError:
         return None
-    for state in map(ProjectState.of, (here, *here.parents)):
-        if is_private_to_user(state.folder) and (state.is_active() or state.record.exists()):
+    for state in map(ProjectState.for_directory, (here, *here.parents)):
+        if is_private_to_user(state.folder) and (
+            state.is_cluster_starting_or_running() or state.record.exists()
+        ):
             return state
     return None
 
@@ -107,7 +109,9 @@ def detached_clusters() -> list[DetachedCluster]:
         sorted(_state_root_folder().iterdir()) if os.path.isdir(_state_root_folder()) else []
     )
     clusters = (
-        ProjectState(folder).ready_cluster() for folder in folders if is_private_to_user(folder)
+        ProjectState(folder).cluster_if_ready()
+        for folder in folders
+        if is_private_to_user(folder)
     )
     return [cluster for cluster in clusters if cluster is not None]
 

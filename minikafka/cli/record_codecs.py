@@ -8,7 +8,7 @@ from collections.abc import Mapping
 from pathlib import Path
 from typing import NamedTuple
 
-from minikafka.cli.output import show_note
+from minikafka.cli.output import print_to_stderr
 from minikafka.cluster.client.values import OutgoingRecord
 from minikafka.cluster.views.partition_state import Record
 from minikafka.harness.registry_client import RegistryClient
@@ -34,7 +34,7 @@ class LineEncoder:
         self._encoders = encoders
 
     @classmethod
-    async def open(
+    async def from_schema_names(
         cls, registry: RegistryClient, topic: str, names: Mapping[str, str]
     ) -> LineEncoder:
         """Return an encoder with the schemas that `names` has for "key" and "value".
@@ -91,7 +91,11 @@ async def _load_encoder(
         is_file = _is_file(name)
         schema = None if is_file else await registry.latest_schema(name)
         if is_file or (schema is None and name.lower().endswith(_SUFFIXES)):
-            return (await SchemaFiles(registry, option).encoder(subject, path, message))[1]
+            return (
+                await SchemaFiles(registry, option).register_and_build_encoder(
+                    subject, path, message
+                )
+            )[1]
     if schema is None:
         raise ValueError(
             f"the registry has no subject or id {name!r}; name one that it has, or a schema file"
@@ -131,10 +135,12 @@ class RemoteDecoder:
             ) is None or marked.schema == 0:
                 continue
             try:
-                parts[part] = DecodedPart(marked.schema, await self._registry.decode(marked))
+                parts[part] = DecodedPart(
+                    marked.schema, await self._registry.decode_to_json(marked)
+                )
             except ValueError as error:
                 if marked.schema not in self._reported and len(self._reported) < _SCHEMAS_MAX:
                     self._reported.add(marked.schema)
                     description = f"the {part} at {record.partition}:{record.offset}"
-                    show_note(f"minikafka consume: {description} stays as it is: {error}")
+                    print_to_stderr(f"minikafka consume: {description} stays as it is: {error}")
         return parts

@@ -19,7 +19,7 @@ from minikafka.core.log.set_aside import parse_set_aside_timestamp_ms
 from minikafka.system import expand_home
 
 
-def recover(directory: Path, topic: str | None, *, only_list: bool) -> int:
+def print_removed_records(directory: Path, topic: str | None, *, only_list: bool) -> int:
     """Print the records as JSON, and a line about each file; with `only_list`, only those lines."""
     directory = Path(expand_home(directory))
     listing = sys.stdout if only_list else sys.stderr

@@ -12,10 +12,10 @@ from pathlib import Path
 
 from msgspec.structs import replace
 
-from minikafka.cli.broker_settings import format_client_access
+from minikafka.cli.broker_settings import format_client_security_properties
 from minikafka.cli.failures import UsageFailed
-from minikafka.cli.output import show_note
-from minikafka.cli.parsing import parse_pairs
+from minikafka.cli.output import print_to_stderr
+from minikafka.cli.parsing import parse_key_value_pairs
 from minikafka.cli.running import run_until_signal
 from minikafka.cli.up import StartedCluster, serve_cluster
 from minikafka.cli.up_options import (
@@ -62,7 +62,7 @@ def run_with_cluster(
     if not command:
         raise UsageFailed(COMMAND, f"the command is missing, as in: {COMMAND} -- pytest")
     try:
-        environment = parse_pairs("--env", variables, "NAME=VALUE")
+        environment = parse_key_value_pairs("--env", variables, "NAME=VALUE")
         for text in environment.values():
             reject_unknown_placeholders(text, "--env", has_own_braces=True)
         for text in command:
@@ -85,7 +85,7 @@ def run_with_cluster(
         with tempfile.TemporaryDirectory(
             prefix="minikafka-", ignore_cleanup_errors=True
         ) as path:
-            listener = local_listener(started.cluster, COMMAND)
+            listener = choose_local_listener_name(started.cluster, COMMAND)
             values = _placeholder_values(started, listener, Path(path))
             added = _cluster_environment(started, listener, values["address"], Path(path))
             added |= {
@@ -116,7 +116,7 @@ def _placeholder_values(started: StartedCluster, listener: str, folder: Path) ->
     }  # fmt: skip
 
 
-def local_listener(cluster: AsyncCluster, command: str) -> str:
+def choose_local_listener_name(cluster: AsyncCluster, command: str) -> str:
     """Return the first listener for this machine: the others of a compose file are for containers."""
     hosts = {
         name: address_placeholder_values(cluster.addresses(name))["host"]
@@ -125,7 +125,7 @@ def local_listener(cluster: AsyncCluster, command: str) -> str:
     for name in sorted(hosts, key=lambda name: not hosts[name].startswith(_LOOPBACK)):
         if is_this_machine(hosts[name].strip("[]")):
             return name
-    show_note(
+    print_to_stderr(
         f"{command}: clients get the host {hosts[cluster.listeners[0]]}, which is not this machine; "
         "if the command cannot connect, use --advertised-host localhost"
     )
@@ -153,7 +153,7 @@ def _cluster_environment(
 
 def client_properties(cluster: AsyncCluster, listener: str, command: str) -> str:
     """Return the settings of a Java client; nothing if the listener has neither TLS nor SASL."""
-    security = format_client_access(
+    security = format_client_security_properties(
         command, security_of(cluster).connection_details(listener=listener)
     )
     return security and f"bootstrap.servers={cluster.addresses(listener)}\n{security}"
@@ -165,7 +165,7 @@ async def _run_subprocess(command: Sequence[str], environment: Mapping[str, str]
     try:
         process = family.start(command, environment, close_fds=False)
     except OSError as error:
-        show_note(
+        print_to_stderr(
             escape_control_characters(f"{COMMAND}: cannot start {command[0]}: {error.strerror}")
         )
         return NOT_FOUND if isinstance(error, FileNotFoundError) else NOT_EXECUTABLE

@@ -21,7 +21,7 @@ from typing import Any
 from minikafka.broker.net.descriptors import report_lack_of_descriptors
 
 # Imported now, because the first message may report that no more files can be opened.
-from minikafka.cli.output import printable_lines
+from minikafka.cli.output import escape_controls_except_newlines
 from minikafka.core.base.words import escape_control_characters
 from minikafka.faults import Fault, Restart
 from minikafka.system import (
@@ -86,7 +86,7 @@ def interrupt_on_signals() -> Iterator[list[int]]:
             signal.signal(number, handler)
 
 
-def poll_until_timeout(timeout_s: float) -> Iterator[float]:
+def yield_elapsed_seconds_until_timeout(timeout_s: float) -> Iterator[float]:
     """Yield the elapsed seconds, at once and then at short intervals until the timeout."""
     started = time.monotonic()  # noqa: TID251 - the user's time
     elapsed_s = 0.0
@@ -98,7 +98,9 @@ def poll_until_timeout(timeout_s: float) -> Iterator[float]:
             return
 
 
-async def run_while(condition: Callable[[], bool], work: Coroutine[None, None, int]) -> int:
+async def run_while_condition_holds(
+    condition: Callable[[], bool], work: Coroutine[None, None, int]
+) -> int:
     """Return the result of `work`; cancel it, as a signal does, once a condition is false."""
     task = asyncio.current_task()
     assert task is not None
@@ -106,14 +108,14 @@ async def run_while(condition: Callable[[], bool], work: Coroutine[None, None, i
 
     timer: asyncio.TimerHandle
 
-    def check_condition() -> None:
+    def cancel_unless_condition_holds() -> None:
         nonlocal timer
         if condition():
-            timer = loop.call_later(_WATCH_S, check_condition)
+            timer = loop.call_later(_WATCH_S, cancel_unless_condition_holds)
         elif not task.cancelling():  # a second cancellation would cut the shutdown short
             task.cancel()
 
-    timer = loop.call_later(_WATCH_S, check_condition)
+    timer = loop.call_later(_WATCH_S, cancel_unless_condition_holds)
     try:
         return await work
     finally:
@@ -169,7 +171,7 @@ class _PrintableFormatter(logging.Formatter):
         return escape_control_characters(super().formatMessage(record))
 
     def format(self, record: logging.LogRecord) -> str:
-        return printable_lines(super().format(record))
+        return escape_controls_except_newlines(super().format(record))
 
 
 def _exit_on_memory_error(loop: asyncio.AbstractEventLoop) -> None:

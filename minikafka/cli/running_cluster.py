@@ -10,10 +10,10 @@ from typing import Any
 from urllib.parse import quote
 
 from minikafka.cli.api_client import ApiClient
-from minikafka.cli.cluster_lookup import find_api
+from minikafka.cli.cluster_lookup import find_cluster_http_api
 from minikafka.cli.failures import ClusterUnreachable
-from minikafka.cli.output import join_numbers, on_terminal, show_lines, show_table
-from minikafka.cli.running import poll_until_timeout
+from minikafka.cli.output import is_stdout_terminal, join_numbers, show_lines, show_table
+from minikafka.cli.running import yield_elapsed_seconds_until_timeout
 
 _ANSWER_S_MIN = 5.0
 """The time for one response, even if the timeout of a wait is shorter."""
@@ -35,10 +35,10 @@ class Snapshot:
     groups: Sequence[Mapping[str, Any]]
 
 
-def take_snapshot(api: ApiClient, *, internal: bool) -> Snapshot:
+def fetch_cluster_snapshot(api: ApiClient, *, internal: bool) -> Snapshot:
     """Return the current state of the cluster, with or without Kafka's internal topics."""
     seconds = time.monotonic()  # noqa: TID251 - the user's time, for rates
-    cluster = api.cluster()
+    cluster = api.describe_cluster()
     topics = []
     if cluster["brokers_up"]:
         lines = api.get(f"/v1/topics?internal={str(internal).lower()}")["topics"]
@@ -61,10 +61,10 @@ def total_lag(group: Mapping[str, Any]) -> int | None:
     return sum(lags) if lags else None
 
 
-def status(url: str | None, timeout_s: float) -> int:
+def print_cluster_status(url: str | None, timeout_s: float) -> int:
     """Show the cluster, its brokers, partitions and groups."""
-    with closing(find_api("minikafka status", url, timeout_s)) as api:
-        now = take_snapshot(api, internal=True)
+    with closing(find_cluster_http_api("minikafka status", url, timeout_s)) as api:
+        now = fetch_cluster_snapshot(api, internal=True)
     cluster = now.cluster
     controller = "none" if cluster["controller"] is None else cluster["controller"]
     head = f"cluster id={cluster['cluster_id']} controller={controller}"
@@ -81,25 +81,27 @@ def status(url: str | None, timeout_s: float) -> int:
     return 0
 
 
-def cause_fault(
+def inject_fault_over_http(
     verb: str, url: str | None, timeout_s: float, path: str, body: Mapping[str, Any] | None
 ) -> int:
     """Cause a fault of a broker or link; show the broker, if the fault has one."""
-    with closing(find_api(f"minikafka {verb}", url, timeout_s)) as api:
+    with closing(find_cluster_http_api(f"minikafka {verb}", url, timeout_s)) as api:
         broker = api.request("POST", path, body)
     if broker:
         _show_brokers([broker])
     return 0
 
 
-def wait_for_start(command: str, url: str | None, timeout_s: float) -> float:
+def wait_for_cluster_start(command: str, url: str | None, timeout_s: float) -> float:
     """Wait until the cluster answers; return the seconds that this has taken."""
-    for elapsed_s in poll_until_timeout(timeout_s):
+    for elapsed_s in yield_elapsed_seconds_until_timeout(timeout_s):
         try:
             with closing(
-                find_api(command, url, max(timeout_s - elapsed_s, _ANSWER_S_MIN), start_s=0)
+                find_cluster_http_api(
+                    command, url, max(timeout_s - elapsed_s, _ANSWER_S_MIN), start_s=0
+                )
             ) as api:
-                api.cluster()
+                api.describe_cluster()
         except ClusterUnreachable as error:
             failure = error
         else:
@@ -112,7 +114,7 @@ def run_faults_command(
 ) -> int:
     """Run `faults add`, `list` or `clear`; show the faults in the answer."""
     method = {"add": "POST", "list": "GET", "clear": "DELETE"}[verb]
-    with closing(find_api(f"minikafka faults {verb}", url, timeout_s)) as api:
+    with closing(find_cluster_http_api(f"minikafka faults {verb}", url, timeout_s)) as api:
         answer = api.request(method, "/v1/faults", rule)
     if verb != "clear":
         faults = answer["faults"] if verb == "list" else [answer]
@@ -135,7 +137,7 @@ def _show_brokers(brokers: Iterable[Mapping[str, Any]]) -> None:
 
 def _print_rows(kind: str, columns: Sequence[str], rows: Iterable[Sequence[str]]) -> None:
     """Draw a table; in a pipe write a line per row: kind, name, then column=value."""
-    if on_terminal():
+    if is_stdout_terminal():
         show_table(None, columns, rows)
         return
     for row in rows:

@@ -11,6 +11,6 @@ def start_cluster(options: UpOptions) -> int:
         from minikafka.cli.detach import start_background_cluster
 
         return start_background_cluster(options)
-    from minikafka.cli.up import up
+    from minikafka.cli.up import run_cluster_until_signal
 
-    return up(options)
+    return run_cluster_until_signal(options)

@@ -7,7 +7,7 @@ import codecs
 import os
 from collections.abc import AsyncIterator, Callable
 
-from minikafka.harness.record_reader import split_entries
+from minikafka.harness.record_reader import split_into_lines_or_json_values
 from minikafka.harness.user_files import FILE_BYTES_MAX, decode_text
 
 _CHUNK_BYTES = 1 << 18
@@ -57,7 +57,10 @@ async def _read_json_document(
         if len(data) > FILE_BYTES_MAX:
             break
     text = decode_text(bytes(data), "the input", "--format json")
-    return [(number, entry.encode()) for number, entry in split_entries(text, "the input")]
+    return [
+        (number, entry.encode())
+        for number, entry in split_into_lines_or_json_values(text, "the input")
+    ]
 
 
 async def read_chunks(file_descriptor: int) -> AsyncIterator[bytes]:

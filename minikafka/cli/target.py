@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING
 from msgspec import Struct
 
 from minikafka.cli.bootstrap import connect
-from minikafka.cli.cluster_lookup import DEFAULT_REGISTRY, find_brokers
+from minikafka.cli.cluster_lookup import DEFAULT_REGISTRY, find_cluster_addresses
 from minikafka.cli.failures import translate_errors
 from minikafka.cli.running import run_until_signal
 from minikafka.cluster.client.admin_client import AdminClient
@@ -29,11 +29,11 @@ class ClusterClients:
         self._registry_url = registry_url
         self._timeout_s = timeout_s
 
-    def registry(self, option: str | None) -> RegistryClient:
+    def schema_registry_client(self, url_option: str | None) -> RegistryClient:
         """Return a client of the registry that `--schema-registry` names, or of the cluster's."""
         from minikafka.harness.registry_client import RegistryClient
 
-        url = (option or self._registry_url or "").strip().rstrip("/")
+        url = (url_option or self._registry_url or "").strip().rstrip("/")
         if not url:
             return RegistryClient(DEFAULT_REGISTRY, self._timeout_s, self.cluster.cluster_id)
         return RegistryClient(url if "://" in url else f"http://{url}", self._timeout_s)
@@ -51,10 +51,12 @@ class ConnectionOptions(Struct, frozen=True):
     command_config: str | None
     timeout_s: float
 
-    def run(self, command: str, work: Callable[[ClusterClients], Awaitable[object]]) -> int:
+    def run_with_clients(
+        self, command: str, work: Callable[[ClusterClients], Awaitable[object]]
+    ) -> int:
         """Connect, do the work and disconnect; return the exit code."""
         with translate_errors(command):
-            addresses = find_brokers(
+            addresses = find_cluster_addresses(
                 command, self.bootstrap_servers, self.command_config, self.timeout_s
             )
 

@@ -1,6 +1,6 @@
 """`minikafka top`: a view of a running `minikafka up` that refreshes itself.
 
-`render_frame` is a pure function of two snapshots: rates are the differences between them. Names are
+`render_dashboard` is a pure function of two snapshots: rates are the differences between them. Names are
 wrapped in rich's Text, which does not read them as markup.
 """
 
@@ -19,10 +19,15 @@ from rich.table import Table
 from rich.text import Text
 
 from minikafka.cli.api_client import ApiClient
-from minikafka.cli.cluster_lookup import find_api
-from minikafka.cli.output import on_terminal
+from minikafka.cli.cluster_lookup import find_cluster_http_api
+from minikafka.cli.output import is_stdout_terminal
 from minikafka.cli.running import run_until_signal
-from minikafka.cli.running_cluster import Snapshot, high_watermark, take_snapshot, total_lag
+from minikafka.cli.running_cluster import (
+    Snapshot,
+    fetch_cluster_snapshot,
+    high_watermark,
+    total_lag,
+)
 from minikafka.core.base.words import escape_control_characters
 
 GROUPS_MAX = 8
@@ -32,30 +37,35 @@ OTHER_LINES = 13
 LEGEND = "1* leader   2 in sync   3-7 out of sync, 7 records behind   4x unavailable"
 
 
-def top(
+def run_dashboard(
     url: str | None, timeout_s: float, *, interval_s: float, once: bool, internal: bool
 ) -> int:
     """Show the cluster until a signal arrives, or once."""
-    with closing(find_api("minikafka top", url, timeout_s)) as api:
-        return run_until_signal(_watch(api, interval_s, once=once, internal=internal))
+    with closing(find_cluster_http_api("minikafka top", url, timeout_s)) as api:
+        return run_until_signal(
+            _refresh_dashboard_periodically(api, interval_s, once=once, internal=internal)
+        )
 
 
-async def _watch(api: ApiClient, interval_s: float, *, once: bool, internal: bool) -> int:
+async def _refresh_dashboard_periodically(
+    api: ApiClient, interval_s: float, *, once: bool, internal: bool
+) -> int:
     # A pipe has no width, so names are not cut there.
-    console = Console(width=None if on_terminal() else PIPE_WIDTH)
-    now = take_snapshot(api, internal=internal)
+    console = Console(width=None if is_stdout_terminal() else PIPE_WIDTH)
+    now = fetch_cluster_snapshot(api, internal=internal)
     if once:
-        console.print(render_frame(None, now, rows=None))
+        console.print(render_dashboard(None, now, rows=None))
         return 0
-    with Live(console=console, screen=on_terminal(), auto_refresh=False) as live:
+    with Live(console=console, screen=is_stdout_terminal(), auto_refresh=False) as live:
         before = None
         while True:
             live.update(
-                render_frame(before, now, rows=_max_partition_rows(console, now)), refresh=True
+                render_dashboard(before, now, rows=_max_partition_rows(console, now)),
+                refresh=True,
             )
             await asyncio.sleep(interval_s)
             # The requests block the loop, which has no other task.
-            before, now = now, take_snapshot(api, internal=internal)
+            before, now = now, fetch_cluster_snapshot(api, internal=internal)
 
 
 def _max_partition_rows(console: Console, now: Snapshot) -> int:
@@ -63,14 +73,16 @@ def _max_partition_rows(console: Console, now: Snapshot) -> int:
     return max(3, console.size.height - taken)
 
 
-def render_frame(before: Snapshot | None, now: Snapshot, *, rows: int | None) -> RenderableType:
+def render_dashboard(
+    before: Snapshot | None, now: Snapshot, *, rows: int | None
+) -> RenderableType:
     """Return the drawing of a snapshot.
 
     Args:
         before: the previous snapshot, for rates.
         rows: limit for partitions; None shows all.
     """
-    lines = sorted(_partition_lines(before, now), key=_partition_sort_key)
+    lines = sorted(_partition_rows_with_rates(before, now), key=_partition_sort_key)
     shown = lines[:rows]
     parts: list[RenderableType] = [
         _render_header(now),
@@ -120,15 +132,15 @@ def _render_brokers(now: Snapshot) -> Table:
 
 
 @dataclass(frozen=True)
-class _Line:
+class _PartitionRow:
     partition: tuple[str, int]
     state: Mapping[str, Any]
     watermark: int | None
     per_second: float
 
 
-def _partition_lines(before: Snapshot | None, now: Snapshot) -> list[_Line]:
-    former = [] if before is None else _partition_lines(None, before)
+def _partition_rows_with_rates(before: Snapshot | None, now: Snapshot) -> list[_PartitionRow]:
+    former = [] if before is None else _partition_rows_with_rates(None, before)
     earlier = {line.partition: line.watermark for line in former}
     passed = 0.0 if before is None else max(now.seconds - before.seconds, 0.001)
     lines = []
@@ -138,17 +150,19 @@ def _partition_lines(before: Snapshot | None, now: Snapshot) -> list[_Line]:
             watermark = high_watermark(state)
             was = earlier.get(partition)
             moved = 0 if watermark is None or was is None else max(0, watermark - was)
-            lines.append(_Line(partition, state, watermark, moved / passed if moved else 0.0))
+            lines.append(
+                _PartitionRow(partition, state, watermark, moved / passed if moved else 0.0)
+            )
     return lines
 
 
-def _partition_sort_key(line: _Line) -> tuple[bool, bool, float, tuple[str, int]]:
+def _partition_sort_key(line: _PartitionRow) -> tuple[bool, bool, float, tuple[str, int]]:
     """Sort leaderless partitions first, then under-replicated ones, then busy ones."""
     short = len(line.state["isr"]) < len(line.state["replicas"])
     return (line.state["leader"] is not None, not short, -line.per_second, line.partition)
 
 
-def _render_partitions(lines: Sequence[_Line]) -> Table:
+def _render_partitions(lines: Sequence[_PartitionRow]) -> Table:
     table = _create_table("partition", "leader", "epoch", "replicas", "watermark", "per second")
     for line in lines:
         leader = line.state["leader"]

@@ -6,8 +6,8 @@ from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 
 from minikafka.cli.failures import translate_errors
-from minikafka.cli.output import join_numbers, on_terminal, show_lines, show_table
-from minikafka.cli.parsing import parse_pairs
+from minikafka.cli.output import is_stdout_terminal, join_numbers, show_lines, show_table
+from minikafka.cli.parsing import parse_key_value_pairs
 from minikafka.cli.target import ClusterClients, ConnectionOptions
 from minikafka.cluster.client.cluster_connections import RemoteTopic, TopicConfig
 from minikafka.core.base.errors import ErrorCode, KafkaError
@@ -21,7 +21,7 @@ def list_topics(target: ConnectionOptions, *, internal: bool) -> int:
         shown = [
             topic for _, topic in sorted(by_name.items()) if internal or not topic.is_internal
         ]
-        if not on_terminal():
+        if not is_stdout_terminal():
             show_lines(topic.name for topic in shown)
             return
         rows = [
@@ -30,7 +30,7 @@ def list_topics(target: ConnectionOptions, *, internal: bool) -> int:
         ]
         show_table(None, ("topic", "partitions", "replication factor"), rows)
 
-    return target.run("minikafka topics list", fetch_and_print)
+    return target.run_with_clients("minikafka topics list", fetch_and_print)
 
 
 def create_topic(
@@ -45,13 +45,13 @@ def create_topic(
     """Create a topic."""
     command = "minikafka topics create"
     with translate_errors(command):
-        pairs = parse_pairs("--config", config)
+        pairs = parse_key_value_pairs("--config", config)
 
     async def send_create(clients: ClusterClients) -> None:
         with _ignore_error_code(ErrorCode.TOPIC_ALREADY_EXISTS if if_not_exists else None):
             await clients.admin.create_topic(topic, partitions, replication_factor, pairs)
 
-    return target.run(command, send_create)
+    return target.run_with_clients(command, send_create)
 
 
 def delete_topic(target: ConnectionOptions, topic: str, *, if_exists: bool) -> int:
@@ -61,7 +61,7 @@ def delete_topic(target: ConnectionOptions, topic: str, *, if_exists: bool) -> i
         with _ignore_error_code(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION if if_exists else None):
             await clients.admin.delete_topic(topic)
 
-    return target.run("minikafka topics delete", send_delete)
+    return target.run_with_clients("minikafka topics delete", send_delete)
 
 
 @contextmanager
@@ -75,7 +75,7 @@ def _ignore_error_code(code: ErrorCode | None) -> Iterator[None]:
 
 def empty_topic(target: ConnectionOptions, topic: str) -> int:
     """Delete all records of a topic."""
-    return target.run(
+    return target.run_with_clients(
         "minikafka topics empty", lambda clients: clients.admin.delete_all_records(topic)
     )
 
@@ -86,7 +86,7 @@ def alter_topic(
     """Add partitions and set configs. If either change is invalid, make neither."""
     command = "minikafka topics alter"
     with translate_errors(command):
-        pairs = parse_pairs("--config", config)
+        pairs = parse_key_value_pairs("--config", config)
         if partitions is None and not pairs:
             raise ValueError(
                 "there is nothing to change; add --partitions N or --config KEY=VALUE"
@@ -103,7 +103,7 @@ def alter_topic(
         if partitions is not None:
             await clients.admin.add_partitions(topic, partitions)
 
-    return target.run(command, apply_changes)
+    return target.run_with_clients(command, apply_changes)
 
 
 def describe_topics(target: ConnectionOptions, topic: str | None) -> int:
@@ -120,7 +120,7 @@ def describe_topics(target: ConnectionOptions, topic: str | None) -> int:
         for metadata in shown:
             _show_topic(metadata, await clients.cluster.describe_configs(metadata.name))
 
-    return target.run("minikafka topics describe", fetch_and_print)
+    return target.run_with_clients("minikafka topics describe", fetch_and_print)
 
 
 def _show_topic(topic: RemoteTopic, configs: Sequence[TopicConfig]) -> None:
@@ -141,7 +141,7 @@ def _show_topic(topic: RemoteTopic, configs: Sequence[TopicConfig]) -> None:
         )
         for partition in topic.partitions
     ]
-    if on_terminal():
+    if is_stdout_terminal():
         show_table(head, ("partition", "leader", "replicas", "isr", "offline"), rows)
         return
     show_lines([head])

@@ -6,7 +6,7 @@ from typing import Annotated, Any
 
 import typer
 
-from minikafka.cli.typer_commands import with_options_of
+from minikafka.cli.typer_commands import with_shared_options
 
 topics_app = typer.Typer(help="List, describe, create, alter, empty and delete topics.")
 
@@ -63,7 +63,7 @@ def connection_options(
 
 
 @topics_app.command("list")
-@with_options_of(connection_options)
+@with_shared_options(connection_options)
 def topics_list(
     target: Any,
     internal: Annotated[bool, typer.Option(help="Include Kafka's internal topics.")] = False,
@@ -75,7 +75,7 @@ def topics_list(
 
 
 @topics_app.command("create")
-@with_options_of(connection_options)
+@with_shared_options(connection_options)
 def topics_create(
     target: Any,
     topic: TopicName,
@@ -111,7 +111,7 @@ def topics_create(
 
 
 @topics_app.command("delete")
-@with_options_of(connection_options)
+@with_shared_options(connection_options)
 def topics_delete(
     target: Any,
     topic: TopicName,
@@ -126,7 +126,7 @@ def topics_delete(
 
 
 @topics_app.command("describe")
-@with_options_of(connection_options)
+@with_shared_options(connection_options)
 def topics_describe(
     target: Any,
     topic: Annotated[
@@ -141,7 +141,7 @@ def topics_describe(
 
 
 @topics_app.command("alter")
-@with_options_of(connection_options)
+@with_shared_options(connection_options)
 def topics_alter(
     target: Any,
     topic: TopicName,
@@ -165,7 +165,7 @@ def topics_alter(
 
 
 @topics_app.command("empty")
-@with_options_of(connection_options)
+@with_shared_options(connection_options)
 def topics_empty(target: Any, topic: TopicName) -> int:
     """Delete all records of a topic, but keep the topic and its configs."""
     from minikafka.cli import topic_commands

@@ -10,7 +10,12 @@ from importlib.util import find_spec
 
 from minikafka.cli.engines import run_seeds_on_engine
 from minikafka.cli.failures import CommandFailed, UsageFailed, translate_errors
-from minikafka.cli.output import show_note, show_text, suppress_interrupt, with_progress
+from minikafka.cli.output import (
+    iterate_with_progress_bar,
+    print_to_stderr,
+    show_text,
+    suppress_interrupt,
+)
 from minikafka.cli.parsing import check_output_path
 from minikafka.core.base.extras import install_instruction
 from minikafka.sim.runner.job import Job, JobRefused, Report
@@ -29,7 +34,7 @@ CLIENTS = "aiokafka"
 TIMELINE_LINES = 80
 
 
-def trial(
+def simulate_seed(
     seed: int,
     *,
     seconds: float,
@@ -59,7 +64,7 @@ def trial(
         if in_process:
             job.import_modules_and_check_options()
             if why := hash_seed_warning():
-                show_note(f"note: {why}")
+                print_to_stderr(f"note: {why}")
             # The only run keeps its trace, for the story of a violation.
             report, again = run_in_process(job, seed, timeline_lines)
         else:
@@ -70,14 +75,14 @@ def trial(
                 report,
                 again or replay_failed_seed(job, report, timeline_lines=timeline_lines),
             )
-            _shrink_faults(job, report, shrink_s, write_to)
+            _find_minimal_failing_faults(job, report, shrink_s, write_to)
         if picture_file is not None:
             _write_timeline_page(job, seed, picture_file)
     show_text(json.dumps(report.as_dict()) if as_json else report.summary_line())
     return 0 if report.ok else 1
 
 
-def trials(
+def simulate_seed_range(
     first: int,
     end: int,
     *,
@@ -109,7 +114,7 @@ def trials(
         suppress_interrupt(),
         closing(reports),
     ):
-        for report in with_progress(reports, end - first, progress_title):
+        for report in iterate_with_progress_bar(reports, end - first, progress_title):
             ran += 1
             virtual_s += report.virtual_s
             if not report.ok:
@@ -157,7 +162,7 @@ def _explain_violation(job: Job, report: Report, replay_result: Replay) -> None:
     show_text("\n\n".join(filter(None, parts)))
 
 
-def _shrink_faults(
+def _find_minimal_failing_faults(
     job: Job, report: Report, seconds: float | None, write_to: str | None
 ) -> None:
     """Show the few faults that a violation needs, or how to find them."""
@@ -167,7 +172,7 @@ def _shrink_faults(
         return
     from minikafka.selftest.trial_test import shrink_trial
 
-    show_note(f"shrinking for up to {seconds:g} s; Ctrl-C ends it with what is found")
+    print_to_stderr(f"shrinking for up to {seconds:g} s; Ctrl-C ends it with what is found")
     show_text(f"\n{shrink_trial(job, report, seconds=seconds, write_to=write_to)}\n")
 
 
@@ -175,7 +180,7 @@ def _write_timeline_page(job: Job, seed: int, file: str) -> None:
     from minikafka.sim.picture.drawn_seed import run_seed_and_write_picture
 
     try:
-        show_note(run_seed_and_write_picture(job, seed, file))
+        print_to_stderr(run_seed_and_write_picture(job, seed, file))
     except OSError as error:
         message = f"cannot write {file}: {error.strerror}"
         raise CommandFailed("minikafka trial", message) from error

@@ -11,7 +11,7 @@ import typer
 from typer.core import TyperCommand
 
 from minikafka.cli.failures import CommandFailed
-from minikafka.cli.output import show_note
+from minikafka.cli.output import print_to_stderr
 
 # The case of commands and options does not matter.
 CONTEXT_SETTINGS: dict[str, Any] = {
@@ -39,14 +39,14 @@ def check_click_version() -> None:
     if release < (0, 16) and _parse_major_minor(click) >= (8, 2):
         raise CommandFailed("minikafka", problem)
     if _parse_major_minor(click) >= (8, 3):
-        show_note(f"minikafka: {problem}")
+        print_to_stderr(f"minikafka: {problem}")
 
 
 def _parse_major_minor(version: str) -> tuple[int, ...]:
     return tuple(map(int, re.findall(r"\d+", version)[:2]))
 
 
-def group_commands(root: Any, groups: Mapping[str, Sequence[str]]) -> None:
+def arrange_commands_in_help_panels(root: Any, groups: Mapping[str, Sequence[str]]) -> None:
     """Let the help list commands under these titles, and in this order."""
     for title, names in groups.items():
         for name in names:
@@ -54,7 +54,7 @@ def group_commands(root: Any, groups: Mapping[str, Sequence[str]]) -> None:
             root.commands[name].rich_help_panel = title
 
 
-def with_options_of(
+def with_shared_options(
     shared: Callable[..., Any],
 ) -> Callable[[Callable[..., int]], Callable[..., int]]:
     """Give a command the options of `shared`, whose result is the command's first argument."""

@@ -18,13 +18,13 @@ from msgspec.structs import replace
 from minikafka.broker.apis.registry import REGISTERED
 from minikafka.broker.net.network import Transport
 from minikafka.cli.failures import CommandFailed, UsageFailed
-from minikafka.cli.output import show_note
-from minikafka.cli.parsing import TopicSpec, parse_pairs, parse_topic
+from minikafka.cli.output import print_to_stderr
+from minikafka.cli.parsing import TopicSpec, parse_key_value_pairs, parse_topic
 from minikafka.cli.running import (
     collect_garbage_after_restart,
     reduce_garbage_collection,
     run_until_signal,
-    run_while,
+    run_while_condition_holds,
 )
 from minikafka.cli.up_options import TOKEN_VARIABLE, UpOptions
 from minikafka.cluster.cluster import AsyncCluster
@@ -83,7 +83,7 @@ class StartedCluster(Struct, frozen=True):
 _Work = Callable[[StartedCluster], Awaitable[None]]
 
 
-def up(options: UpOptions) -> int:
+def run_cluster_until_signal(options: UpOptions) -> int:
     """Run a cluster until a signal; 0 after a controlled shutdown.
 
     Raises:
@@ -115,17 +115,17 @@ def serve_cluster(
     """
     try:
         specs = [parse_topic(text) for text in options.topics]
-        _check_hosts(options)
+        _validate_host_options(options)
         image, config = _load_settings(options, has_client=has_client)
         cluster = _build_cluster(options, config, image)
         server = _build_http_server(cluster, options)
         specs += _topics_from_environment(image, specs, len(cluster.brokers)) if image else []
         given = None
         if options.input:
-            from minikafka.cli.up_input import read_input
+            from minikafka.cli.up_input import read_initial_records
 
             partitions = brokers_of(cluster).configs[cluster.brokers[0]].num_partitions
-            given = read_input(options.input, specs, partitions)
+            given = read_initial_records(options.input, specs, partitions)
     except (ImportRefused, DataDirectoryRefused) as error:
         raise CommandFailed(options.command, str(error)) from error
     except (ConfigError, ValueError, ImportError) as error:
@@ -138,9 +138,11 @@ def serve_cluster(
         )
 
     async def serve() -> int:
-        await _start(cluster, options, config.get("listeners"))
+        await _start_cluster_or_fail_command(cluster, options, config.get("listeners"))
         if image and image.cluster_id not in (None, stored := brokers_of(cluster).cluster_id):
-            show_note(f"{options.command}: the cluster in {options.data} keeps its id {stored}")
+            print_to_stderr(
+                f"{options.command}: the cluster in {options.data} keeps its id {stored}"
+            )
         async with contextlib.AsyncExitStack() as stack:
             stack.push_async_callback(cluster.close)
             if server is not None:
@@ -151,15 +153,15 @@ def serve_cluster(
                 await stack.enter_async_context(
                     forward_advertised_ports(cluster, options.command)
                 )
-            await _serve(cluster, server, options, work)
+            await _serve_http_while_work_runs(cluster, server, options, work)
         return 0
 
     if options.exit_with is None:
         return serve()
-    return run_while(_make_process_liveness_check(options.exit_with), serve())
+    return run_while_condition_holds(_make_process_liveness_check(options.exit_with), serve())
 
 
-def _check_hosts(options: UpOptions) -> None:
+def _validate_host_options(options: UpOptions) -> None:
     hosts = [
         ("--host", options.host or ""),
         ("--http-host", options.http_host),
@@ -199,7 +201,7 @@ def _build_cluster(
     options: UpOptions, config: Mapping[str, str], image: ImageSettings | None
 ) -> AsyncCluster:
     listens = "listeners" in config
-    users = parse_pairs("--user", options.users, "NAME=PASSWORD")
+    users = parse_key_value_pairs("--user", options.users, "NAME=PASSWORD")
     if users and not (options.security or listens):
         raise ValueError("--user needs a listener with SASL: add --security sasl_plaintext")
     registry = options.schema_registry_port
@@ -233,7 +235,7 @@ def _build_cluster(
     schema_registry_of(cluster).token = os.environ.get(TOKEN_VARIABLE) or None
     schema_registry_of(cluster).listen = partial(_listen_with_port_fallback, options)
     for warning in caught:
-        show_note(f"{options.command}: {escape_control_characters(str(warning.message))}")
+        print_to_stderr(f"{options.command}: {escape_control_characters(str(warning.message))}")
     if image and image.cluster_id:
         brokers_of(cluster).cluster_id = image.cluster_id
     return cluster
@@ -264,19 +266,19 @@ def _load_settings(
     options: UpOptions, *, has_client: bool
 ) -> tuple[ImageSettings | None, dict[str, str]]:
     """Return the settings of `--from-env`, and all configs; list those without effect."""
-    typed = parse_pairs("--config", options.config)
+    typed = parse_key_value_pairs("--config", options.config)
     plain = all(name in BROKER_KEYS and name not in LISTENER_CONFIGS for name in typed)
     is_given = options.properties or options.from_env or "KAFKA_OPTS" in os.environ
     if plain and not is_given and not configs_without_effect(typed):
         return None, typed
     from minikafka.cli.broker_settings import (
-        broker_properties,
+        merge_broker_config_sources,
         read_container_settings,
         warn_about_unused_settings,
     )
 
     image = read_container_settings(options.command) if options.from_env else None
-    config = broker_properties(
+    config = merge_broker_config_sources(
         options.properties,
         typed,
         has_address=options.host is not None or options.port is not None,
@@ -299,7 +301,7 @@ def _load_settings(
     return image, config
 
 
-async def _serve(
+async def _serve_http_while_work_runs(
     cluster: AsyncCluster, server: HttpServer | None, options: UpOptions, work: _Work
 ) -> None:
     if server is not None:
@@ -320,25 +322,27 @@ async def _serve(
 async def _print_addresses_and_wait(started: StartedCluster) -> None:
     """Print the addresses, and wait until the task is cancelled or the data is deleted."""
     # One write: a reader of the first line can also read the others at once.
-    sys.stdout.write(address_lines(started))
+    sys.stdout.write(format_connection_properties(started))
     sys.stdout.flush()
     if started.http_url is not None and sys.stderr.isatty():
         sys.stderr.write(f"The console is at {started.http_url}/\n")
     await wait_until_data_is_deleted(started.cluster)
 
 
-def address_lines(started: StartedCluster) -> str:
+def format_connection_properties(started: StartedCluster) -> str:
     """Return the output of `minikafka up`, which is also a properties file for clients."""
     cluster = started.cluster
     lines = f"bootstrap.servers={cluster.bootstrap_servers}\nhttp={started.http_url or 'off'}\n"
     if started.registry_url is not None:
         lines += f"schema.registry.url={started.registry_url}\n"
     if len(cluster.listeners) > 1 or security_of(cluster).is_secured:
-        from minikafka.cli.broker_settings import format_client_access
+        from minikafka.cli.broker_settings import format_client_security_properties
 
         for name in cluster.listeners[1:]:
             lines += f"bootstrap.servers.{name}={cluster.addresses(name)}\n"
-        lines += format_client_access("minikafka up", security_of(cluster).connection_details())
+        lines += format_client_security_properties(
+            "minikafka up", security_of(cluster).connection_details()
+        )
     return lines
 
 
@@ -349,7 +353,9 @@ async def wait_until_data_is_deleted(cluster: AsyncCluster) -> None:
     raise CommandFailed("minikafka up", "the cluster has stopped, because its folder is gone")
 
 
-async def _start(cluster: AsyncCluster, options: UpOptions, listeners: str | None) -> None:
+async def _start_cluster_or_fail_command(
+    cluster: AsyncCluster, options: UpOptions, listeners: str | None
+) -> None:
     try:
         await cluster.start()
     except (ConfigError, ImportError) as error:

@@ -11,7 +11,7 @@ from minikafka.cli.parsing import TopicSpec
 from minikafka.cluster.cluster import AsyncCluster
 from minikafka.cluster.internals import metadata_image_of
 from minikafka.cluster.views.partition_state import Record
-from minikafka.harness.input_sources import RECORDS, InputSource, RecordMaker, read_sources
+from minikafka.harness.input_sources import RECORDS, InputSource, RecordMaker, read_input_option
 from minikafka.harness.record_reader import InputRecord
 
 BATCH_BYTES_MAX = 16_384
@@ -34,7 +34,9 @@ class StartInput(Struct, frozen=True):
         )
 
 
-def read_input(texts: Sequence[str], specs: Sequence[TopicSpec], partitions: int) -> StartInput:
+def read_initial_records(
+    texts: Sequence[str], specs: Sequence[TopicSpec], partitions: int
+) -> StartInput:
     """Read the files and templates.
 
     Args:
@@ -44,7 +46,7 @@ def read_input(texts: Sequence[str], specs: Sequence[TopicSpec], partitions: int
     Raises:
         ValueError: a file cannot be read, or an option has no topic.
     """
-    sources = [source for text in texts for source in read_sources(text, {})]
+    sources = [source for text in texts for source in read_input_option(text, {})]
     if any(source.topic is None for source in sources) and len(specs) != 1:
         raise ValueError("--input needs its topic: write TOPIC=@FILE or TOPIC=TEMPLATE")
     sources = [replace(source, topic=source.topic or specs[0].name) for source in sources]
@@ -64,7 +66,7 @@ def _records_from_topic_dumps(
             yield from (line for line in source.lines if isinstance(line, InputRecord))
 
 
-async def write_input(cluster: AsyncCluster, source: InputSource) -> None:
+async def produce_initial_records(cluster: AsyncCluster, source: InputSource) -> None:
     """Write the records of one `--input` to its topic, which exists.
 
     Raises:

@@ -7,7 +7,7 @@ from contextlib import contextmanager
 from typing import TYPE_CHECKING
 
 from minikafka.cli.failures import CommandFailed
-from minikafka.cli.output import show_note
+from minikafka.cli.output import print_to_stderr
 from minikafka.cli.parsing import TopicSpec
 from minikafka.cluster.cluster import AsyncCluster
 from minikafka.cluster.internals import brokers_of, metadata_image_of
@@ -47,12 +47,14 @@ async def create_topics(
                 if spec in specs and (differs := _describe_topic_differences(cluster, spec)):
                     note = f"--topic does not change the stored topic {name!r}, which has {differs}"
                     note += "; delete the topic to create it again"
-                    show_note(escape_control_characters(f"{command}: {note}"))
+                    print_to_stderr(escape_control_characters(f"{command}: {note}"))
                 if sources and (
                     has := _describe_preexisting_records(cluster, name, begun is not None)
                 ):
                     fix = "delete the topic to fill it again"
-                    show_note(f"{command}: {name!r} {has}, so its --input is left out; {fix}")
+                    print_to_stderr(
+                        f"{command}: {name!r} {has}, so its --input is left out; {fix}"
+                    )
                     continue
             exists = name in metadata_image_of(cluster).topics  # also from --import
             if not exists or (spec in specs and name not in stored):
@@ -69,10 +71,10 @@ async def create_topics(
                 )
         with _translate_kafka_error(command, f"write the --input of topic {name!r}"):
             for source in sources:
-                from minikafka.cli.up_input import write_input
+                from minikafka.cli.up_input import produce_initial_records
 
                 _save_input_progress(cluster, name, is_unfinished=True)
-                await write_input(cluster, source)
+                await produce_initial_records(cluster, source)
         if sources:
             _save_input_progress(cluster, name, is_unfinished=False)
 

@@ -60,7 +60,7 @@ def rewrite_listeners_for_localhost(
         return  # the cluster reports it, unless a config provider completes the config
     for listener in listeners:
         if listener.host not in EVERY_INTERFACE and not is_this_machine(listener.host):
-            _replace_host(config, "listeners", listener.host)
+            _replace_host_with_loopback(config, "listeners", listener.host)
     shown = [listener.advertised_host for listener in listeners if listener.is_advertised]
     if (
         shown
@@ -74,10 +74,10 @@ def rewrite_listeners_for_localhost(
             [problem + (f", so clients get {_LOOPBACK}" if has_client else fix)],
         )
         for host in shown if has_client else ():
-            _replace_host(config, "advertised.listeners", str(host))
+            _replace_host_with_loopback(config, "advertised.listeners", str(host))
 
 
-def _replace_host(config: dict[str, str], name: str, host: str) -> None:
+def _replace_host_with_loopback(config: dict[str, str], name: str, host: str) -> None:
     config[name] = config[name].replace(
         f"//{format_host_port(host, 0)[:-1]}", f"//{_LOOPBACK}:"
     )

@@ -26,7 +26,7 @@ class Axis:
         return (value - self.low) / (self.high - self.low)
 
 
-def round_step(min_value: float) -> float:
+def round_up_to_tick_step(min_value: float) -> float:
     """Return the smallest number of 1, 2, 5, 10, 20 and so on that is at least `min_value`."""
     power = 10.0 ** math.floor(math.log10(min_value))
     return next(
@@ -34,24 +34,24 @@ def round_step(min_value: float) -> float:
     )
 
 
-def _ticks(high: float, step: float) -> tuple[float, ...]:
+def _tick_values(high: float, step: float) -> tuple[float, ...]:
     return tuple(round(index * step, 9) for index in range(int(high / step + 1e-9) + 1))
 
 
 def linear_axis(max_value: float, steps_max: int = 4, step_min: float = 1.0) -> Axis:
     """Return an axis from 0 to the first tick that is at least `max_value`."""
-    step = round_step(max(max_value / steps_max, step_min))
+    step = round_up_to_tick_step(max(max_value / steps_max, step_min))
     high = step * max(1, math.ceil(max_value / step - 1e-9))
-    return Axis(0.0, high, _ticks(high, step))
+    return Axis(0.0, high, _tick_values(high, step))
 
 
 def time_axis(end_s: float, steps_max: int) -> Axis:
     """Return an axis from 0 to `end_s`. Long runs get ticks at whole minutes."""
     end_s = max(end_s, 1.0)
-    step = round_step(end_s / steps_max)
+    step = round_up_to_tick_step(end_s / steps_max)
     if step > _LONG_STEPS_S[0]:
         step = next((step_s for step_s in _LONG_STEPS_S if step_s >= end_s / steps_max), step)
-    return Axis(0.0, end_s, _ticks(end_s, step))
+    return Axis(0.0, end_s, _tick_values(end_s, step))
 
 
 def log_axis(min_value: float, max_value: float) -> Axis:
@@ -63,11 +63,11 @@ def log_axis(min_value: float, max_value: float) -> Axis:
     return Axis(10.0**first, 10.0**last, ticks, is_log=True)
 
 
-def number_text(value: float) -> str:
+def format_number(value: float) -> str:
     """Return a number with separators of thousands and without an exponent."""
     return f"{value:,.4f}".rstrip("0").rstrip(".")
 
 
-def seconds_text(seconds: float) -> str:
+def format_seconds(seconds: float) -> str:
     """Return a time to a hundredth of a second."""
     return f"{seconds:,.2f} s"

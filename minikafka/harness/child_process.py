@@ -128,7 +128,7 @@ class ChildProcess(asyncio.SubprocessProtocol):
     def _finish_if_exited_and_drained(self) -> None:
         if self._file.closed and not self._rests:
             self._ended.set()
-            self.abandon()
+            self.kill_but_leave_descendants()
 
     @property
     def exit_code(self) -> int | None:
@@ -149,7 +149,7 @@ class ChildProcess(asyncio.SubprocessProtocol):
         lines = self.tail.splitlines()[-3:]
         return f"{ending}; its last output: {' | '.join(lines)}" if lines else ending
 
-    def write(self, line: bytes | None) -> None:
+    def write_stdin_line(self, line: bytes | None) -> None:
         """Write a line to the standard input if that is open. None closes it."""
         pipe = self._transport and self._transport.get_pipe_transport(0)
         if pipe is not None and not pipe.is_closing():
@@ -158,11 +158,11 @@ class ChildProcess(asyncio.SubprocessProtocol):
             else:
                 pipe.write(line + b"\n")  # type: ignore[attr-defined]
 
-    def ask_to_end(self) -> None:
+    def request_shutdown(self) -> None:
         """Send SIGTERM."""
         self.family.call_on_processes("terminate")
 
-    def pause(self, is_paused: bool) -> None:
+    def set_paused(self, is_paused: bool) -> None:
         """Send SIGSTOP or SIGCONT."""
         self.family.call_on_processes("suspend" if is_paused else "resume")
 
@@ -176,7 +176,7 @@ class ChildProcess(asyncio.SubprocessProtocol):
             raise self._error
         return self._ended.is_set()
 
-    def abandon(self) -> None:
+    def kill_but_leave_descendants(self) -> None:
         """Close the pipes and kill the first process, but let the others run on."""
         if self._transport is not None:
             self._transport.close()
@@ -193,4 +193,4 @@ class ChildProcess(asyncio.SubprocessProtocol):
         try:
             await self.wait(DRAIN_S)
         finally:
-            self.abandon()
+            self.kill_but_leave_descendants()

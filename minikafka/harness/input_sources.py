@@ -18,9 +18,9 @@ from minikafka.harness.record_reader import (
     InputRecord,
     has_csv_header,
     looks_like_record,
-    parse_records_or_values,
+    parse_topic_dump_or_plain_values,
 )
-from minikafka.harness.template import from_template
+from minikafka.harness.template import fill_record_template
 from minikafka.harness.user_files import InvalidInput, read_text
 
 RECORDS = 50
@@ -45,10 +45,10 @@ class InputSource(Struct, frozen=True):
     lines: Sequence[str | InputRecord] = ()
 
 
-def record_name(topic: str, number: int) -> str:
+def make_record_id(topic: str, number: int) -> str:
     """Return the id of a record. It is never the name of a partition, which programs log.
 
-    >>> record_name("orders", 37), record_name("audit", 38)
+    >>> make_record_id("orders", 37), make_record_id("audit", 38)
     ('order-37', 'record-38')
     """
     prefix = topic.removesuffix("s")
@@ -72,7 +72,7 @@ def split_topic_prefix(
     return None, text
 
 
-def read_sources(
+def read_input_option(
     text: str,
     topics: Mapping[str, int],
     folder: str | Path = "",
@@ -99,7 +99,7 @@ def read_sources(
                 "--input: %s is used as a value; to load a file, write --input %s", rest, fixed
             )
         return [InputSource(topic, rest)]
-    lines = parse_records_or_values(read_text(path, "--input"), str(path), "--input")
+    lines = parse_topic_dump_or_plain_values(read_text(path, "--input"), str(path), "--input")
     if not lines:
         raise InvalidInput(f"--input: {path} has no records: write one value a line")
     values = [line for line in lines[:2] if isinstance(line, str)]
@@ -154,7 +154,7 @@ class RecordMaker:
         if isinstance(line, str):
             return self._build_record(topic, line, is_template=False)
         self._counts[topic] += 1
-        name = record_name(topic, self._counts.total())
+        name = make_record_id(topic, self._counts.total())
         if line.partition >= 0:
             partition = line.partition % self._topics[topic]
         elif line.key is not None:
@@ -167,10 +167,10 @@ class RecordMaker:
         self._counts[topic] += 1
         number = self._counts.total()
         partitions = self._topics[topic]
-        name = record_name(topic, number)
+        name = make_record_id(topic, number)
 
         def fill_template(template: str) -> bytes:
-            return from_template(template.encode(errors="surrogateescape"), number, name)
+            return fill_record_template(template.encode(errors="surrogateescape"), number, name)
 
         key = fill_template(self._key) or None
         partition = self._counts[topic] % partitions

@@ -64,13 +64,13 @@ class Markup(str):
     __slots__ = ()
 
 
-def xml_text(text: str) -> str:
+def escape_unsafe_xml_characters(text: str) -> str:
     """Spell out the characters that XML forbids, and those that reverse the text after them."""
     return _NOT_XML.sub(lambda match: ascii(match[0])[1:-1], text.replace("\r\n", "\n"))
 
 
 def _escape_text(text: str) -> str:
-    return escape(xml_text(text))
+    return escape(escape_unsafe_xml_characters(text))
 
 
 def join_markup(parts: Iterable[str]) -> Markup:
@@ -78,31 +78,37 @@ def join_markup(parts: Iterable[str]) -> Markup:
     return Markup("".join(p if isinstance(p, Markup) else _escape_text(p) for p in parts))
 
 
-def element(name: str, kind: str, /, *children: str, **attributes: str | float) -> Markup:
+def html_element(
+    tag: str, css_class: str, /, *children: str, **attributes: str | float
+) -> Markup:
     """Return an element.
 
     Args:
-        name: its tag.
-        kind: its class, or "".
+        tag: its tag.
+        css_class: its class, or "".
         children: text and markup.
         attributes: an underscore in a name becomes a hyphen.
     """
-    values = {"class": kind, **attributes} if kind else attributes
+    values = {"class": css_class, **attributes} if css_class else attributes
     written = "".join(
         f' {key.replace("_", "-")}="'
         f'{_escape_text(value) if isinstance(value, str) else format(round(value, 1), "g")}"'
         for key, value in values.items()
     )
-    return Markup(f"<{name}{written}>{join_markup(children)}</{name}>")
+    return Markup(f"<{tag}{written}>{join_markup(children)}</{tag}>")
 
 
-def document(title: str, style: str, parts: Iterable[str]) -> str:
+def render_html_document(title: str, style: str, parts: Iterable[str]) -> str:
     """Return a whole page, with further CSS."""
     colours = "".join(f"--{name}: light-dark({a}, {b}); " for name, (a, b) in _COLOURS.items())
     css = Markup(
         f":root {{ color-scheme: light dark; {colours}}}{_STYLE}{DRAWING_STYLE}{style}"
     )
-    head = [element("title", "", title), element("style", "", css), element("h1", "", title)]
+    head = [
+        html_element("title", "", title),
+        html_element("style", "", css),
+        html_element("h1", "", title),
+    ]
     return _HEAD + "\n".join(join_markup([part]) for part in (*head, *parts)) + "\n</html>\n"
 
 
@@ -117,24 +123,28 @@ def responsive_svg(label: str, width: int, draw: Callable[[int], tuple[Markup, i
     for kind, pixels in (("screen", width), ("phone", NARROW)):
         shapes, height = draw(pixels)
         box = f"0 0 {pixels} {height}"
-        made.append(element("svg", kind, shapes, viewBox=box, role="img", aria_label=label))
+        made.append(
+            html_element("svg", kind, shapes, viewBox=box, role="img", aria_label=label)
+        )
     return join_markup(made)
 
 
-def table(titles: Sequence[str], lines: Iterable[Sequence[str]], *text_columns: int) -> Markup:
+def render_html_table(
+    titles: Sequence[str], lines: Iterable[Sequence[str]], *text_columns: int
+) -> Markup:
     """Return a table of numbers with some columns of text, and without the empty columns."""
     lines = list(lines)
     used = [index for index in range(len(titles)) if any(line[index] for line in lines)]
 
     def render_row(tag: str, line: Sequence[str]) -> Markup:
-        made = [element(tag, "" if i in text_columns else "number", line[i]) for i in used]
-        return element("tr", "", *made)
+        made = [html_element(tag, "" if i in text_columns else "number", line[i]) for i in used]
+        return html_element("tr", "", *made)
 
-    head = element("thead", "", render_row("th", titles))
-    body = element("tbody", "", *(render_row("td", line) for line in lines))
-    return element("div", "wide", element("table", "", head, body))
+    head = html_element("thead", "", render_row("th", titles))
+    body = html_element("tbody", "", *(render_row("td", line) for line in lines))
+    return html_element("div", "wide", html_element("table", "", head, body))
 
 
-def collapsible(title: str, *content: Markup) -> Markup:
+def collapsible_section(title: str, *content: Markup) -> Markup:
     """Return a `<details>` element, which shows its content when the title is clicked."""
-    return element("details", "", element("summary", "", title), *content)
+    return html_element("details", "", html_element("summary", "", title), *content)

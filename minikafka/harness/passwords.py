@@ -40,13 +40,15 @@ _HARMLESS = re.compile(
 _WHOLE_VARIABLE = re.compile(rf"(?:{_NAME}|.*keystore\.key)=(.+)", re.IGNORECASE | re.DOTALL)
 
 
-def password_mask(words: Iterable[str]) -> Callable[[str], str]:
+def make_password_masker(words: Iterable[str]) -> Callable[[str], str]:
     """Return a function that replaces the passwords in a text with `***`.
 
     It knows the usual forms, such as URLs and `PGPASSWORD=…`. It also replaces the passwords of
     `words` wherever else they appear, for example in an error message of the program.
 
-    >>> password_mask(["URL=redis://:hunter22@db"])("redis://:hunter22@db refuses hunter22")
+    >>> make_password_masker(["URL=redis://:hunter22@db"])(
+    ...     "redis://:hunter22@db refuses hunter22"
+    ... )
     'redis://:***@db refuses ***'
     """
     words = list(words)

@@ -68,7 +68,9 @@ class InputRecord(Struct, frozen=True):
     decoded: tuple[tuple[str, bytes], ...] = ()
 
 
-def parse_records_or_values(text: str, name: str, option: str) -> Sequence[str | InputRecord]:
+def parse_topic_dump_or_plain_values(
+    text: str, name: str, option: str
+) -> Sequence[str | InputRecord]:
     """Return the records of a dump, or the plain values of any other text.
 
     Args:
@@ -77,14 +79,14 @@ def parse_records_or_values(text: str, name: str, option: str) -> Sequence[str |
     Raises:
         InvalidInput: a JSON document or a line of a dump is damaged.
     """
-    entries = split_entries(text, f"{option}: {name}")
+    entries = split_into_lines_or_json_values(text, f"{option}: {name}")
     values = [entry for _, entry in entries]
     if not is_topic_dump(values):
         return values
     return [parse_record(entry, f"{option}: line {line} of {name}") for line, entry in entries]
 
 
-def split_entries(text: str, where: str) -> list[tuple[int, str]]:
+def split_into_lines_or_json_values(text: str, where: str) -> list[tuple[int, str]]:
     """Return the lines of a text, or the values of a JSON document, with their line numbers.
 
     Raises:

@@ -60,7 +60,7 @@ class RegistryClient:
         self._timeout_s = timeout_s
         self._decoders: dict[int | str, Decoder | str] = {}
 
-    async def decode(self, data: PayloadWithSchemaId) -> str:
+    async def decode_to_json(self, data: PayloadWithSchemaId) -> str:
         """Return the JSON text of a key or a value that names its schema.
 
         Raises:
@@ -83,7 +83,7 @@ class RegistryClient:
         with enforce_work_limit():
             return decoder(data.data)
 
-    async def register(
+    async def register_schema(
         self, subject: str, body: Mapping[str, Any], option: str = "--schema"
     ) -> int:
         """Register the schema that an option names; return its id.
@@ -99,7 +99,7 @@ class RegistryClient:
             raise InvalidInput(f"{option}: the registry refuses {subject}: {why}")
         return int(answer["id"])
 
-    async def version_of(self, subject: str, body: Mapping[str, Any]) -> int:
+    async def fetch_schema_version(self, subject: str, body: Mapping[str, Any]) -> int:
         """Return the version of a registered schema."""
         _, answer = await self._verify_cluster_and_request(
             f"/subjects/{quote(subject, safe='')}", body
@@ -149,7 +149,7 @@ class RegistryClient:
         status, answer = await self._verify_cluster_and_request(path)
         return dict(answer) if status == 200 else None
 
-    async def schemas(self) -> list[InputSchema]:
+    async def fetch_all_schemas(self) -> list[InputSchema]:
         """Return all schemas, in an order in which another registry accepts them."""
         _, entries = await self._verify_cluster_and_request("/schemas")
         fields = ("schema", "schemaType", "references")

@@ -24,7 +24,7 @@ class SchemaFiles:
         self._versions: dict[str, int] = {}
         self.registered: list[InputSchema] = []
 
-    async def encoder(
+    async def register_and_build_encoder(
         self, subject: str, path: Path, message: str | None
     ) -> tuple[int, Encoder]:
         """Register the schema of a subject; return its id and its encoder."""
@@ -49,10 +49,10 @@ class SchemaFiles:
         is_record = isinstance(schema, dict) and schema.get("type") == "record"
         is_avro = is_record or path.suffix.lower() == ".avsc"
         body = {"schema": text, "schemaType": "AVRO" if is_avro else "JSON"}
-        return await self._register(subject, body)
+        return await self._register_schema(subject, body)
 
-    async def _register(self, subject: str, body: dict[str, Any]) -> int:
-        number = await self._registry.register(subject, body, self._option)
+    async def _register_schema(self, subject: str, body: dict[str, Any]) -> int:
+        number = await self._registry.register_schema(subject, body, self._option)
         self.registered.append(InputSchema(number, subject, body))
         return number
 
@@ -70,9 +70,9 @@ class SchemaFiles:
                 )
                 await self._register_protobuf(name, file, root)
                 body = self.registered[-1].body
-                self._versions[name] = await self._registry.version_of(name, body)
+                self._versions[name] = await self._registry.fetch_schema_version(name, body)
         references = [
             {"name": name, "subject": name, "version": self._versions[name]} for name in names
         ]
         body = {"schema": text, "schemaType": "PROTOBUF", "references": references}
-        return await self._register(subject, body)
+        return await self._register_schema(subject, body)

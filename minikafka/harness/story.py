@@ -18,10 +18,10 @@ def sort_by_time(story: Story) -> Story:
     return [*sorted(timed, key=itemgetter(0)), *(step for step in story if step[0] is None)]
 
 
-def story_lines(story: Story, ending: Iterable[str] = ()) -> list[str]:
+def format_timestamped_lines(story: Story, ending: Iterable[str] = ()) -> list[str]:
     """Return a story as text, followed by lines without a time.
 
-    >>> story_lines([(1.5, "worker was killed")], ["order-7 has no result"])
+    >>> format_timestamped_lines([(1.5, "worker was killed")], ["order-7 has no result"])
     ['  1.500 s  worker was killed', '           order-7 has no result']
     """
     steps = [*story, *((None, text) for text in ending)]

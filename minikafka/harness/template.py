@@ -12,13 +12,16 @@ def record_uuid(name: str) -> UUID:
     return UUID(bytes=sha256(name.encode()).digest()[:16], version=4)
 
 
-def from_template(template: bytes, record_number: int, name: str | None = None) -> bytes:
+def fill_record_template(template: bytes, record_number: int, name: str | None = None) -> bytes:
     """Return the bytes of one record.
 
     Args:
         name: the record's id. Without one, as in an experiment, only `{n}` is replaced.
 
-    >>> from_template(b"{id} {n} {n%5}", 7, "order-7"), from_template(b"{id} {n} {n%5}", 7)
+    >>> (
+    ...     fill_record_template(b"{id} {n} {n%5}", 7, "order-7"),
+    ...     fill_record_template(b"{id} {n} {n%5}", 7),
+    ... )
     (b'order-7 7 2', b'{id} 7 {n%5}')
     """
     filled = template.replace(b"{n}", b"%d" % record_number)

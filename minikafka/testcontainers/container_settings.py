@@ -10,7 +10,7 @@ from pathlib import Path
 
 from msgspec.structs import replace
 
-from minikafka.cli.image_variables import ImageSettings, image_settings
+from minikafka.cli.image_variables import ImageSettings, parse_container_environment
 from minikafka.core.base.config import NEWEST_RELEASE
 from minikafka.core.base.config_names import is_broker_config
 from minikafka.core.base.config_own import JAAS_FILE
@@ -86,7 +86,7 @@ def parse_exported_variables(script: str) -> dict[str, str]:
 
 def broker_settings(variables: Mapping[str, str], root: Path) -> ImageSettings:
     """Return the settings in the variables, with paths that lead to the files below `root`."""
-    settings = image_settings(variables, root)
+    settings = parse_container_environment(variables, root)
     config = {name: value for name, value in settings.config.items() if is_broker_config(name)}
     # Kafka also starts with unknown configs, so a warning must not fail a strict test suite.
     ignored = [name for name in settings.config if name not in config]

@@ -14,7 +14,7 @@ from minikafka.bench.results import ExperimentResults, FaultSpan, Stall
 from minikafka.check.check_options import CheckOptions
 from minikafka.check.findings import Finding
 from minikafka.check.verdict import JudgedRun, build_verdict
-from minikafka.check.verdict_files import write_files
+from minikafka.check.verdict_files import write_junit_and_html_reports
 from tests.support.experiment_results import paused_row, results_of
 
 pytestmark = pytest.mark.browser
@@ -162,7 +162,9 @@ def test_check_report_highlights_the_event_that_caused_the_bug_and_lists_its_run
         output=["no space left"],
     )
     runs = [JudgedRun(0, ["SIGTERM"], []), JudgedRun(1, ["a kill after a commit"], [finding])]
-    write_files(options, build_verdict(options, "50 of 50 records have a result", runs, [], {}))
+    write_junit_and_html_reports(
+        options, build_verdict(options, "50 of 50 records have a result", runs, [], {})
+    )
     page.set_viewport_size({"width": width, "height": 900})
     page.goto((tmp_path / "a.html").as_uri())
     assert page.evaluate("document.documentElement.scrollWidth") <= width

@@ -337,7 +337,7 @@ def test_terminal_report_shows_group_metrics_and_keeps_brackets_in_titles(
     run, capsys, monkeypatch
 ):
     """The terminal's library would read square brackets as markup."""
-    monkeypatch.setattr(bench, "on_terminal", lambda: True)
+    monkeypatch.setattr(bench, "is_stdout_terminal", lambda: True)
     monkeypatch.setenv("COLUMNS", "200")
     figures = '[figures]\n"records [/s]" = "records_per_s"\n'
     run(f"seconds = 1\n{LOAD}{GROUP}{figures}", "--virtual")

@@ -14,7 +14,7 @@ import pytest
 
 from minikafka.check.anomaly_cause import AnomalyCause
 from minikafka.check.check_options import read_options
-from minikafka.check.checking import execute_check
+from minikafka.check.checking import run_check_and_write_reports
 from minikafka.harness.story import STORY_LINES_MAX
 from tests.house.tree import ROOT
 
@@ -34,7 +34,7 @@ def found(command: Iterable[str], **options: Any) -> set[tuple[str, AnomalyCause
     """Check a program; return what is found."""
     given = {"program": list(command), "topic": "orders", "records": 12, "runs": 1, **options}
     given.setdefault("jobs", 1 if given["runs"] == 1 else None)  # saves one run without faults
-    findings = execute_check(read_options(None, given)).findings
+    findings = run_check_and_write_reports(read_options(None, given)).findings
     assert all(len(each.story) <= STORY_LINES_MAX for each in findings)
     causes = {cause.sentence: cause for cause in AnomalyCause}
     return {(each.anomaly, causes[each.cause]) for each in findings}
@@ -75,7 +75,7 @@ def test_check_finds_a_rare_commit_before_processing() -> None:
 def test_check_reports_no_loss_for_a_correct_program() -> None:
     """A kill between the result and the commit repeats a record, as it does for all consumers."""
     options = {"program": [*PYTHON, "none"], "topic": "orders", "repeats": "unavoidable"}
-    verdict = execute_check(read_options(None, options))
+    verdict = run_check_and_write_reports(read_options(None, options))
     assert not verdict.findings, verdict.text()
     assert LATE <= {(finding.anomaly, finding.cause) for finding in verdict.accepted} <= REPEATS
     assert len(verdict.episodes) > verdict.runs
@@ -99,7 +99,7 @@ BUSY = (sys.executable, str(ROOT / "tests" / "support" / "busy_service.py"))
 def test_fault_scenario_exposes_a_bug_in_the_programs_error_handling(design, episode, loses):
     options = {"topic": "orders:1", "results": "http", "env": "URL={http}", "jobs": 1}
     options |= {"program": [*BUSY, design, "{dir}"], "episode": episode, "repeats": "any"}
-    verdict = execute_check(read_options(None, options))
+    verdict = run_check_and_write_reports(read_options(None, options))
     assert {finding.anomaly for finding in verdict.findings} == ({"lost"} if loses else set())
     if episode == "store-down":
         assert "a kill at an early commit" in verdict.covered

@@ -7,7 +7,7 @@ import sys
 import pytest
 
 from minikafka.check.check_options import CheckOptions
-from minikafka.check.process.program_feed import ProgramFeed, move_log_start
+from minikafka.check.process.program_feed import ProgramFeed, advance_log_start_to_input_offset
 from minikafka.check.process.program_input import discover_input_topics
 from minikafka.check.step_recorder import StepRecorder
 from minikafka.cluster.cluster import AsyncCluster
@@ -26,8 +26,8 @@ async def test_input_is_written_in_batches_after_an_advanced_log_start_offset(
     async with AsyncCluster(1) as cluster:
         await cluster.create_topic("orders", partitions=3, config={"cleanup.policy": policy})
         for partition in range(3):
-            await move_log_start(cluster, "orders", partition)
-        await ProgramFeed(cluster, recorder, records, ()).write(len(records))
+            await advance_log_start_to_input_offset(cluster, "orders", partition)
+        await ProgramFeed(cluster, recorder, records, ()).write_next_records(len(records))
         assert [recorder.inputs[f"order-{n}"].offset for n in range(3)] == offsets
         assert [each.value for each in cluster.records("orders")] == [b"value"] * 12
         for partition, offset in enumerate(offsets):

@@ -15,7 +15,7 @@ import pytest
 from minikafka import Cluster
 from minikafka.cli import container, main
 from minikafka.cli.failures import UsageFailed
-from minikafka.cli.image_variables import image_settings
+from minikafka.cli.image_variables import parse_container_environment
 from minikafka.cli.up_options import UpOptions
 from minikafka.core.base.errors import ErrorCode
 from minikafka.core.wire.shapes import build_request
@@ -128,7 +128,7 @@ def test_container_chooses_cluster_or_single_node_mode_from_its_voters_and_volum
     monkeypatch.setattr(container, "DATA_DIRECTORIES", ("/none", str(data)))
     monkeypatch.setattr(os.path, "ismount", lambda path: path == tmp_path)
     monkeypatch.setattr(
-        "minikafka.cli.broker_command.broker", lambda typed: ("broker", typed.data)
+        "minikafka.cli.broker_command.run_broker", lambda typed: ("broker", typed.data)
     )
     with nullcontext() if runs else pytest.raises(UsageFailed, match="or an empty volume"):
         found = container.start_from_container_environment(
@@ -151,6 +151,6 @@ def test_auto_created_topic_error_differs_between_zookeeper_and_kraft(
 ) -> None:
     """Programs that were written for a broker with ZooKeeper retry only after its error."""
     request = build_request(ApiKey.METADATA, 1, {"topics": [{"name": "new"}]})
-    with Cluster(1, image_settings(variables).config, version=version) as kafka:
+    with Cluster(1, parse_container_environment(variables).config, version=version) as kafka:
         (topic,) = kafka.client().call(1, "Metadata", 1, request).topics
     assert ErrorCode(int(topic.error_code)).name == error

@@ -12,7 +12,7 @@ from pathlib import Path
 import psutil
 import pytest
 
-from minikafka.cli.running import poll_until_timeout
+from minikafka.cli.running import yield_elapsed_seconds_until_timeout
 from minikafka.system import IS_WINDOWS, is_alive
 from tests.support.projects import Project, project_in
 
@@ -33,7 +33,7 @@ def cluster_process(project: Project) -> psutil.Process:
 
 
 def exits(process: psutil.Process) -> bool:
-    return any(not is_alive(process) for _ in poll_until_timeout(120))
+    return any(not is_alive(process) for _ in yield_elapsed_seconds_until_timeout(120))
 
 
 @pytest.mark.long

@@ -110,7 +110,9 @@ def test_wait_command_retries_until_the_http_api_is_reachable(
             stack.enter_context(HttpServer(default, port=port))
             yield 1
 
-        monkeypatch.setattr(running_cluster, "poll_until_timeout", start_after_the_first_poll)
+        monkeypatch.setattr(
+            running_cluster, "yield_elapsed_seconds_until_timeout", start_after_the_first_poll
+        )
         assert main([*command, "--timeout", "60"]) == 0
 
 

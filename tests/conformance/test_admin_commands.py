@@ -8,7 +8,7 @@ from collections.abc import Callable, Iterator
 import pytest
 
 from minikafka.cli import main
-from minikafka.cli.running import poll_until_timeout
+from minikafka.cli.running import yield_elapsed_seconds_until_timeout
 from tests.conformance.java_tools import Tools
 from tests.conformance.kafka import ApacheKafka, missing_tools
 from tests.conformance.oracle import FAST_START
@@ -102,7 +102,10 @@ def test_changes_of_topics_are_seen_by_kafkas_tools(
 
     def is_described_with(text: str) -> bool:
         describe = f"kafka-topics --describe --topic {topic}"
-        return any(re.search(text, shell.quiet(describe).out) for _ in poll_until_timeout(60))
+        return any(
+            re.search(text, shell.quiet(describe).out)
+            for _ in yield_elapsed_seconds_until_timeout(60)
+        )
 
     cli(f"topics create {topic}", 1)
     cli(f"topics create {topic} --if-not-exists")

@@ -11,7 +11,7 @@ from msgspec import to_builtins
 import minikafka
 from minikafka.check.anomaly_cause import AnomalyCause
 from minikafka.check.check_options import CheckOptions
-from minikafka.check.input_records import build_input
+from minikafka.check.input_records import build_input_records
 from minikafka.sim.runner.job import Job
 from minikafka.sim.runner.seed_runner import run_seeds
 from tests.support.checked_runs import Found, all_found
@@ -105,7 +105,9 @@ def test_check_detects_whether_an_application_uses_transactions_or_deduplicates(
     application: str, transactions: bool, ignores_copies: bool
 ) -> None:
     options = CheckOptions(application=f"{FAULTY}:{application}", records=10)
-    setup = to_builtins({"options": options, "input": build_input(options, [], {"orders": 3})})
+    setup = to_builtins(
+        {"options": options, "input": build_input_records(options, [], {"orders": 3})}
+    )
     target = "minikafka.check.simulated.application_trial:run_application"
     (report,) = run_seeds(Job(target, {"setup": setup}), [0], jobs=1)
     assert report.ok, report.text

@@ -7,7 +7,7 @@ import json
 import pytest
 
 from minikafka.bench.matrix.all_tables import run_cell, select_matrix_cells
-from minikafka.cli.matrix_command import matrix
+from minikafka.cli.matrix_command import run_delivery_guarantee_matrix
 
 
 def letters(settings: str, fault: str, seed: int = 0) -> str:
@@ -59,7 +59,7 @@ def test_fault_matrix_cell_is_reproducible_from_its_seed() -> None:
 @pytest.mark.timeout(7200)
 def test_every_fault_matrix_cell_has_the_outcome_that_kafkas_rules_predict() -> None:
     """Each outcome that must appear does, and no other, in 25 runs of each cell."""
-    code = matrix(
+    code = run_delivery_guarantee_matrix(
         (), (), seeds=25, seed=None, everything=True, explain=True, as_json=False, write=None
     )
     assert code == 0

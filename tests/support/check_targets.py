@@ -14,7 +14,7 @@ from minikafka.check.observed_run import ObservedRun
 from minikafka.check.results import AppResult
 from minikafka.sim.runner.job import Report
 
-__all__ = ["check_importable", "input_topics", "run_application"]
+__all__ = ["check_importable", "report_input_topics", "run_application"]
 
 
 def _name(setup: Mapping[str, Any]) -> str:
@@ -31,7 +31,7 @@ def check_importable(setup: Mapping[str, Any]) -> None:
         raise ValueError("wrong is wrong")
 
 
-def input_topics(
+def report_input_topics(
     seed: int, trace_file: str | None = None, *, setup: Mapping[str, Any]
 ) -> Report:
     """Report one topic, or none for the application `idle`."""

@@ -13,7 +13,7 @@ from minikafka.check.anomaly_cause import AnomalyCause
 from minikafka.check.application_run import KafkaUsage
 from minikafka.check.baseline import Baseline
 from minikafka.check.check_options import CheckOptions
-from minikafka.check.input_records import build_input
+from minikafka.check.input_records import build_input_records
 from minikafka.check.simulated.application_trial import TrialSetup, run_application
 from minikafka.harness.story import STORY_LINES_MAX
 from minikafka.sim.runner.job import Job, Report
@@ -63,7 +63,7 @@ def run_one(seed: int, trace_file: str | None = None, *, applications: list[str]
     application = applications[seed // RUNS_MAX]
     name = application.partition(":")[2]
     options = CheckOptions(application=application)
-    given = build_input(options, [], {"orders": 3})
+    given = build_input_records(options, [], {"orders": 3})
     usage = KafkaUsage(
         client="aiokafka",
         commits=1,

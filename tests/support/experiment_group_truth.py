@@ -62,7 +62,7 @@ class GroupTruth:
             (GroupCoordinator, "_maybe_leave_group"),
             (TopicPartitionState, "reset_to"),
             (SimulatedClient, "kill"),
-            (SimulatedClient, "pause"),
+            (SimulatedClient, "set_paused"),
         ):
             spied = _after(getattr(self, name), getattr(owner, name))
             stack.enter_context(mock.patch.object(owner, name, spied))
@@ -83,7 +83,7 @@ class GroupTruth:
     def kill(self, client):
         self.events[self.consumers.get(client._task.name)].append((self.now, "crash"))
 
-    def pause(self, client, is_paused):
+    def set_paused(self, client, is_paused):
         self.events[self.consumers.get(client._task.name)].append((self.now, "pause"))
 
     def _on_join_prepare(self, coordinator, assignment):

@@ -119,7 +119,11 @@ def recorded_runs(name: str) -> tuple[ObservedRun, ObservedRun]:
 def record(name: str) -> None:
     """Run a known check, and store its runs with one step on each line."""
     check = ProgramCheck(options_of(name), Progress(), asyncio.run)
-    with patch.object(program_check, "run_findings", wraps=program_check.run_findings) as judge:
+    with patch.object(
+        program_check,
+        "compare_run_with_baseline",
+        wraps=program_check.compare_run_with_baseline,
+    ) as judge:
         check.run()
     faulty = judge.call_args.args[0]
     faulty.episodes[0].output = []

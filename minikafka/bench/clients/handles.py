@@ -44,14 +44,14 @@ class LibraryProcess(BenchProcess):
     async def start(self) -> None:
         """Start the process, and send it its task."""
         await super().start()
-        self.write(json.encode(self._task))
+        self.write_stdin_line(json.encode(self._task))
 
     def set_load_start_and_end(self, load_start_s: float, end_s: float) -> None:
         """Send the start and end time of the load to the process."""
         self._zero_s = load_start_s
-        self.write(json.encode([load_start_s, min(end_s, sys.float_info.max)]))
+        self.write_stdin_line(json.encode([load_start_s, min(end_s, sys.float_info.max)]))
 
-    def ask_to_end(self) -> None:
+    def request_shutdown(self) -> None:
         """Ask the client to shut down, by setting its end time to now."""
         self.set_load_start_and_end(
             self._zero_s, asyncio.get_running_loop().time() - self._zero_s
@@ -86,11 +86,11 @@ class SimulatedClient:
         self._control.zero_s = load_start_s
         self._control.end_s = end_s
 
-    def ask_to_end(self) -> None:
+    def request_shutdown(self) -> None:
         """Ask the client to shut down, by setting its end time to now."""
         self._control.end_s = asyncio.get_running_loop().time() - (self._control.zero_s or 0)
 
-    def pause(self, is_paused: bool) -> None:
+    def set_paused(self, is_paused: bool) -> None:
         """Freeze or continue the host."""
         if is_paused:
             self._host.pause()

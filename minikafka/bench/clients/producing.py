@@ -24,7 +24,7 @@ from minikafka.bench.clients.events import (
 )
 from minikafka.bench.clients.schedule import SendSchedule
 from minikafka.bench.clients.senders import SENDERS, BatchWriter
-from minikafka.harness.template import from_template
+from minikafka.harness.template import fill_record_template
 
 FLUSH_S = 60.0
 """The time after the load in which the last records can be acknowledged."""
@@ -125,7 +125,7 @@ class ScheduledProducer:
         overdue = asyncio.get_running_loop().call_later(LATE_S, self._report_progress)
         for index in range(self._sent, self._sent + count):
             partition, number = partition_and_number(index)
-            filled = from_template(value, index) if is_template else value
+            filled = fill_record_template(value, index) if is_template else value
             self._sent += 1
             if self._reports_at_once:
                 self._report_progress()

@@ -13,8 +13,13 @@ from minikafka.bench.report.labels import (
 )
 from minikafka.bench.report.timeline import STYLE, Timeline
 from minikafka.bench.results import ExperimentResults
-from minikafka.harness.axes import linear_axis, number_text
-from minikafka.harness.page import DRAWING_STYLE, Markup, element, inline_light_theme_colours
+from minikafka.harness.axes import format_number, linear_axis
+from minikafka.harness.page import (
+    DRAWING_STYLE,
+    Markup,
+    html_element,
+    inline_light_theme_colours,
+)
 
 _WIDTH = 960
 _MARGIN = 24
@@ -33,13 +38,15 @@ def render_timeline_chart(results: ExperimentResults) -> str:
     for name, row in zip(row_names(results.rows), results.rows, strict=True):
         shapes, height = timeline.draw(row)
         parts.append(
-            element("text", "head", truncate_to_width(name, _INNER - 160), x=0, y=top + 12)
+            html_element("text", "head", truncate_to_width(name, _INNER - 160), x=0, y=top + 12)
         )
         if row.lost is not None:
             kind, count = ("loss", f"{row.lost:,}") if row.lost else ("quiet", "none")
             position = {"x": _INNER, "y": top + 12}
-            parts.append(element("text", kind, f"{count} lost", text_anchor="end", **position))
-        parts.append(element("g", "", shapes, transform=f"translate(0 {top + 20})"))
+            parts.append(
+                html_element("text", kind, f"{count} lost", text_anchor="end", **position)
+            )
+        parts.append(html_element("g", "", shapes, transform=f"translate(0 {top + 20})"))
         top += height + 44
     return _render_svg(results.title, shared_settings_text(results.rows), top, parts)
 
@@ -65,21 +72,23 @@ def render_bar_chart(results: ExperimentResults, figure: str, path: str) -> str:
     for tick in axis.ticks:
         x = left + axis.fraction_along_axis(tick) * length
         parts += [
-            element("line", "grid", x1=x, x2=x, y1=0, y2=bottom + 4),
-            element(
-                "text", "tick", number_text(tick), x=x, y=bottom + 18, text_anchor="middle"
+            html_element("line", "grid", x1=x, x2=x, y1=0, y2=bottom + 4),
+            html_element(
+                "text", "tick", format_number(tick), x=x, y=bottom + 18, text_anchor="middle"
             ),
         ]
     for index, row in enumerate(rows):
         top = index * _ROW + 5
         width = max(axis.fraction_along_axis(numbers[index]) * length, 1.0)
         bar = (
-            element("title", "", f"{names[index]}. {row.sentence}"),
-            element("text", "", truncate_to_width(names[index], _NAMES_MAX), x=0, y=top + 16),
-            element(
+            html_element("title", "", f"{names[index]}. {row.sentence}"),
+            html_element(
+                "text", "", truncate_to_width(names[index], _NAMES_MAX), x=0, y=top + 16
+            ),
+            html_element(
                 "rect", "loss" if row.lost else "bar", x=left, y=top, width=width, height=24
             ),
-            element(
+            html_element(
                 "text",
                 "",
                 truncate_to_width(texts[index], _VALUES),
@@ -87,7 +96,7 @@ def render_bar_chart(results: ExperimentResults, figure: str, path: str) -> str:
                 y=top + 16,
             ),
         )
-        parts.append(element("g", "", *bar))
+        parts.append(html_element("g", "", *bar))
     legend = "red: records were lost" if any(row.lost for row in rows) else ""
     subtitle = "; ".join(filter(None, (figure, legend, shared_settings_text(rows))))
     return _render_svg(results.title, subtitle, bottom + 36, parts)
@@ -95,15 +104,15 @@ def render_bar_chart(results: ExperimentResults, figure: str, path: str) -> str:
 
 def _render_svg(title: str, subtitle: str, height: int, parts: Sequence[Markup]) -> str:
     height += _HEAD
-    document = element(
+    document = html_element(
         "svg",
         "",
-        element("title", "", title),
-        element("style", "", inline_light_theme_colours(DRAWING_STYLE + STYLE)),
-        element("rect", "paper", width=_WIDTH, height=height),
-        element("text", "title", truncate_to_width(title, _INNER * 0.75), x=_MARGIN, y=26),
-        element("text", "quiet", truncate_to_width(subtitle, _INNER), x=_MARGIN, y=44),
-        element("g", "", *parts, transform=f"translate({_MARGIN} {_HEAD})"),
+        html_element("title", "", title),
+        html_element("style", "", inline_light_theme_colours(DRAWING_STYLE + STYLE)),
+        html_element("rect", "paper", width=_WIDTH, height=height),
+        html_element("text", "title", truncate_to_width(title, _INNER * 0.75), x=_MARGIN, y=26),
+        html_element("text", "quiet", truncate_to_width(subtitle, _INNER), x=_MARGIN, y=44),
+        html_element("g", "", *parts, transform=f"translate({_MARGIN} {_HEAD})"),
         xmlns="http://www.w3.org/2000/svg",
         viewBox=f"0 0 {_WIDTH} {height}",
         role="img",

@@ -8,15 +8,15 @@ from functools import cache, partial
 from minikafka.bench.report.labels import row_names, shared_settings_text
 from minikafka.bench.report.timeline import STYLE, Timeline
 from minikafka.bench.results import ExperimentResults, ExperimentRow, RowStory
-from minikafka.harness.axes import seconds_text
+from minikafka.harness.axes import format_seconds
 from minikafka.harness.page import (
     Markup,
-    collapsible,
-    document,
-    element,
+    collapsible_section,
+    html_element,
     join_markup,
+    render_html_document,
+    render_html_table,
     responsive_svg,
-    table,
 )
 
 _WIDTH_ALONE = 1100
@@ -49,24 +49,24 @@ def render_results_page(results: ExperimentResults) -> str:
     ]
     conditions = dict.fromkeys(condition for row in rows for condition in row.conditions)
     parts = [
-        element("p", "dim", f"The experiment {results.benchmark} ran {clock}. {versions}"),
-        *(element("p", "warn", condition) for condition in conditions),
+        html_element("p", "dim", f"The experiment {results.benchmark} ran {clock}. {versions}"),
+        *(html_element("p", "warn", condition) for condition in conditions),
         *(
-            element("p", "bad", problem)
+            html_element("p", "bad", problem)
             for problem in (results.failure, *results.left_behind)
             if problem
         ),
         *_render_verdict(rows),
         _render_results_table(rows),
-        element("h2", "", "Over time"),
-        element(
+        html_element("h2", "", "Over time"),
+        html_element(
             "p", "dim", _GUIDE + (" All rows have the same scales." if len(rows) > 1 else "")
         ),
-        element("p", "", shared_settings_text(rows)),
-        element("div", "rows", *sections),
+        html_element("p", "", shared_settings_text(rows)),
+        html_element("div", "rows", *sections),
         *_render_source_file(results),
     ]
-    return document(results.title, _LAYOUT + STYLE, parts)
+    return render_html_document(results.title, _LAYOUT + STYLE, parts)
 
 
 def _render_badges(row: ExperimentRow) -> Markup:
@@ -82,10 +82,10 @@ def _render_badges(row: ExperimentRow) -> Markup:
         ("warn", "repeated", sum(group.repeated or 0 for group in groups)),
     ]
     badges = [
-        element("span", f"badge {kind}", f"{n:,} {word}") for kind, word, n in counts if n
+        html_element("span", f"badge {kind}", f"{n:,} {word}") for kind, word, n in counts if n
     ]
     if not badges and row.lost == 0:
-        badges.append(element("span", "badge good", "none lost"))
+        badges.append(html_element("span", "badge good", "none lost"))
     return join_markup(badges)
 
 
@@ -97,34 +97,44 @@ def _render_verdict(rows: Sequence[ExperimentRow]) -> Iterator[Markup]:
     for text, count in counts.items():
         if count:
             where = f"{count} of {len(rows)} rows" if len(rows) > 1 else "the run"
-            yield element("p", "bad verdict", element("b", "", f"{text} is in {where}."))
+            yield html_element(
+                "p", "bad verdict", html_element("b", "", f"{text} is in {where}.")
+            )
 
 
 def _render_results_table(rows: Sequence[ExperimentRow]) -> Markup:
     settings = list(dict.fromkeys(title for row in rows for title in row.setting))
     figures = list(dict.fromkeys(title for row in rows for title in row.figures))
-    head = [element("th", "", title) for title in ("row", *settings, "records")]
-    head += [element("th", "number", title) for title in figures]
+    head = [html_element("th", "", title) for title in ("row", *settings, "records")]
+    head += [html_element("th", "number", title) for title in figures]
     bodies = []
     for number, row in enumerate(rows, 1):
-        cells = [element("td", "", element("a", "", str(number), href=f"#row-{number}"))]
-        cells += [element("td", "", row.setting.get(title, "")) for title in settings]
-        cells += [element("td", "", _render_badges(row))]
-        cells += [element("td", "number", row.figures.get(title, "")) for title in figures]
+        cells = [
+            html_element("td", "", html_element("a", "", str(number), href=f"#row-{number}"))
+        ]
+        cells += [html_element("td", "", row.setting.get(title, "")) for title in settings]
+        cells += [html_element("td", "", _render_badges(row))]
+        cells += [html_element("td", "number", row.figures.get(title, "")) for title in figures]
         remarks = [
-            element("div", "dim", row.sentence),
-            *(element("div", "bad", f"Kafka rules this out: {e}") for e in row.violations),
-            *(element("div", "bad", f"Not as expected: {unmet}") for unmet in row.unmet),
+            html_element("div", "dim", row.sentence),
+            *(html_element("div", "bad", f"Kafka rules this out: {e}") for e in row.violations),
+            *(html_element("div", "bad", f"Not as expected: {unmet}") for unmet in row.unmet),
             *(
-                element("div", "warn", f"Not covered: {n}, because {why}.")
+                html_element("div", "warn", f"Not covered: {n}, because {why}.")
                 for n, why in row.not_covered.items()
             ),
-            *(element("div", "", f"Note: {note}") for note in row.notes),
+            *(html_element("div", "", f"Note: {note}") for note in row.notes),
         ]
-        below = element("td", "", element("div", "remarks", *remarks), colspan=len(head))
-        bodies.append(element("tbody", "", element("tr", "", *cells), element("tr", "", below)))
-    titles = element("thead", "", element("tr", "", *head))
-    return element("div", "panel wide", element("table", "results", titles, *bodies))
+        below = html_element(
+            "td", "", html_element("div", "remarks", *remarks), colspan=len(head)
+        )
+        bodies.append(
+            html_element(
+                "tbody", "", html_element("tr", "", *cells), html_element("tr", "", below)
+            )
+        )
+    titles = html_element("thead", "", html_element("tr", "", *head))
+    return html_element("div", "panel wide", html_element("table", "results", titles, *bodies))
 
 
 def _render_row_section(
@@ -132,14 +142,14 @@ def _render_row_section(
 ) -> Markup:
     label = f"{name}, over time. {row.sentence}"
     is_harmed = row.lost or any(group.skipped for group in row.groups.values())
-    return element(
+    return html_element(
         "section",
         "panel harmed" if is_harmed else "panel",
-        element("h3", "", f"{name} ", _render_badges(row)),
-        element(
+        html_element("h3", "", f"{name} ", _render_badges(row)),
+        html_element(
             "div", "", responsive_svg(label, width, lambda pixels: timelines(pixels).draw(row))
         ),
-        element(
+        html_element(
             "div",
             "",
             *(() if row.story is None else _render_record_history(row.story)),
@@ -150,14 +160,14 @@ def _render_row_section(
 
 
 def _format_time(at_s: float | None) -> str:
-    return "" if at_s is None else seconds_text(at_s)
+    return "" if at_s is None else format_seconds(at_s)
 
 
 def _render_record_history(story: RowStory) -> Iterator[Markup]:
     steps = [(_format_time(at_s) or "at the end", text) for at_s, text in story.steps]
-    yield element("h4", "bad", story.title)
-    yield table(("time", "step"), steps, 1)
-    yield element("p", "", story.cause)
+    yield html_element("h4", "bad", story.title)
+    yield render_html_table(("time", "step"), steps, 1)
+    yield html_element("p", "", story.cause)
 
 
 def _render_event_tables(row: ExperimentRow) -> Iterator[Markup]:
@@ -176,7 +186,9 @@ def _render_event_tables(row: ExperimentRow) -> Iterator[Markup]:
             )
             for fault in row.faults
         ]
-        yield collapsible("Faults", table((*titles, "all in sync"), faults, 1))
+        yield collapsible_section(
+            "Faults", render_html_table((*titles, "all in sync"), faults, 1)
+        )
     if row.stalls:
         stalls = [
             (
@@ -188,8 +200,9 @@ def _render_event_tables(row: ExperimentRow) -> Iterator[Markup]:
             )
             for stall in row.stalls
         ]
-        yield collapsible(
-            "Longest pauses", table(("pause of", "from", "to", "length", "cause"), stalls, 0, 4)
+        yield collapsible_section(
+            "Longest pauses",
+            render_html_table(("pause of", "from", "to", "length", "cause"), stalls, 0, 4),
         )
     if row.roles:
         roles = [
@@ -201,16 +214,20 @@ def _render_event_tables(row: ExperimentRow) -> Iterator[Markup]:
             )
             for change in row.roles[:_ROLES_MAX]
         ]
-        parts = [table(("time", "of", "leader", "ISR"), roles, 1)]
+        parts = [render_html_table(("time", "of", "leader", "ISR"), roles, 1)]
         if (more := len(row.roles) - _ROLES_MAX) > 0:
-            parts.append(element("p", "dim", f"The file of --json has {more:,} more changes."))
-        yield collapsible("Leaders and ISRs", *parts)
+            parts.append(
+                html_element("p", "dim", f"The file of --json has {more:,} more changes.")
+            )
+        yield collapsible_section("Leaders and ISRs", *parts)
 
 
 def _render_source_file(results: ExperimentResults) -> Iterator[Markup]:
     if results.source:
-        yield element("h2", "", "The file")
-        yield element("pre", "panel", element("code", "", results.source))
+        yield html_element("h2", "", "The file")
+        yield html_element("pre", "panel", html_element("code", "", results.source))
     if results.changes:
-        yield element("p", "", "The command line changed these values:")
-        yield element("pre", "", "\n".join(f"--set {change}" for change in results.changes))
+        yield html_element("p", "", "The command line changed these values:")
+        yield html_element(
+            "pre", "", "\n".join(f"--set {change}" for change in results.changes)
+        )

@@ -12,14 +12,14 @@ from minikafka.bench.report.labels import text_width, truncate_to_width
 from minikafka.bench.results import ExperimentRow
 from minikafka.harness.axes import (
     Axis,
+    format_number,
+    format_seconds,
     linear_axis,
     log_axis,
-    number_text,
-    round_step,
-    seconds_text,
+    round_up_to_tick_step,
     time_axis,
 )
-from minikafka.harness.page import NARROW, Markup, element, join_markup
+from minikafka.harness.page import NARROW, Markup, html_element, join_markup
 
 STYLE = """
 svg .title { font-size: 16px; font-weight: 600 } svg .paper { fill: var(--panel) }
@@ -129,7 +129,7 @@ def _build_throughput_axis(rows: Sequence[ExperimentRow], window_s: float) -> Ax
 
 
 def _svg_text_element(kind: str, text: str, anchor: str, x: float, y: float) -> Markup:
-    return element("text", kind, text, text_anchor=anchor, x=x, y=y)
+    return html_element("text", kind, text, text_anchor=anchor, x=x, y=y)
 
 
 def _is_interval_free(
@@ -153,7 +153,7 @@ class Timeline:
         self.width = width
         self._right = width - _RIGHT
         self._time = time_axis(max([0.0, *map(_timeline_end_s, rows)]), width // 64)
-        self._window_s = round_step(self._time.high / _WINDOWS_MAX)
+        self._window_s = round_up_to_tick_step(self._time.high / _WINDOWS_MAX)
         self._rate = _build_throughput_axis(rows, self._window_s)
         series = [] if is_brief else [row.series for row in rows]
         latencies = _non_null_values(
@@ -218,7 +218,7 @@ class Timeline:
                 continue
             head, top = self._draw_panel_header(title, curves, top)
             plot = self._plot_curves(row, axis, curves, top, height)
-            shapes.append(element("g", kind, *head, *plot))
+            shapes.append(html_element("g", kind, *head, *plot))
             top += height + _FOOT
             if axis is self._rate:
                 pauses, top = self._draw_lanes(
@@ -259,7 +259,7 @@ class Timeline:
         self, title: str, curves: Sequence[Curve], top: int
     ) -> tuple[list[Markup], int]:
         """Return the title and the legend of a panel, and their lower edge."""
-        shapes = [element("text", "head", title, x=0, y=top + 16)]
+        shapes = [html_element("text", "head", title, x=0, y=top + 16)]
         x = text_width(title) + 20
         for kind, name, _ in curves:
             if not name:
@@ -269,8 +269,8 @@ class Timeline:
                 x = _LEFT
                 top = top + _LINE
             shapes += [
-                element("rect", f"key {kind}", x=x, y=top + 10, width=12, height=3),
-                element("text", "", text, x=x + 16, y=top + 16),
+                html_element("rect", f"key {kind}", x=x, y=top + 10, width=12, height=3),
+                html_element("text", "", text, x=x + 16, y=top + 16),
             ]
             x += text_width(text) + 28
         return shapes, top + _HEAD
@@ -283,21 +283,25 @@ class Timeline:
         lines = "".join(
             f"M{self._time_to_x(at_s):.1f} {top}V{bottom + 4}" for at_s in self._time.ticks
         )
-        yield element("path", "grid", d=lines)
+        yield html_element("path", "grid", d=lines)
         for at_s in self._time.ticks:
-            text = f"{number_text(at_s)} s"
+            text = f"{format_number(at_s)} s"
             yield _svg_text_element(
                 "tick time", text, "middle", self._time_to_x(at_s), bottom + 17
             )
         for fault in row.faults:
             x = self._time_to_x(fault.at_s)
-            text = f"{seconds_text(fault.at_s)}: {fault.text}"
+            text = f"{format_seconds(fault.at_s)}: {fault.text}"
             if fault.ended_s is not None:
                 width = max(self._time_to_x(fault.ended_s) - x, 0)
-                hint = element("title", "", f"{text}; repair at {seconds_text(fault.ended_s)}")
-                yield element("rect", "fault", hint, x=x, y=top, width=width, height=height)
-            hint = element("title", "", text)
-            yield element("line", "onset", hint, x1=x, x2=x, y1=top, y2=bottom)
+                hint = html_element(
+                    "title", "", f"{text}; repair at {format_seconds(fault.ended_s)}"
+                )
+                yield html_element(
+                    "rect", "fault", hint, x=x, y=top, width=width, height=height
+                )
+            hint = html_element("title", "", text)
+            yield html_element("line", "onset", hint, x1=x, x2=x, y1=top, y2=bottom)
 
     def _plot_curves(
         self, row: ExperimentRow, axis: Axis, curves: Sequence[Curve], top: int, height: int
@@ -307,10 +311,12 @@ class Timeline:
             tick: top + height * (1 - axis.fraction_along_axis(tick)) for tick in axis.ticks
         }
         lines = "".join(f"M{_LEFT - 4} {y:.1f}H{self._right}" for y in levels.values())
-        yield element("path", "grid", d=lines)
+        yield html_element("path", "grid", d=lines)
         for tick, y in levels.items():
-            text = number_text(tick)
-            yield element("text", "tick level", text, x=_LEFT - 8, y=y + 4, text_anchor="end")
+            text = format_number(tick)
+            yield html_element(
+                "text", "tick level", text, x=_LEFT - 8, y=y + 4, text_anchor="end"
+            )
         for kind, _, values in reversed(curves):
             heights = [
                 None
@@ -318,7 +324,7 @@ class Timeline:
                 else round(top + height * (1 - axis.fraction_along_axis(value)))
                 for value in _fill_short_gaps(values, round(_GAP_S / row.series.step_s))
             ]
-            yield element(
+            yield html_element(
                 "path", f"curve {kind}", d=self._step_curve_path(heights, row.series.step_s)
             )
         peak = max([0, *_non_null_values(values for _, _, values in curves)])
@@ -333,17 +339,20 @@ class Timeline:
             known = ((name, _non_null_values([values[steps]])) for _, name, values in curves)
             worst = min if axis is self._isr else max
             texts = [
-                f"{name} {number_text(round(worst(v), 1))}".strip() for name, v in known if v
+                f"{name} {format_number(round(worst(v), 1))}".strip() for name, v in known if v
             ]
             text = truncate_to_width(
                 f"{from_s:.1f} s: {', '.join(texts) or 'no value'}", self._right - _LEFT
             )
             x = self._time_to_x(from_s)
-            area = element(
+            area = html_element(
                 "rect", "", x=x, y=top, width=self._time_to_x(to_s) - x, height=height
             )
-            yield element(
-                "g", "probe", area, element("text", "", text, x=_LEFT + 4, y=top + height - 5)
+            yield html_element(
+                "g",
+                "probe",
+                area,
+                html_element("text", "", text, x=_LEFT + 4, y=top + height - 5),
             )
 
     def _step_curve_path(self, heights: Sequence[int | None], step_s: float) -> str:
@@ -383,7 +392,9 @@ class Timeline:
 
     def _bars_for_pauses(self, row: ExperimentRow) -> Iterator[tuple[str, list[_Bar]]]:
         for group, kind in ((None, "writes"), *self._groups.items()):
-            own = [(s, seconds_text(s.to_s - s.from_s)) for s in row.stalls if s.group == group]
+            own = [
+                (s, format_seconds(s.to_s - s.from_s)) for s in row.stalls if s.group == group
+            ]
             bars = [
                 _Bar(s.from_s, s.to_s, text, f"{s.partition}: {text}. {s.cause}", kind)
                 for s, text in own
@@ -415,18 +426,18 @@ class Timeline:
         """Return a panel with a lane of bars for each name, and its lower edge."""
         if not (lanes := list(lanes)):
             return [], top
-        shapes = [element("text", "head", title, x=0, y=top + 16)]
+        shapes = [html_element("text", "head", title, x=0, y=top + 16)]
         shapes += self._draw_axis_and_faults(row, top := top + _HEAD, _LANE * len(lanes))
         for name, bars in lanes:
-            parts = (truncate_to_width(name, _LEFT - 8), element("title", "", name))
+            parts = (truncate_to_width(name, _LEFT - 8), html_element("title", "", name))
             shapes.append(
-                element("text", "", *parts, x=_LEFT - 8, y=top + 14, text_anchor="end")
+                html_element("text", "", *parts, x=_LEFT - 8, y=top + 14, text_anchor="end")
             )
             shapes += self._draw_lane(
                 bars, top, highlights_longest=kind == "pauses", bars_fill_lane=kind == "leaders"
             )
             top += _LANE
-        return [element("g", kind, *shapes)], top + _FOOT
+        return [html_element("g", kind, *shapes)], top + _FOOT
 
     def _draw_lane(
         self, bars: Sequence[_Bar], top: int, *, highlights_longest: bool, bars_fill_lane: bool
@@ -456,10 +467,10 @@ class Timeline:
                 if bars_fill_lane
                 else (min(x, left), max(x + width, left + room))
             )
-            span = f"From {seconds_text(bar.from_s)} to {seconds_text(bar.to_s)}"
-            hint = element("title", "", f"{span}, {bar.hint}")
+            span = f"From {format_seconds(bar.from_s)} to {format_seconds(bar.to_s)}"
+            hint = html_element("title", "", f"{span}, {bar.hint}")
             geometry = {"x": x, "y": top + 2, "width": width, "height": _LANE - 4}
-            rect = element("rect", f"stall {bar.kind}", hint, **geometry)
+            rect = html_element("rect", f"stall {bar.kind}", hint, **geometry)
             least_s = (
                 _LABELLED_SHARE * (bars[0].to_s - bars[0].from_s) if highlights_longest else 0.0
             )
@@ -472,4 +483,4 @@ class Timeline:
                 ]
             else:
                 minor.append(rect)
-        return [element("g", "minor" if highlights_longest else "", *minor), *major]
+        return [html_element("g", "minor" if highlights_longest else "", *minor), *major]

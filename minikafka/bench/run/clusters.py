@@ -116,7 +116,7 @@ async def _run_fault_shell_command(plan: ClusterPlan, folder: str, fault: Fault)
     process = BenchProcess(command, {}, folder)
     await process.start()
     if not await process.wait(TIMEOUT_S):
-        process.abandon()  # a broker that the command has started must run on
+        process.kill_but_leave_descendants()  # a broker that the command has started must run on
         raise ExperimentFailed(f"`{command}` did not end within {TIMEOUT_S:g} s")
     if process.exit_code:
         output = " | ".join(process.tail[-2_000:].splitlines())
@@ -155,10 +155,10 @@ class _BrokerProcesses:
         if fault.name == "restart":
             await self._start_broker(broker)
         elif fault.name in ("pause", "resume"):
-            self._running[broker].pause(fault.name == "pause")
+            self._running[broker].set_paused(fault.name == "pause")
         else:
             if fault.name == "stop":
-                self._running[broker].ask_to_end()
+                self._running[broker].request_shutdown()
                 await self._running[broker].wait(TIMEOUT_S)
             await self._running.pop(broker).kill()
 

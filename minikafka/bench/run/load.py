@@ -224,7 +224,7 @@ class Load:
         if client.handle is None:
             raise ExperimentFailed(f"{fault_name} is impossible: {name} is not running")
         if fault_name in ("pause", "resume"):
-            client.handle.pause(fault_name == "pause")
+            client.handle.set_paused(fault_name == "pause")
         elif fault_name == "stop":
             await self._stop_clients_gracefully([client])
         if fault_name in ("crash", "stop"):
@@ -264,7 +264,7 @@ class Load:
 
     def _ask_client_to_end(self, client: LoadClient) -> None:
         if client.handle is not None and client.is_running:
-            client.handle.ask_to_end()
+            client.handle.request_shutdown()
             client.is_ready = False
 
     async def _kill_client(self, client: LoadClient) -> None:

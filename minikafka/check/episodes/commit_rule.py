@@ -50,7 +50,9 @@ class EarlyCommitDetector:
         committed = [name for name in new if self._is_committed(inputs[name])]
         if not committed:
             return []
-        in_retry_topic = self._baseline.record_ids_in(progress.uncommitted_forwarded_records())
+        in_retry_topic = self._baseline.record_ids_in(
+            progress.uncommitted_intermediate_topic_records()
+        )
         return [name for name in committed if name not in in_retry_topic]
 
     def _is_committed(self, position: Position) -> bool:
@@ -64,15 +66,15 @@ class EarlyCommitDetector:
         """Return True if a committed record still has no result after the results are read again."""
         suspects = set(self.committed_records_lacking_results())
         if suspects:
-            await self._run.results.read()
+            await self._run.results.refresh_from_sources()
         return not suspects.isdisjoint(self.committed_records_lacking_results())
 
-    async def watch_commits(
-        self, is_armed: Callable[[], bool], on_broken: Callable[[], None]
+    async def watch_for_early_commit(
+        self, should_check: Callable[[], bool], on_early_commit: Callable[[], None]
     ) -> None:
         """Test the rule at each commit until it is broken.
 
-        The response to the commit waits, so that the program cannot outrun `on_broken`.
+        The response to the commit waits, so that the program cannot outrun `on_early_commit`.
         """
         run = self._run
         arrived = asyncio.Event()
@@ -81,7 +83,7 @@ class EarlyCommitDetector:
 
         def should_hold_response() -> bool:
             is_affordable = held < HELD_COMMITS_MAX and run.results.quickest_s < READING_MAX_S
-            if is_armed() and is_affordable:
+            if should_check() and is_affordable:
                 arrived.set()
             return arrived.is_set()
 
@@ -98,15 +100,15 @@ class EarlyCommitDetector:
                     end_s = began_s + READING_MAX_S
                     while not hold.on_release and run.recorder.now() < end_s:  # noqa: ASYNC110
                         await asyncio.sleep(POLL_S / 20)  # the commit has not taken effect yet
-                    self._read_offsets()
+                    self._refresh_committed_offsets()
                     if self.on_commit is not None:
                         await self.on_commit()
-                if is_armed() and await self.has_commit_without_result() and is_armed():
-                    on_broken()
+                if should_check() and await self.has_commit_without_result() and should_check():
+                    on_early_commit()
                     return
                 pause_s = max(READING_MAX_S, run.recorder.now() - began_s)
 
-    def _read_offsets(self) -> None:
+    def _refresh_committed_offsets(self) -> None:
         """Read the offsets from the coordinator, because a commit is only recorded with its response."""
         for group in self._baseline.usage.groups:
             with suppress(KafkaError):  # the steps will show the commit

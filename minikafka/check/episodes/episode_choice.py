@@ -21,7 +21,7 @@ from minikafka.check.episode import (
     build_write_fault_episode,
 )
 from minikafka.check.input_records import CheckInput, find_record_ids
-from minikafka.check.process.relay import relay_name
+from minikafka.check.process.relay import sink_name_for_server
 from minikafka.check.process.relay_advice import suggest_database_proxy_option
 from minikafka.check.process.sqlite_sink import SQLITE
 from minikafka.check.results import COMMAND, RECEIVER
@@ -78,7 +78,7 @@ class FaultEpisodeSelector:
         self.named = [
             episode for episode in NAMED if self._accept_episode_or_record_skip(episode)
         ]
-        self.generated = list(self._generate_episodes())
+        self.generated = list(self._generate_fault_combinations())
         if (
             self.named
             and (advice := self._suggest_proxy_for_external_store())
@@ -89,7 +89,7 @@ class FaultEpisodeSelector:
             if not is_mentioned:
                 self.left_out["faults of another store"] = advice
         for sink in self._sinks:
-            if not self._can_answer_with_error(sink) and "store-error" in options.faults:
+            if not self._can_inject_error_response(sink) and "store-error" in options.faults:
                 self.left_out[f"an error from {sink.name}"] = (
                     "the relay supports this only for PostgreSQL, Redis and HTTP/1 without TLS"
                 )
@@ -98,28 +98,34 @@ class FaultEpisodeSelector:
 
     def _accept_episode_or_record_skip(self, episode: Episode) -> bool:
         """Return True if an episode fits. Otherwise, add it to `left_out` if that matters."""
-        if episode.fault not in self._options.faults:
+        if episode.first_fault_name not in self._options.faults:
             return False
-        why = self._reasons.get(episode.fault, self._reasons.get(episode.kill_step))
-        if why is None and NAMED[episode] and not self._sinks_for(episode):
+        why = self._reasons.get(
+            episode.first_fault_name, self._reasons.get(episode.step_targeted_by_kill)
+        )
+        if why is None and NAMED[episode] and not self._sinks_episode_can_target(episode):
             why = self._explain_missing_sink(episode)
         if why or (
-            why == "" and episode.fault in self._options.fault and not episode.kill_step
+            why == ""
+            and episode.first_fault_name in self._options.fault
+            and not episode.step_targeted_by_kill
         ):
             self.left_out[episode.description] = why or "the program has no step for it"
         return why is None
 
-    def _sinks_for(self, episode: Episode) -> list[SinkName]:
+    def _sinks_episode_can_target(self, episode: Episode) -> list[SinkName]:
         kinds = FATES[episode.fate] if episode.is_generated else NAMED[episode]
         sinks = [sink for sink in self._sinks if sink.kind in kinds]
         if episode.fate == "slow":  # which needs several partitions of a topic
             others = [sink for sink in sinks if sink.kind != "topic"]
             return others + [
-                sink for sink in sinks if sink.name in self._baseline.repartitionable_topics
+                sink
+                for sink in sinks
+                if sink.name in self._baseline.output_topics_allowing_more_partitions
             ]
         return sinks
 
-    def _can_answer_with_error(self, sink: SinkName) -> bool:
+    def _can_inject_error_response(self, sink: SinkName) -> bool:
         return sink.kind != "relay" or sink.name in self._baseline.usage.known_protocols
 
     def _suggest_proxy_for_external_store(self) -> str:
@@ -127,7 +133,7 @@ class FaultEpisodeSelector:
         options = self._options
         usage = self._baseline.usage
         for host, port in options.proxied_servers.values():
-            if relay_name(host, port) not in usage.stores:
+            if sink_name_for_server(host, port) not in usage.stores:
                 return f"the program sent nothing through {{via:{host}:{port}}}"
         if COMMAND in self._baseline.sinks and not usage.stores and not usage.in_memory:
             return f"the check cannot disturb the store of the results; {suggest_database_proxy_option(options)}"
@@ -142,14 +148,14 @@ class FaultEpisodeSelector:
             return None
         if "relay" in NAMED[episode] and self._suggest_proxy_for_external_store():
             return self._suggest_proxy_for_external_store()
-        if episode.kill_step and not is_log:
+        if episode.step_targeted_by_kill and not is_log:
             return "the check cannot see when the program writes one"
         return ""
 
     # --- seeds -----------------------------------------------------------------------------------
 
     @property
-    def _recurring_episodes(self) -> list[Episode]:
+    def _episodes_repeated_after_first_cycle(self) -> list[Episode]:
         """The episodes of the seeds after the first cycle."""
         chosen = self._options.fault
         return [e for e in self.named if e.name not in _ONCE or chosen] or self.named
@@ -160,14 +166,16 @@ class FaultEpisodeSelector:
             return self.generated[seed % len(self.generated)]._replace(seed=seed)
         if 0 <= seed < len(self.named):
             return self._vary_episode_for_repetition(self.named[seed], 0)._replace(seed=seed)
-        cycles, index = divmod(seed - len(self.named), len(self._recurring_episodes))
+        cycles, index = divmod(
+            seed - len(self.named), len(self._episodes_repeated_after_first_cycle)
+        )
         return self._vary_episode_for_repetition(
-            self._recurring_episodes[index], abs(cycles + 1)
+            self._episodes_repeated_after_first_cycle[index], abs(cycles + 1)
         )._replace(seed=seed)
 
     def _vary_episode_for_repetition(self, episode: Episode, cycle: int) -> Episode:
         name = f"{episode.name}.{cycle + 1}" if cycle else episode.name
-        sinks = self._sinks_for(episode)
+        sinks = self._sinks_episode_can_target(episode)
         if not sinks:
             return episode._replace(name=name, turn=cycle, fate="")
         turn, index = divmod(cycle, len(sinks))
@@ -176,34 +184,34 @@ class FaultEpisodeSelector:
         return episode._replace(name=name, fate=fate, sink=sinks[index], turn=turn)
 
     def _choose_episode_for_later_repetition(self, episode: Episode, cycle: int) -> Episode:
-        repeated = self._recurring_episodes
+        repeated = self._episodes_repeated_after_first_cycle
         seed = len(self.named) + (cycle - 1) * len(repeated) + repeated.index(episode)
         return self.episode_for_seed(seed)
 
     # --- combinations ----------------------------------------------------------------------------
 
-    def _generate_episodes(self) -> Iterator[Episode]:
+    def _generate_fault_combinations(self) -> Iterator[Episode]:
         if "kill" in self._options.faults and self._baseline.can_detect_early_commits:
             yield STEADY_INPUT
-        seeds = {e.fault: seed for seed, e in reversed(list(enumerate(self.named)))}
+        seeds = {e.first_fault_name: seed for seed, e in reversed(list(enumerate(self.named)))}
         for position, event, fate in product(POSITIONS, ("", *SECOND_EVENTS), FATES):
             parts = build_write_fault_episode(fate, position, event)
-            for cycle in range(len(self._sinks_for(parts))):
+            for cycle in range(len(self._sinks_episode_can_target(parts))):
                 episode = self._vary_episode_for_repetition(parts, cycle)
                 if self._is_applicable(episode):
-                    yield episode._replace(seed=seeds.get(episode.fault, 0))
+                    yield episode._replace(seed=seeds.get(episode.first_fault_name, 0))
 
     def _is_applicable(self, episode: Episode) -> bool:
         sink = episode.sink
         assert sink is not None
-        faults = {episode.fault}
+        faults = {episode.first_fault_name}
         if episode.event == "error":
             if episode.fate in ("hold", "hold-response", "outage") or sink.kind == "sqlite":
                 return False  # no further write gets through
             faults.add(FATES["error"][sink.kind])
         elif episode.event:
             faults.add(SECOND_EVENTS[episode.event][0])
-        if "store-error" in faults and not self._can_answer_with_error(sink):
+        if "store-error" in faults and not self._can_inject_error_response(sink):
             return False
         if sink.kind == "sqlite" and episode.position != "first":
             return False  # a lock cannot count writes
@@ -216,7 +224,7 @@ class FaultEpisodeSelector:
             obstacles -= {"second-instance"}  # a heartbeat can start the rebalance
         return not obstacles and faults <= set(self._options.faults)
 
-    def _is_default(self, episode: Episode) -> bool:
+    def _runs_by_default(self, episode: Episode) -> bool:
         """Return True if a generated episode runs by default."""
         if episode.sink is None:
             return True
@@ -240,11 +248,11 @@ class FaultEpisodeSelector:
         episodes = list(map(self.episode_for_seed, first_cycle))
         episodes += [
             self._choose_episode_for_later_repetition(episode, cycle)
-            for episode in self._recurring_episodes
-            for cycle in range(1, len(self._sinks_for(episode)))
+            for episode in self._episodes_repeated_after_first_cycle
+            for cycle in range(1, len(self._sinks_episode_can_target(episode)))
         ]
         # Most programs handle errors least well, and a kill tells more than a hold alone.
-        generated = filter(self._is_default, self.generated)
+        generated = filter(self._runs_by_default, self.generated)
         episodes += sorted(
             generated,
             key=lambda e: (e.event != "kill" and e.fate != "outage", e.fate != "error"),
@@ -262,7 +270,11 @@ class FaultEpisodeSelector:
         fitting = [*map(self.episode_for_seed, range(len(self.named))), *self.generated]
         base, _, number = name.partition(".")
         if number.isdecimal() and int(number) > 1:
-            later = (episode for episode in self._recurring_episodes if episode.name == base)
+            later = (
+                episode
+                for episode in self._episodes_repeated_after_first_cycle
+                if episode.name == base
+            )
             fitting += [
                 self._choose_episode_for_later_repetition(episode, int(number) - 1)
                 for episode in later
@@ -277,11 +289,11 @@ class FaultEpisodeSelector:
 
     def do_findings_fail_check(self, episode: Episode) -> bool:
         """Return False if a finding in the episode is only a remark."""
-        if self._options.is_fault_requested(episode.fault):
+        if self._options.is_fault_requested(episode.first_fault_name):
             return True
-        if episode.fault == "abort-input":
+        if episode.first_fault_name == "abort-input":
             return self._baseline.usage.transactional
-        return episode.fault != "bad-record"
+        return episode.first_fault_name != "bad-record"
 
 
 def _program_sinks(baseline: Baseline) -> Iterator[SinkName]:

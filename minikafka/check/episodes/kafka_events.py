@@ -6,7 +6,7 @@ from collections.abc import Callable
 
 from minikafka.check.episodes.stage import TIMER_S, WORK_S, EpisodeContext
 from minikafka.check.process.run_context import BROKERS
-from minikafka.check.process.sinks import Disturbance, fault_rule
+from minikafka.check.process.sinks import Disturbance, apply_fault_rule_during_block
 from minikafka.cluster.internals import metadata_image_of
 
 
@@ -18,18 +18,20 @@ def reject_one_commit_during_block(
     api = "TxnOffsetCommit" if is_transactional else "OffsetCommit"
     error = "ILLEGAL_GENERATION" if is_transactional else "REBALANCE_IN_PROGRESS"
 
-    def refuse_if_due() -> bool:
+    def record_rejection_if_due() -> bool:
         if not is_due():
             return False
-        stage.run.recorder.add(
+        stage.run.recorder.add_step(
             "disrupted", text=f"the coordinator refused a commit with {error}"
         )
         return True
 
-    return fault_rule(stage.run.cluster, api, error=error, times=1, when=refuse_if_due)
+    return apply_fault_rule_during_block(
+        stage.run.cluster, api, error=error, times=1, when=record_rejection_if_due
+    )
 
 
-async def refuse_commit(stage: EpisodeContext) -> bool:
+async def inject_commit_rejection(stage: EpisodeContext) -> bool:
     """Refuse a commit, and let the program react."""
     with reject_one_commit_during_block(stage) as has_fired:
         stage.has_fired = has_fired
@@ -53,7 +55,7 @@ async def cut_power_of_leader(stage: EpisodeContext) -> bool:
         return False
     leader = cluster.leader(topic, partition)
     cluster.isolate(leader)
-    with fault_rule(
+    with apply_fault_rule_during_block(
         cluster,
         "Produce",
         topic=topic,
@@ -66,19 +68,19 @@ async def cut_power_of_leader(stage: EpisodeContext) -> bool:
         await run.sleep(WORK_S)
     await cluster.crash(leader, "power")
     text = f"broker {leader}, the leader of {topic}-{partition}, lost power"
-    run.recorder.add("disrupted", text=text)
+    run.recorder.add_step("disrupted", text=text)
     cluster.network.heal()
     await run.wait_until(lambda: cluster.leader(topic, partition) not in (leader, None))
-    run.recorder.add(
+    run.recorder.add_step(
         "event", text=f"broker {cluster.leader(topic, partition)} became the leader"
     )
     await cluster.restart(leader)
     await cluster.wait_in_sync(timeout=run.context.timeout_s)
-    run.view.note_activity()
+    run.view.mark_program_active()
     return did_fire
 
 
-async def move_input_leaders(stage: EpisodeContext) -> bool:
+async def move_input_partition_leaders(stage: EpisodeContext) -> bool:
     """Give each input partition another leader, and let the consumer find it."""
     run = stage.run
     has_moved = False
@@ -88,11 +90,11 @@ async def move_input_leaders(stage: EpisodeContext) -> bool:
             await run.cluster.move_leader(topic, partition, min(followers))
             has_moved = True
     if has_moved:
-        run.recorder.add("event", text="the input partitions got new leaders")
-        await run.feed.write(
+        run.recorder.add_step("event", text="the input partitions got new leaders")
+        await run.feed.write_next_records(
             min(stage.portions.during, stage.records_available_for_fault), as_batches=False
         )
-        await stage.wait_until(lambda: run.progress.has_caught_up, TIMER_S / 2)
+        await stage.wait_until(lambda: run.progress.has_fetched_all_input, TIMER_S / 2)
     return has_moved
 
 
@@ -100,31 +102,35 @@ async def restart_brokers(stage: EpisodeContext) -> bool:
     """Shut each broker down cleanly and start it again, while the program works."""
     run = stage.run
     if not stage.has_input:
-        await stage.write_input_until_step("sent")
+        await stage.write_input_and_wait_for_step("sent")
     for broker in run.cluster.brokers:
-        await run.feed.write(max(1, stage.portions.backlog // BROKERS), as_batches=False)
+        await run.feed.write_next_records(
+            max(1, stage.portions.backlog // BROKERS), as_batches=False
+        )
         await run.cluster.stop(broker)
         await run.cluster.restart(broker)
-        run.recorder.add("disrupted", text=f"broker {broker} was shut down and started again")
+        run.recorder.add_step(
+            "disrupted", text=f"broker {broker} was shut down and started again"
+        )
         await run.cluster.wait_in_sync(timeout=run.context.timeout_s)
-        run.view.note_activity()
+        run.view.mark_program_active()
         await run.sleep(WORK_S)
     return True
 
 
 async def write_aborted_record(stage: EpisodeContext) -> bool:
     """Begin the backlog with a record that only a consumer with `read_uncommitted` receives."""
-    await stage.run.feed.write_aborted()
-    await stage.run.feed.write(stage.portions.backlog)
+    await stage.run.feed.write_aborted_record()
+    await stage.run.feed.write_next_records(stage.portions.backlog)
     return True
 
 
-async def write_bad_record(stage: EpisodeContext) -> bool:
+async def write_unparsable_input_record(stage: EpisodeContext) -> bool:
     """Begin the backlog with a record that the program cannot parse."""
     feed = stage.run.feed
     if not feed.left:
         return False
     stage.run.view.awaits_retries = False  # no retry can parse it
     await feed.write_unparsable_record(feed.left[0])
-    await feed.write(stage.portions.backlog)
+    await feed.write_next_records(stage.portions.backlog)
     return True

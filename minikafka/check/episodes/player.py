@@ -15,21 +15,25 @@ from minikafka.check.process.program_engines import cancel_and_wait
 from minikafka.check.process.program_run import ProgramRun
 
 EVENTS: Mapping[str, Callable[[EpisodeContext], Awaitable[bool]]] = {
-    "kill-before-fetch": process_events.kill_before_fetch,
-    "kill-after-fetch": process_events.kill_after_fetch,
-    "kill-after-result": process_events.kill_after_result,
-    "kill-before-commit": partial(process_events.kill_at_commit, after_request_applied=False),
-    "kill-after-commit": partial(process_events.kill_at_commit, after_request_applied=True),
+    "kill-before-fetch": process_events.kill_program_before_fetch,
+    "kill-after-fetch": process_events.kill_program_after_fetch,
+    "kill-after-result": process_events.kill_program_after_result,
+    "kill-before-commit": partial(
+        process_events.kill_program_at_commit, after_request_applied=False
+    ),
+    "kill-after-commit": partial(
+        process_events.kill_program_at_commit, after_request_applied=True
+    ),
     "steady-input": process_events.write_input_during_commits,
-    "stop": process_events.terminate_while_processing,
+    "stop": process_events.send_sigterm_while_processing,
     "lost-disk": process_events.kill_and_delete_program_files,
-    "pause": process_events.pause_until_session_expires,
+    "pause": process_events.pause_program_until_session_expires,
     "second-instance": join_second_instance,
-    "refuse-commit": kafka_events.refuse_commit,
+    "refuse-commit": kafka_events.inject_commit_rejection,
     "power": kafka_events.cut_power_of_leader,
     "rolling-restart": kafka_events.restart_brokers,
     "abort-input": kafka_events.write_aborted_record,
-    "bad-record": kafka_events.write_bad_record,
+    "bad-record": kafka_events.write_unparsable_input_record,
 }
 """The episodes without a fate. Each function writes the backlog, and returns True if its fault took
 place.
@@ -43,7 +47,7 @@ class EpisodePlayer:
         self._run = run
         self._survived_fates: set[str] = set()
 
-    async def play(self) -> None:
+    async def run_planned_episodes(self) -> None:
         """Play episodes until one leaves a result missing or changed, or the input is used up."""
         run = self._run
         waiting = list(run.plan.episodes)
@@ -53,20 +57,20 @@ class EpisodePlayer:
             if run.played and len(run.feed.left) < stage.portions.total:
                 break
             run.played.append(stage.report)
-            await self._play_episode(stage)
-            if not run.plan.is_shared or not await self._await_recovery(stage):
+            await self._inject_episode_faults(stage)
+            if not run.plan.is_shared or not await self._wait_for_program_to_recover(stage):
                 break
-            run.extend_deadline(run.clock.since(stage.report.began_s))
+            run.extend_deadline(run.clock.seconds_since(stage.report.began_s))
             if stage.report.faults != [CONFIRMING_KILL] or not stage.episode.fate:
                 waiting.pop(0)  # otherwise the kill came before the fault, which is still due
             else:
                 stage.report.is_complete = False
         if run.plan.uses_all_input and not waiting and run.feed.left:
-            await run.feed.write(len(run.feed.left))
+            await run.feed.write_next_records(len(run.feed.left))
             run.progress.canaries = run.feed.latest
-        run.feed.end_input()
+        run.feed.reserve_unwritten_input_as_filler()
 
-    async def _play_episode(self, stage: EpisodeContext) -> None:
+    async def _inject_episode_faults(self, stage: EpisodeContext) -> None:
         run = self._run
         episode = stage.episode
         if stage.portions.before:
@@ -79,23 +83,23 @@ class EpisodePlayer:
                 await inject_write_fault(stage)
             elif await EVENTS[episode.event](stage):
                 stage.report.faults.insert(0, episode.description)
-            await run.feed.write(stage.portions.during, as_batches=False)
+            await run.feed.write_next_records(stage.portions.during, as_batches=False)
             if not watching.done():
                 await stage.wait_until_idle(lambda: not run.progress.records_lacking_results())
             if watching.done():
                 watching.result()
         finally:
             await cancel_and_wait([watching])
-        stage.report.output = stage.report.output or run.supervisor.output()
+        stage.report.output = stage.report.output or run.supervisor.recent_output_lines()
         await run.wait_until_fetching()
         count = stage.portions.during if run.plan.is_shared else len(run.feed.left)
-        await run.feed.write(count, as_batches=False)
+        await run.feed.write_next_records(count, as_batches=False)
         run.progress.canaries = run.feed.latest
 
     async def _kill_program_on_early_commit(self, stage: EpisodeContext) -> None:
         """Kill the program at a commit that breaks the rule, to see whether the record is lost."""
         episode = stage.episode
-        if not stage.baseline.can_detect_early_commits or episode.fault == "stop":
+        if not stage.baseline.can_detect_early_commits or episode.first_fault_name == "stop":
             return  # a kill would take the place of SIGTERM
 
         def active_write_fault() -> str:
@@ -114,33 +118,33 @@ class EpisodePlayer:
                 active_write_fault()
             )  # the run ends if it does not survive
             if episode.event == "kill" and stage.has_fired():
-                stage.kill()
+                stage.kill_program()
             elif "kill" in self._run.context.options.faults:
-                stage.kill("at this commit")
+                stage.kill_program("at this commit")
                 stage.report.faults.append(CONFIRMING_KILL)
             else:
                 stage.report.has_suspicion = True
 
-        await stage.rule.watch_commits(should_check_commits, confirm_loss_by_kill)
+        await stage.rule.watch_for_early_commit(should_check_commits, confirm_loss_by_kill)
 
-    async def _await_recovery(self, stage: EpisodeContext) -> bool:
+    async def _wait_for_program_to_recover(self, stage: EpisodeContext) -> bool:
         """Wait for the program to recover, and return True if it can start another episode."""
         run = self._run
         progress = run.progress
 
         def has_recovered() -> bool:
-            if run.supervisor.is_ending or not (
-                progress.has_all_results and progress.has_caught_up
+            if run.supervisor.is_program_stopping_or_stopped or not (
+                progress.has_all_results and progress.has_fetched_all_input
             ):
                 return False
-            return progress.is_committed or (
-                stage.usage.commit_s is not None and stage.is_idle()
+            return progress.is_all_input_committed or (
+                stage.usage.commit_s is not None and stage.is_program_idle()
             )
 
         await run.wait_until(
             lambda: has_recovered() or run.is_idle or run.has_idle_timeout_expired()
         )
-        await run.results.read()
+        await run.results.refresh_from_sources()
         stage.report.repeated = stage.baseline.duplicated_records(run.results.results)
         is_alone = run.supervisor.instance_count == 1 and not run.has_given_up
         return (

@@ -12,7 +12,7 @@ from contextlib import contextmanager
 from typing import Any
 
 from minikafka.check.episodes.stage import TIMER_S, WORK_S, EpisodeContext
-from minikafka.check.process.sinks import fault_rule
+from minikafka.check.process.sinks import apply_fault_rule_during_block
 
 STEADY_GAP_S = 0.05
 """The time between two records of steady traffic. A program that flushes its batch when a poll of
@@ -21,7 +21,7 @@ STEADY_GAP_S = 0.05
 
 
 @contextmanager
-def _kill_at_request(
+def _kill_program_at_nth_request(
     stage: EpisodeContext,
     api: str,
     *,
@@ -36,52 +36,54 @@ def _kill_at_request(
         nonlocal left
         left -= 1
         if not left:
-            stage.kill()
+            stage.kill_program()
         return not left
 
     # A rule lets the journal see a request whose connection is closed.
     action: dict[str, Any] = (
         {"delay": 0.001, "after": True} if after_request_applied else {"drop": True}
     )
-    with fault_rule(stage.run.cluster, api, topic=topic, when=kill_on_nth_request, **action):
+    with apply_fault_rule_during_block(
+        stage.run.cluster, api, topic=topic, when=kill_on_nth_request, **action
+    ):
         yield lambda: left <= 0
 
 
-async def kill_before_fetch(stage: EpisodeContext) -> bool:
+async def kill_program_before_fetch(stage: EpisodeContext) -> bool:
     """Kill the program before its first record, which shows `auto.offset.reset=latest`."""
-    stage.kill()
+    stage.kill_program()
     return True
 
 
-async def kill_after_fetch(stage: EpisodeContext) -> bool:
+async def kill_program_after_fetch(stage: EpisodeContext) -> bool:
     """Kill the program a moment after a delivery, so that it has begun its work."""
-    if has_fired := await stage.write_input_until_step("received"):
-        stage.kill()
+    if has_fired := await stage.write_input_and_wait_for_step("received"):
+        stage.kill_program()
     return has_fired
 
 
-async def kill_after_result(stage: EpisodeContext) -> bool:
+async def kill_program_after_result(stage: EpisodeContext) -> bool:
     """Kill the program when a result is stored, before it gets the response."""
     sink = stage.episode.sink
     if sink is not None and sink.kind == "topic":
         nth = stage.pick_random_write_to_fail()
-        killing = _kill_at_request(
+        killing = _kill_program_at_nth_request(
             stage, "Produce", topic=sink.name, nth=nth, after_request_applied=True
         )
     else:
         # A small backlog may have no second or third result.
         nth = stage.draws.randint(1, 3) if stage.portions.backlog > 3 else 1
-        killing = stage.run.recorder.call_after_nth_step("sent", stage.kill, nth)
+        killing = stage.run.recorder.call_after_nth_step("sent", stage.kill_program, nth)
     with killing as has_fired:
         return await stage.write_input_until_fault_fires(has_fired)
 
 
-async def kill_at_commit(stage: EpisodeContext, *, after_request_applied: bool) -> bool:
+async def kill_program_at_commit(stage: EpisodeContext, *, after_request_applied: bool) -> bool:
     """Kill the program before or after one of its next commits takes effect."""
     usage = stage.usage
     api = "EndTxn" if usage.transactional else "OffsetCommit"
     if usage.commit_s is not None:
-        return await _kill_at_periodic_commit(
+        return await _kill_program_at_periodic_commit(
             stage, api, usage.commit_s, after_request_applied=after_request_applied
         )
     if (
@@ -90,18 +92,18 @@ async def kill_at_commit(stage: EpisodeContext, *, after_request_applied: bool) 
         and stage.baseline.can_detect_early_commits
     ):
         has_committed = await write_input_during_commits(stage)
-        stage.kill()
+        stage.kill_program()
         return has_committed
     # Such a program commits about three times or more in its backlog.
     is_frequent = 2 * usage.commits > len(stage.baseline.counts) > 20
     nth = stage.draws.randint(1, 3) if is_frequent and not stage.run.plan.is_shared else 1
-    with _kill_at_request(
+    with _kill_program_at_nth_request(
         stage, api, nth=nth, after_request_applied=after_request_applied
     ) as has_fired:
         return await stage.write_input_until_fault_fires(has_fired, waits_s=1)
 
 
-async def _kill_at_periodic_commit(
+async def _kill_program_at_periodic_commit(
     stage: EpisodeContext, api: str, interval_s: float, *, after_request_applied: bool
 ) -> bool:
     """Feed the program steadily, and kill it at its next periodic commit."""
@@ -109,11 +111,11 @@ async def _kill_at_periodic_commit(
     count = max(stage.portions.backlog, stage.records_available_for_fault)
     lead_s = max(count * STEADY_GAP_S, min(1.0, stage.usage.step_s)) / 2
     await stage.wait_until_commit_is_due(lead_s)
-    with _kill_at_request(
+    with _kill_program_at_nth_request(
         stage, api, nth=1, after_request_applied=after_request_applied
     ) as has_fired:
         for _ in range(count):
-            await run.feed.write(1)
+            await run.feed.write_next_records(1)
             await run.sleep(STEADY_GAP_S)
             if has_fired():
                 return True
@@ -133,7 +135,7 @@ async def write_input_during_commits(stage: EpisodeContext) -> bool:
         count = min(2 * len(stage.usage.located), len(run.feed.left) - reserve)
         if count > 0:
             has_fed = True
-            await run.feed.write(count)
+            await run.feed.write_next_records(count)
             await asyncio.sleep(STEADY_GAP_S)  # the client fetches them
 
     def has_committed() -> bool:
@@ -141,7 +143,7 @@ async def write_input_during_commits(stage: EpisodeContext) -> bool:
 
     stage.has_fired = lambda: True
     stage.rule.on_commit = write_more_input
-    await run.feed.write(1)
+    await run.feed.write_next_records(1)
     await stage.wait_until(
         has_committed, 1 + (stage.usage.commit_s or 0) + 2 * stage.usage.step_s
     )
@@ -153,60 +155,64 @@ async def write_input_during_commits(stage: EpisodeContext) -> bool:
     return has_committed()
 
 
-async def terminate_while_processing(stage: EpisodeContext) -> bool:
+async def send_sigterm_while_processing(stage: EpisodeContext) -> bool:
     """Send SIGTERM to a program whose writes the check cannot hold, when it has begun its work."""
-    await stage.write_input_until_step("received" if stage.usage.located else "sent")
-    stage.terminate()
+    await stage.write_input_and_wait_for_step("received" if stage.usage.located else "sent")
+    stage.send_sigterm_to_program()
     return True
 
 
 async def kill_and_delete_program_files(stage: EpisodeContext) -> bool:
     """Kill the program when it has committed its work, and remove what it created in `{dir}`."""
     run = stage.run
-    await run.feed.write(stage.portions.backlog)
+    await run.feed.write_next_records(stage.portions.backlog)
     await stage.wait_until_idle()
     await run.wait_until(
-        lambda: run.progress.is_committed, 2 * (stage.usage.commit_s or WORK_S)
+        lambda: run.progress.is_all_input_committed, 2 * (stage.usage.commit_s or WORK_S)
     )
-    stage.kill()
+    stage.kill_program()
     await run.supervisor.wait_until_exited()
-    paths = run.context.program_files()
+    paths = run.context.files_created_by_program()
     for path in paths:
         if path.is_dir() and not path.is_symlink():
             shutil.rmtree(path)
         else:
             path.unlink()
-    run.recorder.add("event", text="the files of the program were lost with its disk")
+    run.recorder.add_step("event", text="the files of the program were lost with its disk")
     return bool(paths)
 
 
-async def pause_until_session_expires(stage: EpisodeContext) -> bool:
+async def pause_program_until_session_expires(stage: EpisodeContext) -> bool:
     """Suspend the program until its session expires and the group continues without it."""
     run = stage.run
     view = run.view
     supervisor = run.supervisor
-    if supervisor.is_ending:
+    if supervisor.is_program_stopping_or_stopped:
         return False
     tree = supervisor.oldest_instance
     members = len(view.members)
-    await stage.write_input_until_step("received")
-    tree.pause(True)
+    await stage.write_input_and_wait_for_step("received")
+    tree.set_paused(True)
     try:
-        run.recorder.add("disrupted", text="the program was paused until its session expired")
-        await supervisor.expire_sessions(include_connected=True)
+        run.recorder.add_step(
+            "disrupted", text="the program was paused until its session expired"
+        )
+        await supervisor.expire_group_sessions(include_connected=True)
         if not run.plan.is_single and not stage.usage.in_memory:
-            await supervisor.start()
+            await supervisor.start_instance()
             await run.wait_until(
                 lambda: len(view.members) > members or supervisor.instance_count < 2,
                 run.context.start_timeout_s,
             )
-            run.recorder.add("rebalanced", text="a second instance got the partitions")
+            run.recorder.add_step("rebalanced", text="a second instance got the partitions")
             idle_s = 2 * WORK_S + stage.usage.step_s
-            await run.wait_until(lambda: run.clock.since(view.active_s) > idle_s, TIMER_S)
+            await run.wait_until(
+                lambda: run.clock.seconds_since(view.active_s) > idle_s, TIMER_S
+            )
     finally:
-        tree.pause(False)
-    run.recorder.add("event", text="the paused instance continued")
+        tree.set_paused(False)
+    run.recorder.add_step("event", text="the paused instance continued")
     members = len(view.members)
     await run.wait_until(lambda: len(view.members) > members or tree.has_program_ended, TIMER_S)
-    view.note_activity()
+    view.mark_program_active()
     return True

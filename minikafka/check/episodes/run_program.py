@@ -10,12 +10,12 @@ from minikafka.check.check_impossible import CheckImpossible
 from minikafka.check.check_options import CheckOptions
 from minikafka.check.episodes.player import EpisodePlayer
 from minikafka.check.input_records import CheckInput
-from minikafka.check.input_schemas import register_schemas, with_schema_ids
+from minikafka.check.input_schemas import register_schemas, remap_schema_ids
 from minikafka.check.observed_run import ObservedRun
 from minikafka.check.process.calm_feed import write_input_without_faults
-from minikafka.check.process.program_feed import move_log_start
+from minikafka.check.process.program_feed import advance_log_start_to_input_offset
 from minikafka.check.process.program_run import ProgramRun
-from minikafka.check.process.run_context import BROKERS, run_context
+from minikafka.check.process.run_context import BROKERS, open_run_context
 from minikafka.check.process.run_plan import RunPlan
 from minikafka.cluster.cluster import AsyncCluster
 from minikafka.cluster.internals import admin_of
@@ -36,11 +36,16 @@ async def run_program(
     events = {episode.event for episode in plan.episodes}
     replicas = BROKERS if events & {"power", "rolling-restart", "leader-change"} else 1
     voters = BROKERS if "rolling-restart" in events else 1
-    async with run_context(options, plan.number, replicas=replicas, voters=voters) as context:
+    async with open_run_context(
+        options, plan.number, replicas=replicas, voters=voters
+    ) as context:
         await _create_topics(context.cluster, check_input, plan, options.output)
         partitions = check_input.partitions
         await asyncio.gather(
-            *(move_log_start(context.cluster, *partition) for partition in partitions)
+            *(
+                advance_log_start_to_input_offset(context.cluster, *partition)
+                for partition in partitions
+            )
         )
         ids = (
             await register_schemas(context.registry, check_input.schemas)
@@ -53,7 +58,7 @@ async def run_program(
             records[usual] = sorted(
                 records[usual], key=lambda r: (r.topic, r.partition), reverse=True
             )
-        records = [with_schema_ids(record, ids) for record in (*records, *check_input.spare)]
+        records = [remap_schema_ids(record, ids) for record in (*records, *check_input.spare)]
         run = ProgramRun(context, check_input, records, plan)
         try:
             if run.receiver is not None:
@@ -61,10 +66,10 @@ async def run_program(
             await context.write_files_and_run_before_hook()
             await run.start()
             if plan.episodes:
-                await EpisodePlayer(run).play()
+                await EpisodePlayer(run).run_planned_episodes()
             else:
                 await write_input_without_faults(run)
-            return await run.finish()
+            return await run.stop_when_idle_and_collect_results()
         except CheckImpossible as error:
             error.episode = run.played[-1].name if run.played else ""
             raise

@@ -18,17 +18,17 @@ _STARTING = ("stop", "lost-disk", "second-instance", "pause")
 """Events that start the program, as kills do."""
 
 
-def schedule_runs(
-    episodes: Sequence[Episode], capacity: int, jobs: int, start_s: float
+def distribute_episodes_over_runs(
+    episodes: Sequence[Episode], episodes_per_run: int, jobs: int, startup_s: float
 ) -> list[list[Episode]]:
     """Return the episodes of each run.
 
     Args:
-        capacity: the number of episodes for which a run has input.
+        episodes_per_run: the number of episodes for which a run has input.
         jobs: the number of runs that can take place at a time.
-        start_s: the time that the program takes to start.
+        startup_s: the time that the program takes to start.
     """
-    if capacity == 1:
+    if episodes_per_run == 1:
         return [[episode] for episode in episodes]
     endings = [[episode] for episode in episodes if episode.event in _LAST]
     # The values of results are not judged after an extra record, so another one can follow.
@@ -37,13 +37,13 @@ def schedule_runs(
     for first, second in zip(aborted, unparsable, strict=False):
         endings.remove(second)
         first += second
-    count = max(jobs, len(endings), math.ceil(len(episodes) / capacity))
+    count = max(jobs, len(endings), math.ceil(len(episodes) / episodes_per_run))
     runs = endings + [[] for _ in range(count - len(endings))]
     others = [episode for episode in episodes if episode.event not in _LAST]
-    duration_s = partial(_estimate_duration_s, start_s=start_s)
+    duration_s = partial(_estimate_duration_s, startup_s=startup_s)
     # The check lasts as long as its longest run, so the long episodes get the emptiest runs.
     for episode in sorted(others, key=duration_s, reverse=True):
-        candidates = [run for run in runs if len(run) < capacity]
+        candidates = [run for run in runs if len(run) < episodes_per_run]
         if episode.position == "start":
             candidates = [run for run in candidates if all(e.position != "start" for e in run)]
         if episode.fate == "slow" or episode.event == "leader-change":
@@ -59,10 +59,10 @@ def schedule_runs(
 
 def _episode_sort_key(episode: Episode) -> tuple[bool, bool, int]:
     """Sort single faults first, so that a loss is found with its smallest set of faults."""
-    return episode.position != "start", episode.event in _LAST, len(episode.faults)
+    return episode.position != "start", episode.event in _LAST, len(episode.fault_descriptions)
 
 
-def _estimate_duration_s(episode: Episode, start_s: float) -> float:
+def _estimate_duration_s(episode: Episode, startup_s: float) -> float:
     """Return roughly how long an episode takes if the program survives it."""
     event = episode.event
     starts = int(event.startswith("kill") or event in _STARTING)
@@ -80,4 +80,4 @@ def _estimate_duration_s(episode: Episode, start_s: float) -> float:
         wait_s = HOLD_S
     else:
         wait_s = 0
-    return wait_s + starts * start_s + 2 * WORK_S
+    return wait_s + starts * startup_s + 2 * WORK_S

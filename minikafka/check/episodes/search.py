@@ -14,9 +14,9 @@ from minikafka.check.check_impossible import CheckImpossible
 from minikafka.check.check_options import CheckOptions
 from minikafka.check.episode import Episode
 from minikafka.check.episodes.episode_choice import FaultEpisodeSelector
-from minikafka.check.findings import Finding, findings_summary, merge_findings
+from minikafka.check.findings import Finding, merge_findings, summarize_findings
 from minikafka.check.observed_run import ObservedRun
-from minikafka.check.process.program_engines import gather_all
+from minikafka.check.process.program_engines import gather_or_cancel_on_error
 from minikafka.check.verdict import JudgedRun, Progress
 
 TIMEOUT_FACTOR = 1.5
@@ -60,7 +60,9 @@ class EpisodeSearch:
         self.outcomes: dict[Episode, _Outcome] = {}
         self.not_covered: dict[str, str] = {}
 
-    async def run(self, schedule: Sequence[Sequence[Episode]], jobs: int) -> None:
+    async def run_scheduled_episodes(
+        self, schedule: Sequence[Sequence[Episode]], jobs: int
+    ) -> None:
         """Play all episodes. One that fails is repeated alone, because others may be the cause.
 
         Raises:
@@ -88,7 +90,7 @@ class EpisodeSearch:
                 )
 
         while waiting:
-            await gather_all(run_waiting_episodes() for _ in range(jobs))
+            await gather_or_cancel_on_error(run_waiting_episodes() for _ in range(jobs))
             was_alone = jobs == 1 and all(len(run) == 1 for run in schedule)
             for episode, error in sorted(failed, key=lambda failure: failure[0].seed):
                 if not await self._retry_failed_episode(episode, error, was_alone=was_alone):
@@ -104,9 +106,13 @@ class EpisodeSearch:
             losses = [finding for finding in outcome.findings if finding.anomaly == "lost"]
             faults = set(outcome.report.faults) - {CONFIRMING_KILL}
             is_early = any(finding.cause in EARLY_COMMITS for finding in losses)
-            if losses and not outcome.is_unsure and (is_early or faults <= set(episode.faults)):
+            if (
+                losses
+                and not outcome.is_unsure
+                and (is_early or faults <= set(episode.fault_descriptions))
+            ):
                 why = "left out after a loss; check again when that is fixed"
-                self.not_covered |= dict.fromkeys(episode.faults, why)
+                self.not_covered |= dict.fromkeys(episode.fault_descriptions, why)
                 self._progress.advance("", 1)
                 return False
         return True
@@ -124,30 +130,30 @@ class EpisodeSearch:
             if report is None or not (report.is_complete or episode == episodes[0]):
                 continue
             own = [replace(f, seed=episode.seed) for f in findings if f.episode == episode.name]
-            if episode.fault in ("bad-record", "abort-input"):
+            if episode.first_fault_name in ("bad-record", "abort-input"):
                 # The additional record has results of its own, and changes offsets and totals.
                 own = [finding for finding in own if finding.anomaly != "different"]
             why = report.not_covered or "its moment did not come"
-            self.not_covered |= dict.fromkeys(episode.faults, why)
+            self.not_covered |= dict.fromkeys(episode.fault_descriptions, why)
             self._progress.advance("", episode not in self.outcomes)
             is_unsure = run.is_unsure and report is run.episodes[-1]
             self.outcomes[episode] = _Outcome(report, own, is_unsure)
             self._announce_new_findings(episode)
 
-    def _failing_findings(self, episode: Episode) -> list[Finding]:
+    def _findings_that_fail_check(self, episode: Episode) -> list[Finding]:
         outcome = self.outcomes[episode]
         if outcome.is_unsure or not self._choice.do_findings_fail_check(episode):
             return []
         return [
-            f for f in outcome.findings if not f.is_accepted(self._options.accepted_repeats)
+            f for f in outcome.findings if not f.is_accepted(self._options.duplicate_tolerance)
         ]
 
     def _announce_new_findings(self, episode: Episode) -> None:
-        for finding in self._failing_findings(episode):
+        for finding in self._findings_that_fail_check(episode):
             if (finding.anomaly, finding.cause) not in self._announced:
                 self._announced.add((finding.anomaly, finding.cause))
                 text = f"{finding.title}; for its story, add --episode {episode.name}"
-                self._progress.announce(self._options.password_mask()(text))
+                self._progress.announce_finding(self._options.make_password_masker()(text))
 
     async def _retry_failed_episode(
         self, episode: Episode, error: CheckImpossible, *, was_alone: bool
@@ -169,7 +175,7 @@ class EpisodeSearch:
         is_fatal = do_findings_fail_check and not (
             episode.is_generated and self._options.episode is None
         )
-        if is_fatal and not any(map(self._failing_findings, self.outcomes)):
+        if is_fatal and not any(map(self._findings_that_fail_check, self.outcomes)):
             raise CheckImpossible(why, error.output) from error
         self._remarks.append(why)
         self.not_covered[f"the episode {episode.name}"] = "its run has no verdict"
@@ -182,7 +188,9 @@ class EpisodeSearch:
             CheckImpossible: the repeated run fails.
         """
         confirmed = {
-            f.cause for episode in self.outcomes for f in self._failing_findings(episode)
+            f.cause
+            for episode in self.outcomes
+            for f in self._findings_that_fail_check(episode)
         }
         for episode, outcome in self._sorted_outcomes():
             causes = {finding.cause for finding in outcome.findings if not finding.is_repeat}
@@ -208,15 +216,17 @@ class EpisodeSearch:
             items, key=lambda item: (item[0].is_generated, item[0].seed, item[0].name)
         )
 
-    def judged_runs(self) -> Iterator[JudgedRun]:
+    def finished_episodes_with_findings(self) -> Iterator[JudgedRun]:
         """Yield the episodes that have ended, with the findings that count."""
         error_free = (
             e for e, outcome in self._sorted_outcomes() if not outcome.report.has_failed_write
         )
-        findings = (f for episode in error_free for f in self._failing_findings(episode))
+        findings = (
+            f for episode in error_free for f in self._findings_that_fail_check(episode)
+        )
         early = next((finding for finding in findings if finding.cause in EARLY_COMMITS), None)
 
-        def with_simplest_cause(finding: Finding) -> Finding:
+        def prefer_early_commit_as_cause(finding: Finding) -> Finding:
             """Blame an early commit instead of error handling if it also occurs without errors."""
             if early and finding.cause in AFTER_ERROR and CONFIRMING_KILL in finding.faults:
                 return replace(finding, cause=early.cause, cures=early.cures)
@@ -226,21 +236,24 @@ class EpisodeSearch:
             counted = outcome.findings if self._choice.do_findings_fail_check(episode) else []
             seed = None if episode.is_generated else episode.seed
             yield JudgedRun(
-                seed, outcome.report.faults, [*map(with_simplest_cause, counted)], episode.name
+                seed,
+                outcome.report.faults,
+                [*map(prefer_early_commit_as_cause, counted)],
+                episode.name,
             )
 
-    def remarks(self) -> Iterator[str]:
+    def remarks_for_verdict(self) -> Iterator[str]:
         """Yield what a reader should know about the episodes, besides their findings."""
         yield from self._remarks
         for episode, (report, findings, _) in self._sorted_outcomes():
             harms = merge_findings(finding for finding in findings if not finding.is_repeat)
             if harms and not self._choice.do_findings_fail_check(episode):
                 cure = harms[0].cures[0]
-                if episode.fault == "bad-record":
+                if episode.first_fault_name == "bad-record":
                     cure = "catch the error, and write the record to a topic for dead letters"
                 yield (
-                    f"with {episode.description}: {findings_summary(harms, unit=None)}; {cure}. "
-                    f"To make this a finding, add --fault {episode.fault}"
+                    f"with {episode.description}: {summarize_findings(harms, unit=None)}; {cure}. "
+                    f"To make this a finding, add --fault {episode.first_fault_name}"
                 )
             if report.has_suspicion and not harms:
                 yield (

@@ -92,40 +92,41 @@ class EpisodeContext:
         count = max(0, len(self.run.feed.left) - 2 * self.portions.during)
         return min(count, 2 * self.portions.backlog) if self.run.plan.is_shared else count
 
-    def kill(self, why: str = "") -> None:
+    def kill_program(self, why: str = "") -> None:
         """Kill the program, unless the check has ended it already."""
         if not self.is_ended:
             self.is_ended = True
-            self.report.output = self.run.supervisor.output()
-            self.run.supervisor.kill(why)
+            self.report.output = self.run.supervisor.recent_output_lines()
+            self.run.supervisor.kill_program(why)
 
-    def terminate(self, delay_s: float = 0.0) -> None:
+    def send_sigterm_to_program(self, delay_s: float = 0.0) -> None:
         """Send SIGTERM. `delay_s` is the time for which a fault will keep the program waiting."""
         self.is_ended = True
-        self.run.supervisor.terminate(delay_s)
+        self.run.supervisor.terminate_program(delay_s)
 
-    def is_idle(self) -> bool:
+    def is_program_idle(self) -> bool:
         """Return True if the program has stopped working on the records written so far."""
         run = self.run
         progress = run.progress
         if not self.has_input:
             # No offsets show the progress of such a program, so its silence must be long.
             return (
-                progress.has_all_results or progress.quiet_s > run.context.start_timeout_s / 4
+                progress.has_all_results
+                or progress.program_idle_s > run.context.start_timeout_s / 4
             )
-        if run.feed.is_busy:
+        if run.feed.has_records_in_flight:
             return False
-        if not progress.has_caught_up:
-            return progress.quiet_s > TIMER_S + 2 * self.usage.step_s
-        is_finished = not progress.records_lacking_results() or progress.is_committed
-        return progress.quiet_s > (
+        if not progress.has_fetched_all_input:
+            return progress.program_idle_s > TIMER_S + 2 * self.usage.step_s
+        is_finished = not progress.records_lacking_results() or progress.is_all_input_committed
+        return progress.program_idle_s > (
             WORK_S / 2 if is_finished else WORK_S + 2 * self.usage.step_s
         )
 
     async def wait_until_idle(self, condition: Callable[[], object] = lambda: False) -> bool:
         """Wait for a condition. Return False if the program becomes idle or is stopped first."""
         await self.run.wait_until(
-            lambda: condition() or self.is_ended or self.run.is_idle or self.is_idle()
+            lambda: condition() or self.is_ended or self.run.is_idle or self.is_program_idle()
         )
         return bool(condition())
 
@@ -144,7 +145,7 @@ class EpisodeContext:
         interval_s = self.usage.commit_s
         if interval_s is None:
             return
-        await run.wait_until(lambda: run.progress.is_committed, 2 * interval_s)
+        await run.wait_until(lambda: run.progress.is_all_input_committed, 2 * interval_s)
         commits = [step.at_s for step in run.recorder.steps if step.kind == "committed"]
         if commits:
             await run.sleep((commits[-1] - lead_s - run.recorder.now()) % interval_s)
@@ -157,12 +158,12 @@ class EpisodeContext:
         Args:
             waits_s: the time for which the step may come after the program's work.
         """
-        await self.run.feed.write(self.portions.backlog)
+        await self.run.feed.write_next_records(self.portions.backlog)
         return await self.wait_until_idle(has_fired) or await self.wait_until(
             has_fired, waits_s + WORK_S
         )
 
-    async def write_input_until_step(self, kind: StepKind) -> bool:
+    async def write_input_and_wait_for_step(self, kind: StepKind) -> bool:
         """Write the backlog, wait for a step of this kind, and return True if one occurred."""
         with self.run.recorder.call_after_nth_step(kind, lambda: None) as has_fired:
             return await self.write_input_until_fault_fires(has_fired)

@@ -7,12 +7,12 @@ from contextlib import ExitStack
 from itertools import chain, repeat
 
 from minikafka.check.episodes.kafka_events import (
-    move_input_leaders,
+    move_input_partition_leaders,
     reject_one_commit_during_block,
 )
 from minikafka.check.episodes.stage import TIMER_S, WORK_S, EpisodeContext
 from minikafka.check.process.program_supervisor import GRACE_S
-from minikafka.check.process.sinks import Action, WriteGate, fault_rule
+from minikafka.check.process.sinks import Action, WriteFaultGate, apply_fault_rule_during_block
 from minikafka.check.process.sqlite_sink import SqliteSink
 
 HOLD_S = 1.5
@@ -43,21 +43,25 @@ _ACTIONS: Mapping[str, Action] = {
 async def inject_write_fault(stage: EpisodeContext) -> None:
     """Play an episode with a write fault, and add the faults that fired to its report."""
     count = 0
-    errors = stage.run.errors
+    errors = stage.run.error_line_count
     if not stage.episode.is_generated or stage.episode.fate == "outage":
-        count = await _inject_fault_for_retried_record(stage)
+        count = await _inject_fault_for_retry_topic_record(stage)
     if stage.episode.name == "kill-before-result":
         # A program that times out quickly would exit before its timer commits the held record.
         await stage.wait_until_commit_is_due(2 * WORK_S)
-    count = max(count, await _WriteFault(stage, stage.portions.backlog).inject())
+    count = max(
+        count, await _WriteFault(stage, stage.portions.backlog).inject_and_count_faults()
+    )
     is_failing = (
         stage.episode.fate in ("error", "cut", "outage") or stage.episode.event == "error"
     )
-    stage.report.has_failed_write = count > 0 and (is_failing or stage.run.errors > errors)
-    stage.report.faults[:0] = stage.episode.faults[:count]
+    stage.report.has_failed_write = count > 0 and (
+        is_failing or stage.run.error_line_count > errors
+    )
+    stage.report.faults[:0] = stage.episode.fault_descriptions[:count]
 
 
-async def _inject_fault_for_retried_record(stage: EpisodeContext) -> int:
+async def _inject_fault_for_retry_topic_record(stage: EpisodeContext) -> int:
     """Inject the fault for a single record that passes through a retry topic, if there is one.
 
     Otherwise the write that the fault meets never comes from the consumer of that topic.
@@ -68,7 +72,7 @@ async def _inject_fault_for_retried_record(stage: EpisodeContext) -> int:
     detour = next(filter(stage.baseline.detours.__contains__, names), None)
     if detour is None:
         return 0
-    await run.feed.write(names.index(detour))
+    await run.feed.write_next_records(names.index(detour))
     await stage.wait_until_idle()
     with ExitStack() as rules:
         if stage.usage.commit_s is not None:
@@ -77,15 +81,17 @@ async def _inject_fault_for_retried_record(stage: EpisodeContext) -> int:
                 t for t in stage.baseline.intermediate_topics if t in stage.usage.written
             )
             late = {"delay": stage.usage.commit_s, "after": True, "times": 1}
-            rules.enter_context(fault_rule(run.cluster, "Produce", topic=topic, **late))
-        count = await _WriteFault(stage, 1).inject()
+            rules.enter_context(
+                apply_fault_rule_during_block(run.cluster, "Produce", topic=topic, **late)
+            )
+        count = await _WriteFault(stage, 1).inject_and_count_faults()
     await run.wait_until_fetching()
     stage.is_ended = False
     stage.has_fired = lambda: False
     await stage.wait_until_idle()
     # A crash at the next fault would repair the loss of a record whose commit is still due.
     await stage.wait_until(
-        lambda: not run.progress.uncommitted_forwarded_records(),
+        lambda: not run.progress.uncommitted_intermediate_topic_records(),
         2 * (stage.usage.commit_s or 0),
     )
     stage.rule.ignore_records_written_so_far()
@@ -103,14 +109,14 @@ async def join_second_instance(stage: EpisodeContext) -> bool:
         return len(run.view.members) > members or run.supervisor.instance_count < 2
 
     notices = run.view.rebalance_notices
-    gate = WriteGate(repeat("hold"), run.recorder)
+    gate = WriteFaultGate(repeat("hold"), run.recorder)
     with ExitStack() as holds:
         # A lock would also stop the new instance, which may create its tables.
         sinks = list(stage.usage.writes_per_record)
         for name in sinks:
-            holds.enter_context(run.sink(name).intercept_writes(gate))
+            holds.enter_context(run.sink_named(name).intercept_writes(gate))
         for _ in range(stage.portions.backlog):
-            await run.feed.write(1)
+            await run.feed.write_next_records(1)
             # The records span the heartbeat from which the old member learns of the rebalance.
             if not (
                 has_joined_or_exited() or run.view.rebalance_notices > notices or stage.is_ended
@@ -126,21 +132,25 @@ async def join_second_instance(stage: EpisodeContext) -> bool:
 async def _start_second_instance(stage: EpisodeContext) -> None:
     """Start another instance, and return when it is about to join the group."""
     run = stage.run
-    with fault_rule(run.cluster, "FindCoordinator", delay=0.001) as joins:
-        await run.supervisor.start()
+    with apply_fault_rule_during_block(run.cluster, "FindCoordinator", delay=0.001) as joins:
+        await run.supervisor.start_instance()
         await run.wait_until(
             lambda: joins() or run.supervisor.instance_count < 2, run.context.start_timeout_s
         )
-    run.recorder.add("rebalanced", text="a second instance joins the group")
+    run.recorder.add_step("rebalanced", text="a second instance joins the group")
 
 
-async def _release_held_writes(stage: EpisodeContext, gate: WriteGate) -> None:
+async def _release_held_writes(stage: EpisodeContext, gate: WriteFaultGate) -> None:
     """Let the held writes go on, or discard them if their program was killed."""
     supervisor = stage.run.supervisor
-    if stage.is_ended and stage.run.recorder.has_ended and supervisor.is_ending:
+    if (
+        stage.is_ended
+        and stage.run.recorder.has_process_exited
+        and supervisor.is_program_stopping_or_stopped
+    ):
         await supervisor.wait_until_exited()
-    gate.open(discard=stage.run.recorder.ends > gate.ends_before)
-    stage.run.view.note_activity()
+    gate.let_writes_through(discard=stage.run.recorder.ends > gate.ends_before)
+    stage.run.view.mark_program_active()
 
 
 class _WriteFault:
@@ -158,12 +168,12 @@ class _WriteFault:
         self._count = count
         self._kind = stage.episode.sink.kind
         self._sink_name = stage.episode.sink.name
-        self._sink = stage.run.sink(self._sink_name)
+        self._sink = stage.run.sink_named(self._sink_name)
         self._exits = len(stage.run.supervisor.exits)
         self._members = len(stage.run.view.members)
         self._rows: list[str] = []
-        self._gate = WriteGate(
-            self._fault_actions_for_next_writes(), stage.run.recorder, self._read_results
+        self._gate = WriteFaultGate(
+            self._fault_actions_for_next_writes(), stage.run.recorder, self._read_result_texts
         )
         self._gate.skip = self._count_writes_before_fault()
         self._gate.counts_round_trips = not stage.episode.is_generated
@@ -204,23 +214,23 @@ class _WriteFault:
             per_record = self._stage.usage.writes_per_record.get(self._sink_name, 1)
             return max(1, records) * per_record - 1
         if (
-            episode.fault in ("refuse", "http-503", "lose-response")
+            episode.first_fault_name in ("refuse", "http-503", "lose-response")
             and episode.fate != "outage"
         ):
             return self._stage.pick_random_write_to_fail() - 1
         is_counted = self._kind == "relay" and episode.fate != "lose-response"
         return episode.turn % ROUND_TRIPS_MAX if is_counted else 0
 
-    async def _read_results(self) -> list[str]:
+    async def _read_result_texts(self) -> list[str]:
         """Return the results. Dead letters and forwarded records show nothing about the sink."""
         results = self._run.results
-        await results.read()
+        await results.refresh_from_sources()
         return sorted(
             result.text
             for result in self._stage.baseline.select_results_to_compare(results.results)
         )
 
-    async def inject(self) -> int:
+    async def inject_and_count_faults(self) -> int:
         """Write the backlog, and return how many of the episode's faults took place."""
         stage = self._stage
         gate = self._gate
@@ -238,36 +248,38 @@ class _WriteFault:
                 did_fire = await (
                     self._write_input_while_sqlite_is_locked()
                     if self._kind == "sqlite"
-                    else self._feed_until_fault_fires()
+                    else self._write_input_until_fault_fires()
                 )
                 if not did_fire and (event != "stop" or self._episode.is_generated):
                     await _release_held_writes(stage, gate)
                     return 0
                 has_followed = await self._inject_overlapping_fault()
-                is_effective = await self._is_blocked()
+                is_effective = await self._verify_no_results_bypass_sqlite_lock()
                 await _release_held_writes(stage, gate)
             if event == "refuse-commit":
                 has_followed = await stage.wait_until_idle(
                     has_refused
                 ) or await stage.wait_until(has_refused, stage.usage.commit_s or 0)
         if self._episode.fate == "outage":
-            self._run.recorder.add("event", text=f"{self._sink.name} accepted writes again")
+            self._run.recorder.add_step(
+                "event", text=f"{self._sink.name} accepted writes again"
+            )
         if event != "stop" and (not is_effective or stage.report.not_covered):
             return 0
         if event and not self._episode.is_generated:
             return int(has_followed)  # its fate only prepares for the event
         return 2 if has_followed else 1
 
-    async def _feed_until_fault_fires(self) -> bool:
+    async def _write_input_until_fault_fires(self) -> bool:
         stage = self._stage
         gate = self._gate
-        await self._run.feed.write(self._count)
+        await self._run.feed.write_next_records(self._count)
         if await stage.wait_until_idle(gate.has_fired):
             return True
         if gate.skip and self._episode.is_generated and not stage.is_ended:
             # The program has combined the backlog into fewer writes than expected.
             gate.skip = 0
-            await self._run.feed.write(
+            await self._run.feed.write_next_records(
                 min(stage.portions.during, stage.records_available_for_fault)
             )
             await stage.wait_until_idle(gate.has_fired)
@@ -279,7 +291,7 @@ class _WriteFault:
         episode = self._episode
         if episode.event == "kill":
             await self._hold_write_and_await_commit()
-            stage.kill()
+            stage.kill_program()
             return True
         if stage.is_ended and episode.event:
             return False
@@ -288,7 +300,7 @@ class _WriteFault:
         if episode.event == "rebalance":
             return await self._trigger_rebalance()
         if episode.event == "leader-change":
-            return await move_input_leaders(stage)
+            return await move_input_partition_leaders(stage)
         if episode.fate == "outage":
             await self._keep_sink_down_until_retries_end()
         else:
@@ -307,12 +319,15 @@ class _WriteFault:
     async def _terminate_program(self) -> bool:
         """Send SIGTERM, and hold the writes until the program exits or its grace period is over."""
         run = self._run
-        if run.supervisor.is_ending or len(run.supervisor.exits) > self._exits:
+        if (
+            run.supervisor.is_program_stopping_or_stopped
+            or len(run.supervisor.exits) > self._exits
+        ):
             return False
         # One long wait is enough, so other episodes let a patient program finish sooner.
         delay_s = HOLD_S if self._episode.turn or self._episode.is_generated else GRACE_S
         run.extend_deadline(delay_s)
-        self._stage.terminate(delay_s)
+        self._stage.send_sigterm_to_program(delay_s)
         await run.supervisor.wait_until_exited(delay_s)
         return True
 
@@ -328,13 +343,13 @@ class _WriteFault:
             )
 
         def record_rebalance() -> bool:
-            run.recorder.add("rebalanced", text="the group began a rebalance")
+            run.recorder.add_step("rebalanced", text="the group began a rebalance")
             return True
 
         joins = run.view.joins
         # This is all that a member sees if another one joins and leaves at once.
         notice = {"error": "REBALANCE_IN_PROGRESS", "times": 1, "when": record_rebalance}
-        with fault_rule(run.cluster, "Heartbeat", **notice) as has_fired:
+        with apply_fault_rule_during_block(run.cluster, "Heartbeat", **notice) as has_fired:
             if await stage.wait_until(has_fired, 0.7 * TIMER_S):
                 await stage.sleep(WORK_S)
             await _release_held_writes(stage, self._gate)
@@ -371,12 +386,12 @@ class _WriteFault:
         if is_sqlite and run.context.options.is_fault_requested("store-down"):
             outage_s = max(outage_s, run.progress.unfinished_work_timeout_s)
         began_s = self._gate.met_s
-        errors = run.errors
+        errors = run.error_line_count
         has_given_up = await self._wait_until_program_gives_up(outage_s)
         stage.report.outage = self._sink.name, run.recorder.now() - began_s, has_given_up
         if has_given_up and stage.baseline.can_detect_early_commits:
             await stage.sleep(WORK_S)  # the rule's kill must come before the sink is back
-        if is_sqlite and not has_given_up and run.errors == errors:
+        if is_sqlite and not has_given_up and run.error_line_count == errors:
             stage.report.not_covered = (
                 f"the program showed no error while SQLite was locked for {outage_s:.0f} s; "
                 "shorten its busy timeout, or add --fault store-down for a longer lock"
@@ -391,14 +406,16 @@ class _WriteFault:
         # Without ids, the records before the position cannot be told from the blocked ones.
         can_tell = self._stage.baseline.compare == "ids" or self._episode.position == "first"
 
-        def has_ended() -> bool:
+        def has_program_exited() -> bool:
             return self._stage.is_ended or len(run.supervisor.exits) > self._exits
 
         while await run.wait_until(
-            lambda: has_ended() or (can_tell and rule.committed_records_lacking_results()),
+            lambda: (
+                has_program_exited() or (can_tell and rule.committed_records_lacking_results())
+            ),
             end_s - run.clock.now(),
         ):
-            if has_ended() or await rule.has_commit_without_result():
+            if has_program_exited() or await rule.has_commit_without_result():
                 return True
         return False
 
@@ -410,21 +427,21 @@ class _WriteFault:
         assert isinstance(self._sink, SqliteSink)
         if not await run.wait_until(self._sink.try_lock, OUTAGE_S):
             return False
-        self._gate.next_action()
+        self._gate.take_action_for_next_write()
         if self._episode.fate == "outage":
-            run.recorder.add("failed", text=f"{self._sink.name} was locked")
-        self._rows = await self._read_results()
+            run.recorder.add_step("failed", text=f"{self._sink.name} was locked")
+        self._rows = await self._read_result_texts()
         began_s = run.recorder.now()
-        await run.feed.write(self._count)
+        await run.feed.write_next_records(self._count)
         await self._stage.wait_until_idle(lambda: run.results.delivered_s > began_s)
         await self._stage.sleep(WORK_S)
         is_delivered = run.results.delivered_s > began_s or not self._stage.has_input
-        return is_delivered and await self._is_blocked()
+        return is_delivered and await self._verify_no_results_bypass_sqlite_lock()
 
-    async def _is_blocked(self) -> bool:
+    async def _verify_no_results_bypass_sqlite_lock(self) -> bool:
         """Return False if results appear despite the SQLite lock, so they are stored elsewhere."""
         is_locked = self._kind == "sqlite" and not self._gate.is_open
-        if is_locked and await self._read_results() != self._rows:
+        if is_locked and await self._read_result_texts() != self._rows:
             why = "results appeared while the SQLite files in {dir} were locked"
             self._stage.report.not_covered = why
             return False
@@ -444,6 +461,6 @@ class _WriteFault:
                 return
             before = self._rows
             has_passed = sink.allow_one_transaction()
-            self._rows = await self._read_results()
+            self._rows = await self._read_result_texts()
             if has_passed and before == self._rows:
                 return

@@ -28,13 +28,15 @@ _VERSIONS = {
 }
 
 
-async def write_aborted(
+async def write_record_in_aborted_transaction(
     cluster: AsyncCluster, topic: str, partition: int, record: DecodedRecord
 ) -> int:
     """Write a record, abort its transaction, and return its offset."""
     coordinator = await cluster.coordinator(transactional_id=NAME)
     shape: Shape = {"transactional_id": NAME, "transaction_timeout": TIMEOUT_MS}
-    producer = await _call_with_retries(cluster, coordinator, ApiKey.INIT_PRODUCER_ID, shape)
+    producer = await _send_request_with_retries(
+        cluster, coordinator, ApiKey.INIT_PRODUCER_ID, shape
+    )
     identity = {
         "producer_id": producer.producer_id,
         "producer_epoch": producer.producer_epoch,
@@ -42,7 +44,7 @@ async def write_aborted(
     topics = [{"name": topic, "partitions": [partition]}]
     fields = {**identity, "transactional_id": NAME, "topics": topics}
     shape = {f"v3_and_below_{name}": value for name, value in fields.items()}
-    await _call_with_retries(cluster, coordinator, ApiKey.ADD_PARTITIONS_TO_TXN, shape)
+    await _send_request_with_retries(cluster, coordinator, ApiKey.ADD_PARTITIONS_TO_TXN, shape)
     batch = build_batch([record], base_sequence=0, transactional=True, **identity)
     part = ProduceTopic(topic, None, [ProducePartition(partition, memoryview(batch.view))])
     request = ProduceRequest(NAME, -1, TIMEOUT_MS, [part])
@@ -51,18 +53,18 @@ async def write_aborted(
     version = _VERSIONS[ApiKey.PRODUCE]
     stored = await cluster.client().call(leader, ApiKey.PRODUCE, version, request)
     end = {"transactional_id": NAME, "committed": False, **identity}
-    await _call_with_retries(cluster, coordinator, ApiKey.END_TXN, end)
+    await _send_request_with_retries(cluster, coordinator, ApiKey.END_TXN, end)
     offset: int = stored.topics[0].partitions[0].base_offset
     return offset
 
 
-async def _call_with_retries(
-    cluster: AsyncCluster, broker: int, api: ApiKey, shape: Shape
+async def _send_request_with_retries(
+    cluster: AsyncCluster, broker: int, api: ApiKey, request_fields: Shape
 ) -> Any:
     """Send a request until its response has no temporary error."""
 
-    async def attempt() -> Any:
-        response = await cluster.client().call(broker, api, _VERSIONS[api], shape)
+    async def send_once() -> Any:
+        response = await cluster.client().call(broker, api, _VERSIONS[api], request_fields)
         topics = getattr(response, "results_by_topic_v3_and_below", None)
         code = (
             topics[0].results_by_partition[0].partition_error_code
@@ -72,4 +74,4 @@ async def _call_with_retries(
         raise_for_error_code(code, f"{api.pascal_case_name} failed")
         return response
 
-    return await with_retries(attempt)
+    return await with_retries(send_once)

@@ -17,7 +17,7 @@ from minikafka.broker.requests.fault_rules import ActiveFault
 from minikafka.broker.requests.request_journal import RequestJournal
 from minikafka.check.application_run import KafkaUsage, Position
 from minikafka.check.check_options import RELEASE
-from minikafka.check.process.program_feed import first_offset
+from minikafka.check.process.program_feed import input_start_offset
 from minikafka.check.results import is_internal_topic
 from minikafka.check.step_recorder import OFFSET_APIS, StepRecorder, error_code
 from minikafka.cluster.cluster import AsyncCluster
@@ -89,7 +89,7 @@ class ClientRequestObserver(RequestJournal):
             ApiKey.JOIN_GROUP: self._on_group_join,
             ApiKey.CONSUMER_GROUP_HEARTBEAT: self._on_group_join,
             ApiKey.STREAMS_GROUP_HEARTBEAT: self._on_group_join,
-            ApiKey.INIT_PRODUCER_ID: self._note_client_timeouts,
+            ApiKey.INIT_PRODUCER_ID: self._track_longest_client_timeout,
         }
         self.connected_s: float | None = None
         self.active_s = 0.0
@@ -133,7 +133,7 @@ class ClientRequestObserver(RequestJournal):
         def on_first_fetch() -> bool:
             self.located.add(partition)
             self.ever_located.add(partition)
-            self.note_activity()
+            self.mark_program_active()
             fault.remove()
             return False
 
@@ -143,7 +143,7 @@ class ClientRequestObserver(RequestJournal):
         fault = cluster.faults.add(rule)
         return fault
 
-    def note_activity(self) -> None:
+    def mark_program_active(self) -> None:
         """Note that the program is still at work."""
         self.active_s = self._recorder.now()
 
@@ -189,13 +189,14 @@ class ClientRequestObserver(RequestJournal):
     def _on_offsets_response(self, api: int, request: Any, response: Any) -> None:
         recorder = self._recorder
         if api in (ApiKey.OFFSET_COMMIT, ApiKey.TXN_OFFSET_COMMIT):
-            for position in recorder.accepted_offsets(request, response):
+            for position in recorder.successfully_committed_offsets(request, response):
                 self.group_offsets[position[:2]] = position.offset
         if api != ApiKey.OFFSET_FETCH:
             recorder.add_offsets_response(api, request, response)
             return
         committed = {
-            position[:2]: position.offset for position in recorder.fetched_offsets(response)
+            position[:2]: position.offset
+            for position in recorder.parse_offset_fetch_response(response)
         }
         self.group_offsets |= committed
         self.subscribed |= dict.fromkeys(topic for topic, _ in committed)
@@ -205,7 +206,7 @@ class ClientRequestObserver(RequestJournal):
             recorder.add_offsets_response(api, request, response)
 
     def _on_group_join(self, request: Any, response: Any) -> None:
-        self._note_client_timeouts(request, response)
+        self._track_longest_client_timeout(request, response)
         groups = self._recorder.usage.groups
         if request.group_id not in groups:
             groups.append(request.group_id)
@@ -223,13 +224,13 @@ class ClientRequestObserver(RequestJournal):
             self.joins += 1
             self.members.add(response.member_id)
             self._resumed.clear()
-            self.note_activity()
+            self.mark_program_active()
 
     def _on_heartbeat(self, _: Any, response: Any) -> None:
         if error_code(response) == ErrorCode.REBALANCE_IN_PROGRESS:
             self.rebalance_notices += 1
 
-    def _note_client_timeouts(self, request: Any, _: Any) -> None:
+    def _track_longest_client_timeout(self, request: Any, _: Any) -> None:
         name = "session_timeout" if hasattr(request, "group_id") else "transaction_timeout"
         timeout = field_or_default(request, name, None)
         if timeout is not None and (name == "session_timeout" or request.transactional_id):
@@ -267,7 +268,7 @@ class ClientRequestObserver(RequestJournal):
         if request.min_bytes > 1 and request.max_wait_ms > SLOW_FETCH_MS:
             usage.fetch_wait_s = max(usage.fetch_wait_s, request.max_wait_ms / 1000)
         offsets = {
-            (recorder.topic_of(topic), partition.index): partition.fetch_offset
+            (recorder.resolve_topic_name(topic), partition.index): partition.fetch_offset
             for topic in request.topics
             for partition in topic.partitions
         }
@@ -275,36 +276,42 @@ class ClientRequestObserver(RequestJournal):
         for topic_partition, offset in offsets.items():
             self.fetched[topic_partition[0]] = None
             recorder.note_fetched_topic(topic_partition[0])
-            if recorder.is_input(topic_partition[0]):
-                usual = 0, first_offset(topic_partition[1]), self._resumed.get(topic_partition)
+            if recorder.is_input_topic(topic_partition[0]):
+                usual = (
+                    0,
+                    input_start_offset(topic_partition[1]),
+                    self._resumed.get(topic_partition),
+                )
                 if topic_partition not in self.positions and offset not in usual:
-                    recorder.add("began", position=Position(*topic_partition, offset))
+                    recorder.add_step("began", position=Position(*topic_partition, offset))
                 self.positions[topic_partition] = offset
         for topic in response.topics:
-            name = recorder.topic_of(topic)
+            name = recorder.resolve_topic_name(topic)
             for partition in topic.partitions:
                 views = [memoryview(chunk.view) for chunk in partition.batches]
                 topic_partition = name, partition.index
                 for batch in (part for view in views for part in split_batches(view)):
                     # The broker sends whole batches, and the client skips the earlier records.
                     first = max(batch.base_offset, self._fetch_offsets.get(topic_partition, 0))
-                    self._record_delivery(topic_partition, first, batch.last_offset)
+                    self._record_fetched_offset_range(topic_partition, first, batch.last_offset)
 
-    def _record_delivery(self, partition: PartitionKey, first: int, last: int) -> None:
+    def _record_fetched_offset_range(
+        self, partition: PartitionKey, first: int, last: int
+    ) -> None:
         recorder = self._recorder
-        if not recorder.is_input(partition[0]):
+        if not recorder.is_input_topic(partition[0]):
             if partition[0] not in recorder.usage.read:
                 recorder.usage.read.append(partition[0])
-            self.note_activity()
+            self.mark_program_active()
             return
         self.positions[partition] = last + 1
         for offset in range(first, last + 1):
             position = Position(*partition, offset)
             self.received[position] += 1
             if self.received[position] <= DELIVERIES_MAX:
-                recorder.add("received", position=position, text=self._broker)
+                recorder.add_step("received", position=position, text=self._broker)
             elif self.awaits_retries:
-                self.note_activity()
+                self.mark_program_active()
 
     def _on_produce(
         self,
@@ -315,20 +322,20 @@ class ClientRequestObserver(RequestJournal):
         recorder = self._recorder
         usage = recorder.usage
         answers = {
-            (recorder.topic_of(topic), partition.index): partition
+            (recorder.resolve_topic_name(topic), partition.index): partition
             for topic in (response.topics if response is not None else ())
             for partition in topic.partitions
         }
         for topic in request.topics:
-            name = recorder.topic_of(topic)
+            name = recorder.resolve_topic_name(topic)
             self.produced[name] += 1
-            if recorder.is_input(name):
+            if recorder.is_input_topic(name):
                 continue
             recorder.note_written_topic(name)
             usage.awaits_acks &= request.acks != 0
             usage.waits_for_replicas &= request.acks == -1
             if is_internal_topic(name):
-                self.note_activity()
+                self.mark_program_active()
             for partition in topic.partitions:
                 batches = parse_complete_batches(partition.records)
                 self._has_plain_producer |= any(batch.producer_id < 0 for batch in batches)
@@ -336,7 +343,7 @@ class ClientRequestObserver(RequestJournal):
                 records = [record for batch in batches for record in decode_records(batch)]
                 self._record_sent_results(name, records, answers.get((name, partition.index)))
             if any(fault.rule.drop and fault.rule.after for fault in faults):
-                recorder.add(
+                recorder.add_step(
                     "fault", text=f"the response of a produce request to {name} was lost"
                 )
 
@@ -368,11 +375,11 @@ class ClientRequestObserver(RequestJournal):
                 )
             elif answer is not None and code == ErrorCode.NONE:
                 position = Position(topic, answer.index, answer.base_offset + index)
-                recorder.add("acknowledged", (), position, self._broker, number)
+                recorder.add_step("acknowledged", (), position, self._broker, number)
             elif code is not None:
-                recorder.add("refused", text=code.name, number=number)
+                recorder.add_step("refused", text=code.name, number=number)
         if is_open and is_new and code is not None:
-            recorder.add(
+            recorder.add_step(
                 "fault", text=f"{self._broker} answered {code.name}, which producers retry"
             )
 

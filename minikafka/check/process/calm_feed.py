@@ -34,12 +34,12 @@ async def write_input_without_faults(run: ProgramRun) -> None:
             run.recorder.usage.commit_s = await _measure_commit_interval_s(run)
     elif run.plan.feed == "single" and count <= SINGLE_RECORDS_MAX:
         await _write_input_record_by_record(run)
-    await run.feed.write(len(run.feed.left) - further)
+    await run.feed.write_next_records(len(run.feed.left) - further)
     if further:
-        await _feed_extra_records(run, count)
+        await _write_extra_records_while_program_keeps_up(run, count)
 
 
-async def _feed_extra_records(run: ProgramRun, portion: int) -> None:
+async def _write_extra_records_while_program_keeps_up(run: ProgramRun, portion: int) -> None:
     """Write portions of further records, for as long as the program finishes them quickly."""
     baseline = run.plan.baseline
     assert baseline is not None
@@ -56,15 +56,15 @@ async def _feed_extra_records(run: ProgramRun, portion: int) -> None:
         )
         if not run.feed.left or run.clock.now() > end_s or len(unfinished_records()) == portion:
             break
-        await run.feed.write(portion)
-    run.feed.end_input()
+        await run.feed.write_next_records(portion)
+    run.feed.reserve_unwritten_input_as_filler()
 
 
 async def write_input_gradually(run: ProgramRun, count: int, seconds: float) -> None:
     """Write `count` records, spread evenly over `seconds`."""
     steps = min(count, FEED_STEPS)
     for step in range(steps):
-        await run.feed.write(count * (step + 1) // steps - count * step // steps)
+        await run.feed.write_next_records(count * (step + 1) // steps - count * step // steps)
         await run.sleep(seconds / steps)
 
 
@@ -79,18 +79,18 @@ async def _measure_commit_interval_s(run: ProgramRun) -> float | None:
     clock = run.clock
 
     def should_stop_waiting() -> bool:
-        return run.is_idle or run.has_given_up or progress.quiet_s > LONG_S
+        return run.is_idle or run.has_given_up or progress.program_idle_s > LONG_S
 
     async def next_commit_s() -> float | None:
-        await run.wait_until(lambda: progress.is_committed or should_stop_waiting())
+        await run.wait_until(lambda: progress.is_all_input_committed or should_stop_waiting())
         commits = [step.at_s for step in run.recorder.steps if step.kind == "committed"]
-        return commits[-1] if commits and progress.is_committed else None
+        return commits[-1] if commits and progress.is_all_input_committed else None
 
     def is_timer_driven_commit(commit_s: float) -> bool:
         work = [(results.delivered_s, results.delivered_s), *results.changes]
         return is_commit_outside_processing_times(
-            clock.from_real_time(commit_s),
-            ((clock.from_real_time(a), clock.from_real_time(b)) for a, b in work),
+            clock.reading_at_real_time(commit_s),
+            ((clock.reading_at_real_time(a), clock.reading_at_real_time(b)) for a, b in work),
         )
 
     interval_s = None
@@ -99,22 +99,25 @@ async def _measure_commit_interval_s(run: ProgramRun) -> float | None:
         if previous_s is None:
             break
         await run.wait_until(
-            lambda: not progress.records_lacking_results() or progress.quiet_s > results.step_s
+            lambda: (
+                not progress.records_lacking_results()
+                or progress.program_idle_s > results.step_s
+            )
         )
         is_in_phase = run.recorder.now() - previous_s < UNRELATED_S
         version = results.version
-        await run.feed.write(1)
+        await run.feed.write_next_records(1)
         while results.version == version and not (
-            progress.is_committed or should_stop_waiting()
+            progress.is_all_input_committed or should_stop_waiting()
         ):
             # Without the usual pause, so that the time of the result is exact.
-            await results.read()
+            await results.refresh_from_sources()
             await run.sleep(0.02)
         if (commit_s := await next_commit_s()) is None:
             break
         if is_timer_driven_commit(commit_s) and results.version == version:
             await run.wait_until(lambda: False, UNRELATED_S)  # the result may follow directly
-        await results.read()
+        await results.refresh_from_sources()
         interval_s = commit_s - previous_s if is_timer_driven_commit(commit_s) else None
         if interval_s is not None and is_in_phase:
             break
@@ -123,10 +126,13 @@ async def _measure_commit_interval_s(run: ProgramRun) -> float | None:
 
 
 def is_commit_outside_processing_times(
-    commit_s: float, work: Iterable[tuple[float, float]]
+    commit_s: float, processing_intervals: Iterable[tuple[float, float]]
 ) -> bool:
     """Return True if a commit is not close to any work, given as its earliest and latest time."""
-    return all(not first - UNRELATED_S < commit_s < last + UNRELATED_S for first, last in work)
+    return all(
+        not first - UNRELATED_S < commit_s < last + UNRELATED_S
+        for first, last in processing_intervals
+    )
 
 
 async def _write_input_record_by_record(run: ProgramRun) -> None:
@@ -143,17 +149,17 @@ async def _write_input_record_by_record(run: ProgramRun) -> None:
         known = set(results.counted)
         version = results.version
         began_s = now()
-        await run.feed.write(1)
+        await run.feed.write_next_records(1)
         while results.version == version and now() < began_s + wait_s:
             await run.sleep(0.005)
-            await results.read()
+            await results.refresh_from_sources()
         if results.version != version:
             # A record that a filter drops costs the whole wait, so fit the wait to the program.
             wait_s = min(wait_s, 0.1 + 4 * (now() - began_s))
         while results.version != version:
             version = results.version
             await run.sleep(0.01)
-            await results.read()
+            await results.refresh_from_sources()
         values = {(result.sink, result.key, result.value) for result in known}
         new = [
             result

@@ -13,7 +13,7 @@ from collections.abc import Iterator
 _MARK = b"minikafka_fault"
 
 
-class ErrorReplies:
+class ProtocolErrorInjector:
     """The part of a protocol that is needed to fail a write.
 
     Attributes:
@@ -26,16 +26,16 @@ class ErrorReplies:
     error: str
     own_reply = b""
 
-    def make_request_fail(self, data: bytes) -> bytes | None:
+    def rewrite_request_to_fail(self, data: bytes) -> bytes | None:
         """Return the data with a request that fails; None if it has no request that may fail."""
         return data
 
-    def rewrite_error(self, data: bytes) -> bytes:
+    def make_error_response_realistic(self, data: bytes) -> bytes:
         """Return the server's data, with a realistic error in place of the provoked one."""
         return data
 
 
-class _Http(ErrorReplies):
+class _HttpErrorInjector(ProtocolErrorInjector):
     greeting = re.compile(rb"[A-Z]+ \S+ HTTP/1\.[01]\r\n")
     error = "status 503"
     own_reply = (
@@ -43,7 +43,7 @@ class _Http(ErrorReplies):
     )
 
 
-class _Postgres(ErrorReplies):
+class _PostgresErrorInjector(ProtocolErrorInjector):
     greeting = re.compile(rb"\x00\x00..\x00\x03\x00.", re.DOTALL)
     error = "a deadlock error"
     _STATEMENT = re.compile(
@@ -52,7 +52,7 @@ class _Postgres(ErrorReplies):
     _BIND = re.compile(rb"[^\x00]*\x00[^\x00]*\x00(..)", re.DOTALL)
     _ERROR = re.compile(rb"E\x00\x00..S[^\x00]*\x00(?:[A-Za-z][^\x00]*\x00)+\x00", re.DOTALL)
 
-    def make_request_fail(self, data: bytes) -> bytes | None:
+    def rewrite_request_to_fail(self, data: bytes) -> bytes | None:
         """Let the last statement refer to something that does not exist.
 
         BEGIN and COMMIT never fail, because a failed COMMIT would also have to end its transaction.
@@ -74,7 +74,7 @@ class _Postgres(ErrorReplies):
                 is_statement = False
         return spoiled
 
-    def rewrite_error(self, data: bytes) -> bytes:
+    def make_error_response_realistic(self, data: bytes) -> bytes:
         deadlock = self._encode_message(b"E", b"SERROR\0VERROR\0C40P01\0Mdeadlock detected\0\0")
         return self._ERROR.sub(lambda error: deadlock if _MARK in error[0] else error[0], data)
 
@@ -94,7 +94,7 @@ class _Postgres(ErrorReplies):
             start = end
 
 
-class _Redis(ErrorReplies):
+class _RedisErrorInjector(ProtocolErrorInjector):
     greeting = re.compile(rb"\*\d+\r\n\$\d+\r\n")
     error = "an OOM error"
     _LENGTH = re.compile(rb"[*$](\d{1,9})\r\n")
@@ -105,14 +105,14 @@ class _Redis(ErrorReplies):
     )
     _ERROR = re.compile(rb"-ERR unknown command .?%s[^\r]*" % _MARK)
 
-    def make_request_fail(self, data: bytes) -> bytes | None:
+    def rewrite_request_to_fail(self, data: bytes) -> bytes | None:
         """Replace the first command with an unknown one. In MULTI, Redis then aborts the EXEC."""
         for start, end in self._command_bounds(data):
             if not self._NO_WRITE.match(data, start):
                 return data[:start] + b"*1\r\n$%d\r\n%s\r\n" % (len(_MARK), _MARK) + data[end:]
         return None
 
-    def rewrite_error(self, data: bytes) -> bytes:
+    def make_error_response_realistic(self, data: bytes) -> bytes:
         return self._ERROR.sub(
             b"-OOM command not allowed when used memory > 'maxmemory'.", data
         )
@@ -130,7 +130,7 @@ class _Redis(ErrorReplies):
             start = end
 
 
-def detect_protocol(greeting: bytes) -> ErrorReplies | None:
+def detect_protocol(greeting: bytes) -> ProtocolErrorInjector | None:
     """Return the protocol of a connection that begins with this request, if it is a known one."""
-    protocols = (_Http(), _Postgres(), _Redis())
+    protocols = (_HttpErrorInjector(), _PostgresErrorInjector(), _RedisErrorInjector())
     return next((protocol for protocol in protocols if protocol.greeting.match(greeting)), None)

@@ -53,13 +53,13 @@ def drop_extra_records_from_run(
     )
 
 
-def extend_baseline(
+def extend_baseline_with_extra_records(
     baseline: Baseline, runs: Sequence[ObservedRun], names: Sequence[str]
 ) -> Baseline:
     """Return a baseline with further records, up to the first one on which the runs disagree."""
     by_record = [baseline.group_by_record(run.results) for run in runs]
 
-    def runs_agree_on(name: str) -> bool:
+    def do_runs_agree_on_record(name: str) -> bool:
         first, *others = (
             sorted(
                 sink if baseline.has_only_log_sinks else fingerprint(result, baseline.ignored)
@@ -70,7 +70,7 @@ def extend_baseline(
         )
         return all(name in run.inputs for run in runs) and all(o == first for o in others)
 
-    agreed = list(takewhile(runs_agree_on, names))
+    agreed = list(takewhile(do_runs_agree_on_record, names))
     while agreed and not by_record[0][agreed[-1]]:
         agreed.pop()  # a fault would meet no write
     counts = dict(baseline.counts)

@@ -15,7 +15,7 @@ T = TypeVar("T")
 POLL_S = 0.05
 
 
-async def gather_all(works: Iterable[Coroutine[Any, Any, T]]) -> list[T]:
+async def gather_or_cancel_on_error(works: Iterable[Coroutine[Any, Any, T]]) -> list[T]:
     """Run coroutines concurrently. If one fails, cancel the others and then raise its error."""
     tasks = [asyncio.create_task(work) for work in works]
     try:
@@ -43,7 +43,7 @@ class ProgramEngine:
 
     slots: int | None = None
 
-    async def call(
+    async def run_function(
         self, function: Callable[..., Coroutine[Any, Any, T]], *arguments: object
     ) -> T:
         """Return the result of an async function of a module."""
@@ -55,11 +55,13 @@ class _DaskEngine(ProgramEngine):
         self._cluster = cluster
         self.slots = cluster.threads
 
-    async def call(
+    async def run_function(
         self, function: Callable[..., Coroutine[Any, Any, T]], *arguments: object
     ) -> T:
         call = partial(function, *arguments)  # Dask would search tuples and lists for tasks
-        future = self._cluster.client.submit(_call_on_worker, call, pure=False)
+        future = self._cluster.client.submit(
+            _run_on_worker_capturing_check_errors, call, pure=False
+        )
         try:
             while not future.done():
                 self._cluster.raise_if_no_workers()
@@ -73,7 +75,9 @@ class _DaskEngine(ProgramEngine):
         return result
 
 
-def _call_on_worker(call: Callable[[], Coroutine[Any, Any, Any]]) -> tuple[bool, Any]:
+def _run_on_worker_capturing_check_errors(
+    call: Callable[[], Coroutine[Any, Any, Any]],
+) -> tuple[bool, Any]:
     """Return the result, or an error that the check expects, which Dask would log as a failure."""
     try:
         return False, asyncio.run(call())

@@ -9,7 +9,7 @@ from contextlib import suppress
 
 from minikafka.check.application_run import Position
 from minikafka.check.check_impossible import CheckImpossible
-from minikafka.check.process.aborted_input import write_aborted
+from minikafka.check.process.aborted_input import write_record_in_aborted_transaction
 from minikafka.check.step_recorder import StepRecorder
 from minikafka.cluster.client.errors import with_retries
 from minikafka.cluster.cluster import AsyncCluster
@@ -27,14 +27,16 @@ no offset.
 """
 
 
-def first_offset(partition: int) -> int:
+def input_start_offset(partition: int) -> int:
     """Return the offset at which the input of a partition begins."""
     return FIRST_OFFSETS[partition % len(FIRST_OFFSETS)]
 
 
-async def move_log_start(cluster: AsyncCluster, topic: str, partition: int) -> None:
+async def advance_log_start_to_input_offset(
+    cluster: AsyncCluster, topic: str, partition: int
+) -> None:
     """Write records up to the first offset of the input, and delete them as retention would."""
-    offset = first_offset(partition)
+    offset = input_start_offset(partition)
     leader = cluster.leader(topic, partition)
     if not offset or leader is None:
         return
@@ -51,7 +53,7 @@ class ProgramFeed:
 
     Attributes:
         left: the records that are not written yet.
-        latest: the names of the records of the last call of `write`.
+        latest: the names of the records of the last call of `write_next_records`.
     """
 
     def __init__(
@@ -67,7 +69,7 @@ class ProgramFeed:
         self.left = deque(records)
         self.latest: list[str] = []
 
-    async def write(self, count: int, *, as_batches: bool = True) -> None:
+    async def write_next_records(self, count: int, *, as_batches: bool = True) -> None:
         """Write the next records.
 
         Args:
@@ -76,27 +78,27 @@ class ProgramFeed:
         """
         records = [self.left.popleft() for _ in range(min(count, len(self.left)))]
         self.latest = [record.name for record in records]
-        await self._send(records, as_batches=as_batches)
+        await self._send_records(records, as_batches=as_batches)
 
     @property
-    def is_busy(self) -> bool:
-        """True while records that `write` has taken are still on their way."""
+    def has_records_in_flight(self) -> bool:
+        """True while records that `write_next_records` has taken are still on their way."""
         return False
 
     async def close(self) -> None:
         """Abandon the records that are still in flight."""
 
-    async def _send(self, records: Sequence[InputRecord], *, as_batches: bool) -> None:
+    async def _send_records(self, records: Sequence[InputRecord], *, as_batches: bool) -> None:
         if not as_batches:
             for record in records:
-                await self._write_and_track([record])
+                await self._produce_and_track_records([record])
             return
         batches: dict[tuple[str, int], list[InputRecord]] = defaultdict(list)
         for record in records:
             batches[record.topic, record.partition].append(record)
-        await asyncio.gather(*map(self._write_and_track, batches.values()))
+        await asyncio.gather(*map(self._produce_and_track_records, batches.values()))
 
-    def end_input(self) -> None:
+    def reserve_unwritten_input_as_filler(self) -> None:
         """End the judged input. The unwritten records become the first spare records."""
         self._spare = deque([*self.left, *self._spare][: len(self._spare)])
         self.left.clear()
@@ -104,29 +106,33 @@ class ProgramFeed:
     async def write_batch_filler_records(self) -> None:
         """Write more records, for a program that waits until it has a whole batch."""
         while self._spare:
-            await self._write([self._spare.popleft()])
+            await self._produce_to_partition([self._spare.popleft()])
 
-    async def write_aborted(self) -> None:
+    async def write_aborted_record(self) -> None:
         """Write one more record in a transaction, and abort the transaction."""
         record = self._spare.popleft()
         self._recorder.aborted[record.name] = None
         stamp = record.timestamp_ms if record.timestamp_ms >= 0 else wall_ms()
         decoded = DecodedRecord(0, stamp, record.key, record.value, record.headers)
-        offset = await write_aborted(self._cluster, record.topic, record.partition, decoded)
+        offset = await write_record_in_aborted_transaction(
+            self._cluster, record.topic, record.partition, decoded
+        )
         self._track_stored_record(record, offset)
-        self._recorder.add("aborted", (record.name,))
+        self._recorder.add_step("aborted", (record.name,))
 
     async def write_unparsable_record(self, same_partition_as: InputRecord) -> None:
         """Write a record that is not valid text, JSON, Avro or Protobuf to the partition of `same_partition_as`."""
         bad = InputRecord(
             "", same_partition_as.topic, same_partition_as.partition, None, BAD_VALUE
         )
-        (offset,) = await self._write([bad])
+        (offset,) = await self._produce_to_partition([bad])
         position = Position(same_partition_as.topic, same_partition_as.partition, offset)
-        self._recorder.add("event", text=f"{position} is a record that cannot be parsed")
+        self._recorder.add_step("event", text=f"{position} is a record that cannot be parsed")
 
-    async def _write_and_track(self, records: Sequence[InputRecord]) -> None:
-        for record, offset in zip(records, await self._write(records), strict=True):
+    async def _produce_and_track_records(self, records: Sequence[InputRecord]) -> None:
+        for record, offset in zip(
+            records, await self._produce_to_partition(records), strict=True
+        ):
             self._track_stored_record(record, offset)
 
     def _track_stored_record(self, record: InputRecord, offset: int) -> None:
@@ -134,7 +140,7 @@ class ProgramFeed:
         position = Position(record.topic, record.partition, offset)
         self._recorder.add_input_record(record.name, position, f"broker {leader}")
 
-    async def _write(self, records: Sequence[InputRecord]) -> list[int]:
+    async def _produce_to_partition(self, records: Sequence[InputRecord]) -> list[int]:
         """Write records of one partition; return their offsets.
 
         Raises:

@@ -12,7 +12,7 @@ from minikafka.check.input_records import CheckInput
 from minikafka.check.process.broker_view import ClientRequestObserver, start_recording_requests
 from minikafka.check.process.program_supervisor import ProgramSupervisor
 from minikafka.check.process.result_sources import HttpReceiver
-from minikafka.check.process.run_context import OUTPUT_LINES, RunContext, run_context
+from minikafka.check.process.run_context import OUTPUT_LINES, RunContext, open_run_context
 from minikafka.check.process.start_failures import (
     build_program_crash_error,
     error_if_start_timed_out,
@@ -23,7 +23,7 @@ from minikafka.cluster.cluster import AsyncCluster
 from minikafka.cluster.internals import metadata_image_of
 from minikafka.cluster.views.partition_state import Record
 from minikafka.core.base.errors import KafkaError
-from minikafka.harness.input_sources import RECORDS, record_name
+from minikafka.harness.input_sources import RECORDS, make_record_id
 from minikafka.harness.record_reader import InputRecord
 
 POLL_S = 0.02
@@ -39,7 +39,7 @@ async def discover_input_topics(options: CheckOptions, run_id: str) -> dict[str,
     Raises:
         CheckImpossible: the program cannot be started, ends, or neither reads nor writes.
     """
-    async with run_context(options, run_id) as context:
+    async with open_run_context(options, run_id) as context:
         recorder, view = start_recording_requests(context.cluster)
         supervisor = ProgramSupervisor(context, recorder, view, ())
         receiver = HttpReceiver(recorder)
@@ -47,7 +47,7 @@ async def discover_input_topics(options: CheckOptions, run_id: str) -> dict[str,
             if options.receiver_port is not None:
                 context.values["http"] = await receiver.start(options.receiver_port)
             await context.write_files_and_run_before_hook()
-            await supervisor.start()
+            await supervisor.start_instance()
             await _wait_until_program_reads(context, supervisor, view, recorder)
         finally:
             await supervisor.stop_all()
@@ -74,7 +74,7 @@ async def _wait_until_program_reads(
             produced_s = min(produced_s, recorder.now())
         elif view.connected_s is not None and recorder.now() > context.start_timeout_s:
             message = "the program reads no topic: add --topic, or raise --start-timeout"
-            raise CheckImpossible(message, supervisor.output())
+            raise CheckImpossible(message, supervisor.recent_output_lines())
         elif failure := error_if_start_timed_out(context, supervisor, view):
             raise failure
         is_waiting = view.described and not (
@@ -83,12 +83,12 @@ async def _wait_until_program_reads(
         if (
             is_waiting
             and not has_restarted
-            and supervisor.clock.since(view.connected_s or 0) > PRODUCER_S
+            and supervisor.clock.seconds_since(view.connected_s or 0) > PRODUCER_S
         ):
             # A client can miss a topic that its own request has created, until its next refresh.
             has_restarted = True
             await supervisor.stop_all()
-            await supervisor.start()
+            await supervisor.start_instance()
         if not supervisor.instance_count:
             if end_s < float("inf") or (view.produced and not supervisor.exits[-1]):
                 return  # the view would forget the topics at the next start
@@ -96,7 +96,7 @@ async def _wait_until_program_reads(
                 has_created or view.missing or view.connected_s
             ):
                 raise build_program_crash_error(context, supervisor, view, has_input=False)
-            await supervisor.start()  # it may have needed a topic that exists now
+            await supervisor.start_instance()  # it may have needed a topic that exists now
         await asyncio.sleep(POLL_S)
 
 
@@ -119,7 +119,7 @@ async def capture_feed_command_input(options: CheckOptions, run_id: str) -> Chec
         CheckImpossible: the command fails, or writes no record.
     """
     assert options.feed is not None
-    async with run_context(options, run_id) as context:
+    async with open_run_context(options, run_id) as context:
         cluster = context.cluster
         for name, partitions in options.topics.items():
             await cluster.create_topic(name, partitions=partitions)
@@ -150,7 +150,7 @@ async def capture_feed_command_input(options: CheckOptions, run_id: str) -> Chec
         return CheckInput(
             {name: len(image.topics[name].partitions) for name in names},
             _interleave_partitions(records)[:limit],
-            schemas=await context.registry.schemas() if context.registry else [],
+            schemas=await context.registry.fetch_all_schemas() if context.registry else [],
         )
 
 
@@ -159,7 +159,7 @@ def _interleave_partitions(records: list[Record]) -> list[InputRecord]:
     records = sorted(records, key=lambda record: record.offset)
     return [
         InputRecord(
-            record_name(record.topic, number),
+            make_record_id(record.topic, number),
             record.topic,
             record.partition,
             record.key,

@@ -22,7 +22,7 @@ class ProcessTree(ChildProcess):
     line_bytes_max = 1 << 20
     _mains: Sequence[psutil.Process] = ()
 
-    def find_program(self, ports: Collection[int]) -> None:
+    def identify_program_by_connections(self, ports: Collection[int]) -> None:
         """Find the processes that are the program, and not a shell or another wrapper.
 
         They are connected to one of the ports, or are the parent of such a process and run the
@@ -45,7 +45,7 @@ class ProcessTree(ChildProcess):
 
     @property
     def is_program_found(self) -> bool:
-        """True if `find_program` has identified the program's processes."""
+        """True if `identify_program_by_connections` has identified the program's processes."""
         return bool(self._mains)
 
     @property
@@ -70,11 +70,11 @@ class ProcessTree(ChildProcess):
         self.family.call_on_processes("suspend", self._mains)
         self.family.call_on_processes("kill", self._program_processes())
 
-    def ask_to_end(self) -> None:
+    def request_shutdown(self) -> None:
         """Send SIGTERM to the program. The program must end its own children."""
         self.family.call_on_processes("terminate", self._mains or None)
 
-    def pause(self, is_paused: bool) -> None:
+    def set_paused(self, is_paused: bool) -> None:
         """Freeze the program, as SIGSTOP does, or let it continue."""
         # Windows counts how often a process is suspended, and `resume` undoes one time.
         program = (
@@ -99,17 +99,17 @@ class ProcessTree(ChildProcess):
                     os.path.basename(path) for path in paths if not _NO_SINK.search(path)
                 )
 
-    def connected_servers(self, ports: Collection[int]) -> Iterator[str]:
+    def external_server_addresses(self, ignored_ports: Collection[int]) -> Iterator[str]:
         """Yield the addresses of the servers that the program uses.
 
         Args:
-            ports: the ports of the servers that belong to the check.
+            ignored_ports: the ports of the servers that belong to the check.
         """
         for process in self._program_processes():
             with ProcessFamily.suppress_exited_process_errors():
                 connections = tcp_connections(process)
                 own = {
-                    *ports,
+                    *ignored_ports,
                     *(connection.laddr.port for connection in connections if connection.laddr),
                 }
                 for connection in connections:

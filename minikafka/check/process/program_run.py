@@ -74,11 +74,11 @@ class ProgramRun:
         self.plan = plan
         self.recorder, self.view = start_recording_requests(self.cluster, check_input.topics)
         recorder = self.recorder
-        recorder.on_step.append(self._on_step)
+        recorder.on_step.append(self._on_step_recorded)
         self._topics = list(check_input.topics)
         self._partitions = check_input.partitions
         self.supervisor = ProgramSupervisor(
-            context, recorder, self.view, self._partitions, self._on_line
+            context, recorder, self.view, self._partitions, self._on_output_line
         )
         self.clock = self.supervisor.clock
         judged = records[: len(check_input.records)]
@@ -98,7 +98,7 @@ class ProgramRun:
             self.view,
             self._topics,
             plan.baseline,
-            LOGS.get(options.stream or ""),
+            LOGS.get(options.results_stream_name or ""),
         )
         self.progress = RunProgress(
             recorder,
@@ -135,8 +135,8 @@ class ProgramRun:
         others = [source for source in (self.receiver, self._command) if source is not None]
         return [TopicResults(self.cluster, result_topics, self._decoder), *logs, *others]
 
-    def _on_line(self, fd: int, line: str) -> None:
-        result = self._logs[fd].add(line)
+    def _on_output_line(self, fd: int, line: str) -> None:
+        result = self._logs[fd].add_line(line)
         baseline = self.plan.baseline
         if result is None:
             return
@@ -147,11 +147,11 @@ class ProgramRun:
         if is_result:
             self.recorder.add_sent_result(result.sink, result)
 
-    def _on_step(self, step: RunStep) -> None:
+    def _on_step_recorded(self, step: RunStep) -> None:
         """Note the steps that concern the check's input; a program may also feed itself."""
         if step.kind == "answered":
             self.results.delivered_s = step.at_s
-            self.view.note_activity()
+            self.view.mark_program_active()
         if step.position is None or step.kind not in ("stored", "received", "committed"):
             return
         ours = [
@@ -168,7 +168,7 @@ class ProgramRun:
             self.results.delivered_s = step.at_s
         else:
             return
-        self.view.note_activity()
+        self.view.mark_program_active()
 
     # --- for episodes --------------------------------------------------------------------------
 
@@ -187,11 +187,11 @@ class ProgramRun:
         self._limit_s += seconds
 
     @property
-    def errors(self) -> int:
+    def error_line_count(self) -> int:
         """The number of lines in which the program has reported an error."""
         return sum(log.errors for log in self._logs.values())
 
-    def sink(self, name: str) -> Sink:
+    def sink_named(self, name: str) -> Sink:
         """Return the sink with the name that an `Episode` has."""
         stores = (self.receiver, self._sqlite, *self.context.relays.values())
         named = (store for store in stores if store is not None and store.name == name)
@@ -207,9 +207,9 @@ class ProgramRun:
                 self._topics, data.decode("latin-1")
             )
         if self._partitions:
-            await self.supervisor.start()
+            await self.supervisor.start_instance()
             await self.wait_until_fetching()
-        await self.results.read()
+        await self.results.refresh_from_sources()
         self.before = list(self.results.results)
 
     async def wait_until(
@@ -229,7 +229,7 @@ class ProgramRun:
             is_quiet = self.recorder.now() - self.view.active_s > HURRY_S
             await asyncio.sleep(QUIET_POLL_S if is_quiet else POLL_S)
             if not condition():
-                await self._poll()
+                await self._supervise_program_and_poll_results()
         return True
 
     async def sleep(self, seconds: float) -> None:
@@ -237,7 +237,7 @@ class ProgramRun:
         end_s = self.recorder.now() + seconds
         while (left_s := end_s - self.recorder.now()) > 0 and not self.has_given_up:
             await asyncio.sleep(min(POLL_S, left_s))
-            await self._poll()
+            await self._supervise_program_and_poll_results()
 
     async def wait_until_fetching(self) -> None:
         """Wait until the running process fetches the input partitions."""
@@ -246,15 +246,20 @@ class ProgramRun:
         wanted = set(self._partitions if baseline is None else baseline.usage.located)
         if wanted:
             await self.wait_until(
-                lambda: self._ends_when_idle or (not self.supervisor.is_ending and view.located)
+                lambda: (
+                    self._ends_when_idle
+                    or (not self.supervisor.is_program_stopping_or_stopped and view.located)
+                )
             )
         if wanted and not self._ends_when_idle:
             await self.wait_until(
-                lambda: wanted <= view.located or self.clock.since(view.active_s) > LOCATE_S,
+                lambda: (
+                    wanted <= view.located or self.clock.seconds_since(view.active_s) > LOCATE_S
+                ),
                 self.context.start_timeout_s,
             )
 
-    async def finish(self) -> ObservedRun:
+    async def stop_when_idle_and_collect_results(self) -> ObservedRun:
         """Wait until the program does nothing more, end it, and return what was observed."""
         await self.wait_until(self.has_idle_timeout_expired)
         if (
@@ -263,10 +268,10 @@ class ProgramRun:
             and not self.has_given_up
         ):
             # A member that has died may still have partitions, or a batch may be incomplete.
-            await self.supervisor.expire_sessions()
+            await self.supervisor.expire_group_sessions()
             if self.plan.baseline is not None and self.plan.baseline.compare == "ids":
                 await self.feed.write_batch_filler_records()
-            self.view.note_activity()
+            self.view.mark_program_active()
             await self.wait_until(self.has_idle_timeout_expired)
         await self._wait_for_outbox_records()
         usage = self.recorder.usage
@@ -275,7 +280,9 @@ class ProgramRun:
         await self.supervisor.stop_all(graceful=not self.progress.has_all_results)
         # Until a transaction has ended, only its timeout (60 s by default) reveals it.
         if usage.transactional or self.view.timeout_s > 60:
-            await self.supervisor.expire_sessions()  # an open transaction hides later results
+            await (
+                self.supervisor.expire_group_sessions()
+            )  # an open transaction hides later results
         await self._read_results_after_exit(usage)
         run = await self.recorder.build_observed_run(self.results.results, self._decoder)
         usage.step_s = self.results.step_s
@@ -284,10 +291,10 @@ class ProgramRun:
         run.episodes = self.played
         run.overwrites = self.results.overwrites
         run.sinks = sinks
-        run.output = self.supervisor.output()
+        run.output = self.supervisor.recent_output_lines()
         run.unreached = self.progress.first_unfinished_record()
         run.is_unsure = self.progress.may_missing_results_still_arrive
-        run.errors = self.errors
+        run.errors = self.error_line_count
         return run
 
     async def close(self) -> None:
@@ -300,7 +307,7 @@ class ProgramRun:
 
     # --- keeping the program running -----------------------------------------------------------
 
-    async def _poll(self) -> None:
+    async def _supervise_program_and_poll_results(self) -> None:
         supervisor = self.supervisor
         view = self.view
         now_s = self.recorder.now()
@@ -315,7 +322,7 @@ class ProgramRun:
         if not supervisor.instance_count and self._should_restart_program():
             if not supervisor.exits:
                 self._start_limit_s += self.context.start_timeout_s
-            await supervisor.start()
+            await supervisor.start_instance()
         if (
             self._partitions
             and not view.located
@@ -328,21 +335,23 @@ class ProgramRun:
             raise CheckImpossible(
                 f"the program is still at work after {self.context.timeout_s:g} s: "
                 "raise --timeout, or give it fewer records with --records",
-                supervisor.output(),
+                supervisor.recent_output_lines(),
             )
         if view.located or self._ends_when_idle or not self._partitions:
-            self.results.poll()
+            self.results.refresh_in_background_if_due()
         await self._end_waiting_fetch_early(now_s)
 
     def _check_program_accepts_http_input(self, feed: RequestFeed) -> None:
         """Refuse a program that accepts no request without faults."""
-        is_late = self.clock.since(self.supervisor.started_s) > self.context.start_timeout_s
-        is_over = is_late or not (feed.left or feed.is_busy)
+        is_late = (
+            self.clock.seconds_since(self.supervisor.started_s) > self.context.start_timeout_s
+        )
+        is_over = is_late or not (feed.left or feed.has_records_in_flight)
         if is_over and self.episode is None and not self.recorder.inputs:
             raise CheckImpossible(
                 f"the program accepted no request; the last one {feed.last_failure or 'got no response'}: "
                 "correct --request, --header or --input, and give the program its {free_port}",
-                self.supervisor.output(),
+                self.supervisor.recent_output_lines(),
             )
 
     def _has_timed_out(self) -> bool:
@@ -352,7 +361,10 @@ class ProgramRun:
         )
         if self._partitions and (stored is None or not self.view.located):
             return False
-        return self.clock.since(max(stored or 0.0, self.supervisor.started_s)) > self._limit_s
+        return (
+            self.clock.seconds_since(max(stored or 0.0, self.supervisor.started_s))
+            > self._limit_s
+        )
 
     def _should_restart_program(self) -> bool:
         """Return True if the program, which has ended, is to be started again.
@@ -388,12 +400,12 @@ class ProgramRun:
             is_loop
             and exits[-1]
             and self.episode is not None
-            and self.episode.fault != "bad-record"
+            and self.episode.first_fault_name != "bad-record"
         ):
             raise CheckImpossible(
                 f"after {self.episode.description}, the program ends with exit code {exits[-1]} at "
-                f"each start: correct that, or add --skip-fault {self.episode.fault}",
-                self.supervisor.output(),
+                f"each start: correct that, or add --skip-fault {self.episode.first_fault_name}",
+                self.supervisor.recent_output_lines(),
             )
         self.has_given_up = is_loop or not (exits[-1] or self._partitions)
         return not self.has_given_up
@@ -403,7 +415,7 @@ class ProgramRun:
         known = [source.usage for source in (self.recorder, self.plan.baseline) if source]
         wait_s = max(usage.fetch_wait_s for usage in known)
         is_due = now_s - max(self.view.active_s, self._hurried_s) > HURRY_S
-        if wait_s and is_due and self.view.located and not self.progress.has_caught_up:
+        if wait_s and is_due and self.view.located and not self.progress.has_fetched_all_input:
             self._hurried_s = now_s
             if not any(usage.transactional for usage in known):
                 await self.cluster.clock.advance(wait_s)
@@ -416,7 +428,7 @@ class ProgramRun:
         progress = self.progress
         if baseline is None or self.episode is None or not progress.records_lacking_results():
             return
-        saved = set(find_record_ids(self._topics, self._sqlite.contents()))
+        saved = set(find_record_ids(self._topics, self._sqlite.dump_databases()))
         if not self.context.options.late:  # otherwise the run has waited already
             self.extend_deadline(progress.unfinished_work_timeout_s)
             await self.wait_until(
@@ -424,20 +436,22 @@ class ProgramRun:
                 progress.unfinished_work_timeout_s,
             )
         for name in filter(saved.__contains__, progress.records_lacking_results()):
-            self.recorder.add("saved", (name,), text=f"{progress.unfinished_work_timeout_s:g}")
+            self.recorder.add_step(
+                "saved", (name,), text=f"{progress.unfinished_work_timeout_s:g}"
+            )
 
     def has_idle_timeout_expired(self) -> bool:
         """Return True if the program has been silent for so long that nothing more will come."""
-        if self.feed.is_busy:
+        if self.feed.has_records_in_flight:
             return False
-        is_reading = not self.supervisor.is_ending and (
+        is_reading = not self.supervisor.is_program_stopping_or_stopped and (
             self.view.located or not self._partitions
         )
         if not self._partitions and self.view.connected_s is None:
-            is_late = self.progress.quiet_s > self.context.start_timeout_s
+            is_late = self.progress.program_idle_s > self.context.start_timeout_s
             return is_late and self.plan.baseline is not None
         limit_s = self.progress.idle_timeout_s() * self.plan.wait_factor
-        return bool(is_reading) and self.progress.quiet_s > limit_s
+        return bool(is_reading) and self.progress.program_idle_s > limit_s
 
     def _record_used_files_and_servers(self, usage: KafkaUsage) -> list[str]:
         """Add what the processes show to the usage; return the files and servers that they use."""
@@ -446,7 +460,7 @@ class ProgramRun:
             relay for relay in dict.fromkeys(self.context.relays.values()) if relay.is_used
         ]
         usage.stores = [relay.name for relay in relays]
-        if self._sqlite.files():
+        if self._sqlite.find_database_files():
             usage.stores.append(SQLITE)
         usage.known_protocols = [relay.name for relay in relays if relay.knows_protocol]
         writes = {
@@ -459,7 +473,7 @@ class ProgramRun:
         usage.writes_per_record = {
             name: max(1, round(n / records)) for name, n in writes.items()
         }
-        usage.keeps_files = bool(self.context.program_files())
+        usage.keeps_files = bool(self.context.files_created_by_program())
         committed = {
             partition[0] for partition, offset in self.view.group_offsets.items() if offset >= 0
         }
@@ -478,7 +492,7 @@ class ProgramRun:
         urls = (self.context.values.get(name, ":0") for name in ("registry", "http"))
         ports = [*self.context.ports, *(int(url.rpartition(":")[2]) for url in urls)]
         ports += [relay.port for relay in relays]
-        usage.servers = list(dict.fromkeys(tree.connected_servers(ports)))
+        usage.servers = list(dict.fromkeys(tree.external_server_addresses(ports)))
         return [
             *dict.fromkeys(tree.written_file_names()),
             *usage.servers,
@@ -491,7 +505,7 @@ class ProgramRun:
         if self._command is not None and (
             self._command.failure or self.has_given_up or not self.progress.has_all_results
         ):
-            await self.results.read()
+            await self.results.refresh_from_sources()
             if self._command.failure is not None and not self.has_given_up:
                 raise self._command.failure
 
@@ -499,14 +513,14 @@ class ProgramRun:
         baseline = self.plan.baseline
         if self._command is not None and baseline is not None and self.progress.has_all_results:
             return
-        await self.results.read()
+        await self.results.refresh_from_sources()
         usage.in_memory = self._command is not None and self._command.failure is not None
 
 
 def _run_time_limit_s(context: RunContext, plan: RunPlan) -> float:
     """Return the time for the work of a run, with the waits that the check itself adds.
 
-    An episode waits for a step or a commit of the program in each of its four portions, and `finish`
+    An episode waits for a step or a commit of the program in each of its four portions, and `stop_when_idle_and_collect_results`
     can wait twice for a late result.
     """
     usage = KafkaUsage() if plan.baseline is None or not plan.episodes else plan.baseline.usage

@@ -11,7 +11,7 @@ from collections.abc import Callable, Sequence
 from minikafka.check.process.broker_view import ClientRequestObserver, PartitionKey
 from minikafka.check.process.program_process import ProcessTree
 from minikafka.check.process.run_context import OUTPUT_LINES, RunContext
-from minikafka.check.process.work_clock import WorkClock
+from minikafka.check.process.work_clock import StallAdjustedClock
 from minikafka.check.results import ERROR
 from minikafka.check.step_recorder import StepRecorder
 from minikafka.cluster.internals import brokers_of
@@ -65,7 +65,7 @@ class ProgramSupervisor:
         self._instances: list[_Instance] = []
         self._lines: dict[int, deque[str]] = {fd: deque(maxlen=OUTPUT_LINES) for fd in (1, 2)}
         self._has_started = False
-        self.clock = WorkClock(recorder.now)
+        self.clock = StallAdjustedClock(recorder.now)
         self.started_s = 0.0
         self.exits: list[int] = []
 
@@ -80,13 +80,13 @@ class ProgramSupervisor:
         return self._instances[0].tree
 
     @property
-    def is_ending(self) -> bool:
+    def is_program_stopping_or_stopped(self) -> bool:
         """True if no instance runs, or if one has got a signal."""
         return not self._instances or any(
             instance.is_ended_by_check for instance in self._instances
         )
 
-    def output(self) -> list[str]:
+    def recent_output_lines(self) -> list[str]:
         """Return the program's last output, preferably a stream with errors, and any relay errors."""
         streams = [self._lines[2] or self._lines[1], self._lines[1]]
         lines = next(
@@ -95,7 +95,7 @@ class ProgramSupervisor:
         errors = dict.fromkeys(relay.error for relay in self._context.relays.values())
         return [*lines, *filter(None, errors)]
 
-    async def start(self) -> None:
+    async def start_instance(self) -> None:
         """Start the program, or one more instance of it.
 
         Raises:
@@ -107,35 +107,37 @@ class ProgramSupervisor:
                 self._recorder.add_process_start()
         self._has_started = True
         self.started_s = self._recorder.now()
-        self._view.note_activity()
+        self._view.mark_program_active()
         number = max((instance.number + 1 for instance in self._instances), default=0)
         instance = _Instance(
-            self._context.create_program_instance(number, self._add_line), number
+            self._context.create_program_instance(number, self._add_output_line), number
         )
         self._instances.append(instance)
         await instance.tree.start()
 
-    def _add_line(self, fd: int, line: str) -> None:
+    def _add_output_line(self, fd: int, line: str) -> None:
         if line.strip():
             self._lines[fd].append(line[:500])
         self._on_line(fd, line)
 
-    def kill(self, why: str = "") -> None:
+    def kill_program(self, why: str = "") -> None:
         """Kill the program now. `why` completes the line of the story."""
-        self._signal(ProcessTree.kill_program, WRAPPER_S)
+        self._signal_all_instances(ProcessTree.kill_program, WRAPPER_S)
         self._recorder.add_process_exit("killed", why)
 
-    def terminate(self, delay_s: float = 0.0) -> None:
+    def terminate_program(self, delay_s: float = 0.0) -> None:
         """Send SIGTERM, and SIGKILL if the program does not end in time.
 
         Args:
             delay_s: the time for which a fault keeps the program from finishing its work.
         """
-        if not self.is_ending:
-            self._signal(ProcessTree.ask_to_end, delay_s + GRACE_S)
+        if not self.is_program_stopping_or_stopped:
+            self._signal_all_instances(ProcessTree.request_shutdown, delay_s + GRACE_S)
             self._recorder.add_sigterm()
 
-    def _signal(self, send: Callable[[ProcessTree], None], grace_s: float) -> None:
+    def _signal_all_instances(
+        self, send: Callable[[ProcessTree], None], grace_s: float
+    ) -> None:
         for instance in self._instances:
             self._find_program_process(instance)
             send(instance.tree)
@@ -145,10 +147,10 @@ class ProgramSupervisor:
     def _find_program_process(self, instance: _Instance) -> None:
         instance.find_at_s = self.clock.now() + FIND_S
         if not instance.tree.is_program_found and self._view.connected_s is not None:
-            instance.tree.find_program(self._context.ports)
+            instance.tree.identify_program_by_connections(self._context.ports)
 
     def _update_work_clock(self) -> None:
-        self.clock.poll(
+        self.clock.advance_excluding_cpu_waits(
             number for instance in self._instances for number in instance.tree.family.known
         )
 
@@ -171,7 +173,7 @@ class ProgramSupervisor:
             self._instances.remove(instance)
             how = "its process is gone" if code is None else f"exit code {code}"
             if self._instances:
-                self._recorder.add("event", text=f"one of two instances ended: {how}")
+                self._recorder.add_step("event", text=f"one of two instances ended: {how}")
             elif instance.is_ended_by_check and code in (None, -signal.SIGTERM):
                 self._recorder.add_process_exit("killed")
             else:
@@ -180,7 +182,7 @@ class ProgramSupervisor:
                 self._recorder.add_process_exit("stopped", how, clean=code == 0 or is_orderly)
             if not self._instances and not instance.is_ended_by_check:
                 self.exits.append(1 if code is None else code)
-            await self.expire_sessions()
+            await self.expire_group_sessions()
 
     def _has_ended(self, instance: _Instance) -> bool:
         tree = instance.tree
@@ -196,7 +198,7 @@ class ProgramSupervisor:
         # A wrapper can end at once, and leave the program in the background.
         return bool(tree.exit_code) or now_s > instance.kill_at_s or not tree.family.processes()
 
-    async def expire_sessions(self, *, include_connected: bool = False) -> None:
+    async def expire_group_sessions(self, *, include_connected: bool = False) -> None:
         """End the sessions and the transactions of clients that are gone.
 
         Args:
@@ -215,7 +217,7 @@ class ProgramSupervisor:
             graceful: send SIGTERM first, so that the program can write what it still has.
         """
         if graceful:
-            self._signal(ProcessTree.ask_to_end, GRACE_S)
+            self._signal_all_instances(ProcessTree.request_shutdown, GRACE_S)
             while not all(map(self._has_ended, self._instances)):
                 await asyncio.sleep(POLL_S)
                 self._update_work_clock()

@@ -11,8 +11,8 @@ from contextlib import closing, suppress
 from functools import partial
 
 from minikafka.check.check_impossible import CheckImpossible
-from minikafka.check.process.error_replies import ErrorReplies, detect_protocol
-from minikafka.check.process.program_engines import cancel_and_wait, gather_all
+from minikafka.check.process.error_replies import ProtocolErrorInjector, detect_protocol
+from minikafka.check.process.program_engines import cancel_and_wait, gather_or_cancel_on_error
 from minikafka.check.process.sinks import Action, GatedSink
 
 CHUNK_BYTES = 1 << 16
@@ -20,7 +20,7 @@ GREETINGS_MAX = 3
 """A client of PostgreSQL may ask for GSSAPI and for TLS before it sends its startup message."""
 
 
-def relay_name(host: str, port: int) -> str:
+def sink_name_for_server(host: str, port: int) -> str:
     """Return the name of the sink for a server."""
     return f"the server at {host}:{port}"
 
@@ -38,7 +38,7 @@ class Relay(GatedSink):
     """
 
     def __init__(self, host: str, port: int) -> None:
-        super().__init__(relay_name(host, port))
+        super().__init__(sink_name_for_server(host, port))
         self._target = host.strip("[]"), port
         self._servers: list[asyncio.Server] = []
         self._connections: dict[asyncio.Task[None], None] = {}
@@ -53,7 +53,9 @@ class Relay(GatedSink):
     async def start(self) -> None:
         """Listen at two free ports."""
         self._servers = [
-            await asyncio.start_server(partial(self._accept, is_program), "127.0.0.1", 0)
+            await asyncio.start_server(
+                partial(self._on_client_connected, is_program), "127.0.0.1", 0
+            )
             for is_program in (True, False)
         ]
         self.port, self.command_port = (s.sockets[0].getsockname()[1] for s in self._servers)
@@ -64,15 +66,17 @@ class Relay(GatedSink):
             server.close()
         await cancel_and_wait(self._connections)
 
-    def _accept(
+    def _on_client_connected(
         self, is_program: bool, reader: asyncio.StreamReader, writer: asyncio.StreamWriter
     ) -> None:
-        task = asyncio.create_task(self._serve(reader, writer, is_program=is_program))
+        task = asyncio.create_task(
+            self._proxy_connection(reader, writer, is_program=is_program)
+        )
         self._connections[task] = None
         task.add_done_callback(self._connections.pop)
         task.add_done_callback(lambda _: writer.close())
 
-    async def _serve(
+    async def _proxy_connection(
         self, client: asyncio.StreamReader, to_client: asyncio.StreamWriter, *, is_program: bool
     ) -> None:
         gate = self._gate
@@ -94,13 +98,19 @@ class Relay(GatedSink):
             connection = _ProgramConnection(self, client, to_client, to_server)
             copies = [connection.copy_requests(), connection.copy_responses(server)]
         else:
-            copies = [_copy(client, to_server), _copy(server, to_client)]
+            copies = [
+                _copy_stream_until_eof(client, to_server),
+                _copy_stream_until_eof(server, to_client),
+            ]
         # A fault or one side cuts the connection. The run itself reports errors of --results.
         with closing(to_server), suppress(OSError, CheckImpossible):
-            await gather_all(copies)
+            await gather_or_cancel_on_error(copies)
 
-    async def action_for(
-        self, data: bytes, protocol: ErrorReplies | None, has_left: Callable[[], bool]
+    async def await_fault_action_for_request(
+        self,
+        data: bytes,
+        protocol: ProtocolErrorInjector | None,
+        has_client_disconnected: Callable[[], bool],
     ) -> Action:
         """Return what happens to data from the program, after any time for which it is held."""
         gate = self._gate
@@ -119,12 +129,12 @@ class Relay(GatedSink):
         if self._has_seen_ids and not (has_record or follows_record or is_lasting):
             return "pass"
         if gate.upcoming == "error" and not gate.skip and not gate.is_open:
-            if protocol is None or protocol.make_request_fail(data) is None:
+            if protocol is None or protocol.rewrite_request_to_fail(data) is None:
                 return "pass"
-            gate.recorder.add(
+            gate.recorder.add_step(
                 "failed", text=f"{self.name} answered a write with {protocol.error}"
             )
-        return await self.await_fault_action_for_write(has_left)
+        return await self.await_fault_action_for_write(has_client_disconnected)
 
 
 class _ProgramConnection:
@@ -141,7 +151,7 @@ class _ProgramConnection:
         self._client = client
         self._to_client = to_client
         self._to_server = to_server
-        self._failed_with: ErrorReplies | None = None
+        self._failed_with: ProtocolErrorInjector | None = None
 
     async def copy_requests(self) -> None:
         protocol = None
@@ -150,13 +160,15 @@ class _ProgramConnection:
             count += 1
             if protocol is None and count <= GREETINGS_MAX:
                 protocol = detect_protocol(data)
-            action = await self._relay.action_for(data, protocol, self._client.at_eof)
+            action = await self._relay.await_fault_action_for_request(
+                data, protocol, self._client.at_eof
+            )
             if action == "error" and protocol is not None:
                 self._failed_with = protocol
                 if protocol.own_reply:
                     await self._reply_instead_of_server(protocol.own_reply)
                     return
-                data = protocol.make_request_fail(data) or data
+                data = protocol.rewrite_request_to_fail(data) or data
             elif action != "pass":
                 raise ConnectionAbortedError
             self._to_server.write(data)
@@ -175,13 +187,17 @@ class _ProgramConnection:
             if not await self._relay.should_deliver_response():
                 raise ConnectionAbortedError
             self._to_client.write(
-                self._failed_with.rewrite_error(data) if self._failed_with else data
+                self._failed_with.make_error_response_realistic(data)
+                if self._failed_with
+                else data
             )
             await self._to_client.drain()
         self._to_client.write_eof()
 
 
-async def _copy(source: asyncio.StreamReader, target: asyncio.StreamWriter) -> None:
+async def _copy_stream_until_eof(
+    source: asyncio.StreamReader, target: asyncio.StreamWriter
+) -> None:
     while data := await source.read(CHUNK_BYTES):
         target.write(data)
         await target.drain()

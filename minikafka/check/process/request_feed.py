@@ -13,7 +13,7 @@ from minikafka.check.process.run_context import RunContext
 from minikafka.check.step_recorder import StepRecorder
 from minikafka.core.base.placeholders import expand_placeholders
 from minikafka.harness.record_reader import InputRecord
-from minikafka.harness.template import from_template
+from minikafka.harness.template import fill_record_template
 
 RETRY_S = 0.02
 
@@ -38,7 +38,7 @@ class RequestFeed(ProgramFeed):
         self.last_failure = ""
 
     @property
-    def is_busy(self) -> bool:
+    def has_records_in_flight(self) -> bool:
         """True until each request has a response or has failed."""
         if self._sending is not None and self._sending.done():
             self._sending.result()
@@ -50,14 +50,14 @@ class RequestFeed(ProgramFeed):
         self._sending = None
         await cancel_and_wait([sending] if sending else [])
 
-    async def _send(self, records: Sequence[InputRecord], *, as_batches: bool) -> None:
-        was_busy = self.is_busy
+    async def _send_records(self, records: Sequence[InputRecord], *, as_batches: bool) -> None:
+        was_busy = self.has_records_in_flight
         self._queue += records
         if not was_busy:
             await self.close()
-            self._sending = asyncio.create_task(self._send_queued())
+            self._sending = asyncio.create_task(self._send_queued_requests())
 
-    async def _send_queued(self) -> None:
+    async def _send_queued_requests(self) -> None:
         while self._queue:
             if await self._send_request(self._queue[0]):
                 self._queue.popleft()
@@ -68,11 +68,11 @@ class RequestFeed(ProgramFeed):
         """Send a record; return False if the program does not listen, so that nothing was sent."""
         import aiohttp  # most checks send no request
 
-        target = self._context.options.request_target
+        target = self._context.options.request_method_and_url
         assert target is not None
         method, template = target
         number = int(record.name.rpartition("-")[2])
-        url = from_template(template.encode(), number, record.name).decode()
+        url = fill_record_template(template.encode(), number, record.name).decode()
         url = expand_placeholders(url, self._context.placeholder_values(0))
         headers = {
             name: (value or b"").decode(errors="replace") for name, value in record.headers
@@ -101,7 +101,7 @@ class RequestFeed(ProgramFeed):
         if 200 <= status < 300:
             position = Position("the requests", -1, len(self._recorder.inputs) + 1)
             self._recorder.inputs[record.name] = position
-            self._recorder.add("answered", (record.name,), position, str(status))
+            self._recorder.add_step("answered", (record.name,), position, str(status))
         else:
             self.last_failure = f"got the status {status}"
         return True

@@ -80,7 +80,7 @@ class HttpReceiver(GatedSink):
         from aiohttp import web
 
         app = web.Application(client_max_size=BODY_BYTES_MAX)
-        app.router.add_route("*", "/{path:.*}", self._handle)
+        app.router.add_route("*", "/{path:.*}", self._handle_result_request)
         self._runner = web.AppRunner(app, access_log=None, shutdown_timeout=0.1)
         await self._runner.setup()
         try:
@@ -101,7 +101,7 @@ class HttpReceiver(GatedSink):
         """Return the requests that got 200. Each line or array element of a body is a result."""
         return self._results
 
-    async def _handle(self, request: web.Request) -> web.Response:
+    async def _handle_result_request(self, request: web.Request) -> web.Response:
         from aiohttp import web
 
         recorder = self._recorder
@@ -118,7 +118,7 @@ class HttpReceiver(GatedSink):
         action = await self.await_fault_action_for_write(lambda: request.transport is None)
         if action in ("error", "down"):
             for number in sent:
-                recorder.add("refused", text="503", number=number)
+                recorder.add_step("refused", text="503", number=number)
             return web.json_response({"error": "unavailable"}, status=503)
         if action == "pass":
             self._results += sent.values()
@@ -127,5 +127,5 @@ class HttpReceiver(GatedSink):
                 request.transport.close()
             return web.Response(status=503)  # never sent
         for number, result in sent.items():
-            recorder.add("acknowledged", (), result.position, "the receiver", number)
+            recorder.add_step("acknowledged", (), result.position, "the receiver", number)
         return web.json_response({})

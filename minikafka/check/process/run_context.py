@@ -51,7 +51,7 @@ class CompletedCommand(NamedTuple):
 
 
 @asynccontextmanager
-async def run_context(
+async def open_run_context(
     options: CheckOptions, run_id: str, *, replicas: int = 1, voters: int = 1
 ) -> AsyncIterator[RunContext]:
     """Start the cluster of a run; at the end, remove its processes and its folder.
@@ -167,9 +167,9 @@ class RunContext:
                 self._free_ports[instance] = port
         return self._free_ports[instance]
 
-    def _write_files(self, values: Mapping[str, str]) -> None:
+    def _write_templated_files(self, values: Mapping[str, str]) -> None:
         for name in self.options.file:
-            path = self.options.path(name)
+            path = self.options.resolve_file_path(name)
             text = expand_placeholders(
                 read_user_file(path, "--file"), values, has_own_braces=True
             )
@@ -182,11 +182,11 @@ class RunContext:
             CheckImpossible: the command fails.
         """
         self._has_begun = True
-        self._write_files(self.placeholder_values(0))
+        self._write_templated_files(self.placeholder_values(0))
         await self._run_hook_command("before")
-        self._prepared = set(self.program_files())
+        self._prepared = set(self.files_created_by_program())
 
-    def program_files(self) -> list[Path]:
+    def files_created_by_program(self) -> list[Path]:
         """Return the files and folders in `{dir}` that are not from `--file` or `--before`."""
         return sorted(set(Path(self.values["dir"]).iterdir()) - self._prepared)
 
@@ -196,7 +196,7 @@ class RunContext:
         """Return an instance of the program, counted from 0, for the caller to start."""
         values = self.placeholder_values(instance)
         if len(self._free_ports) > 1:
-            self._write_files(values)
+            self._write_templated_files(values)
         command = [
             expand_placeholders(word, values, has_own_braces=True)
             for word in self.options.program
@@ -253,19 +253,19 @@ class RunContext:
         }
         size = 0
 
-        def is_too_long() -> bool:
+        def is_output_too_long() -> bool:
             return size > RESULT_BYTES_MAX or len(lines[1]) > RESULT_LINES_MAX
 
-        def keep_line(fd: int, line: str) -> None:
+        def store_output_line(fd: int, line: str) -> None:
             nonlocal size
-            if not is_too_long():
+            if not is_output_too_long():
                 lines[fd].append(line)
                 size += len(line) if lines[fd].maxlen is None else 0
 
-        tree = await self.start_command(command, keep_line, may_detach=keep_children)
+        tree = await self.start_command(command, store_output_line, may_detach=keep_children)
         loop = asyncio.get_running_loop()
         end_s = loop.time() + self.timeout_s
-        while tree.exit_code is None and not is_too_long():
+        while tree.exit_code is None and not is_output_too_long():
             if loop.time() > end_s:
                 raise CheckImpossible(
                     f"--{option} has not ended within {self.timeout_s:g} s: let the command end, "
@@ -277,7 +277,7 @@ class RunContext:
         if code or not keep_children:
             await tree.kill()
             self._trees.remove(tree)
-        if code is None or is_too_long():
+        if code is None or is_output_too_long():
             raise CheckImpossible(
                 f"--results printed more than {RESULT_LINES_MAX:,} lines or "
                 f"{RESULT_BYTES_MAX >> 20} MiB: select only the results of this run"

@@ -14,7 +14,7 @@ from minikafka.check.baseline import SOME_RESULT, Baseline
 from minikafka.check.input_records import find_record_ids
 from minikafka.check.process.broker_view import ClientRequestObserver
 from minikafka.check.process.run_results import RunResults
-from minikafka.check.process.work_clock import WorkClock
+from minikafka.check.process.work_clock import StallAdjustedClock
 from minikafka.check.result_fields import fingerprint
 from minikafka.check.results import LOGS, AppResult, is_internal_topic
 from minikafka.check.step_recorder import StepRecorder
@@ -57,7 +57,7 @@ class RunProgress:
         results: RunResults,
         baseline: Baseline | None,
         timeout_s: float,
-        clock: WorkClock,
+        clock: StallAdjustedClock,
         late_s: float = 0.0,
         *,
         is_shared: bool = False,
@@ -74,11 +74,11 @@ class RunProgress:
         self.canaries: Sequence[str] = ()
 
     @property
-    def quiet_s(self) -> float:
+    def program_idle_s(self) -> float:
         """The time for which the program is known to have done nothing."""
-        return self._clock.from_real_time(self._results.read_s) - self._clock.from_real_time(
-            self._view.active_s
-        )
+        return self._clock.reading_at_real_time(
+            self._results.read_s
+        ) - self._clock.reading_at_real_time(self._view.active_s)
 
     def _input_records_expected_to_have_results(self) -> dict[str, Position]:
         """Return the records that need results, in the partitions that the program reads."""
@@ -96,7 +96,7 @@ class RunProgress:
         return fetched > position.offset or self._recorder.is_committed(position)
 
     @property
-    def has_caught_up(self) -> bool:
+    def has_fetched_all_input(self) -> bool:
         """True if the running process has fetched its input to the end."""
         return all(
             map(
@@ -106,7 +106,7 @@ class RunProgress:
         )
 
     @property
-    def is_committed(self) -> bool:
+    def is_all_input_committed(self) -> bool:
         """True if the offsets of all records are committed."""
         return all(
             map(
@@ -203,9 +203,9 @@ class RunProgress:
     def idle_timeout_s(self) -> float:
         """Return the time of silence after which the run ends."""
         limit_s = self._base_idle_timeout_s()
-        if self.has_all_results and self.has_caught_up:
+        if self.has_all_results and self.has_fetched_all_input:
             return limit_s
-        if self.uncommitted_forwarded_records():
+        if self.uncommitted_intermediate_topic_records():
             limit_s = max(limit_s, self.unfinished_work_timeout_s)
         return max(limit_s, self._late_s)
 
@@ -214,7 +214,7 @@ class RunProgress:
         """The time for which the run waits for work that the program shows to be unfinished."""
         return self._late_s or UNFINISHED_SHARE * self._timeout_s
 
-    def uncommitted_forwarded_records(self) -> list[AppResult]:
+    def uncommitted_intermediate_topic_records(self) -> list[AppResult]:
         """Return the records that the program wrote, and that one of its groups has yet to commit."""
         offsets = self._view.group_offsets
         return [
@@ -234,10 +234,14 @@ class RunProgress:
         step_s = baseline.usage.step_s
         lacking, is_same = self._cached_baseline_comparison()
         long_s = max(LONG_S, 3 * step_s, (usage.commit_s or 0) + 2, usage.fetch_wait_s + 2)
-        if not self.has_caught_up:
+        if not self.has_fetched_all_input:
             return long_s
         if not lacking and is_same:
-            return DONE_S if self._recorder.inputs and self.is_committed else SHORT_S + step_s
+            return (
+                DONE_S
+                if self._recorder.inputs and self.is_all_input_committed
+                else SHORT_S + step_s
+            )
         # A program that reads topics of its own has steps that its input does not show.
         if usage.read or not self._recorder.inputs:
             return long_s
@@ -263,7 +267,7 @@ class RunProgress:
     def _first_run_idle_timeout_s(self) -> float:
         """Return the idle timeout for the first run, which has no baseline yet."""
         counted = self._results.counted
-        is_finished = self.has_caught_up and self.first_unfinished_record() is None
+        is_finished = self.has_fetched_all_input and self.first_unfinished_record() is None
         usage = self._recorder.usage
         if (
             usage.groups
@@ -274,10 +278,14 @@ class RunProgress:
             return max(
                 LONG_S, self.unfinished_work_timeout_s
             )  # it may write and commit in rare batches
-        if not counted or not self.has_caught_up:
+        if not counted or not self.has_fetched_all_input:
             limit_s = max(LONG_S, FIRST_RESULT_SHARE * self._timeout_s)
             # A program that has committed all its input is less likely to write more.
-            return limit_s / 2 if self._recorder.inputs and self.is_committed else limit_s
+            return (
+                limit_s / 2
+                if self._recorder.inputs and self.is_all_input_committed
+                else limit_s
+            )
         if not is_finished and (usage.commit_s is None or self.records_lacking_results()):
             return LONG_S
         only_lines = all(result.sink in LOGS.values() for result in counted)

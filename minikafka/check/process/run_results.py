@@ -68,7 +68,7 @@ class RunResults:
         self.changes: list[tuple[float, float]] = []
         self.overwrites = False
 
-    def poll(self) -> None:
+    def refresh_in_background_if_due(self) -> None:
         """Begin the next reading in the background if it is due; raise the error of the last one."""
         if self._reading is not None and self._reading.done():
             reading = self._reading
@@ -77,7 +77,7 @@ class RunResults:
         quiet_pause_s = min(QUIET_PAUSE_MAX_S, (self.read_s - self._view.active_s) / 2)
         due_s = max(self._due_s, self.read_s + quiet_pause_s)
         if self._reading is None and self._recorder.now() >= due_s:
-            self._reading = asyncio.create_task(self.read())
+            self._reading = asyncio.create_task(self.refresh_from_sources())
 
     async def close(self) -> None:
         """Cancel the background read, if there is one."""
@@ -88,7 +88,7 @@ class RunResults:
             with suppress(asyncio.CancelledError, ValueError):
                 await reading
 
-    async def read(self) -> None:
+    async def refresh_from_sources(self) -> None:
         """Read all sources now."""
         async with self._lock:
             began_s = self._recorder.now()
@@ -121,7 +121,7 @@ class RunResults:
             self._changed_s = now_s
             self.version += 1
             self.changes.append((self.read_s, now_s))
-            self._view.note_activity()
+            self._view.mark_program_active()
 
     def _results_showing_progress(self) -> list[AppResult]:
         baseline = self._baseline

@@ -21,7 +21,7 @@ Disturbance: TypeAlias = AbstractContextManager[Callable[[], bool]]
 """A fault that lasts for a block. Its value returns True once the fault has met a request."""
 
 
-class WriteGate:
+class WriteFaultGate:
     """Decides what happens to each write to a sink, by following a sequence of actions.
 
     Args:
@@ -68,7 +68,7 @@ class WriteGate:
         """Return True once a write has been disturbed."""
         return self.count > 0
 
-    def next_action(self) -> Action:
+    def take_action_for_next_write(self) -> Action:
         """Return the action for a write that has arrived."""
         if self.skip or self.is_open:
             self.skip = max(0, self.skip - 1)
@@ -78,14 +78,14 @@ class WriteGate:
         if not self.count:
             self.met_s = self.recorder.now()
         if self.announcement and not self.count:
-            self.recorder.add("event", text=self.announcement)
+            self.recorder.add_step("event", text=self.announcement)
         if action != "pass":
             self.count += 1
             if action != "down":
                 self.recorder.disturbed_writes += 1
         return action
 
-    def open(self, *, discard: bool = False) -> None:
+    def let_writes_through(self, *, discard: bool = False) -> None:
         """End the fault. Further calls do nothing."""
         if not self.is_open:
             self.discards = discard
@@ -108,13 +108,13 @@ class Sink:
     def __init__(self, name: str) -> None:
         self.name = name
 
-    def intercept_writes(self, gate: WriteGate) -> AbstractContextManager[None]:
+    def intercept_writes(self, gate: WriteFaultGate) -> AbstractContextManager[None]:
         """Send the writes through a gate, which opens at the end of the block at the latest."""
         raise NotImplementedError
 
 
 @contextmanager
-def fault_rule(
+def apply_fault_rule_during_block(
     cluster: AsyncCluster, api: str, **arguments: Any
 ) -> Iterator[Callable[[], bool]]:
     """Apply a fault rule during the block; the value returns True once it has fired."""
@@ -141,15 +141,15 @@ class TopicSink(Sink):
         self.topic = topic
 
     @contextmanager
-    def intercept_writes(self, gate: WriteGate) -> Iterator[None]:
+    def intercept_writes(self, gate: WriteFaultGate) -> Iterator[None]:
         """Add a fault rule for each action."""
         chosen: Action = "pass"
         faults: list[ActiveFault] = []
 
-        def is_chosen(action: Action) -> bool:
+        def is_action_chosen_for_request(action: Action) -> bool:
             nonlocal chosen
             if action == "hold":  # the brokers ask the oldest rule first
-                chosen = gate.next_action()
+                chosen = gate.take_action_for_next_write()
             return action == chosen
 
         def remove_rules() -> None:
@@ -158,14 +158,14 @@ class TopicSink(Sink):
                 fault.remove()
 
         for action, arguments in _PRODUCE_RULES.items():
-            when = partial(is_chosen, action)
+            when = partial(is_action_chosen_for_request, action)
             rule = FaultRule("Produce", topic=self.topic, when=when, **arguments)
             faults.append(self._cluster.faults.add(rule))
         gate.on_open.append(remove_rules)
         try:
             yield
         finally:
-            gate.open()
+            gate.let_writes_through()
 
 
 class GatedSink(Sink):
@@ -177,12 +177,12 @@ class GatedSink(Sink):
 
     def __init__(self, name: str) -> None:
         super().__init__(name)
-        self._gate: WriteGate | None = None
+        self._gate: WriteFaultGate | None = None
         self._results_before: object = None
         self.writes = 0
 
     @contextmanager
-    def intercept_writes(self, gate: WriteGate) -> Iterator[None]:
+    def intercept_writes(self, gate: WriteFaultGate) -> Iterator[None]:
         """Let `await_fault_action_for_write` and `should_deliver_response` follow the gate."""
         self._gate = gate
         try:
@@ -190,13 +190,15 @@ class GatedSink(Sink):
         finally:
             self._gate = None
             self._results_before = None
-            gate.open()
+            gate.let_writes_through()
 
-    async def await_fault_action_for_write(self, has_left: Callable[[], bool]) -> Action:
+    async def await_fault_action_for_write(
+        self, has_client_disconnected: Callable[[], bool]
+    ) -> Action:
         """Return `pass`, `error`, `cut` or `down` for a write, after any time for which it is held.
 
         Args:
-            has_left: returns True if the program no longer waits for the response.
+            has_client_disconnected: returns True if the program no longer waits for the response.
         """
         gate = self._gate
         if gate is None:
@@ -205,20 +207,22 @@ class GatedSink(Sink):
             if self._results_before is None:
                 self._results_before = await gate.read_results()
             return "pass"
-        action = gate.next_action()
+        action = gate.take_action_for_next_write()
         if action == "cut":
-            gate.recorder.add(
+            gate.recorder.add_step(
                 "failed", text=f"the connection to {self.name} was cut at a write"
             )
         elif action == "down" and gate.count == 1:
-            gate.recorder.add("failed", text=f"{self.name} went down")
+            gate.recorder.add_step("failed", text=f"{self.name} went down")
         elif action in ("hold", "delay"):
             ends = gate.recorder.ends
             await gate.wait_until_open()
             if gate.recorder.ends > ends:
                 return "cut"
-            if has_left():
-                gate.recorder.add("failed", text="the program stopped waiting for a held write")
+            if has_client_disconnected():
+                gate.recorder.add_step(
+                    "failed", text="the program stopped waiting for a held write"
+                )
             return "pass"
         return "pass" if action == "hold-response" else action
 
@@ -232,8 +236,8 @@ class GatedSink(Sink):
             return True
         if await gate.read_results() == before or gate.has_fired() or gate.is_open:
             return True
-        gate.next_action()
-        gate.recorder.add(
+        gate.take_action_for_next_write()
+        gate.recorder.add_step(
             "failed", text=f"{self.name} stored a write, and its response was lost"
         )
         return False

@@ -9,7 +9,7 @@ from contextlib import ExitStack, closing, contextmanager, suppress
 from itertools import islice
 from pathlib import Path
 
-from minikafka.check.process.sinks import Sink, WriteGate
+from minikafka.check.process.sinks import Sink, WriteFaultGate
 
 SQLITE = "the SQLite database"
 FILES_MAX = 1_000
@@ -30,7 +30,7 @@ class SqliteSink(Sink):
         self._unlocked: list[Path] = []
         self._locked: list[sqlite3.Connection] = []
 
-    def files(self) -> list[Path]:
+    def find_database_files(self) -> list[Path]:
         """Return the databases. Do not call this under the lock: closing a file releases it."""
         files = []
         with suppress(OSError):  # the program has removed a folder
@@ -42,27 +42,27 @@ class SqliteSink(Sink):
                                 files.append(path)
         return sorted(files)
 
-    def contents(self) -> str:
+    def dump_databases(self) -> str:
         """Return the rows of all databases as text."""
         lines: list[str] = []
-        for path in self.files():
+        for path in self.find_database_files():
             with suppress(sqlite3.Error), closing(_connect(path)) as database:
                 lines += islice(database.iterdump(), ROWS_MAX)
         return "\n".join(lines)
 
     @contextmanager
-    def intercept_writes(self, gate: WriteGate) -> Iterator[None]:
+    def intercept_writes(self, gate: WriteFaultGate) -> Iterator[None]:
         """Take the write locks, which block no reader, until the gate opens.
 
         A write waits for a lock, and fails when the program's busy timeout ends.
         """
-        self._unlocked = self.files()
+        self._unlocked = self.find_database_files()
         gate.on_open.append(self._unlock)
         try:
             self.try_lock()
             yield
         finally:
-            gate.open()
+            gate.let_writes_through()
 
     def try_lock(self) -> bool:
         """Try again for the locks that were busy; return True if the check has all of them."""
@@ -86,19 +86,19 @@ class SqliteSink(Sink):
         """
         has_passed = False
         for database in self._locked:
-            before = _data_version(database)
+            before = _read_data_version_pragma(database)
             end_s = time.monotonic() + WRITER_SLEEP_S
-            while _data_version(database) == before and time.monotonic() < end_s:
+            while _read_data_version_pragma(database) == before and time.monotonic() < end_s:
                 database.rollback()
                 time.sleep(0.0002)
                 while not database.in_transaction and time.monotonic() < end_s + WRITER_SLEEP_S:
                     with suppress(sqlite3.OperationalError):
                         database.execute("BEGIN IMMEDIATE")
-            has_passed |= _data_version(database) != before
+            has_passed |= _read_data_version_pragma(database) != before
         return has_passed
 
 
-def _data_version(database: sqlite3.Connection) -> object:
+def _read_data_version_pragma(database: sqlite3.Connection) -> object:
     """Return a value that changes with each commit of the program; None without the lock."""
     return (
         database.execute("PRAGMA data_version").fetchone() if database.in_transaction else None

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 
-from minikafka.check.check_impossible import CheckImpossible, suggest_error_fix
+from minikafka.check.check_impossible import CheckImpossible, suggest_fix_for_program_errors
 from minikafka.check.process.broker_view import ClientRequestObserver
 from minikafka.check.process.program_supervisor import ProgramSupervisor
 from minikafka.check.process.run_context import ADDRESS, RunContext
@@ -28,12 +28,12 @@ def build_program_crash_error(
     has_input: bool,
 ) -> CheckImpossible:
     """Return the error for a program that ends in a run without faults."""
-    output = supervisor.output()
+    output = supervisor.recent_output_lines()
     ended = f"the program ended with exit code {supervisor.exits[-1]}"
     if view.unserved:
         why = f"{ended}: {view.unserved}"
     elif has_input:
-        why = f"{ended} on its input, also after a restart: {suggest_error_fix(output)}"
+        why = f"{ended} on its input, also after a restart: {suggest_fix_for_program_errors(output)}"
     elif any(map(_PORT_IN_USE.search, output)):
         why = f"{ended}, because its port is in use: give it {{free_port}}, or add --jobs 1"
     elif (
@@ -59,9 +59,9 @@ def error_if_start_timed_out(
     context: RunContext, supervisor: ProgramSupervisor, view: ClientRequestObserver
 ) -> CheckImpossible | None:
     """Return the error for a program that fetches no input yet, if its time is over."""
-    output = supervisor.output()
+    output = supervisor.recent_output_lines()
     limit_s = context.start_timeout_s
-    waited_s = supervisor.clock.since(max(supervisor.started_s, view.active_s))
+    waited_s = supervisor.clock.seconds_since(max(supervisor.started_s, view.active_s))
     topics = context.options.topics
     slow = "if it starts slowly, raise --start-timeout"
     others = [name for name in (*view.subscribed, *view.fetched) if name not in topics]

@@ -17,7 +17,7 @@ STALL_SHARE_MAX = 0.8
 """The clock never stops entirely, so that every wait ends."""
 
 
-class WorkClock:
+class StallAdjustedClock:
     """Seconds since the start of a run, without the time in which its processes could not run.
 
     Args:
@@ -37,7 +37,7 @@ class WorkClock:
         self._real_times = [0.0]
         self._work_times = [0.0]
 
-    def poll(self, process_ids: Iterable[int]) -> None:
+    def advance_excluding_cpu_waits(self, process_ids: Iterable[int]) -> None:
         """Account for the time since the last call."""
         now_s = self._real_now()
         self._delay_s += max(0.0, now_s - self._polled_s - SAMPLE_INTERVAL_S)
@@ -53,8 +53,8 @@ class WorkClock:
         self._real_times.append(now_s)
         self._work_times.append(self._work_times[-1] + interval_s - stall_s)
 
-    def from_real_time(self, real_s: float) -> float:
-        """Return the reading of this clock at a real time. It advances only with `poll`."""
+    def reading_at_real_time(self, real_s: float) -> float:
+        """Return the reading of this clock at a real time. It advances only with `advance_excluding_cpu_waits`."""
         later = bisect_right(self._real_times, real_s)
         if later == len(self._real_times):
             return self.now()
@@ -66,6 +66,6 @@ class WorkClock:
         """Return the present reading."""
         return self._work_times[-1]
 
-    def since(self, real_s: float) -> float:
+    def seconds_since(self, real_s: float) -> float:
         """Return the seconds of this clock that have passed since a real time."""
-        return self.now() - self.from_real_time(real_s)
+        return self.now() - self.reading_at_real_time(real_s)

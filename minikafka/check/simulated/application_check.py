@@ -18,8 +18,8 @@ from minikafka.check.baseline_reading import derive_baseline
 from minikafka.check.check_impossible import CheckImpossible
 from minikafka.check.check_options import PARTITIONS, CheckOptions
 from minikafka.check.findings import Finding, RunOutcome, TriedCure
-from minikafka.check.input_records import CheckInput, build_input, input_sources
-from minikafka.check.input_schemas import encode_input
+from minikafka.check.input_records import CheckInput, build_input_records, load_input_sources
+from minikafka.check.input_schemas import encode_input_with_schemas
 from minikafka.check.observed_run import ObservedRun
 from minikafka.check.verdict import Drive, JudgedRun, Progress, Verdict, build_verdict
 from minikafka.core.base.extras import install_instruction
@@ -72,7 +72,7 @@ class ApplicationCheck:
             calm = self._run_without_faults("run_application", [0, 1], ObservedRun)
             self._baseline = derive_baseline(options, list(given.topics), calm)
             self._setup["baseline"] = self._baseline
-            self._run_seeds()
+            self._run_seeds_with_faults()
             verdict = self.verdict_so_far()
             broken = self._broken
             if verdict is None or (not verdict.findings and (broken or not verdict.covered)):
@@ -82,13 +82,14 @@ class ApplicationCheck:
             return replace(
                 verdict,
                 findings=[
-                    self._try_preventive_settings(finding) for finding in verdict.findings
+                    self._attach_settings_that_prevent_finding(finding)
+                    for finding in verdict.findings
                 ],
             )
         except (JobRefused, WorkerFailed) as error:
             raise CheckImpossible(str(error)) from error
 
-    def _run_in_workers(
+    def _run_seeds_in_workers(
         self, function: str, seeds: Sequence[int], **more: object
     ) -> Generator[Report]:
         setup = msgspec.to_builtins({**self._setup, **more})
@@ -104,55 +105,61 @@ class ApplicationCheck:
         self, function: str, seeds: Sequence[int], result_type: type[T]
     ) -> list[T]:
         """Run the application without faults; return the data of the reports."""
-        reports = sorted(self._run_in_workers(function, seeds), key=lambda report: report.seed)
+        reports = sorted(
+            self._run_seeds_in_workers(function, seeds), key=lambda report: report.seed
+        )
         for report in reports:
             if not report.ok:
                 raise CheckImpossible(
-                    f"the application cannot be simulated: {_last_line(report)}; "
+                    f"the application cannot be simulated: {_error_without_traceback(report)}; "
                     "run it as a program: minikafka check -- COMMAND"
                 )
         return [msgspec.json.decode(report.text, type=result_type) for report in reports]
 
     def _build_input(self) -> CheckInput:
         options = self._options
-        sources = input_sources(options)
+        sources = load_input_sources(options)
         topics = options.topics
         if not topics and not (sources and all(source.topic for source in sources)):
-            (names,) = self._run_without_faults("input_topics", [0], list[str])
+            (names,) = self._run_without_faults("report_input_topics", [0], list[str])
             topics = dict.fromkeys(names, PARTITIONS)
             if not topics:
                 raise CheckImpossible(
                     "the application reads no topic as a group: name its input topics with --topic"
                 )
-        plain = build_input(options, sources, topics)
-        return self._drive(encode_input(options, plain)) if options.schema else plain
+        plain = build_input_records(options, sources, topics)
+        return (
+            self._drive(encode_input_with_schemas(options, plain)) if options.schema else plain
+        )
 
-    def _run_seeds(self) -> None:
+    def _run_seeds_with_faults(self) -> None:
         """Store the faults and findings of each seed, or the reason why it has no verdict."""
         seeds = self._options.seeds
         runs = self._runs
         broken = self._broken
         causes: set[tuple[str, str]] = set()
         new_at = 0
-        with closing(self._run_in_workers("run_application", seeds)) as reports:
+        with closing(self._run_seeds_in_workers("run_application", seeds)) as reports:
             for report in _in_seed_order(seeds, reports):
                 self._progress.advance("with faults", 1)
                 if not report.ok:
-                    broken.append(f"seed {report.seed} has no verdict: {_last_line(report)}")
+                    broken.append(
+                        f"seed {report.seed} has no verdict: {_error_without_traceback(report)}"
+                    )
                     continue
                 outcome = msgspec.json.decode(report.text, type=RunOutcome)
                 runs.append(JudgedRun(report.seed, outcome.faults, outcome.findings))
                 run_causes = {
                     (finding.anomaly, finding.cause)
                     for finding in outcome.findings
-                    if not finding.is_accepted(self._options.accepted_repeats)
+                    if not finding.is_accepted(self._options.duplicate_tolerance)
                 }
                 new_at = len(runs) if run_causes - causes else new_at
                 causes |= run_causes
                 if causes and len(runs) >= new_at + ENOUGH_RUNS:
                     break
 
-    def _try_preventive_settings(self, finding: Finding) -> Finding:
+    def _attach_settings_that_prevent_finding(self, finding: Finding) -> Finding:
         """Return the finding, with the first settings that prevent it if there are any."""
         for settings in SETTINGS_AGAINST.get(finding.cause, ()):
             self._progress.advance("trying a setting", 0)
@@ -169,7 +176,7 @@ class ApplicationCheck:
         first = finding.seeds[: (runs + 1) // 2]  # up to half are seeds with the finding
         seeds = [*first, *(seed for seed in range(runs) if seed not in first)][:runs]
         with closing(
-            self._run_in_workers("run_application", seeds, settings=settings)
+            self._run_seeds_in_workers("run_application", seeds, settings=settings)
         ) as reports:
             for report in reports:
                 if not report.ok or any(
@@ -195,6 +202,6 @@ def _in_seed_order(seeds: Iterable[int], reports: Iterable[Report]) -> Iterator[
         yield ready.pop(seed)
 
 
-def _last_line(report: Report) -> str:
+def _error_without_traceback(report: Report) -> str:
     """Return the error without its traceback."""
     return report.text.strip().rpartition("\n")[2]

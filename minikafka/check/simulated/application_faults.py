@@ -19,8 +19,11 @@ from minikafka.check.application_run import StepKind
 from minikafka.check.baseline import Baseline
 from minikafka.check.check_options import FAULTS
 from minikafka.check.simulated.application_process import ApplicationProcess
-from minikafka.check.simulated.client_calls import ClientCalls, Membership
-from minikafka.check.simulated.lost_leader import lose_last_replica, lose_leader
+from minikafka.check.simulated.client_calls import ClientCallInterceptor, Membership
+from minikafka.check.simulated.lost_leader import (
+    crash_last_in_sync_replica,
+    crash_leader_while_followers_lag,
+)
 from minikafka.check.step_recorder import StepRecorder
 from minikafka.sim.simulation import Simulation
 
@@ -54,7 +57,7 @@ class ApplicationFaults:
         simulation: Simulation,
         recorder: StepRecorder,
         process: ApplicationProcess,
-        calls: ClientCalls,
+        calls: ClientCallInterceptor,
         baseline: Baseline,
         records: int,
         *,
@@ -75,16 +78,16 @@ class ApplicationFaults:
         self.lasting = False
         self.caused: list[str] = []
 
-    async def inject(self) -> None:
+    async def inject_random_faults(self) -> None:
         """Cause one to three faults in sequence, or one broker fault with several brokers."""
         if len(self._simulation.brokers) > 1:
-            await self._lose_leader()
+            await self._crash_output_partition_leader()
             return
         draws = self._draws
         acts: dict[str, Callable[[], Coroutine[Any, Any, None]]] = {
             "kill": self._kill_and_restart,
             "stop": self._send_sigterm,
-            "second-instance": self._rebalance,
+            "second-instance": self._trigger_rebalance,
         }
         if self._outputs:
             acts |= {name: partial(self._fail_next_produce, name) for name in _PRODUCE_FAULTS}
@@ -123,7 +126,7 @@ class ApplicationFaults:
         self._process.stop()
         self.caused.append(FAULTS["stop"])
 
-    async def _rebalance(self) -> None:
+    async def _trigger_rebalance(self) -> None:
         """Let another consumer join the application's group for a while."""
         membership = self._calls.membership
         if membership is not None and membership.consumer.subscription():
@@ -132,13 +135,17 @@ class ApplicationFaults:
             await self._simulation.host("visitor").spawn(self._join_group_briefly(membership))
             self.lasting = False
 
-    async def _lose_leader(self) -> None:
+    async def _crash_output_partition_leader(self) -> None:
         """Let the leader of a partition with results fail, after some of the results."""
         await self._wait_for_steps("acknowledged", int(self._records ** self._draws.random()))
         self.lasting = True
         self.caused.append(FAULTS["power"])
         topic = self._draws.choice(self._outputs)
-        lose = lose_last_replica if self._last_replica else lose_leader
+        lose = (
+            crash_last_in_sync_replica
+            if self._last_replica
+            else crash_leader_while_followers_lag
+        )
         await lose(
             self._simulation,
             self._draws,
@@ -157,11 +164,11 @@ class ApplicationFaults:
             **membership.options,
         )
         self._recorder.lent = visitor.assignment
-        self._recorder.add("rebalanced", text="another consumer joined the group")
+        self._recorder.add_step("rebalanced", text="another consumer joined the group")
         await visitor.start()
         await asyncio.sleep(self._draws.uniform(*_VISIT_S))
         self._recorder.lent = tuple
-        self._recorder.add("rebalanced", text="the other consumer left the group")
+        self._recorder.add_step("rebalanced", text="the other consumer left the group")
         await visitor.stop()
 
     async def _fail_next_produce(self, name: str) -> None:
@@ -170,7 +177,7 @@ class ApplicationFaults:
         topic = self._draws.choice(self._outputs)
 
         def record_fault() -> bool:
-            self._recorder.add("fault", text=f"a produce request to {topic} {what}")
+            self._recorder.add_step("fault", text=f"a produce request to {topic} {what}")
             self.caused.append(FAULTS[name])
             return True
 

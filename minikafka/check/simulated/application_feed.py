@@ -41,7 +41,7 @@ class ApplicationFeed:
         self._transactions = transactions
         self._judged = True
 
-    async def write(
+    async def write_input_records(
         self, records: Sequence[InputRecord], *, check_results: bool = True
     ) -> None:
         """Write records.
@@ -50,9 +50,9 @@ class ApplicationFeed:
             check_results: False for records whose results do not matter.
         """
         self._judged = check_results
-        await self._simulation.host("feed").spawn(self._write(records))
+        await self._simulation.host("feed").spawn(self._produce_records(records))
 
-    async def _write(self, records: Sequence[InputRecord]) -> None:
+    async def _produce_records(self, records: Sequence[InputRecord]) -> None:
         transactions = self._transactions and self._judged
         producer = AIOKafkaProducer(
             bootstrap_servers=self._simulation.bootstrap_servers,
@@ -63,7 +63,7 @@ class ApplicationFeed:
         async with producer:
             if not transactions:
                 for record in records:
-                    await self._send(producer, record)
+                    await self._send_record_and_return_id(producer, record)
                 return
             draws = self._simulation.rng
             left = list(records)
@@ -78,15 +78,19 @@ class ApplicationFeed:
         self, producer: AIOKafkaProducer, records: Sequence[InputRecord], *, abort: bool
     ) -> None:
         await producer.begin_transaction()
-        names = tuple([await self._send(producer, record) for record in records])
+        names = tuple(
+            [await self._send_record_and_return_id(producer, record) for record in records]
+        )
         if not abort:
             await producer.commit_transaction()
             return
         self._recorder.aborted.update(dict.fromkeys(names))
         await producer.abort_transaction()
-        self._recorder.add("aborted", names)
+        self._recorder.add_step("aborted", names)
 
-    async def _send(self, producer: AIOKafkaProducer, record: InputRecord) -> str:
+    async def _send_record_and_return_id(
+        self, producer: AIOKafkaProducer, record: InputRecord
+    ) -> str:
         """Write a record, and wait a little; return its name."""
         # Keys that are ids spread the records over the partitions.
         partition = None if record.key == record.name.encode() else record.partition

@@ -27,7 +27,12 @@ def load_application(application: str) -> Any:
     if app is None:
         raise ValueError(f"{module} has no function {name!r}")
     is_async = inspect.iscoroutinefunction(app)
-    if not (is_async or _is_faststream(app) or _is_asgi(app) or _is_plain_main(app)):
+    if not (
+        is_async
+        or _is_faststream(app)
+        or _is_asgi(app)
+        or _is_function_without_required_arguments(app)
+    ):
         raise ValueError(
             f"{application} is not an async function, a main() without arguments, or a "
             "FastStream or ASGI app: put -- before the command that runs it"
@@ -53,7 +58,7 @@ def _is_asgi(app: Any) -> bool:
     return inspect.iscoroutinefunction(call) and _count_required_parameters(app) == 3
 
 
-def _is_plain_main(app: Any) -> bool:
+def _is_function_without_required_arguments(app: Any) -> bool:
     return inspect.isfunction(app) and not _count_required_parameters(app)
 
 
@@ -110,7 +115,7 @@ async def _run_asgi_lifespan(app: Any) -> None:
         raise
 
 
-def short_name(application: str) -> str:
+def application_display_name(application: str) -> str:
     """Return the function's name; for `main` and `app` that of its module."""
     module, _, function = application.partition(":")
     return module.rpartition(".")[2] if function in ("main", "app") else function

@@ -36,13 +36,13 @@ class ApplicationProcess:
         self._working: asyncio.Task[Any] | None = None
         self._ended = asyncio.Event()
         self._exit_reason = ""
-        self._supervising = asyncio.create_task(self._supervise())
+        self._supervising = asyncio.create_task(self._restart_after_each_exit())
         self.start()
 
     def start(self) -> None:
         """Start the process; no effect if it runs."""
         if self._working is None:
-            self._working = self._host.start(self._run)
+            self._working = self._host.start(self._run_and_record_exit_reason)
         elif not self._host.up:
             self._recorder.add_process_start()
             self._working = self._host.restart()
@@ -79,7 +79,7 @@ class ApplicationProcess:
         self._host.program = None
         self._host.crash()
 
-    async def _run(self) -> None:
+    async def _run_and_record_exit_reason(self) -> None:
         """Run the application as `asyncio.run` does, and store how it ended."""
         reason = "it returned"
         try:
@@ -96,7 +96,7 @@ class ApplicationProcess:
         self._exit_reason = reason
         self._ended.set()
 
-    async def _supervise(self) -> None:
+    async def _restart_after_each_exit(self) -> None:
         """Start the application again whenever it has ended."""
         while True:
             await self._ended.wait()

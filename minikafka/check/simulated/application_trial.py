@@ -24,7 +24,7 @@ from minikafka.check.baseline import Baseline
 from minikafka.check.check_options import FAULTS, CheckOptions
 from minikafka.check.findings import RunOutcome
 from minikafka.check.input_records import CheckInput, find_record_ids
-from minikafka.check.input_schemas import register_schemas, with_schema_ids
+from minikafka.check.input_schemas import register_schemas, remap_schema_ids
 from minikafka.check.observed_run import ObservedRun
 from minikafka.check.results import (
     LOGS,
@@ -34,16 +34,16 @@ from minikafka.check.results import (
     ResultSource,
     TopicResults,
 )
-from minikafka.check.run_findings import assign_results_to_records, run_findings
+from minikafka.check.run_findings import assign_results_to_records, compare_run_with_baseline
 from minikafka.check.simulated.application_faults import ApplicationFaults
 from minikafka.check.simulated.application_feed import ApplicationFeed
 from minikafka.check.simulated.application_loading import (
+    application_display_name,
     load_application,
     run_until_application_exits,
-    short_name,
 )
 from minikafka.check.simulated.application_process import ApplicationProcess
-from minikafka.check.simulated.client_calls import ClientCalls
+from minikafka.check.simulated.client_calls import ClientCallInterceptor
 from minikafka.check.simulated.fresh_modules import reimport_module
 from minikafka.check.simulated.result_topics import (
     CONTROLLED_CLUSTER,
@@ -153,26 +153,26 @@ class _LineStream(io.TextIOBase):
 _OUTPUT: dict[int, Any] = {1: _LineStream(), 2: _LineStream()}
 
 
-def input_topics(
+def report_input_topics(
     seed: int, trace_file: str | None = None, *, setup: Mapping[str, Any]
 ) -> Report:
     """Report the topics that the application's consumers subscribe to, as a JSON list."""
     _silence_loggers()
-    trial = _Trial(msgspec.convert(setup, TrialSetup), seed, (), {})
+    trial = _SimulatedApplicationRun(msgspec.convert(setup, TrialSetup), seed, (), {})
     topics = list[str]()
 
-    async def scenario(simulation: Simulation) -> None:
-        topics.extend(await trial.input_topics(simulation))
+    async def collect_topics(simulation: Simulation) -> None:
+        topics.extend(await trial.discover_input_topics(simulation))
 
     with trial.capture_output():
-        result = run(scenario, seed=seed, brokers=1, config=CONFIG, keep_trace=False)
+        result = run(collect_topics, seed=seed, brokers=1, config=CONFIG, keep_trace=False)
     text = result.text() if result.error is not None else msgspec.json.encode(topics).decode()
     return Report(seed, result.hash, result.violations, text=text)
 
 
 def _create_application_host(simulation: Simulation, options: CheckOptions) -> Host:
     """Return the application's host, on which the address in its code leads to broker 1."""
-    host = simulation.host(short_name(options.application or ""))
+    host = simulation.host(application_display_name(options.application or ""))
     network = simulation.network
     name, port = options.fixed_address or _LOCAL
     broker, _, own_port = simulation.bootstrap_servers.partition(",")[0].rpartition(":")
@@ -205,7 +205,7 @@ def run_application(
     # Configs that decide whether acknowledged records are lost hold for results only.
     tested = _result_topic_settings(usage, outputs, durability_settings(config))
     results = {name: settings | of_topics for name, settings in tested.items()}
-    trial = _Trial(given, seed, outputs, results)
+    trial = _SimulatedApplicationRun(given, seed, outputs, results)
     with trial.capture_output():
         result = run(
             trial.run,
@@ -260,7 +260,7 @@ def _cluster_arguments(
     return {"brokers": BROKERS if fail else 1, "config": {**CONFIG, **own}}
 
 
-class _Trial:
+class _SimulatedApplicationRun:
     """One run of an application; without faults if the setup has no baseline."""
 
     def __init__(
@@ -288,7 +288,7 @@ class _Trial:
         )
         self._brokers: ClusterRecorder | None = None
         self._faults: ApplicationFaults | None = None
-        self._calls: ClientCalls
+        self._calls: ClientCallInterceptor
         self._feed: ApplicationFeed
         self._topics: TopicResults
         self.observed: ObservedRun
@@ -296,14 +296,14 @@ class _Trial:
     @contextmanager
     def capture_output(self) -> Iterator[None]:
         """Keep the lines that the application prints during the block."""
-        _OUTPUT[1].on_line = lambda line: self._add_line(1, line)
-        _OUTPUT[2].on_line = lambda line: self._add_line(2, line)
+        _OUTPUT[1].on_line = lambda line: self._add_output_line(1, line)
+        _OUTPUT[2].on_line = lambda line: self._add_output_line(2, line)
         with redirect_stdout(_OUTPUT[1]), redirect_stderr(_OUTPUT[2]):
             yield
 
-    def _add_line(self, fd: int, line: str) -> None:
+    def _add_output_line(self, fd: int, line: str) -> None:
         self._lines.append(line)
-        result = self._logs[fd].add(line)
+        result = self._logs[fd].add_line(line)
         baseline = self._baseline
         if result is not None and baseline is not None and result.sink in baseline.sinks:
             self._recorder.add_sent_result(result.sink, result)
@@ -312,11 +312,11 @@ class _Trial:
         """Run the application until it has processed everything, or does nothing more."""
         recorder = self._recorder
         baseline = self._baseline
-        host = await self._prepare(simulation)
+        host = await self._set_up_cluster_and_application_host(simulation)
         with self._calls.patch_clients():
             program = self._application_factory(simulation.bootstrap_servers)
             process = ApplicationProcess(host, recorder, program)
-            await _wait_at_most(simulation, self._is_ready_for_input, READY_S)
+            await _wait_for_condition_or_timeout(simulation, self._is_ready_for_input, READY_S)
             before = list(await self._read_results())
             causing = None
             if baseline is not None:
@@ -330,15 +330,15 @@ class _Trial:
                     allowed_faults=self._setup.options.faults,
                     last_replica=bool(self._topic_settings),
                 )
-                causing = simulation.loop.create_task(self._faults.inject())
-            owners = await self._write_input(simulation)
+                causing = simulation.loop.create_task(self._faults.inject_random_faults())
+            owners = await self._write_input_and_attribute_results(simulation)
             times = [step.at_s for step in recorder.steps]
             recorder.usage.step_s = max((b - a for a, b in pairwise(times)), default=0.0)
-            calm = await self._write_extra_records(simulation)
+            calm = await self._write_filler_and_duplicate_records(simulation)
             if causing is not None:
                 causing.cancel()
             process.close()
-        await _wait_at_most(
+        await _wait_for_condition_or_timeout(
             simulation, lambda: self._has_no_open_transactions(simulation), TRANSACTION_S
         )
         results = await self._read_results() if calm is None else calm
@@ -349,16 +349,16 @@ class _Trial:
         run.output = list(self._lines)
         run.errors = sum(log.errors for log in self._logs.values())
 
-    async def input_topics(self, simulation: Simulation) -> list[str]:
+    async def discover_input_topics(self, simulation: Simulation) -> list[str]:
         """Start the application without input; return the topics of its consumers."""
-        host = await self._prepare(simulation)
+        host = await self._set_up_cluster_and_application_host(simulation)
         program = self._application_factory(simulation.bootstrap_servers)
         consumers = self._calls.consumers
         with (
             self._calls.patch_clients(),
             closing(ApplicationProcess(host, self._recorder, program)),
         ):
-            await _wait_at_most(
+            await _wait_for_condition_or_timeout(
                 simulation,
                 lambda: any(consumer.assignment() for consumer in consumers),
                 READY_S,
@@ -370,7 +370,7 @@ class _Trial:
             )
             return [name for names in topics for name in sorted(names)]
 
-    async def _prepare(self, simulation: Simulation) -> Host:
+    async def _set_up_cluster_and_application_host(self, simulation: Simulation) -> Host:
         """Create the topics, the registry and the observers; return the application's host."""
         recorder = self._recorder
         options = self._setup.options
@@ -393,16 +393,18 @@ class _Trial:
         )
         host = _create_application_host(simulation, options)
         settings = self._setup.settings
-        self._calls = ClientCalls(recorder, host.name, settings, len(simulation.brokers))
+        self._calls = ClientCallInterceptor(
+            recorder, host.name, settings, len(simulation.brokers)
+        )
         self._feed = ApplicationFeed(
             simulation, recorder, self._calls.leader_name, transactions=transactions
         )
         if self._input.schemas or options.uses_placeholder("registry"):
-            await self._start_registry(simulation, host)
+            await self._start_schema_registry(simulation, host)
         self._topics = TopicResults(simulation.cluster, self._output_topics, self._decoder)
         return host
 
-    async def _start_registry(self, simulation: Simulation, host: Host) -> None:
+    async def _start_schema_registry(self, simulation: Simulation, host: Host) -> None:
         from minikafka.schema_registry.registry_server import SchemaRegistryServer
 
         server = SchemaRegistryServer(simulation.cluster, host="registry", port=8081)
@@ -416,7 +418,7 @@ class _Trial:
         ids = await register_schemas(registry, given.schemas)
         self._decoder = ResultDecoder(registry)
         records, spare = (
-            [with_schema_ids(record, ids) for record in source]
+            [remap_schema_ids(record, ids) for record in source]
             for source in (given.records, given.spare)
         )
         self._input = CheckInput(given.topics, records, spare)
@@ -433,7 +435,7 @@ class _Trial:
                         self._calls.leaders[name, partition.index] = answer.broker.node_id
         elif answer.api_key == ApiKey.FETCH:
             for topic in answer.request.topics:
-                self._recorder.note_fetched_topic(self._recorder.topic_of(topic))
+                self._recorder.note_fetched_topic(self._recorder.resolve_topic_name(topic))
         elif answer.api_key in OFFSET_APIS:
             response = to_response_object(answer.api_key, answer.version, answer.response)
             self._recorder.add_offsets_response(answer.api_key, answer.request, response)
@@ -450,26 +452,28 @@ class _Trial:
         application = load_application(self._application)
         processes = 0
 
-        def start() -> Coroutine[Any, Any, Any]:
+        def start_fresh_application() -> Coroutine[Any, Any, Any]:
             nonlocal processes
             processes += 1
             again = getattr(reimport_module(module), name) if processes > 1 else application
             return run_until_application_exits(again, bootstrap)
 
-        return start
+        return start_fresh_application
 
-    async def _write_input(self, simulation: Simulation) -> list[tuple[str, AppResult]]:
+    async def _write_input_and_attribute_results(
+        self, simulation: Simulation
+    ) -> list[tuple[str, AppResult]]:
         """Write the records; return the record after which each result appeared, if that is known."""
         records = self._input.records
         owners = list[tuple[str, AppResult]]()
         if self._baseline is not None or not self._seed:
-            await self._feed.write(records)
+            await self._feed.write_input_records(records)
         else:
             known = set(await self._read_results())
             for record in sorted(
                 records, key=lambda record: (record.topic, record.partition), reverse=True
             ):
-                await self._feed.write([record])
+                await self._feed.write_input_records([record])
                 await asyncio.sleep(LASTING_S)
                 new = [result for result in await self._read_results() if result not in known]
                 owners += [(record.name, result) for result in new]
@@ -477,7 +481,9 @@ class _Trial:
         await self._wait_until_idle(simulation)
         return owners
 
-    async def _write_extra_records(self, simulation: Simulation) -> list[AppResult] | None:
+    async def _write_filler_and_duplicate_records(
+        self, simulation: Simulation
+    ) -> list[AppResult] | None:
         """Write records that are not judged; return the results before the copies, if any follow.
 
         An application may collect records until it has enough for a batch. Copies show whether it
@@ -493,7 +499,7 @@ class _Trial:
             not recorder.is_committed(recorder.inputs[n])
             for n in await self._unfinished_records()
         ):
-            await self._feed.write(
+            await self._feed.write_input_records(
                 given.spare[: min(len(given.records), EXTRA_RECORDS_MAX)], check_results=False
             )
             await self._wait_until_idle(simulation)
@@ -501,7 +507,9 @@ class _Trial:
             return None
         results = await self._read_results()
         copies = given.records[-COPIES:]
-        await self._feed.write([*copies, *given.spare[-NEW_RECORDS:]], check_results=False)
+        await self._feed.write_input_records(
+            [*copies, *given.spare[-NEW_RECORDS:]], check_results=False
+        )
         await self._wait_until_idle(simulation)
         later = [
             result
@@ -613,8 +621,10 @@ class _Trial:
             run = replace(run, steps=steps, vanished=vanished)
         faults = [] if self._faults is None else self._faults.caused
         faults += [FAULTS["abort-input"]] if run.aborted else []
-        name = short_name(self._application)
-        return RunOutcome(faults, run_findings(self.observed, baseline, name, self._seed, run))
+        name = application_display_name(self._application)
+        return RunOutcome(
+            faults, compare_run_with_baseline(self.observed, baseline, name, self._seed, run)
+        )
 
 
 def _silence_loggers() -> None:
@@ -623,7 +633,7 @@ def _silence_loggers() -> None:
         logging.getLogger(name).setLevel(logging.CRITICAL)
 
 
-async def _wait_at_most(
+async def _wait_for_condition_or_timeout(
     simulation: Simulation, condition: Callable[[], bool], seconds: float
 ) -> None:
     """Wait until the condition is true, at most for the given virtual seconds."""

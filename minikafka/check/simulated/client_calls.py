@@ -39,7 +39,7 @@ class Membership(NamedTuple):
 _PRODUCER_SETTINGS = ("acks", "enable_idempotence")
 
 
-class ClientCalls:
+class ClientCallInterceptor:
     """A recorder of the calls to the clients on a host. Recording does not change the calls.
 
     Args:
@@ -135,9 +135,9 @@ class ClientCalls:
 
     def _record_received(self, records: Iterable[Any]) -> None:
         for record in records:
-            if self._recorder.is_input(record.topic):
+            if self._recorder.is_input_topic(record.topic):
                 position = Position(record.topic, record.partition, record.offset)
-                self._recorder.add("received", position=position)
+                self._recorder.add_step("received", position=position)
 
     async def _intercept_getone(self, original: Any, client: Any, *partitions: Any) -> Any:
         record = await original(client, *partitions)
@@ -209,12 +209,12 @@ class ClientCalls:
         # `exception()` would mark the error as retrieved by the application.
         error = future._exception
         if error is not None:
-            self._recorder.add("refused", text=type(error).__name__, number=send_number)
+            self._recorder.add_step("refused", text=type(error).__name__, number=send_number)
         elif (result := future.result()) is None:
-            self._recorder.add("unconfirmed", number=send_number)
+            self._recorder.add_step("unconfirmed", number=send_number)
         else:
             position = Position(result.topic, result.partition, result.offset)
-            self._recorder.add(
+            self._recorder.add_step(
                 "acknowledged", (), position, self.leader_name(*position[:2]), send_number
             )
 

@@ -19,7 +19,7 @@ _LEADS_S = 4.0
 """Longer than it takes to elect the same leader again."""
 
 
-async def lose_leader(
+async def crash_leader_while_followers_lag(
     simulation: Simulation,
     rng: Random,
     topic: str,
@@ -41,7 +41,7 @@ async def lose_leader(
     leader.restart()
 
 
-async def lose_last_replica(
+async def crash_last_in_sync_replica(
     simulation: Simulation,
     rng: Random,
     topic: str,

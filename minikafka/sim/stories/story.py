@@ -13,7 +13,7 @@ from typing import NamedTuple, TypeAlias
 
 from minikafka.core.base.ids import CLUSTER_METADATA_TOPIC, BrokerId, Offset, TopicPartition
 from minikafka.faults import Crash, NetworkPartition, Pause, Restart, listed, named
-from minikafka.harness.story import STORY_LINES_MAX, Story, clip_text, story_lines
+from minikafka.harness.story import STORY_LINES_MAX, Story, clip_text, format_timestamped_lines
 from minikafka.sim.rules.subjects import Subject
 from minikafka.sim.stories.cluster_recorder import PROCESS_KINDS, ClusterStep
 
@@ -52,7 +52,9 @@ def describe_relevant_steps(
     while subject.offset >= 0 and ranked and ranked[-1].rank > 1:
         ranked.pop()  # drop context after the record's last step
     chosen = _top_ranked_steps(ranked, room)
-    return story_lines(_describe_steps(chosen, record, one_record=subject.offset >= 0), last)
+    return format_timestamped_lines(
+        _describe_steps(chosen, record, one_record=subject.offset >= 0), last
+    )
 
 
 def find_ack_of_lost_record(steps: Sequence[ClusterStep]) -> ClusterStep | None:

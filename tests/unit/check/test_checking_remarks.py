@@ -8,7 +8,7 @@ import pytest
 
 from minikafka.check.check_impossible import CheckImpossible
 from minikafka.check.check_options import read_options
-from minikafka.check.checking import execute_check
+from minikafka.check.checking import run_check_and_write_reports
 from minikafka.check.verdict import Verdict
 
 CODE = "print(f'{host}')"
@@ -27,7 +27,7 @@ def test_check_report_warns_that_a_placeholder_was_expanded_inside_inline_code()
         work.close()
         return Verdict(options, "basis", 1, remarks=["of a run"])
 
-    first, second = execute_check(options, run_coroutine=drive).remarks
+    first, second = run_check_and_write_reports(options, run_coroutine=drive).remarks
     assert first.startswith(REMARK)
     assert second == "of a run"
 
@@ -36,6 +36,6 @@ def test_check_report_warns_that_a_placeholder_was_expanded_inside_inline_code()
 def test_error_mentions_the_replaced_placeholder_that_broke_the_program() -> None:
     options = read_options(None, {"program": [sys.executable, "-c", "hosts = {host}"]})
     with pytest.raises(CheckImpossible) as caught:
-        execute_check(options)
+        run_check_and_write_reports(options)
     assert any("SyntaxError" in line for line in caught.value.output)
     assert caught.value.output[-1].startswith(f"Remark: {REMARK}")

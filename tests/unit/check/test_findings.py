@@ -6,7 +6,7 @@ import msgspec
 import pytest
 
 from minikafka.check.anomaly_cause import AnomalyCause
-from minikafka.check.findings import Finding, finding_text, findings_summary, merge_findings
+from minikafka.check.findings import Finding, format_finding, merge_findings, summarize_findings
 
 
 def found(seed: int, anomaly: str, record: str, *story: str, records: int = 1) -> Finding:
@@ -27,13 +27,15 @@ def test_anomalies_with_the_same_cause_merge_into_one_finding_with_the_shortest_
         ("duplicated", "order-3", 7),
     ]
     assert (merged[0].records, merged[0].seeds) == (3, [5, 7])
-    assert findings_summary(merged) == ("3 records lost in 2 runs, 9 records repeated in 1 run")
+    assert summarize_findings(merged) == (
+        "3 records lost in 2 runs, 9 records repeated in 1 run"
+    )
 
 
 def test_finding_text_gives_the_cause_the_fixes_and_the_replay_command() -> None:
     """The seed is that of the story."""
     (finding,) = merge_findings([found(7, "stuck", "order-1", "a", "b")])
-    assert finding_text(finding, "check 'my app' --seed 7").splitlines() == [
+    assert format_finding(finding, "check 'my app' --seed 7").splitlines() == [
         "Never processed: order-1 (seed 7)",
         "a",
         "b",

@@ -11,7 +11,11 @@ import pytest
 
 from minikafka.check.check_impossible import CheckImpossible
 from minikafka.check.check_options import CheckOptions, read_options
-from minikafka.check.input_records import build_input, find_record_ids, input_sources
+from minikafka.check.input_records import (
+    build_input_records,
+    find_record_ids,
+    load_input_sources,
+)
 from minikafka.harness.input_sources import InputSource
 from minikafka.harness.record_reader import InputRecord
 
@@ -19,7 +23,7 @@ from minikafka.harness.record_reader import InputRecord
 def records(**given: Any) -> list[InputRecord]:
     """Return the input records for some options."""
     options = read_options("shop:main", {"topic": "orders", **given})
-    return build_input(options, input_sources(options), options.topics).records
+    return build_input_records(options, load_input_sources(options), options.topics).records
 
 
 @pytest.mark.parametrize(
@@ -100,7 +104,9 @@ def test_json_output_of_consume_is_read_with_all_record_fields(tmp_path: Path) -
 
 def test_uuid_placeholder_is_valid_unique_and_stable_across_runs() -> None:
     one, other = (
-        build_input(CheckOptions(), [InputSource(None, "{uuid}")], {"orders": 1}).records
+        build_input_records(
+            CheckOptions(), [InputSource(None, "{uuid}")], {"orders": 1}
+        ).records
         for _ in range(2)
     )
     assert one == other
@@ -177,7 +183,7 @@ def test_rpk_and_kcat_dumps_are_read_as_records(tmp_path: Path, fields: str) -> 
 @pytest.mark.parametrize("spelling", [str, str.upper, lambda text: text.replace("-", "")])
 def test_generated_uuid_maps_back_to_its_input_record(spelling):
     options = CheckOptions(input=("{uuid}",))
-    record = build_input(options, input_sources(options), {"orders": 1}).records[6]
+    record = build_input_records(options, load_input_sources(options), {"orders": 1}).records[6]
     text = f"{spelling(record.value.decode())}|00000000-0000-4000-8000-000000000000"
     assert find_record_ids(["orders"], text) == ("order-7",)
 

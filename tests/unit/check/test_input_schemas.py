@@ -14,8 +14,8 @@ from google.protobuf.unknown_fields import UnknownFieldSet
 
 from minikafka.check.check_impossible import CheckImpossible
 from minikafka.check.check_options import CheckOptions
-from minikafka.check.input_records import build_input, input_sources
-from minikafka.check.input_schemas import encode_input
+from minikafka.check.input_records import build_input_records, load_input_sources
+from minikafka.check.input_schemas import encode_input_with_schemas
 
 pytestmark = pytest.mark.realtime
 
@@ -36,8 +36,8 @@ async def encoded(folder: Path, schema: str, template: str) -> bytes:
     for name, text in FILES.items():
         (folder / name).write_text(text)
     options = CheckOptions(folder=str(folder), schema=(schema,), input=(template,), records=1)
-    found = await encode_input(
-        options, build_input(options, input_sources(options), {"orders": 1})
+    found = await encode_input_with_schemas(
+        options, build_input_records(options, load_input_sources(options), {"orders": 1})
     )
     value, last = found.records[0].value or b"", found.schemas[-1]
     assert (last.subject, value[:5]) == ("orders-value", b"\0" + last.id.to_bytes(4, "big"))

@@ -15,10 +15,10 @@ from minikafka.check.observed_run import ObservedRun
 from minikafka.check.omissions import REASONS
 from minikafka.check.process.further_input import (
     can_combine_episodes_in_one_run,
-    extend_baseline,
+    extend_baseline_with_extra_records,
 )
 from minikafka.check.results import COMMAND, STDOUT, AppResult
-from minikafka.check.run_findings import run_findings
+from minikafka.check.run_findings import compare_run_with_baseline
 from tests.house.tree import ROOT
 
 NUMBERS = range(1, 9)
@@ -104,14 +104,16 @@ def test_corrupted_result_field_is_named_in_a_finding_or_a_remark(
     )
     baseline = baseline_for(columns, ids, order, place, copies)
     rows = rows_of(columns, ids, NUMBERS, 2, copies)
-    assert not run_findings(observed(rows, place=place), baseline, "worker", 0)
+    assert not compare_run_with_baseline(observed(rows, place=place), baseline, "worker", 0)
     row = rows[data.draw(st.integers(0, len(rows) - 1))]
     field = data.draw(st.sampled_from(list(row)))
     value = row.pop(field)
     if damage != "remove":
         row[field] = 2 * value if damage == "double" and value else changed(value)
     is_named = any(re.match(rf"the values of [^:]*\b{field}\b", r) for r in baseline.remarks)
-    assert is_named or run_findings(observed(rows, place=place), baseline, "worker", 0)
+    assert is_named or compare_run_with_baseline(
+        observed(rows, place=place), baseline, "worker", 0
+    )
 
 
 @pytest.mark.parametrize(
@@ -134,7 +136,7 @@ def test_counter_that_skips_values_and_ends_too_high_is_reported_as_double_count
     baseline = derive_baseline(CheckOptions(), ["orders"], [counter(NUMBERS)] * 2)
     faulty = counter([1, 2, 3, 7, 8, 9])
     faulty.steps.append(faulty.steps[1])
-    (finding,) = run_findings(faulty, baseline, "worker", 0)
+    (finding,) = compare_run_with_baseline(faulty, baseline, "worker", 0)
     assert finding.cause == AnomalyCause.COUNTED_TWICE
 
 
@@ -150,7 +152,9 @@ def test_expected_results_end_at_the_first_record_on_which_fault_free_runs_disag
     longer = range(1, 15)
     rows = rows_of(["price"], "each", longer, 0)
     runs = [observed(rows, longer), observed(rows[:11] + rows[12:], longer)]
-    baseline = extend_baseline(baseline_for(["price"]), runs, list(runs[0].inputs)[8:])
+    baseline = extend_baseline_with_extra_records(
+        baseline_for(["price"]), runs, list(runs[0].inputs)[8:]
+    )
     assert list(baseline.counts) == list(runs[0].inputs)[:11]
 
 

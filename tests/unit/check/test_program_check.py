@@ -36,7 +36,7 @@ def check_after(
         return ObservedRun([], {}, [], episodes=[report]), list(findings)
 
     check._search = EpisodeSearch(options, choice, play, Progress())
-    asyncio.run(check._search.run(check._schedule(choice), 1))
+    asyncio.run(check._search.run_scheduled_episodes(check._plan_episodes_per_run(choice), 1))
     return check
 
 

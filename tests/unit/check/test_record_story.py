@@ -6,7 +6,7 @@ import pytest
 
 from minikafka.check.application_anomalies import find_anomalies
 from minikafka.check.application_run import ApplicationRun, KafkaUsage, Position, RunStep
-from minikafka.check.record_story import record_story
+from minikafka.check.record_story import format_record_history
 from minikafka.harness.story import STORY_LINES_MAX
 
 ORDER = Position("orders", 1, 12)
@@ -19,7 +19,7 @@ def story(steps: list[RunStep], results: int = 0, *, sees_calls: bool = True) ->
         steps, {"order-37": ORDER}, {"order-37": places}, usage=KafkaUsage(sees_calls)
     )
     (anomaly,) = find_anomalies(run)
-    return record_story(run, anomaly, "worker")
+    return format_record_history(run, anomaly, "worker")
 
 
 def test_event_history_of_a_lost_record_lists_only_its_relevant_events() -> None:

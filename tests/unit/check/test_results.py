@@ -19,7 +19,7 @@ async def test_logged_errors_do_not_count_as_results() -> None:
     """Error lines and their details are skipped, unless the error word comes from the input."""
     log = LogResults(LOGS["stdout"], [b"level FATAL"])
     for line in ("Traceback:", "  save(order-1)", "KeyError: order-1", "", "FATAL order-2"):
-        log.add(line)
+        log.add_line(line)
     assert ([each.value for each in await log.read()], log.errors) == (["FATAL order-2"], 2)
 
 
@@ -65,10 +65,10 @@ async def test_values_are_decoded_as_the_registry_decodes_them() -> None:
 
     async with AsyncCluster(1, schema_registry=True) as cluster:
         registry = RegistryClient(cluster.schema_registry_url)
-        await registry.register("money", {"schema": avro("Money", cents="long")})
+        await registry.register_schema("money", {"schema": avro("Money", cents="long")})
         references = [{"name": "Money", "subject": "money", "version": 1}]
         body = {"schema": avro("Invoice", id="string", sum="Money"), "references": references}
-        number = await registry.register("invoices", body)
+        number = await registry.register_schema("invoices", body)
         guid = UUID(
             (await registry._verify_cluster_and_request("/subjects/invoices/versions/1"))[1][
                 "guid"

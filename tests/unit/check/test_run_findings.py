@@ -14,7 +14,7 @@ from minikafka.check.baseline_reading import derive_baseline
 from minikafka.check.check_options import CheckOptions
 from minikafka.check.observed_run import ObservedRun
 from minikafka.check.results import AppResult
-from minikafka.check.run_findings import run_findings
+from minikafka.check.run_findings import compare_run_with_baseline
 
 INPUTS = {f"order-{n}": Position("orders", 0, n) for n in range(4)}
 RECEIVED = [RunStep(1, "received", (name,), position) for name, position in INPUTS.items()]
@@ -35,11 +35,11 @@ def judged(
 ) -> list[tuple[str, str, str]]:
     """Return the anomaly, the record and the name of the cause of each finding."""
     baseline = derive_baseline(CheckOptions(program=("worker",), **options), ["orders"], calm)
-    assert not run_findings(calm[-1], baseline, "worker", 0)
+    assert not compare_run_with_baseline(calm[-1], baseline, "worker", 0)
     causes = {cause.sentence: cause.name for cause in AnomalyCause}
     return [
         (each.anomaly, each.record, causes[each.cause])
-        for each in run_findings(faulty, baseline, "worker", 1)
+        for each in compare_run_with_baseline(faulty, baseline, "worker", 1)
     ]
 
 

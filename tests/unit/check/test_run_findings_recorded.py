@@ -12,7 +12,7 @@ from minikafka.check.application_run import Position
 from minikafka.check.baseline_reading import derive_baseline
 from minikafka.check.observed_run import ObservedRun
 from minikafka.check.results import COMMAND, AppResult
-from minikafka.check.run_findings import run_findings
+from minikafka.check.run_findings import compare_run_with_baseline
 from tests.support.recorded_checks import CHECKS, options_of, recorded_runs
 
 
@@ -21,10 +21,10 @@ def test_recorded_run_gets_its_expected_verdict(name: str) -> None:
     """The run without faults has no finding, and each story shows what happened."""
     check, (calm, faulty) = CHECKS[name], recorded_runs(name)
     baseline = derive_baseline(options_of(name), ["orders"], [calm])
-    findings = run_findings(faulty, baseline, "worker", 0)
+    findings = compare_run_with_baseline(faulty, baseline, "worker", 0)
     findings = [f for f in findings if not (f.is_repeat and options_of(name).at_least_once)]
     assert faulty.episodes[0].faults
-    assert not run_findings(calm, baseline, "worker", 0)
+    assert not compare_run_with_baseline(calm, baseline, "worker", 0)
     assert {each.cause for each in findings} == {AnomalyCause[c].sentence for c in check.causes}
     assert all(check.line in "\n".join(each.story) for each in findings)
 
@@ -39,7 +39,7 @@ def test_finding_reports_the_time_of_the_event_that_caused_it(
     """That is the commit for a loss, and the copy for a repeat. A wrong total has no such step."""
     calm, faulty = recorded_runs(name)
     baseline = derive_baseline(options_of(name), ["orders"], [calm])
-    (finding,) = run_findings(faulty, baseline, "worker", 0)
+    (finding,) = compare_run_with_baseline(faulty, baseline, "worker", 0)
     kinds = {each for at_s, each, _ in finding.marks if at_s == finding.fatal_s}
     assert kind in kinds if kind else finding.fatal_s is None
 
@@ -58,7 +58,7 @@ def test_record_that_vanished_from_a_retry_topic_was_lost_by_the_brokers() -> No
     calm.usage.waits_for_replicas = False
     baseline = derive_baseline(options_of("retry-topic"), ["orders"], [calm])
     faulty.results = [each for each in faulty.results if each.sink != "orders-retry"]
-    (finding,) = run_findings(faulty, baseline, "worker", 0)
+    (finding,) = compare_run_with_baseline(faulty, baseline, "worker", 0)
     assert finding.cause == AnomalyCause.RESULT_VANISHED.sentence
 
 
@@ -82,7 +82,9 @@ def test_reordering_is_reported_only_if_the_program_keeps_order_without_faults(
     )
     runs = [calm, backwards if is_parallel else calm]
     baseline = derive_baseline(options_of("commit-last"), ["orders"], runs)
-    found = [each.anomaly for each in run_findings(backwards, baseline, "worker", 0)]
+    found = [
+        each.anomaly for each in compare_run_with_baseline(backwards, baseline, "worker", 0)
+    ]
     assert found == ([] if is_parallel else ["reordered"])
     assert any("order of the results" in each for each in baseline.remarks) == is_parallel
 
@@ -108,7 +110,7 @@ def causes_of_rows(place: str, *texts: str, **options: Any) -> list[AnomalyCause
     if place == COMMAND:
         options |= {"results": "cat", "output": ("invoices",)}
     baseline = derive_baseline(replace(options_of("commit-last"), **options), ["orders"], runs)
-    found = {each.cause for each in run_findings(last, baseline, "worker", 0)}
+    found = {each.cause for each in compare_run_with_baseline(last, baseline, "worker", 0)}
     return [each for each in AnomalyCause if each.sentence in found]
 
 
@@ -174,5 +176,5 @@ def test_kind_of_fault_determines_whether_a_duplicate_counts_as_avoidable(
         step._replace(kind=kind, number=1) if step.kind == "killed" else step for step in steps
     ]
     baseline = derive_baseline(options_of("commit-last"), ["orders"], [calm])
-    (finding,) = run_findings(faulty, baseline, "worker", 0)
+    (finding,) = compare_run_with_baseline(faulty, baseline, "worker", 0)
     assert (finding.cause, finding.is_avoidable) == (cause, is_avoidable)

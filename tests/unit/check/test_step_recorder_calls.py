@@ -8,7 +8,7 @@ from minikafka.check.step_recorder import StepRecorder
 
 def test_in_flight_commit_of_a_killed_process_is_recorded_before_the_kill() -> None:
     recorder = StepRecorder(lambda: 1.0, ["orders"])
-    recorder.add("received", position=Position("orders", 0, 4))
+    recorder.add_step("received", position=Position("orders", 0, 4))
     recorder.committing += 1
     recorder.add_process_exit("killed")
     recorder._add_commit_steps([Position("orders", 0, 5)], automatic=True)

@@ -13,6 +13,6 @@ def test_fault_fires_once_right_after_its_trigger_step() -> None:
     ) as has_fired:
         for kind in ("sent", "committed", "sent", "sent"):
             assert has_fired() == bool(seen)
-            steps.add(kind)
+            steps.add_step(kind)
     assert seen == [3]
     assert not steps.on_step

@@ -10,7 +10,7 @@ from minikafka.check.check_impossible import CheckImpossible
 from minikafka.check.check_options import CheckOptions
 from minikafka.check.findings import Finding
 from minikafka.check.verdict import JudgedRun, build_verdict
-from minikafka.check.verdict_files import write_files
+from minikafka.check.verdict_files import write_junit_and_html_reports
 
 MARKUP = '<em a="1">é &amp; ]]></em>'
 TEXT = MARKUP + "\x1b\0\udcff"
@@ -36,12 +36,14 @@ def test_markup_in_user_text_is_escaped_in_junit_and_html_reports(tmp_path: Path
     options = options_in(tmp_path)
     finding = Finding("lost", TEXT, 0, [TEXT], TEXT, [TEXT], marks=[(1.0, "stored", True)])
     runs = [JudgedRun(0, ["a kill"], [finding]), JudgedRun(1, ["SIGTERM"], [])]
-    write_files(options, build_verdict(options, TEXT, runs, [TEXT], {"a pause": TEXT}))
+    write_junit_and_html_reports(
+        options, build_verdict(options, TEXT, runs, [TEXT], {"a pause": TEXT})
+    )
     suite = suite_in(tmp_path)
     assert [suite.get(name) for name in ("tests", "failures", "skipped")] == ["3", "1", "1"]
 
 
 def test_inconclusive_check_is_an_error_in_the_junit_report(tmp_path: Path) -> None:
     """The files have the reason and the program's output."""
-    write_files(options_in(tmp_path), CheckImpossible(TEXT, [TEXT]))
+    write_junit_and_html_reports(options_in(tmp_path), CheckImpossible(TEXT, [TEXT]))
     assert suite_in(tmp_path).get("errors") == "1"

@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from minikafka.cli.image_variables import image_settings
+from minikafka.cli.image_variables import parse_container_environment
 
 PLAIN = "org.apache.kafka.common.security.plain.PlainLoginModule required"
 WITH_SASL = {
@@ -38,15 +38,15 @@ def write(root: Path, name: str, text: str) -> str:
 )
 def test_variable_names_map_to_config_names(variable: str, name: str, tmp_path: Path) -> None:
     """Underscores are dots, underscores or hyphens; other variables do not count."""
-    assert image_settings({variable: " 5 ", "NUM_PARTITIONS": "7"}, tmp_path).config == {
-        name: "5"
-    }
+    assert parse_container_environment(
+        {variable: " 5 ", "NUM_PARTITIONS": "7"}, tmp_path
+    ).config == {name: "5"}
 
 
 def test_kafka_variable_overrides_cfg_variable_and_mounted_file(tmp_path: Path) -> None:
     write(tmp_path, "mnt/shared/config/server.properties", "\ufeffa=file\r\nb=file\r\n")
     variables = {"KAFKA_B": "plain", "KAFKA_CFG_B": "cfg", "CLUSTER_ID": "c"}
-    image = image_settings(variables, tmp_path)
+    image = parse_container_environment(variables, tmp_path)
     assert (image.config, image.cluster_id) == ({"a": "file", "b": "plain"}, "c")
 
 
@@ -57,7 +57,7 @@ def test_variable_values_are_parsed_like_properties(tmp_path: Path) -> None:
         "KAFKA_B": "x\nsecret=y",
         "KAFKA_HEAP_OPTS": "-Xmx1g",
     }
-    image = image_settings(variables, tmp_path)
+    image = parse_container_environment(variables, tmp_path)
     assert image.config == {"a": "x y", "b": "x"}
     assert ["KAFKA_B" in each for each in image.without_effect] == [True, False]
     assert image.without_effect[1] == "KAFKA_HEAP_OPTS"
@@ -70,9 +70,12 @@ def test_listeners_default_to_the_advertised_ports_except_with_bitnami_variables
     advertised = "A://kafka:1,B://[::1]:2"
     variables = {"KAFKA_ADVERTISED_LISTENERS": advertised, "KAFKA_LISTENERS": ""}
     assert (
-        image_settings(variables, tmp_path).config["listeners"] == "A://0.0.0.0:1,B://0.0.0.0:2"
+        parse_container_environment(variables, tmp_path).config["listeners"]
+        == "A://0.0.0.0:1,B://0.0.0.0:2"
     )
-    config = image_settings({"KAFKA_CFG_ADVERTISED_LISTENERS": advertised}, tmp_path).config
+    config = parse_container_environment(
+        {"KAFKA_CFG_ADVERTISED_LISTENERS": advertised}, tmp_path
+    ).config
     assert config["listeners"] == "PLAINTEXT://:9092"
     assert config["offsets.topic.replication.factor"] == "1"
 
@@ -80,7 +83,7 @@ def test_listeners_default_to_the_advertised_ports_except_with_bitnami_variables
 def test_initial_controllers_are_the_voters(tmp_path: Path) -> None:
     """The ids of their directories are left out."""
     variables = {"KAFKA_INITIAL_CONTROLLERS": "0@a:9093:bcd-_1,1@b:9093:2fg"}
-    assert image_settings(variables, tmp_path).voters == ["0@a:9093", "1@b:9093"]
+    assert parse_container_environment(variables, tmp_path).voters == ["0@a:9093", "1@b:9093"]
 
 
 def test_keystore_and_passwords_are_read_from_the_secrets_directory(tmp_path: Path) -> None:
@@ -91,9 +94,9 @@ def test_keystore_and_passwords_are_read_from_the_secrets_directory(tmp_path: Pa
         "KAFKA_SSL_KEYSTORE_CREDENTIALS": "word",
     }
     with pytest.raises(ValueError, match="word for KAFKA_SSL_KEYSTORE_CREDENTIALS: No such"):
-        image_settings(variables, tmp_path)
+        parse_container_environment(variables, tmp_path)
     folder = Path(write(tmp_path, "etc/kafka/secrets/word", "secret\r\n")).parent
-    config = image_settings(variables, tmp_path).config
+    config = parse_container_environment(variables, tmp_path).config
     assert {name: text for name, text in config.items() if name.startswith("ssl.")} == {
         "ssl.keystore.location": str(folder / "keys.jks"),
         "ssl.keystore.password": "secret",
@@ -108,7 +111,7 @@ def test_bitnami_gives_each_listener_its_own_users(tmp_path: Path) -> None:
         "KAFKA_INTER_BROKER_PASSWORD": "i",
         "KAFKA_CONTROLLER_PASSWORD": "c",
     }
-    image = image_settings(variables, tmp_path)
+    image = parse_container_environment(variables, tmp_path)
     logins = {
         name: image.config[f"listener.name.{name}.plain.sasl.jaas.config"].removeprefix(PLAIN)
         for name in ("outside", "inside", "quorum")
@@ -121,7 +124,7 @@ def test_bitnami_gives_each_listener_its_own_users(tmp_path: Path) -> None:
     assert image.users == {"ann": "a", "bo": "b"}
     assert not [name for name in image.config if "password" in name]
     with pytest.raises(ValueError, match="one password for each name"):
-        image_settings(WITH_SASL | {"KAFKA_CLIENT_USERS": "ann,bo"}, tmp_path)
+        parse_container_environment(WITH_SASL | {"KAFKA_CLIENT_USERS": "ann,bo"}, tmp_path)
 
 
 def test_bitnami_default_user_is_not_created_if_a_jaas_file_exists(tmp_path: Path) -> None:
@@ -130,10 +133,10 @@ def test_bitnami_default_user_is_not_created_if_a_jaas_file_exists(tmp_path: Pat
         "KAFKA_CFG_LISTENERS": "SASL_PLAINTEXT://:1",
         "KAFKA_OPTS": "-Djava.security.auth.login.config=jaas.conf",
     }
-    assert image_settings(WITH_SASL, tmp_path).users == {"user": "bitnami"}
-    images = [image_settings(named, tmp_path)]
+    assert parse_container_environment(WITH_SASL, tmp_path).users == {"user": "bitnami"}
+    images = [parse_container_environment(named, tmp_path)]
     file = write(tmp_path, "opt/bitnami/kafka/config/kafka_jaas.conf", "")
-    images.append(image_settings(WITH_SASL, tmp_path))
+    images.append(parse_container_environment(WITH_SASL, tmp_path))
     assert images[1].config["java.security.auth.login.config"] == file
     assert [(each.users, 'bitnami"' in str(each.config)) for each in images] == [
         ({}, False)
@@ -144,11 +147,11 @@ def test_certificates_are_loaded_from_the_bitnami_directory(tmp_path: Path) -> N
     """Keystores are paths, PEM files are texts, and clients need a certificate by default."""
     variables = {"KAFKA_CFG_LISTENERS": "SSL://:1", "KAFKA_CERTIFICATE_PASSWORD": "p"}
     keys = write(tmp_path, "opt/bitnami/kafka/config/certs/kafka.keystore.jks", "")
-    config = image_settings(variables, tmp_path).config
+    config = parse_container_environment(variables, tmp_path).config
     assert (config["ssl.keystore.location"], config["ssl.keystore.password"]) == (keys, "p")
     assert config["ssl.client.auth"] == "required"
     for name in ("keystore.key", "keystore.pem", "truststore.pem"):
         write(tmp_path, f"bitnami/kafka/config/certs/kafka.{name}", f"the\n{name}\n")
-    config = image_settings(variables | {"KAFKA_TLS_TYPE": "PEM"}, tmp_path).config
+    config = parse_container_environment(variables | {"KAFKA_TLS_TYPE": "PEM"}, tmp_path).config
     assert config["ssl.keystore.key"] == "the\nkeystore.key"
     assert config["ssl.truststore.certificates"] == "the\ntruststore.pem"

@@ -12,7 +12,7 @@ import pytest
 from minikafka.bench.matrix.all_tables import find_cell_by_row_and_column
 from minikafka.bench.matrix.results import results_from_json
 from minikafka.cli import matrix_command
-from minikafka.cli.command_line import run
+from minikafka.cli.command_line import run_command_line
 from minikafka.cli.failures import UsageFailed
 from minikafka.sim.runner.job import Job, Report
 
@@ -36,7 +36,12 @@ def test_piped_output_has_one_sentence_per_matrix_cell(
     capsys: pytest.CaptureFixture[str],
 ) -> None:
     """The exit code is 0 if each cell is as Kafka's rules say."""
-    assert run(["matrix", "--row", "acks=0", "--fault", "leader-killed", "--seeds", "2"]) == 0
+    assert (
+        run_command_line(
+            ["matrix", "--row", "acks=0", "--fault", "leader-killed", "--seeds", "2"]
+        )
+        == 0
+    )
     first, *_ = capsys.readouterr().out.splitlines()
     assert first.endswith("is killed: records are lost (in 2 of 2 runs).")
 
@@ -45,7 +50,12 @@ def test_matrix_json_lists_each_cells_settings_and_first_seed_per_outcome(
     capsys: pytest.CaptureFixture[str],
 ) -> None:
     """Programs get Kafka's names of the settings."""
-    assert run(["matrix", "--row", "acks=1", "--fault", "last-replica-lost", "--json"]) == 0
+    assert (
+        run_command_line(
+            ["matrix", "--row", "acks=1", "--fault", "last-replica-lost", "--json"]
+        )
+        == 0
+    )
     cell = json.loads(capsys.readouterr().out)["cells"][0]
     assert cell["settings"]["min.insync.replicas"] == "1"
     assert cell["outcomes"] == {"unavailable": {"runs": 5, "first_seed": 0}}
@@ -61,7 +71,7 @@ def test_unexpected_outcome_fails_the_matrix_command(
         "run_seeds",
         lambda job, numbers, **_: (Report(n, text=text) for n in numbers),
     )
-    assert run(["matrix", "--row", "acks=0", "--fault", "leader-killed"]) == 1
+    assert run_command_line(["matrix", "--row", "acks=0", "--fault", "leader-killed"]) == 1
     assert (
         "no run shows that records are lost, and some must (25 runs)" in capsys.readouterr().err
     )
@@ -77,16 +87,16 @@ def test_interrupted_matrix_shows_finished_cells(
         raise KeyboardInterrupt
 
     monkeypatch.setattr(matrix_command, "run_seeds", interrupted)
-    assert run(["matrix"]) == 0
+    assert run_command_line(["matrix"]) == 0
     assert len(capsys.readouterr().out.splitlines()) == 2
     path = tmp_path / "page.md"
-    run(["matrix", "--write", str(path)])
+    run_command_line(["matrix", "--write", str(path)])
     assert not path.exists()
 
 
 def test_write_option_saves_the_matrix_page_and_its_results(tmp_path: Path) -> None:
     path = tmp_path / "page.md"
-    assert run(["matrix", "--seeds", "1", "--write", str(path)]) == 0
+    assert run_command_line(["matrix", "--seeds", "1", "--write", str(path)]) == 0
     assert "### Further settings" in path.read_text("utf-8")
     assert len(results_from_json((tmp_path / "page.json").read_text("utf-8"))) > 200
 
@@ -102,4 +112,4 @@ def test_write_option_saves_the_matrix_page_and_its_results(tmp_path: Path) -> N
 def test_invalid_matrix_options_are_usage_errors(arguments: list[str], message: str) -> None:
     """The error names the fix."""
     with pytest.raises(UsageFailed, match=message):
-        run(["matrix", *arguments])
+        run_command_line(["matrix", *arguments])

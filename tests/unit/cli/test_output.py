@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from minikafka.cli.output import show_lines, show_note, show_text
+from minikafka.cli.output import print_to_stderr, show_lines, show_text
 from minikafka.core.base.words import escape_control_characters
 
 
@@ -32,7 +32,7 @@ def test_multiline_output_keeps_newlines_and_escapes_other_controls(
     capsys: pytest.CaptureFixture[str],
 ) -> None:
     show_text("a\nkey \x1b]0;title\x07\r")
-    show_note("b\x1b[2J")
+    print_to_stderr("b\x1b[2J")
     printed = capsys.readouterr()
     assert printed.out == "a\nkey \\x1b]0;title\\x07\\r\n"
     assert printed.err == "b\\x1b[2J\n"

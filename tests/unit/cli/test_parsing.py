@@ -8,7 +8,7 @@ from minikafka.cli.parsing import (
     TopicSpec,
     parse_address,
     parse_choice,
-    parse_pairs,
+    parse_key_value_pairs,
     parse_topic,
     parse_voters,
 )
@@ -36,14 +36,14 @@ def test_malformed_topic_option_is_refused(text: str) -> None:
 
 def test_value_of_a_key_value_option_may_contain_the_separator() -> None:
     """Only the first equals sign separates; a later pair of the same key wins."""
-    assert parse_pairs("--config", ["a=1", "b=x=y", "a=2"]) == {"a": "2", "b": "x=y"}
+    assert parse_key_value_pairs("--config", ["a=1", "b=x=y", "a=2"]) == {"a": "2", "b": "x=y"}
 
 
 @pytest.mark.parametrize("text", ["a", "=1", " =1", ""])
 def test_pair_without_key_or_separator_is_refused(text: str) -> None:
     """The message names the option."""
     with pytest.raises(ValueError, match="--config must look like KEY=VALUE, not "):
-        parse_pairs("--config", [text])
+        parse_key_value_pairs("--config", [text])
 
 
 def test_invalid_choice_error_lists_the_choices() -> None:

@@ -9,7 +9,7 @@ from typing import Any
 from rich.console import Console
 
 from minikafka.cli.running_cluster import Snapshot
-from minikafka.cli.top import render_frame
+from minikafka.cli.top import render_dashboard
 
 CLUSTER = {
     "bootstrap_servers": "127.0.0.1:9092",
@@ -48,7 +48,7 @@ def snapshot(seconds: float, *partitions: Mapping[str, Any], **more: Any) -> Sna
 def drawn(before: Snapshot | None, now: Snapshot, rows: int | None = None) -> list[str]:
     """Return the lines of a frame."""
     file = io.StringIO()
-    Console(file=file, width=120).print(render_frame(before, now, rows=rows))
+    Console(file=file, width=120).print(render_dashboard(before, now, rows=rows))
     return [line.strip() for line in file.getvalue().splitlines() if line.strip()]
 
 

@@ -178,7 +178,7 @@ def test_progress_bar_is_shown_on_a_terminal(
 def test_interrupted_trials_print_their_summary(
     quick: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    real = commands.with_progress
+    real = commands.iterate_with_progress_bar
 
     def interrupted(*arguments: object) -> object:
         for report in real(*arguments):  # type: ignore[arg-type]
@@ -186,7 +186,7 @@ def test_interrupted_trials_print_their_summary(
             if report.seed == 7:
                 raise KeyboardInterrupt
 
-    quick.setattr(commands, "with_progress", interrupted)
+    quick.setattr(commands, "iterate_with_progress_bar", interrupted)
     arguments = ["--jobs", "1", "--mutate", "fails-on-sevens"]
     assert main(["trials", "--seeds", "6:100000", *arguments]) == 1
     printed = capsys.readouterr()

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from minikafka.cli.failures import report_failures
+from minikafka.cli.failures import run_and_report_failures
 from minikafka.cli.typer_commands import check_click_version
 
 
@@ -28,5 +28,5 @@ def test_only_incompatible_typer_and_click_versions_are_reported(
 ) -> None:
     monkeypatch.setattr("typer.__version__", typer)
     monkeypatch.setattr("importlib.metadata.version", lambda _: click)
-    assert report_failures(lambda: check_click_version() or 0) == code
+    assert run_and_report_failures(lambda: check_click_version() or 0) == code
     assert len(capsys.readouterr().err.splitlines()) == lines

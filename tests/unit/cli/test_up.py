@@ -19,7 +19,7 @@ async def test_preloading_yields_to_the_event_loop_after_each_request_schema(
 ) -> None:
     """Each costs some milliseconds, and requests may come in between."""
     steps: list[object] = []
-    monkeypatch.setattr(up, "preload", steps.extend)
+    monkeypatch.setattr(up, "preload_message_schemas", steps.extend)
     loading = asyncio.ensure_future(up._preload_request_handlers(None))
     while not loading.done():
         await asyncio.sleep(0)

@@ -28,8 +28,10 @@ def test_fast_parser_agrees_with_typer(
     arguments: list[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     seen: list[UpOptions] = []
-    monkeypatch.setattr(up_module, "up", lambda options: seen.append(options) or 0)
-    command_line.run(["up", *arguments])
+    monkeypatch.setattr(
+        up_module, "run_cluster_until_signal", lambda options: seen.append(options) or 0
+    )
+    command_line.run_command_line(["up", *arguments])
     assert fast_parse_up_options(arguments) == seen[0]
 
 

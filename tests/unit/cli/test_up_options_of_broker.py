@@ -23,8 +23,8 @@ def test_fast_parser_agrees_with_typer(
     arguments: list[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     seen: list[BrokerArguments] = []
-    monkeypatch.setattr(broker_command, "broker", lambda options: seen.append(options) or 0)
-    command_line.run(["broker", *arguments])
+    monkeypatch.setattr(broker_command, "run_broker", lambda options: seen.append(options) or 0)
+    command_line.run_command_line(["broker", *arguments])
     values = fast_parse_options(BrokerArguments, arguments)
     assert values is not None
     assert BrokerArguments(**values) == seen[0]

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from minikafka.harness.axes import linear_axis, log_axis, number_text, time_axis
+from minikafka.harness.axes import format_number, linear_axis, log_axis, time_axis
 
 VALUES = [
     0.0,
@@ -19,7 +19,10 @@ def test_axis_spans_its_maximum_value_with_a_few_distinct_ticks() -> None:
         for steps_max, axis in axes.items():
             assert axis.high >= value * (1 - 1e-9)
             assert (
-                2 <= len(set(map(number_text, axis.ticks))) == len(axis.ticks) <= steps_max + 1
+                2
+                <= len(set(map(format_number, axis.ticks)))
+                == len(axis.ticks)
+                <= steps_max + 1
             )
             assert (axis.fraction_along_axis(-1), axis.fraction_along_axis(axis.high * 2)) == (
                 0,
@@ -34,4 +37,4 @@ def test_axis_ticks_are_round_numbers() -> None:
     assert linear_axis(525).ticks == (0, 200, 400, 600)
     assert time_axis(3600, 9).ticks == (0, 600, 1200, 1800, 2400, 3000, 3600)
     assert log_axis(2, 900).fraction_along_axis(10) == pytest.approx(1 / 3)
-    assert list(map(number_text, (0, 0.1, 100, 2e6))) == ["0", "0.1", "100", "2,000,000"]
+    assert list(map(format_number, (0, 0.1, 100, 2e6))) == ["0", "0.1", "100", "2,000,000"]

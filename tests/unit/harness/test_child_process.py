@@ -19,9 +19,9 @@ async def test_child_output_not_sent_to_the_callback_appears_in_the_error_messag
     command = [sys.executable, "-c", ECHO]
     process = ChildProcess(command, {}, ".", lambda _, line: lines.append(line), (1,))
     await process.start()
-    process.write(b"first")
+    process.write_stdin_line(b"first")
     assert not await process.wait(0.01)
-    process.write(None)
+    process.write_stdin_line(None)
     assert await process.wait()
     assert lines == ["first", "rest"]
     assert process.failure == "exit code 1; its last output: b | c | d"

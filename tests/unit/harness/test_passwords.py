@@ -10,8 +10,8 @@ import pytest
 from minikafka.check.check_options import CheckOptions
 from minikafka.check.findings import Finding
 from minikafka.check.verdict import JudgedRun, build_verdict
-from minikafka.check.verdict_files import write_files
-from minikafka.harness.passwords import password_mask
+from minikafka.check.verdict_files import write_junit_and_html_reports
+from minikafka.harness.passwords import make_password_masker
 
 
 @pytest.mark.parametrize(
@@ -41,7 +41,7 @@ def test_reports_have_no_password(given: dict[str, Any], tmp_path: Path) -> None
     options = CheckOptions(**{"program": ("worker",), **files, **given})
     finding = Finding("lost", "order-1", 0, ["a story"], "why", [])
     verdict = build_verdict(options, "The basis", [JudgedRun(0, ["a kill"], [finding])], [], {})
-    write_files(options, verdict)
+    write_junit_and_html_reports(options, verdict)
     for text in (verdict.text(), *(path.read_text("utf-8") for path in tmp_path.iterdir())):
         assert "***" in text
         assert "s3cr3t" not in text
@@ -55,7 +55,7 @@ def test_report_files_mask_option_values_that_could_be_secrets(option, value, tm
     options = CheckOptions(program=("worker",), **files, **{option: pairs})
     output = value.replace("{http}", "http://127.0.0.1:80").splitlines()
     finding = Finding("lost", "order-1", 0, ["a story"], "why", [], output=output)
-    write_files(
+    write_junit_and_html_reports(
         options, build_verdict(options, "", [JudgedRun(0, ["a kill"], [finding])], [], {})
     )
     for name in ("a.xml", "a.html"):
@@ -66,7 +66,7 @@ def test_report_files_mask_option_values_that_could_be_secrets(option, value, tm
 
 def test_masking_leaves_text_that_is_not_a_password() -> None:
     """A short password is removed only where its form shows it, and a variable is no password."""
-    mask = password_mask(["URL=postgresql://app:app@db", "PASSWORD=hunter22"])
+    mask = make_password_masker(["URL=postgresql://app:app@db", "PASSWORD=hunter22"])
     assert (
         mask("app:app@db at postgresql://app:app@db") == "app:app@db at postgresql://app:***@db"
     )
@@ -88,6 +88,6 @@ def test_masking_leaves_text_that_is_not_a_password() -> None:
     ],
 )
 def test_passwords_in_an_experiment_file_are_masked(line):
-    masked = password_mask(())(f'{line}\ntopic = "orders"\n')
+    masked = make_password_masker(())(f'{line}\ntopic = "orders"\n')
     assert "pw1" not in masked
     assert masked.endswith('\ntopic = "orders"\n')

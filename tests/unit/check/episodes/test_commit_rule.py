@@ -23,9 +23,9 @@ def run():
         recorder=StepRecorder(float, ["orders"]),
         progress=SimpleNamespace(
             records_lacking_results=lambda: ["order-0", "order-1"],
-            uncommitted_forwarded_records=list,
+            uncommitted_intermediate_topic_records=list,
         ),
-        results=SimpleNamespace(read=read),
+        results=SimpleNamespace(refresh_from_sources=read),
         during_reading=lambda: None,
     )
     run.rule = EarlyCommitDetector(run)
@@ -49,7 +49,7 @@ async def test_record_committed_while_results_are_being_read_is_not_reported_as_
 
 
 async def test_record_that_waits_in_a_retry_topic_is_not_reported_as_lost(run):
-    run.progress.uncommitted_forwarded_records = lambda: [
+    run.progress.uncommitted_intermediate_topic_records = lambda: [
         AppResult(Position("retry", 0, 0), None, "order-0")
     ]
     assert not await run.rule.has_commit_without_result()

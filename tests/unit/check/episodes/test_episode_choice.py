@@ -12,8 +12,8 @@ from minikafka.check.check_impossible import CheckImpossible
 from minikafka.check.check_options import FAULTS, CheckOptions
 from minikafka.check.episode import Episode
 from minikafka.check.episodes.episode_choice import FaultEpisodeSelector
-from minikafka.check.episodes.schedule import schedule_runs
-from minikafka.check.input_records import build_input
+from minikafka.check.episodes.schedule import distribute_episodes_over_runs
+from minikafka.check.input_records import build_input_records
 from minikafka.check.process.sqlite_sink import SQLITE
 from minikafka.check.results import COMMAND, LOGS, RECEIVER
 
@@ -29,13 +29,13 @@ def choice(
     known = KafkaUsage(**{"groups": ["shop"], "commits": 9, **usage})
     baseline = Baseline(["orders"], list(places), usage=known)
     return FaultEpisodeSelector(
-        options, build_input(options, [], {"orders": 1}), baseline, is_single=False
+        options, build_input_records(options, [], {"orders": 1}), baseline, is_single=False
     )
 
 
 def names(faults: FaultEpisodeSelector) -> set[str]:
     """Return the names of the planned faults."""
-    return {plan.fault for plan in faults.named}
+    return {plan.first_fault_name for plan in faults.named}
 
 
 def test_seeds_select_the_same_faults_as_in_release_0_4():
@@ -84,7 +84,7 @@ def test_each_fault_scenario_is_assigned_to_one_run_within_size_and_order_limits
     capacity, jobs
 ):
     episodes = choice("invoices", RECEIVER).default_episodes()
-    runs = schedule_runs(episodes, capacity, jobs, start_s=1)
+    runs = distribute_episodes_over_runs(episodes, capacity, jobs, startup_s=1)
     assert sorted(e.name for run in runs for e in run) == sorted(e.name for e in episodes)
     assert len(runs) <= max(jobs, 5, -(-len(episodes) // capacity))
     for run in runs:
@@ -96,7 +96,9 @@ def test_each_fault_scenario_is_assigned_to_one_run_within_size_and_order_limits
 
 
 def test_longest_fault_scenario_gets_its_own_run_if_there_are_enough_jobs():
-    runs = schedule_runs(choice("invoices").default_episodes(), 16, 8, start_s=0.5)
+    runs = distribute_episodes_over_runs(
+        choice("invoices").default_episodes(), 16, 8, startup_s=0.5
+    )
     assert [episode.name for episode in runs[0]] == ["stop"]
 
 
@@ -117,7 +119,7 @@ def test_faults_that_cannot_affect_the_program_are_left_out() -> None:
         "refuse-commit",
         "lost-disk",
     }
-    assert {plan.kill_step for plan in faults.named} == {"", "fetch", "result"}
+    assert {plan.step_targeted_by_kill for plan in faults.named} == {"", "fetch", "result"}
     assert "did not commit" in faults.left_out["a kill after a commit"]
 
 

@@ -10,7 +10,7 @@ from minikafka.check.check_options import CheckOptions
 from minikafka.check.episodes.episode_choice import FaultEpisodeSelector
 from minikafka.check.episodes.search import EpisodeSearch
 from minikafka.check.findings import Finding
-from minikafka.check.input_records import build_input
+from minikafka.check.input_records import build_input_records
 from minikafka.check.observed_run import ObservedRun
 from minikafka.check.verdict import Progress
 
@@ -20,18 +20,18 @@ async def search_with(names, *, loses="", crashes=""):
     options = CheckOptions(program=("worker",))
     baseline = Baseline(["orders"], ["invoices"], usage=KafkaUsage(groups=["shop"], commits=9))
     choice = FaultEpisodeSelector(
-        options, build_input(options, [], {"orders": 1}), baseline, is_single=False
+        options, build_input_records(options, [], {"orders": 1}), baseline, is_single=False
     )
     log = []
     progress = Progress()
-    progress.announce = lambda text: log.append(text.partition(";")[0])
+    progress.announce_finding = lambda text: log.append(text.partition(";")[0])
 
     async def play(episodes, _):
         run = ObservedRun([], {}, [])
         log.append([])
         for episode in episodes:
             log[-1].append(episode.name)
-            run.episodes.append(PlayedEpisode(episode.name, 0, episode.faults))
+            run.episodes.append(PlayedEpisode(episode.name, 0, episode.fault_descriptions))
             if episode.name == crashes:
                 error = CheckImpossible("a crash loop")
                 error.episode = crashes
@@ -42,7 +42,7 @@ async def search_with(names, *, loses="", crashes=""):
         return run, []
 
     search = EpisodeSearch(options, choice, play, progress)
-    await search.run([list(map(choice.episode_named, names))], 1)
+    await search.run_scheduled_episodes([list(map(choice.episode_named, names))], 1)
     return search, log
 
 

@@ -96,7 +96,7 @@ def test_only_non_retriable_produce_errors_are_recorded_as_refused_writes() -> N
 def test_late_request_of_a_killed_process_is_recorded_before_the_kill() -> None:
     """The broker may read it from the socket after the kill."""
     steps, view = fresh()
-    steps.add("received", position=Position("orders", 0, 0))
+    steps.add_step("received", position=Position("orders", 0, 0))
     steps.add_process_exit("killed")
     place = SimpleNamespace(partition_index=0, committed_offset=1, error_code=0)
     offsets = SimpleNamespace(topics=[SimpleNamespace(name="orders", partitions=[place])])
@@ -125,12 +125,12 @@ def test_repeated_redelivery_resets_the_idle_timer_only_while_retries_are_expect
     """It may wait for a lock. A record that cannot be parsed is not awaited."""
     steps, view = fresh()
     for _ in range(DELIVERIES_MAX + 1):
-        view._record_delivery(("orders", 0), 0, 0)
+        view._record_fetched_offset_range(("orders", 0), 0, 0)
     assert len(steps.steps) == DELIVERIES_MAX
     active_s = view.active_s
     assert active_s > steps.steps[-1].at_s
     view.awaits_retries = False
-    view._record_delivery(("orders", 0), 0, 0)
+    view._record_fetched_offset_range(("orders", 0), 0, 0)
     assert view.active_s == active_s
 
 

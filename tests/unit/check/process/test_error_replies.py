@@ -34,12 +34,14 @@ def test_tls_and_http_2_are_not_recognized_for_error_injection(greeting):
     "data", [message(b"Q", b"BEGIN\0"), PREPARED_COMMIT, INSERT[:-1], INSERT[3:]]
 )
 def test_no_error_is_injected_into_postgres_transaction_control_or_partial_messages(data):
-    assert POSTGRES.make_request_fail(data) is None
+    assert POSTGRES.rewrite_request_to_fail(data) is None
 
 
 def test_error_injection_replaces_only_the_statement_of_a_postgres_pipeline():
-    assert POSTGRES.make_request_fail(INSERT) == message(b"Q", b"EXECUTE minikafka_fault\0")
-    spoiled = POSTGRES.make_request_fail(BIND + message(b"E", bytes(5)) + PREPARED_COMMIT)
+    assert POSTGRES.rewrite_request_to_fail(INSERT) == message(
+        b"Q", b"EXECUTE minikafka_fault\0"
+    )
+    spoiled = POSTGRES.rewrite_request_to_fail(BIND + message(b"E", bytes(5)) + PREPARED_COMMIT)
     assert spoiled == BIND + message(b"E", b"minikafka_fault" + bytes(5)) + PREPARED_COMMIT
 
 
@@ -47,16 +49,16 @@ def test_only_the_injected_postgres_error_is_rewritten_as_a_deadlock_error():
     real = message(b"E", b"SERROR\0C23505\0Mduplicate key\0\0")
     provoked = message(b"E", b'SERROR\0C34000\0Mportal "minikafka_fault" does not exist\0\0')
     deadlock = message(b"E", b"SERROR\0VERROR\0C40P01\0Mdeadlock detected\0\0")
-    assert POSTGRES.rewrite_error(real + provoked) == real + deadlock
+    assert POSTGRES.make_error_response_realistic(real + provoked) == real + deadlock
 
 
 def test_error_injection_replaces_only_the_write_of_a_redis_transaction():
     write = command(b"SET", b"order-1", b"a\r\n*1")
     transaction = command(b"MULTI") + write + command(b"EXEC")
-    assert REDIS.make_request_fail(transaction) == transaction.replace(
+    assert REDIS.rewrite_request_to_fail(transaction) == transaction.replace(
         write, command(b"minikafka_fault")
     )
-    assert REDIS.make_request_fail(write[:-1]) is None
-    assert REDIS.rewrite_error(b"+OK\r\n-ERR unknown command 'minikafka_fault'\r\n").startswith(
-        b"+OK\r\n-OOM"
-    )
+    assert REDIS.rewrite_request_to_fail(write[:-1]) is None
+    assert REDIS.make_error_response_realistic(
+        b"+OK\r\n-ERR unknown command 'minikafka_fault'\r\n"
+    ).startswith(b"+OK\r\n-OOM")

@@ -11,7 +11,7 @@ from itertools import repeat
 import pytest
 
 from minikafka.check.process.relay import Relay
-from minikafka.check.process.sinks import WriteGate
+from minikafka.check.process.sinks import WriteFaultGate
 from minikafka.check.step_recorder import StepRecorder
 
 pytestmark = pytest.mark.realtime
@@ -28,7 +28,7 @@ class Store:
     @contextmanager
     def gated(self, actions, read_results=None):
         """Apply actions to the program's writes."""
-        gate = WriteGate(actions, StepRecorder(float, ()), read_results)
+        gate = WriteFaultGate(actions, StepRecorder(float, ()), read_results)
         with self.relay.intercept_writes(gate):
             yield gate
 

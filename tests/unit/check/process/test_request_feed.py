@@ -8,9 +8,9 @@ import pytest
 from aiohttp import web
 
 from minikafka.check.check_options import CheckOptions
-from minikafka.check.input_records import build_input
+from minikafka.check.input_records import build_input_records
 from minikafka.check.process.request_feed import RequestFeed
-from minikafka.check.process.run_context import run_context
+from minikafka.check.process.run_context import open_run_context
 from minikafka.check.step_recorder import StepRecorder
 from minikafka.harness.input_sources import InputSource
 
@@ -21,9 +21,9 @@ async def test_http_request_counts_as_input_only_if_it_gets_a_2xx_response() -> 
     options = CheckOptions(
         request="put http://127.0.0.1:{free_port}/orders", header=("Id={id}",)
     )
-    records = build_input(options, [InputSource(None, '{"n": {n}}')], {"request": 1}).records[
-        :4
-    ]
+    records = build_input_records(
+        options, [InputSource(None, '{"n": {n}}')], {"request": 1}
+    ).records[:4]
     seen: list[tuple[str, str, int]] = []
 
     async def handle(request: web.Request) -> web.Response:
@@ -35,15 +35,15 @@ async def test_http_request_counts_as_input_only_if_it_gets_a_2xx_response() -> 
     application.router.add_put("/orders", handle)
     runner = web.AppRunner(application)
     await runner.setup()
-    async with run_context(options, "1") as context:
+    async with open_run_context(options, "1") as context:
         feed = RequestFeed(context, recorder, records)
-        await feed.write(4)
+        await feed.write_next_records(4)
         while not feed.last_failure:  # noqa: ASYNC110
             await asyncio.sleep(0)
         await web.TCPSite(
             runner, "127.0.0.1", int(context.placeholder_values(0)["free_port"])
         ).start()
-        while feed.is_busy:  # noqa: ASYNC110
+        while feed.has_records_in_flight:  # noqa: ASYNC110
             await asyncio.sleep(0)
         await feed.close()
     await runner.cleanup()

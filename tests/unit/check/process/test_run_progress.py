@@ -9,7 +9,7 @@ from minikafka.check.application_run import KafkaUsage, Position
 from minikafka.check.baseline import Baseline
 from minikafka.check.process.broker_view import ClientRequestObserver
 from minikafka.check.process.run_progress import DONE_S, LONG_S, SETTLE_S, SHORT_S, RunProgress
-from minikafka.check.process.work_clock import WorkClock
+from minikafka.check.process.work_clock import StallAdjustedClock
 from minikafka.check.results import AppResult
 from minikafka.check.step_recorder import StepRecorder
 
@@ -35,16 +35,16 @@ def progress(
     return (
         steps,
         view,
-        RunProgress(steps, view, results, baseline, 60, WorkClock(steps.now), late_s),
+        RunProgress(steps, view, results, baseline, 60, StallAdjustedClock(steps.now), late_s),
     )
 
 
 def test_run_finishes_once_all_input_has_results_and_is_committed() -> None:
     """It does not wait for the timer of auto-commit, which would take seconds."""
     steps, _, run = progress(*INPUTS)
-    assert (run.idle_timeout_s(), run.is_committed) == (SHORT_S, False)
+    assert (run.idle_timeout_s(), run.is_all_input_committed) == (SHORT_S, False)
     steps.committed[PLACE] = 2
-    assert (run.idle_timeout_s(), run.is_committed) == (DONE_S, True)
+    assert (run.idle_timeout_s(), run.is_all_input_committed) == (DONE_S, True)
 
 
 def test_record_of_an_aborted_transaction_is_not_awaited() -> None:
@@ -90,7 +90,7 @@ def test_first_run_has_a_longer_idle_timeout_until_the_program_commits() -> None
     view = ClientRequestObserver(steps)
     view.positions[PLACE], view.ever_located = 2, {PLACE}
     results: Any = SimpleNamespace(version=0, results=[], counted=[], step_s=0.0)
-    run = RunProgress(steps, view, results, None, 120, WorkClock(steps.now))
+    run = RunProgress(steps, view, results, None, 120, StallAdjustedClock(steps.now))
     assert run.idle_timeout_s() == 60
     steps.committed[PLACE] = 2
     assert run.idle_timeout_s() == 6

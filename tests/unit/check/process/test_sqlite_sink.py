@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from minikafka.check.process.sinks import WriteGate
+from minikafka.check.process.sinks import WriteFaultGate
 from minikafka.check.process.sqlite_sink import SqliteSink
 from minikafka.check.step_recorder import StepRecorder
 
@@ -24,9 +24,9 @@ def test_sqlite_lock_blocks_writers_but_not_readers(journal: str, tmp_path: Path
     with closing(sqlite3.connect(path, timeout=0)) as database:
         database.execute(f"PRAGMA journal_mode={journal}")
         database.execute("CREATE TABLE jobs (id)")
-        assert sink.files() == [path]
+        assert sink.find_database_files() == [path]
         database.execute("INSERT INTO jobs VALUES ('order-1')")
-        with sink.intercept_writes(WriteGate(["hold"], StepRecorder(float, ()))):
+        with sink.intercept_writes(WriteFaultGate(["hold"], StepRecorder(float, ()))):
             assert not sink.try_lock()
             database.commit()
             assert sink.try_lock()
@@ -35,7 +35,7 @@ def test_sqlite_lock_blocks_writers_but_not_readers(journal: str, tmp_path: Path
                 database.execute("INSERT INTO jobs VALUES ('order-2')")
         database.execute("INSERT INTO jobs VALUES ('order-3')")
         database.commit()
-        assert [f"order-{n}" in sink.contents() for n in (1, 2, 3, 9)] == [
+        assert [f"order-{n}" in sink.dump_databases() for n in (1, 2, 3, 9)] == [
             True,
             False,
             True,
@@ -56,7 +56,7 @@ def test_sqlite_lock_lets_one_waiting_write_through_and_blocks_the_next(
     with closing(connection) as database, ThreadPoolExecutor() as pool:
         database.execute(f"PRAGMA journal_mode={journal}")
         database.execute("CREATE TABLE jobs (id)")
-        with sink.intercept_writes(WriteGate(["hold"], StepRecorder(float, ()))):
+        with sink.intercept_writes(WriteFaultGate(["hold"], StepRecorder(float, ()))):
             assert not sink.allow_one_transaction()
             write = pool.submit(database.execute, "INSERT INTO jobs VALUES ('order-1')")
             assert any(sink.allow_one_transaction() for _ in range(1000))

@@ -7,16 +7,16 @@ import os
 import pytest
 
 from minikafka import system
-from minikafka.check.process.work_clock import WorkClock
+from minikafka.check.process.work_clock import StallAdjustedClock
 
 
-def clock_after(seconds: int, *, poll_s: float, waiting: float) -> WorkClock:
+def clock_after(seconds: int, *, poll_s: float, waiting: float) -> StallAdjustedClock:
     """Return the clock of a program that waits for a processor for a share of the time."""
     now_s = 0.0
-    clock = WorkClock(lambda: now_s, lambda _: {"idle": 0.0, "busy": waiting * now_s})
+    clock = StallAdjustedClock(lambda: now_s, lambda _: {"idle": 0.0, "busy": waiting * now_s})
     for number in range(1, round(seconds / poll_s) + 1):
         now_s = number * poll_s
-        clock.poll([1])
+        clock.advance_excluding_cpu_waits([1])
     return clock
 
 
@@ -30,7 +30,7 @@ def test_clock_excludes_time_spent_waiting_for_a_processor(
     """Either the program or the check is delayed. The clock never stops entirely."""
     clock = clock_after(10, poll_s=poll_s, waiting=waiting)
     assert clock.now() == pytest.approx(expected_s)
-    assert clock.since(5.0) == pytest.approx(expected_s / 2)
+    assert clock.seconds_since(5.0) == pytest.approx(expected_s / 2)
 
 
 @pytest.mark.skipif(not system.IS_LINUX, reason="only Linux reports these waits")
