@@ -34,7 +34,7 @@ class Registry:
 
     def register(self, subject, text='"string"', **more):
         """Register an Avro schema and return its version and id."""
-        found = self.do("register", subject, SchemaRequest(schema=text, **more))
+        found = self.do("register_schema", subject, SchemaRequest(schema=text, **more))
         return found.version, found.id
 
 
@@ -71,9 +71,9 @@ def test_each_schema_context_has_its_own_schema_ids(registry):
 def test_compatibility_level_decides_whether_a_schema_is_accepted(registry):
     registry.register("a", WIDER)
     narrower = SchemaRequest(schema=USER.replace("long", "int"))
-    refused(40901, registry, "register", "a", narrower)
+    refused(40901, registry, "register_schema", "a", narrower)
     registry.do("update_config", "a", {"compatibilityLevel": "FORWARD"})
-    assert registry.do("register", "a", narrower).version == 2
+    assert registry.do("register_schema", "a", narrower).version == 2
     registry.do("update_config", "a", {"compatibilityLevel": "NONE"})
     assert registry.register("a", '"int"') == (3, 3)
 
@@ -86,9 +86,9 @@ def test_only_transitive_levels_look_at_all_versions(registry):
     registry.do("update_config", None, {"compatibilityLevel": "BACKWARD"})
     long = SchemaRequest(schema='"long"')
     registry.do("update_config", "a", {"compatibilityLevel": "BACKWARD_TRANSITIVE"})
-    refused(40901, registry, "register", "a", long)
+    refused(40901, registry, "register_schema", "a", long)
     registry.do("remove_setting", "CONFIG", "a")
-    assert registry.do("register", "a", long).version == 3
+    assert registry.do("register_schema", "a", long).version == 3
 
 
 def test_subject_must_be_soft_deleted_before_permanent_deletion(registry):
@@ -123,7 +123,7 @@ def test_referenced_schema_must_exist_and_cannot_be_deleted(registry):
     missing = SchemaRequest(
         schema=customer, references=(SchemaReference("Address", "nowhere", 1),)
     )
-    refused(42201, registry, "register", "other", missing)
+    refused(42201, registry, "register_schema", "other", missing)
 
 
 def test_schema_with_inlined_definitions_equals_one_that_uses_references(registry):
@@ -138,19 +138,25 @@ def test_schema_with_inlined_definitions_equals_one_that_uses_references(registr
 
 def test_explicit_schema_ids_need_import_mode(registry):
     registry.do("set_mode", "a", "READONLY", force=False)
-    refused(42205, registry, "register", "a", SchemaRequest(schema='"int"'))
+    refused(42205, registry, "register_schema", "a", SchemaRequest(schema='"int"'))
     registry.do("remove_setting", "MODE", "a")
-    refused(42205, registry, "register", "a", SchemaRequest(schema='"int"', id=100))
+    refused(42205, registry, "register_schema", "a", SchemaRequest(schema='"int"', id=100))
     registry.do("set_mode", "a", "IMPORT", force=False)
     assert registry.register("a", '"int"', id=100, version=5) == (5, 100)
-    refused(42205, registry, "register", "a", SchemaRequest(schema='"long"', id=100, version=6))
+    refused(
+        42205,
+        registry,
+        "register_schema",
+        "a",
+        SchemaRequest(schema='"long"', id=100, version=6),
+    )
     assert registry.register("b", '"bytes"') == (1, 101)
 
 
 def test_new_version_keeps_the_metadata_of_the_latest_one(registry):
     """A request without metadata does not remove it."""
     registry.register("a", USER, metadata={"properties": {"owner": "shop"}})
-    found = registry.do("register", "a", SchemaRequest(schema=WIDER))
+    found = registry.do("register_schema", "a", SchemaRequest(schema=WIDER))
     assert found.metadata == {"properties": {"owner": "shop"}}
 
 

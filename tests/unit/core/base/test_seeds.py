@@ -37,9 +37,7 @@ def test_different_names_and_seeds_give_different_numbers() -> None:
 
 @pytest.mark.realtime
 def test_random_numbers_do_not_depend_on_pythonhashseed() -> None:
-    code = (
-        "from minikafka.core.base.seeds import Seeds; print(Seeds(7).generator('a').random())"
-    )
+    code = "from minikafka.core.base.seeds import Seeds; print(Seeds(7).new_generator('a').random())"
     printed = [
         subprocess.run(
             [sys.executable, "-c", code],

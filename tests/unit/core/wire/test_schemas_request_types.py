@@ -22,7 +22,9 @@ def test_handlers_read_only_version_dependent_request_fields_as_optional() -> No
     names = {
         name
         for path in Path(minikafka.broker.__file__).parent.rglob("*.py")
-        for name in re.findall(r'\boptional\(\s*\w+,\s*"(\w+)"', path.read_text("utf-8"))
+        for name in re.findall(
+            r'\bfield_or_default\(\s*\w+,\s*"(\w+)"', path.read_text("utf-8")
+        )
     }
     # AlterConfigs lacks this field, and shares its code with IncrementalAlterConfigs.
     assert names - version_dependent == {"config_operation"}
