@@ -207,7 +207,7 @@ def connections(running: Running, size: int, name: str) -> Any:
 
     async def use(client: ClientConnection, _number: int) -> None:
         for _ in range(REQUESTS):
-            await client.ask(ApiKey.METADATA, {"topics": [{"name": name}]})
+            await client.request_from_fields(ApiKey.METADATA, {"topics": [{"name": name}]})
 
     return clients(running, size, use)
 
@@ -221,7 +221,9 @@ def groups(running: Running, size: int, name: str) -> Any:
 async def coordinator_of(client: ClientConnection, group: str) -> ClientConnection:
     """Open a connection to the coordinator of a group."""
     while True:
-        found = await client.ask(ApiKey.FIND_COORDINATOR, {"coordinator_keys": [group]})
+        found = await client.request_from_fields(
+            ApiKey.FIND_COORDINATOR, {"coordinator_keys": [group]}
+        )
         (place,) = found.coordinators
         if place.error_code == ErrorCode.NONE:
             return await connect(place.host, place.port)
@@ -239,21 +241,23 @@ async def one_group(topic: str, client: ClientConnection, number: int) -> None:
         "protocol_type": "consumer",
         "protocols": [{"name": "range", "metadata": b""}],
     }
-    named = await coordinator.ask(ApiKey.JOIN_GROUP, join)
-    joined = await coordinator.ask(ApiKey.JOIN_GROUP, {**join, "member_id": named.member_id})
+    named = await coordinator.request_from_fields(ApiKey.JOIN_GROUP, join)
+    joined = await coordinator.request_from_fields(
+        ApiKey.JOIN_GROUP, {**join, "member_id": named.member_id}
+    )
     group["member_id"], generation = joined.member_id, joined.generation_id
     me = {**group, "generation_id": generation}
     assignments = [{"member_id": joined.member_id, "assignment": b"all"}]
     sync = {"protocol_type": "consumer", "protocol_name": "range", "assignments": assignments}
-    synced = await coordinator.ask(ApiKey.SYNC_GROUP, {**me, **sync})
+    synced = await coordinator.request_from_fields(ApiKey.SYNC_GROUP, {**me, **sync})
     place = {"partition_index": 0, "committed_offset": number}
     commit = {
         **group,
         "generation_id_or_member_epoch": generation,
         "topics": [{"name": topic, "partitions": [place]}],
     }
-    committed = await coordinator.ask(ApiKey.OFFSET_COMMIT, commit, 9)
-    beat = await coordinator.ask(ApiKey.HEARTBEAT, me)
+    committed = await coordinator.request_from_fields(ApiKey.OFFSET_COMMIT, commit, 9)
+    beat = await coordinator.request_from_fields(ApiKey.HEARTBEAT, me)
     codes = [synced.error_code, committed.topics[0].partitions[0].error_code, beat.error_code]
     if any(codes):
         raise BenchmarkError(f"group {number} got the error codes {codes}")
@@ -281,7 +285,7 @@ async def describe_quorum(running: Running) -> Any:
     """Return the state of the metadata log, at a cost that does not grow with the cluster."""
     client = await connect(*address(running, 0))
     topic = {"topic_name": "__cluster_metadata", "partitions": [{"partition_index": 0}]}
-    response = await client.ask(ApiKey.DESCRIBE_QUORUM, {"topics": [topic]})
+    response = await client.request_from_fields(ApiKey.DESCRIBE_QUORUM, {"topics": [topic]})
     await client.close()
     return response.topics[0].partitions[0]
 

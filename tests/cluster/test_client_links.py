@@ -27,13 +27,13 @@ async def test_slow_link_delays_one_client_in_both_directions() -> None:
         slow, fast = await connect(cluster, "slow"), await connect(cluster, "fast")
         cluster.network.set_link("slow", 1, latency=0.2)
         began = loop.time()
-        waiting = asyncio.create_task(slow.ask(ApiKey.LIST_GROUPS, {}))
-        await fast.ask(ApiKey.LIST_GROUPS, {})
+        waiting = asyncio.create_task(slow.request_from_fields(ApiKey.LIST_GROUPS, {}))
+        await fast.request_from_fields(ApiKey.LIST_GROUPS, {})
         assert not waiting.done()
         await waiting
         assert loop.time() - began >= 0.4
         cluster.network.heal()
-        await slow.ask(ApiKey.LIST_GROUPS, {})
+        await slow.request_from_fields(ApiKey.LIST_GROUPS, {})
         await slow.close()
         await fast.close()
 
@@ -44,9 +44,9 @@ async def test_partitioned_client_gets_its_response_after_the_network_heals() ->
         app, hasty = await connect(cluster, "app"), await connect(cluster, "hasty")
         hasty._timeout_s = 0.05  # only now: a busy machine needs longer to connect
         cluster.network.partition(["app", "hasty"], [1])
-        waiting = asyncio.create_task(app.ask(ApiKey.LIST_GROUPS, {}))
+        waiting = asyncio.create_task(app.request_from_fields(ApiKey.LIST_GROUPS, {}))
         with pytest.raises(ConnectionLost, match="did not answer in time"):
-            await hasty.ask(ApiKey.LIST_GROUPS, {})
+            await hasty.request_from_fields(ApiKey.LIST_GROUPS, {})
         await hasty.close()
         # The broker notices the close before it answers a later request.
         await (await connect(cluster, "other")).close()

@@ -101,7 +101,7 @@ async def test_error_injected_into_an_acks_0_produce_closes_the_connection() -> 
         cluster.fail_next("Produce", WRONG, partition=1)
         await client.request(ApiKey.PRODUCE, 11, producing(0, 1, acks=0))
         with pytest.raises(ConnectionLost):
-            await client.ask(ApiKey.LIST_GROUPS, {})
+            await client.request_from_fields(ApiKey.LIST_GROUPS, {})
         assert written(cluster) == [0]
 
 
@@ -225,14 +225,19 @@ async def test_injected_error_affects_only_its_partition(
     key: ApiKey, shape: Shape, codes: Callable[[Any], dict[int, int]]
 ) -> None:
     async with one_broker() as (cluster, client):
-        await client.ask(ApiKey.FIND_COORDINATOR, {"key_type": 0, "coordinator_keys": ["g"]})
+        await client.request_from_fields(
+            ApiKey.FIND_COORDINATOR, {"key_type": 0, "coordinator_keys": ["g"]}
+        )
         await cluster.wait_until(lambda: "__consumer_offsets" in cluster.status())
         fault = cluster.fail_next(
             key, "UNKNOWN_TOPIC_OR_PARTITION", topic="orders", partition=1
         )
-        answer = await client.ask(key, shape, NAMED.get(key))
+        answer = await client.request_from_fields(key, shape, NAMED.get(key))
         assert codes(answer) == {0: 0, 1: ErrorCode.UNKNOWN_TOPIC_OR_PARTITION}
-        assert codes(await client.ask(key, shape, NAMED.get(key))) == {0: 0, 1: 0}
+        assert codes(await client.request_from_fields(key, shape, NAMED.get(key))) == {
+            0: 0,
+            1: 0,
+        }
         assert fault.fired == 1
 
 
@@ -241,14 +246,18 @@ async def test_failed_commit_of_one_partition_is_not_stored() -> None:
     _, commit, _ = PARTS[1]
     _, fetch, _ = PARTS[2]
     async with one_broker() as (cluster, client):
-        await client.ask(ApiKey.FIND_COORDINATOR, {"key_type": 0, "coordinator_keys": ["g"]})
+        await client.request_from_fields(
+            ApiKey.FIND_COORDINATOR, {"key_type": 0, "coordinator_keys": ["g"]}
+        )
         cluster.fail_next("OffsetCommit", "REBALANCE_IN_PROGRESS", partition=0)
         while any(
             each.error_code not in (0, ErrorCode.REBALANCE_IN_PROGRESS)
-            for each in (await client.ask(ApiKey.OFFSET_COMMIT, commit, 9)).topics[0].partitions
+            for each in (await client.request_from_fields(ApiKey.OFFSET_COMMIT, commit, 9))
+            .topics[0]
+            .partitions
         ):
             cluster.fail_next("OffsetCommit", "REBALANCE_IN_PROGRESS", partition=0)
-        answer = await client.ask(ApiKey.OFFSET_FETCH, fetch, 9)
+        answer = await client.request_from_fields(ApiKey.OFFSET_FETCH, fetch, 9)
         found = answer.groups[0].topics[0].partitions
         assert {each.partition_index: each.committed_offset for each in found} == {0: -1, 1: 5}
 
@@ -257,7 +266,7 @@ async def test_failed_metadata_request_still_names_the_brokers() -> None:
     """A client without any broker could not recover."""
     async with one_broker() as (cluster, client):
         cluster.fail_next("Metadata", "LEADER_NOT_AVAILABLE")
-        answer = await client.ask(
+        answer = await client.request_from_fields(
             ApiKey.METADATA, {"topics": [{"name": "orders", "topic_id": None}]}
         )
         assert [each.node_id for each in answer.brokers] == [1]
@@ -284,9 +293,9 @@ async def test_throttled_client_gets_its_response_before_its_next_request_is_del
         loop = asyncio.get_running_loop()
         cluster.faults.add(FaultRule("ListGroups", throttle=0.3, times=1))
         began = loop.time()
-        answer = await client.ask(ApiKey.LIST_GROUPS, {})
+        answer = await client.request_from_fields(ApiKey.LIST_GROUPS, {})
         assert to_ms(answer.throttle_time) == 300
-        await client.ask(ApiKey.LIST_GROUPS, {})
+        await client.request_from_fields(ApiKey.LIST_GROUPS, {})
         assert loop.time() - began >= 0.3
 
 

@@ -109,7 +109,7 @@ class _Member:
     async def live(self, topic: str) -> None:
         """Join, and read until an error occurs."""
         first = await self._any()
-        found = await first.ask(
+        found = await first.request_from_fields(
             ApiKey.FIND_COORDINATOR, {"key_type": 0, "coordinator_keys": ["g"]}
         )
         [coordinator] = found.coordinators
@@ -121,7 +121,7 @@ class _Member:
             "allow_auto_topic_creation": False,
             "include_topic_authorized_operations": False,
         }
-        metadata = await first.ask(ApiKey.METADATA, shape)
+        metadata = await first.request_from_fields(ApiKey.METADATA, shape)
         [told] = metadata.topics
         leader = next(
             each for each in metadata.brokers if each.node_id == told.partitions[0].leader_id
@@ -131,7 +131,7 @@ class _Member:
         session = 0
         while True:
             epoch = await self._beat(group, epoch)
-            answer = await reader.ask(
+            answer = await reader.request_from_fields(
                 ApiKey.SHARE_FETCH, self._fetch(session, told.topic_id, acks)
             )
             _check(answer.error_code)
@@ -143,7 +143,7 @@ class _Member:
     async def _beat(self, group: ClientConnection, epoch: int, topic: str | None = None) -> int:
         shape = {"group_id": "g", "member_id": self.member_id, "member_epoch": epoch}
         names = None if topic is None else [topic]
-        answer = await group.ask(
+        answer = await group.request_from_fields(
             ApiKey.SHARE_GROUP_HEARTBEAT, {**shape, "subscribed_topic_names": names}
         )
         _check(answer.error_code)
