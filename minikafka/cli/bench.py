@@ -94,25 +94,21 @@ def run_experiment_file(
         try:
             with _show_progress(len(sweep)) as show:
 
-                def on_status_or_leftovers(news: str | list[str]) -> None:
+                def on_row_update(news: str | list[str]) -> None:
                     if isinstance(news, list):
                         left_behind[:] = news
                     else:
-                        show(len(rows), _message_prefix_for_sweep_row(sweep[len(rows)]) + news)
+                        show(len(rows), _sweep_row_label(sweep[len(rows)]) + news)
 
                 if scheduler is not None:
                     for index, row in run_rows_on_dask(experiments, is_virtual, scheduler):
                         rows[index] = row
                         show(len(rows), "rows")
                 while len(rows) < len(sweep) and not left_behind:
-                    rows[len(rows)] = run_row(
-                        experiments[len(rows)], is_virtual, on_status_or_leftovers
-                    )
+                    rows[len(rows)] = run_row(experiments[len(rows)], is_virtual, on_row_update)
         except ExperimentFailed as error:
             failure = (
-                str(error)
-                if scheduler
-                else f"{_message_prefix_for_sweep_row(sweep[len(rows)])}{error}"
+                str(error) if scheduler else f"{_sweep_row_label(sweep[len(rows)])}{error}"
             )
         except KeyboardInterrupt:
             signals.append(signal.SIGINT)
@@ -252,7 +248,7 @@ def _format_settings_as_prefix(setting: Mapping[str, str]) -> str:
     return ", ".join(f"{name}={value}" for name, value in setting.items()) + ": "
 
 
-def _message_prefix_for_sweep_row(row: SweepRow) -> str:
+def _sweep_row_label(row: SweepRow) -> str:
     return _format_settings_as_prefix(_settings_by_short_name(row))
 
 
