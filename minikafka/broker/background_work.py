@@ -21,7 +21,7 @@ class BackgroundWork:
 
     Args:
         name: the broker's name, for messages.
-        timers: for `run_periodically` and `pause`; the default is the loop.
+        timers: for `run_periodically` and `sleep`; the default is the loop.
     """
 
     def __init__(
@@ -38,7 +38,7 @@ class BackgroundWork:
         """Run `coroutine` as a task; the returned value is set when the task ends."""
         answer: Deferred[T] = Deferred()
 
-        async def run() -> None:
+        async def await_and_set_result() -> None:
             try:
                 value = await coroutine
             except asyncio.CancelledError as error:
@@ -56,7 +56,7 @@ class BackgroundWork:
                 coroutine.close()
                 answer.set_exception(asyncio.CancelledError())
 
-        task = self._loop.create_task(run())
+        task = self._loop.create_task(await_and_set_result())
         self._tasks[task] = None
         task.add_done_callback(on_task_done)
         return answer
@@ -87,8 +87,10 @@ class BackgroundWork:
         If it returns steps, requests are served between them.
         """
 
-        def fire() -> None:
-            self._periodic[name] = self._timers.call_later(interval_ms / 1000, fire)
+        def run_and_reschedule() -> None:
+            self._periodic[name] = self._timers.call_later(
+                interval_ms / 1000, run_and_reschedule
+            )
             run_next_step(action())
 
         def run_next_step(steps: Steps[None] | None) -> None:
@@ -98,8 +100,8 @@ class BackgroundWork:
                 )
 
         delay_ms = interval_ms if first_ms is None else first_ms
-        self._periodic[name] = self._timers.call_later(delay_ms / 1000, fire)
-        self._first_calls[name] = delay_ms / 1000, fire
+        self._periodic[name] = self._timers.call_later(delay_ms / 1000, run_and_reschedule)
+        self._first_calls[name] = delay_ms / 1000, run_and_reschedule
 
     def restart_periodic_timers(self) -> None:
         """Schedule all periodic actions as if the broker had just started."""
@@ -107,7 +109,7 @@ class BackgroundWork:
             self._periodic[name].cancel()
             self._periodic[name] = self._timers.call_later(delay_s, fire)
 
-    async def pause(self, seconds: float) -> None:
+    async def sleep(self, seconds: float) -> None:
         """Wait. Cancellation: safe."""
         future: asyncio.Future[None] = self._loop.create_future()
         timer = self._timers.call_later(seconds, _resolve_future, future)

@@ -19,7 +19,7 @@ from minikafka.broker.coordinators.group_registry import GroupCoordinatorRegistr
 from minikafka.broker.coordinators.group_runner import GroupObserver
 from minikafka.broker.coordinators.share_registry import ShareCoordinatorRegistry
 from minikafka.broker.coordinators.transaction_registry import (
-    ProducerIds,
+    ProducerIdManager,
     TransactionCoordinatorRegistry,
 )
 from minikafka.broker.fetch.fetch_sessions import FetchSessionCache
@@ -30,7 +30,7 @@ from minikafka.broker.partition import Partition
 from minikafka.broker.purgatory import Purgatory
 from minikafka.broker.quorum.applied_metadata import MetadataPublisher
 from minikafka.broker.quorum.quorum_driver import QuorumDriver, open_quorum_machine
-from minikafka.broker.replicas.isr_changes import IsrChanges
+from minikafka.broker.replicas.isr_changes import AlterPartitionManager
 from minikafka.broker.replicas.log_cleaner import LogCleaner
 from minikafka.broker.replicas.replica_fetcher import FetcherManager
 from minikafka.broker.replicas.replica_manager import ReplicaManager
@@ -58,7 +58,7 @@ from minikafka.core.replication.leader import IsrRequest, PartitionLeader
 if TYPE_CHECKING:
     from minikafka.broker.client_telemetry import ClientTelemetry
     from minikafka.broker.coordinators.transaction_verification import TransactionVerifier
-    from minikafka.broker.fetch.idle_partitions import IdlePartitions
+    from minikafka.broker.fetch.idle_partitions import IdlePartitionCache
     from minikafka.broker.replicas.log_flusher import LogFlusher
     from minikafka.broker.replicas.log_repair import LogRepair
     from minikafka.broker.replicas.replica_fetcher import ReplicaFetcher
@@ -86,31 +86,31 @@ class BrokerObserver(LogObserver, GroupObserver, Protocol):
     observer must not change anything. A broker works without an observer.
     """
 
-    def started(self, broker: Broker) -> None:
+    def on_broker_created(self, broker: Broker) -> None:
         """The broker was created and has not done anything yet."""
         ...
 
-    def stopped(self) -> None:
+    def on_broker_stopped(self) -> None:
         """The broker has shut down, and its logs are durable."""
         ...
 
-    def applied(self, image: MetadataImage, delta: MetadataDelta) -> None:
+    def on_metadata_applied(self, image: MetadataImage, delta: MetadataDelta) -> None:
         """The broker applied committed metadata."""
         ...
 
-    def snapshotted(self, snapshot: SnapshotId, image: MetadataImage) -> None:
+    def on_snapshot_written(self, snapshot: SnapshotId, image: MetadataImage) -> None:
         """The broker wrote a snapshot of its metadata."""
         ...
 
-    def led(self, partition: Partition) -> None:
+    def on_leadership_gained(self, partition: Partition) -> None:
         """The broker became the leader of a partition in a new leader epoch."""
         ...
 
-    def produced(self, partition: Partition, acks: int) -> None:
+    def on_batch_produced(self, partition: Partition, acks: int) -> None:
         """A leader appended a producer's batch, which was sent with these acks."""
         ...
 
-    def isr_considered(
+    def on_isr_evaluated(
         self,
         partition: Partition,
         leader: PartitionLeader,
@@ -120,11 +120,11 @@ class BrokerObserver(LogObserver, GroupObserver, Protocol):
         """A leader is about to request this ISR, or None if the present ISR is right."""
         ...
 
-    def end_asked(self, command: EndTransaction) -> None:
+    def on_end_txn_requested(self, command: EndTransaction) -> None:
         """A transaction coordinator is about to decide on the end of a transaction."""
         ...
 
-    def answered(
+    def on_response_ready(
         self,
         api_key: int,
         version: int,
@@ -135,7 +135,7 @@ class BrokerObserver(LogObserver, GroupObserver, Protocol):
         """The broker is about to send a response; None if acks=0 gets no response."""
         ...
 
-    def failed(self, api_key: int, error: Exception) -> None:
+    def on_handler_failed(self, api_key: int, error: Exception) -> None:
         """The handler of a request raised an exception other than a `KafkaError`."""
         ...
 
@@ -224,7 +224,7 @@ class Broker:
         )
         self._create_components(machine, is_from_files and config.replica_comparison_enable)
         if observer is not None:
-            observer.started(self)
+            observer.on_broker_created(self)
 
     def _make_services(self, seeds: Seeds) -> BrokerServices:
         return BrokerServices(
@@ -250,15 +250,15 @@ class Broker:
             self.services,
             machine,
             broker_epoch=self._broker_epoch,
-            apply_partition_changes=self._apply_roles_early,
+            apply_partition_changes=self._apply_partition_roles_if_registered,
             publish=self._publish_metadata,
             on_led=self._on_became_leader,
-            on_snapshot=self._on_snapshot,
+            on_snapshot=self._on_snapshot_written,
         )
 
     def _create_replica_components(self, compares_logs: bool) -> None:
         observer = self.observer
-        self._isr_changes = IsrChanges(
+        self._isr_changes = AlterPartitionManager(
             self.node_id,
             self.clock,
             send=lambda key, version, request: self.services.channels.to_controller(
@@ -266,7 +266,7 @@ class Broker:
             ).request(key, version, request),
             broker_epoch=self._broker_epoch,
             call_later=self._network.time.call_later,
-            on_considered=None if observer is None else observer.isr_considered,
+            on_considered=None if observer is None else observer.on_isr_evaluated,
         )
         self._fetchers = FetcherManager(self._make_fetcher)
         self.replicas = ReplicaManager(
@@ -278,7 +278,7 @@ class Broker:
             on_role=self._on_partition_role_change,
             on_isr_wanted=self._isr_changes.maybe_request_change,
             on_led=self._on_became_leader,
-            on_produced=None if observer is None else observer.produced,
+            on_produced=None if observer is None else observer.on_batch_produced,
             log_observer=observer,
             stored_logs=self._stored_logs,
             log_memory=self._create_log_memory,
@@ -286,27 +286,29 @@ class Broker:
         )
         if self._create_log_memory is not None:
             self._create_log_memory.on_damage = self._on_log_damage
-        self._publisher = MetadataPublisher(self.replicas.apply, self._broker_epoch)
+        self._publisher = MetadataPublisher(
+            self.replicas.apply_metadata_delta, self._broker_epoch
+        )
         self.cleaner = LogCleaner(self.services, self.replicas)
-        self.idle_partitions: dict[int, IdlePartitions] = {}  # by connection id
+        self.idle_partitions: dict[int, IdlePartitionCache] = {}  # by connection id
         self.fetch_sessions = FetchSessionCache(
             self.config.max_incremental_fetch_session_cache_slots,
             self.replicas,
             self.services.seeds.new_generator("fetch-sessions"),
-            self.services.turns.soon,
+            self.services.turns.call_soon,
         )
 
     def _make_coordinators(self) -> None:
         services = self.services
         replicas = self.replicas
         observer = self.observer
-        self.producer_ids = ProducerIds(services, self._broker_epoch)
+        self.producer_ids = ProducerIdManager(services, self._broker_epoch)
         self.groups = GroupCoordinatorRegistry(services, replicas, observer)
         self.transactions = TransactionCoordinatorRegistry(
             services,
             replicas,
             self.producer_ids,
-            None if observer is None else observer.end_asked,
+            None if observer is None else observer.on_end_txn_requested,
         )
         self.share_state = ShareCoordinatorRegistry(services, replicas)
 
@@ -343,17 +345,17 @@ class Broker:
         return LogFlusher(self.services, self.replicas, first_ms)
 
     @cached_property
-    def repair(self) -> LogRepair:
+    def log_repair(self) -> LogRepair:
         """Verifies the files of logs, and copies damaged records from other replicas."""
         from minikafka.broker.replicas.log_repair import LogRepair  # only for stored logs
 
         return LogRepair(self.services, self.replicas, self._storage, self._notify_listeners)
 
     def _on_log_damage(self, damage: DamagedRecords) -> None:
-        self.repair.on_damage(damage)
+        self.log_repair.on_damage(damage)
 
     @cached_property
-    def verifier(self) -> TransactionVerifier:
+    def transaction_verifier(self) -> TransactionVerifier:
         """Asks coordinators whether a transaction includes a partition."""
         from minikafka.broker.coordinators.transaction_verification import TransactionVerifier
 
@@ -362,7 +364,7 @@ class Broker:
     # The modules for share groups are imported when the first share group needs them.
 
     @cached_property
-    def persister(self) -> Persister:
+    def share_state_persister(self) -> Persister:
         """The client of the share coordinators."""
         from minikafka.broker.shares.persister import Persister
 
@@ -373,14 +375,14 @@ class Broker:
         """The state of the share groups that this broker coordinates."""
         from minikafka.broker.shares.share_group_state import ShareGroupState
 
-        return ShareGroupState(self.work, self.groups, self.persister)
+        return ShareGroupState(self.work, self.groups, self.share_state_persister)
 
     @cached_property
     def shares(self) -> SharePartitionRegistry:
         """The share-partitions of the partitions that this broker leads."""
         from minikafka.broker.shares.share_partition_registry import SharePartitionRegistry
 
-        return SharePartitionRegistry(self.services, self.replicas, self.persister)
+        return SharePartitionRegistry(self.services, self.replicas, self.share_state_persister)
 
     def on_disconnect(self, connection_id: int) -> None:
         """Forget the client of a closed connection, and release its share records."""
@@ -395,13 +397,13 @@ class Broker:
 
     def _on_partition_role_change(self, partition: Partition) -> None:
         if partition.log.unverified_below or partition.log.holes or partition.is_doubtful:
-            self.repair.watch(partition)
-        self._fetchers.on_role(partition)
-        self.groups.on_role(partition)
-        self.share_state.on_role(partition)
+            self.log_repair.start_repair_if_needed(partition)
+        self._fetchers.on_partition_role_change(partition)
+        self.groups.on_partition_role_change(partition)
+        self.share_state.on_partition_role_change(partition)
         if "shares" in vars(self):
-            self.shares.on_role(partition)
-        self.transactions.on_role(partition)
+            self.shares.on_partition_role_change(partition)
+        self.transactions.on_partition_role_change(partition)
 
     # metadata
 
@@ -418,7 +420,9 @@ class Broker:
     def _broker_epoch(self) -> int:
         return self.lifecycle.broker_epoch
 
-    def _apply_roles_early(self, image: MetadataImage, delta: MetadataDelta) -> bool:
+    def _apply_partition_roles_if_registered(
+        self, image: MetadataImage, delta: MetadataDelta
+    ) -> bool:
         """Apply some new roles before the image; return False if this broker has no roles yet."""
         if self._publisher.begun:
             self.replicas.apply_roles(image, delta)
@@ -429,7 +433,7 @@ class Broker:
     ) -> None:
         """Pass an image to all parts; `unapplied_delta` has the changes that the replicas do not have yet."""
         if self.observer is not None:
-            self.observer.applied(image, delta)
+            self.observer.on_metadata_applied(image, delta)
         for broker_id in delta.brokers_changed:
             registration = image.brokers.get(broker_id)
             if registration is not None and registration.broker_port:
@@ -443,10 +447,10 @@ class Broker:
         self._publisher.publish(image, unapplied_delta)
         if image.client_quotas or self.quotas is not None:
             self._apply_quotas(image)
-        self.groups.on_metadata(image, delta)
-        self.share_state.on_metadata(image, delta)
-        self.cleaner.watch(delta)
-        self.metadata.changed.wake()
+        self.groups.on_metadata_update(image, delta)
+        self.share_state.on_metadata_update(image, delta)
+        self.cleaner.start_compaction_if_needed(delta)
+        self.metadata.changed.notify_watchers()
         self._notify_listeners()
 
     def _apply_quotas(self, image: MetadataImage) -> None:
@@ -464,28 +468,32 @@ class Broker:
         self._publisher.start_if_registered(self.image)
         if self.lifecycle.is_unfenced:
             # The broker continues an earlier registration.
-            self.metadata.changed.wake()
+            self.metadata.changed.notify_watchers()
         self._notify_listeners()
 
     def _on_became_leader(self, partition: Partition) -> None:
         if self.observer is not None:
-            self.observer.led(partition)
+            self.observer.on_leadership_gained(partition)
 
-    def _on_snapshot(self, snapshot: SnapshotId, image: MetadataImage) -> None:
+    def _on_snapshot_written(self, snapshot: SnapshotId, image: MetadataImage) -> None:
         if self.observer is not None:
-            self.observer.snapshotted(snapshot, image)
+            self.observer.on_snapshot_written(snapshot, image)
 
     # start and stop
 
     async def start(self) -> None:
         """Start the quorum, the registration and the periodic work; return at once."""
-        self.replicas.host(self.quorum.partition)
+        self.replicas.add_partition(self.quorum.partition)
         self.quorum.start()
         if self.config.broker_registration_enable:
-            self.work.run_until_stopped("heartbeats", self.lifecycle.run())
+            self.work.run_until_stopped(
+                "heartbeats", self.lifecycle.register_and_send_heartbeats()
+            )
         config = self.config
         self.work.run_periodically(
-            "isr", max(1, config.replica_lag_time_max_ms // 2), self.replicas.check_isr
+            "isr",
+            max(1, config.replica_lag_time_max_ms // 2),
+            self.replicas.shrink_lagging_isrs,
         )
         interval_ms = config.log_retention_check_interval_ms
         delay_ms = config.get_int("log.initial.task.delay.ms")
@@ -497,16 +505,18 @@ class Broker:
         interval_ms = config.get_int("replica.high.watermark.checkpoint.interval.ms")
         interval_ms = interval_ms if interval_ms > 0 else _NEVER_MS
         self.work.run_periodically(
-            "high watermarks", interval_ms, self.replicas.store_watermarks
+            "high watermarks", interval_ms, self.replicas.checkpoint_high_watermarks
         )
         interval_ms = config.producer_id_expiration_check_interval_ms
         self.work.run_periodically(
             "producer expiry", interval_ms, self.cleaner.expire_producers
         )
         if config.get_text("delegation.token.secret.key") is not None:
-            from minikafka.broker.quorum.token_expiry import expire_tokens  # rarely used
+            from minikafka.broker.quorum.token_expiry import (
+                schedule_token_expiry,  # rarely used
+            )
 
-            expire_tokens(self.quorum, self.services)
+            schedule_token_expiry(self.quorum, self.services)
 
     def _run_retention(self) -> None:
         self.cleaner.run_retention()
@@ -515,9 +525,9 @@ class Broker:
     def _flush_due_logs(self) -> None:
         self.flusher.flush_due_logs()  # loads its module
 
-    async def leave(self) -> None:
+    async def request_controlled_shutdown(self) -> None:
         """Ask for a controlled shutdown; then resign, if this broker is the active controller."""
-        await self.lifecycle.leave()
+        await self.lifecycle.request_controlled_shutdown()
         await self.quorum.resign()
 
     async def stop(self, *, clean: bool = True) -> None:
@@ -547,7 +557,7 @@ class Broker:
         if self.lifecycle.broker_epoch < 0:
             return
         try:
-            self.replicas.flush()
+            self.replicas.flush_all_logs()
             write_clean_shutdown(
                 self._storage, self.lifecycle.broker_epoch, self.replicas.log_extents()
             )
@@ -556,7 +566,7 @@ class Broker:
             logger.debug("broker %d stops uncleanly: %s", self.node_id, error)
             return
         if self.observer is not None:
-            self.observer.stopped()
+            self.observer.on_broker_stopped()
 
     # fetchers and listeners
 
@@ -568,7 +578,9 @@ class Broker:
         return ReplicaFetcher(
             self.node_id,
             leader_id,
-            self._network.channel(self.node_id, leader_id, config.replica_socket_timeout_ms),
+            self._network.create_channel(
+                self.node_id, leader_id, config.replica_socket_timeout_ms
+            ),
             config,
             self._network.time,
             self._network.turns,
@@ -578,7 +590,7 @@ class Broker:
             now_ms=self.clock.monotonic_ms,
         )
 
-    def on_change(self, listener: Callable[[], None]) -> None:
+    def add_change_listener(self, listener: Callable[[], None]) -> None:
         """Call `listener` after every change that a test may wait for."""
         self.listeners.append(listener)
 

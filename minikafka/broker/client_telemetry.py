@@ -82,7 +82,7 @@ class ClientTelemetry:
         self._pushed_bytes = 0
         self.pushed: deque[PushedMetrics] = deque()
 
-    def apply(self, configs: Mapping[str, Mapping[str, str]]) -> None:
+    def set_subscription_configs(self, configs: Mapping[str, Mapping[str, str]]) -> None:
         """Apply the configs of all subscriptions, by name; clients get the changes."""
         if configs != self._configs:
             self._configs = configs
@@ -94,7 +94,7 @@ class ClientTelemetry:
         if instance_id is not None:
             self._instances.pop(instance_id, None)
 
-    def subscribe(
+    def get_subscription(
         self, instance_id: uuid.UUID | None, client: ClientIdentity, now_ms: int
     ) -> ClientSubscription:
         """Return a client's subscription; a client without an instance id gets a new id.
@@ -118,7 +118,7 @@ class ClientTelemetry:
         subscription.error = ErrorCode.NONE
         return subscription
 
-    def push(
+    def accept_pushed_metrics(
         self,
         metrics: PushedMetrics,
         compression: int,

@@ -36,7 +36,9 @@ class ConnectedClients:
             known = self._fetches[connection_id] = client_id or "", {}
         known[1].update(dict.fromkeys(partitions, self._clock.unadvanced_monotonic_ms()))
 
-    def fetches(self, image: MetadataImage) -> Iterator[tuple[str, TopicPartition, int]]:
+    def last_fetch_times(
+        self, image: MetadataImage
+    ) -> Iterator[tuple[str, TopicPartition, int]]:
         """Yield client id, partition and steady time of each connection's last fetch of it."""
         for client_id, partitions in self._fetches.values():
             for (topic, number), at_ms in partitions.items():

@@ -64,21 +64,27 @@ class RequestContext(Struct):
             self.client_id, session.principal, self.client_host, session.token_authenticated
         )
 
-    def may(self, operation: Operation, resource_type: ResourceType, name: str) -> bool:
+    def is_authorized(
+        self, operation: Operation, resource_type: ResourceType, name: str
+    ) -> bool:
         """Return True if the user may do this with the resource."""
         authorizer = self.authorizer
         return authorizer is None or authorizer.allows(
             self.principal, self.client_host, operation, resource_type, name
         )
 
-    def require(self, operation: Operation, resource_type: ResourceType, name: str) -> None:
+    def require_permission(
+        self, operation: Operation, resource_type: ResourceType, name: str
+    ) -> None:
         """Raise KafkaError, with the code for the resource type, if the user may not do this."""
-        if not self.may(operation, resource_type, name):
+        if not self.is_authorized(operation, resource_type, name):
             from minikafka.core.security.authorization import authorization_failed_error
 
             raise authorization_failed_error(resource_type)
 
-    def may_on_any_resource(self, operation: Operation, resource_type: ResourceType) -> bool:
+    def is_authorized_for_any_resource(
+        self, operation: Operation, resource_type: ResourceType
+    ) -> bool:
         """Return True if the user may do this with at least one resource of the type (KIP-679)."""
         authorizer = self.authorizer
         return authorizer is None or authorizer.allows_any_resource_of_type(
@@ -97,6 +103,8 @@ class RequestContext(Struct):
             return ALL_OPERATIONS[resource_type]
         supported = SUPPORTED_OPERATIONS[resource_type]
         allowed = tuple(
-            operation for operation in supported if self.may(operation, resource_type, name)
+            operation
+            for operation in supported
+            if self.is_authorized(operation, resource_type, name)
         )
         return operations_to_bit_field(allowed)

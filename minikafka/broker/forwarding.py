@@ -19,7 +19,7 @@ RETRY_TIMEOUT_MS = 60_000
 """How long a request is repeated; a constant in Kafka (BrokerServer), too."""
 
 
-async def forward(
+async def forward_to_controller(
     services: BrokerServices,
     api_key: int,
     version: int,
@@ -64,7 +64,7 @@ async def forward(
         pause_ms = config.controller_quorum_retry_backoff_ms
         if clock.monotonic_ms() + pause_ms >= deadline_ms:
             break
-        await services.purgatory.pause(pause_ms)
+        await services.purgatory.sleep(pause_ms)
     raise problem
 
 

@@ -46,7 +46,7 @@ _FATAL_ERRORS = (ErrorCode.STALE_BROKER_EPOCH, ErrorCode.KAFKA_STORAGE_ERROR)
 
 
 class BrokerLifecycle:
-    """Registers the broker, then sends heartbeats until `leave`.
+    """Registers the broker, then sends heartbeats until `request_controlled_shutdown`.
 
     Args:
         incarnation_id: a new id for each start of this broker (KIP-631).
@@ -93,8 +93,8 @@ class BrokerLifecycle:
         self.refusal = ""
         self.is_duplicate = False
 
-    async def run(self) -> None:
-        """Register and send heartbeats until `leave`; register again if the registration is lost.
+    async def register_and_send_heartbeats(self) -> None:
+        """Register and send heartbeats until `request_controlled_shutdown`; register again if the registration is lost.
 
         Cancellation: safe at any point.
 
@@ -116,9 +116,9 @@ class BrokerLifecycle:
                 # Any other failure is followed by a heartbeat, as in Kafka. A registration would
                 # wait for a commit, which may always take too long on a slow link.
                 is_registered &= code != ErrorCode.STALE_BROKER_EPOCH
-                await self._services.purgatory.pause(self._interval_ms)
+                await self._services.purgatory.sleep(self._interval_ms)
 
-    async def leave(self) -> None:
+    async def request_controlled_shutdown(self) -> None:
         """Repeat the request for a controlled shutdown until the controller grants it.
 
         The controller grants it when other brokers lead the partitions. This method returns
@@ -141,7 +141,7 @@ class BrokerLifecycle:
             )
             if granted or silent or clock.monotonic_ms() >= deadline_ms:
                 return
-            await self._services.purgatory.pause(pause_ms)
+            await self._services.purgatory.sleep(pause_ms)
             pause_ms = self._interval_ms
 
     async def _request_shutdown(self) -> bool:
@@ -196,7 +196,7 @@ class BrokerLifecycle:
         services = self._services
         while not self._leaving:
             if not self.is_unfenced:
-                await services.metadata.wait(
+                await services.metadata.wait_until(
                     lambda image: image.offset > self.broker_epoch,
                     self._deadline_after(self._interval_ms),
                 )
@@ -204,7 +204,7 @@ class BrokerLifecycle:
                 ApiKey.BROKER_HEARTBEAT, HEARTBEAT_VERSION, self._heartbeat_fields
             )
             if response.is_caught_up and not response.is_fenced:
-                await services.purgatory.pause(self._interval_ms)
+                await services.purgatory.sleep(self._interval_ms)
 
     def _heartbeat_fields(self) -> Shape:
         services = self._services
@@ -218,14 +218,14 @@ class BrokerLifecycle:
         }
 
     async def _send_with_retries(
-        self, key: ApiKey, version: int, shape: Callable[[], Shape]
+        self, key: ApiKey, version: int, build_fields: Callable[[], Shape]
     ) -> Any:
         """Send a request to the active controller, and return the response.
 
         Until its timeout, the request is repeated if it does not reach that controller.
 
         Args:
-            shape: returns the fields of the request, which can change between two attempts.
+            build_fields: returns the fields of the request, which can change between two attempts.
         """
         metadata = self._services.metadata
         # A broker that shuts down must not outwait a short session.
@@ -236,7 +236,7 @@ class BrokerLifecycle:
             await metadata.wait_for_controller(deadline_ms)
             controller_id = metadata.controller_id
             try:
-                return await self._send_once(key, version, shape)
+                return await self._send_once(key, version, build_fields)
             except (ChannelClosed, KafkaError) as error:
                 self.refusal = str(error)
                 if isinstance(error, KafkaError) and error.code != ErrorCode.NOT_CONTROLLER:
@@ -248,7 +248,9 @@ class BrokerLifecycle:
                 if self._services.clock.monotonic_ms() >= deadline_ms:
                     raise
 
-    async def _send_once(self, key: ApiKey, version: int, shape: Callable[[], Shape]) -> Any:
+    async def _send_once(
+        self, key: ApiKey, version: int, build_fields: Callable[[], Shape]
+    ) -> Any:
         """Send a request once; raise the error of the response, if it has one."""
         channel = self._services.channels.to_controller("lifecycle", self._timeout_ms)
         try:
@@ -257,7 +259,7 @@ class BrokerLifecycle:
                 # timeout, no further heartbeat reaches the controller.
                 await self._send_and_wait(channel, ApiKey.API_VERSIONS, 0, dict)
                 self._disconnected = None
-            response = await self._send_and_wait(channel, key, version, shape)
+            response = await self._send_and_wait(channel, key, version, build_fields)
         except ChannelClosed:
             self._disconnected = channel
             raise
@@ -267,28 +269,28 @@ class BrokerLifecycle:
         return response
 
     async def _send_and_wait(
-        self, channel: Channel, key: ApiKey, version: int, shape: Callable[[], Shape]
+        self, channel: Channel, key: ApiKey, version: int, build_fields: Callable[[], Shape]
     ) -> Any:
         """Send a request, and wait for its response or for the timeout of the channel."""
         services = self._services
-        pending = channel.request(key, version, build_request(key, version, shape()))
+        pending = channel.request(key, version, build_request(key, version, build_fields()))
         if self._interval_ms == self._timeout_ms:
             return await wait_for(pending)
         # The session may be shorter than the timeout, so heartbeats must continue meanwhile.
         controller_id = services.metadata.controller_id
         responded = Condition(self)
-        pending.on_done(lambda _: responded.wake())
+        pending.on_done(lambda _: responded.notify_watchers())
         while True:
             deadline_ms = self._deadline_after(self._interval_ms)
             await wait_for(
-                services.purgatory.wait(lambda: pending.done, [responded], deadline_ms)
+                services.purgatory.wait_until(lambda: pending.done, [responded], deadline_ms)
             )
             if pending.done:
                 return pending.result()
             if services.metadata.controller_id not in (controller_id, None):
                 raise KafkaError(ErrorCode.NOT_CONTROLLER)
             if key == ApiKey.BROKER_HEARTBEAT:
-                channel.request(key, version, build_request(key, version, shape()))
+                channel.request(key, version, build_request(key, version, build_fields()))
 
     def _deadline_after(self, delay_ms: int) -> int:
         return self._services.clock.monotonic_ms() + delay_ms

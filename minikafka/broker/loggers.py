@@ -31,7 +31,7 @@ _LEVELS: Mapping[str, int] = MappingProxyType(
 _KIND = "the BROKER_LOGGER resource"
 
 
-def levels() -> dict[str, str]:
+def levels_by_logger() -> dict[str, str]:
     """Return the effective level of each logger, by its name."""
     known = logging.root.manager.loggerDict.items()
     names = [
@@ -59,18 +59,18 @@ def change_levels(
     _check_resource_names_this_node(node_id, name)
     ops = tuple(ops)
     for op in ops:
-        _check_operation(op)
+        _validate_level_change(op)
     for op in () if validate_only else ops:
-        _logger(op.name).setLevel(_LEVELS.get(op.value or "", logging.NOTSET))
+        _get_logger(op.name).setLevel(_LEVELS.get(op.value or "", logging.NOTSET))
 
 
-def _logger(name: str) -> logging.Logger:
+def _get_logger(name: str) -> logging.Logger:
     return logging.getLogger(_PACKAGE if name == _ROOT else name)
 
 
 def _effective_level(name: str) -> str:
     """Return Kafka's name of the level of a logger, or of the nearest level above it."""
-    number = _logger(name).getEffectiveLevel()
+    number = _get_logger(name).getEffectiveLevel()
     above = [level for level in _LEVELS if _LEVELS[level] >= number]
     return min(above, key=_LEVELS.__getitem__, default="FATAL")
 
@@ -86,7 +86,7 @@ def _check_resource_names_this_node(node_id: BrokerId, name: str) -> None:
         )
 
 
-def _check_operation(op: ConfigOp) -> None:
+def _validate_level_change(op: ConfigOp) -> None:
     if op.op in (OpType.APPEND, OpType.SUBTRACT):
         raise invalid_request_error(
             f"{OpType(op.op).name} operation is not allowed for {_KIND}"
@@ -95,7 +95,7 @@ def _check_operation(op: ConfigOp) -> None:
         raise invalid_request_error(
             f"Unknown operation type {op.op} is not allowed for {_KIND}"
         )
-    if op.name not in levels():
+    if op.name not in levels_by_logger():
         raise invalid_config_error(f"Logger {op.name} does not exist!")
     if op.op == OpType.SET and op.value not in _LEVELS:
         raise invalid_config_error(

@@ -30,7 +30,7 @@ class MemoryLimit:
 
     __slots__ = ("_max_bytes", "_node_id", "_noted_from", "_storage")
 
-    # _noted_from: the size in bytes below which `check` neither warns nor raises.
+    # _noted_from: the size in bytes below which `raise_if_exceeded` neither warns nor raises.
 
     def __init__(self, node_id: int, storage: MemoryStorage, max_bytes: int) -> None:
         self._node_id = node_id
@@ -38,7 +38,7 @@ class MemoryLimit:
         self._max_bytes = max_bytes
         self._noted_from = max_bytes * _WARNING_PERCENT // 100
 
-    def check(self) -> None:
+    def raise_if_exceeded(self) -> None:
         """Raise if no more records fit.
 
         Raises:

@@ -23,7 +23,7 @@ class Partition:
         is_held: True if the log was opened with holes, and the leader has not responded to the
             request for a copy. The replica does not follow until then, so it cannot join the ISR.
         is_doubtful: True while a log from files may lack committed records. It follows, but
-            serves no consumer, and leads only after `BestCopies` has compared it.
+            serves no consumer, and leads only after `IncompleteLogRecovery` has compared it.
         is_last_resort: True if the controller elects this doubtful log for lack of a better one,
             without a user's consent to an unclean election.
         records_lost: how many offsets below the high watermark this replica has truncated to
@@ -70,7 +70,7 @@ class Partition:
         self.log_end_moved = Condition(self)
         self.high_watermark_moved = Condition(self)
 
-    def wake_all(self) -> None:
+    def wake_waiting_requests(self) -> None:
         """Wake every request that waits for this partition."""
-        self.log_end_moved.wake()
-        self.high_watermark_moved.wake()
+        self.log_end_moved.notify_watchers()
+        self.high_watermark_moved.notify_watchers()

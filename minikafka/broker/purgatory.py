@@ -13,7 +13,7 @@ from functools import partial
 from heapq import heapify, heappop, heappush
 from typing import Any, TypeAlias, TypeVar
 
-from minikafka.broker.net.turns import Turns
+from minikafka.broker.net.turns import CallbackQueue
 from minikafka.core.base.clock import Clock, Timer, TimerSource
 from minikafka.core.base.deferred import Deferred
 
@@ -28,7 +28,7 @@ class Watcher:
 
     __slots__ = ()
 
-    def on_wake(self, condition: Condition) -> None:
+    def on_condition_changed(self, condition: Condition) -> None:
         """React to a change that `condition` reports."""
         raise NotImplementedError
 
@@ -46,14 +46,14 @@ class Condition:
         self.owner = owner
         self.watchers: dict[Watcher, None] = {}
 
-    def wake(self) -> None:
+    def notify_watchers(self) -> None:
         """Call every present watcher; a watcher that joins meanwhile waits for the next wake."""
         if self.watchers:
             for watcher in tuple(self.watchers):
-                watcher.on_wake(self)
+                watcher.on_condition_changed(self)
 
 
-class Delayed(Watcher):
+class DelayedOperation(Watcher):
     """A waiting request, which a condition or the deadline ends once.
 
     A subclass answers in `try_complete`, which returns True then, and in `expire`.
@@ -74,12 +74,12 @@ class Delayed(Watcher):
         """Answer because the deadline has come."""
         raise NotImplementedError
 
-    def on_wake(self, condition: Condition) -> None:
+    def on_condition_changed(self, condition: Condition) -> None:
         """Try again. If a wake and the deadline come in the same tick, the wake wins."""
         if not self.done and self.try_complete():
-            self.finish()
+            self.mark_done()
 
-    def finish(self) -> None:
+    def mark_done(self) -> None:
         """Stop watching all conditions and the deadline."""
         self.done = True
         if self.entry is not None:
@@ -88,7 +88,7 @@ class Delayed(Watcher):
             condition.watchers.pop(self, None)
 
 
-class Alarm(Delayed):
+class Alarm(DelayedOperation):
     """Calls `action` at a deadline, in monotonic milliseconds."""
 
     __slots__ = ("_action", "deadline_ms")
@@ -120,7 +120,7 @@ class Purgatory:
         self,
         clock: Clock,
         timers: TimerSource,
-        turns: Turns | None = None,
+        turns: CallbackQueue | None = None,
     ) -> None:
         self._clock = clock
         self._timers = timers
@@ -133,7 +133,7 @@ class Purgatory:
         self._sweep_at = 256
 
     def watch(
-        self, operation: Delayed, conditions: Iterable[Condition], deadline_ms: int
+        self, operation: DelayedOperation, conditions: Iterable[Condition], deadline_ms: int
     ) -> None:
         """Let `operation` wait; the caller has just checked that it cannot be answered yet.
 
@@ -152,7 +152,7 @@ class Purgatory:
         if len(self._heap) > self._sweep_at:
             self._purge_completed()
 
-    def wait(
+    def wait_until(
         self,
         predicate: Callable[[], bool],
         conditions: Iterable[Condition],
@@ -163,18 +163,18 @@ class Purgatory:
         if predicate():
             answer.set_result(True)
         else:
-            self.watch(_Predicate(predicate, answer), conditions, deadline_ms)
+            self.watch(_PredicateWait(predicate, answer), conditions, deadline_ms)
         return answer
 
-    async def pause(self, pause_ms: int) -> None:
+    async def sleep(self, pause_ms: int) -> None:
         """Wait `pause_ms`. The wait does not end if the purgatory closes.
 
         Cancellation: safe.
         """
         deadline_ms = self._clock.monotonic_ms() + pause_ms
-        await wait_for(self.wait(lambda: False, (), deadline_ms))
+        await wait_for(self.wait_until(lambda: False, (), deadline_ms))
 
-    def rearm(
+    def ensure_alarm_by_deadline(
         self, alarm: Alarm | None, deadline_ms: int | None, action: Callable[[], None]
     ) -> Alarm | None:
         """Return an alarm that goes off at `deadline_ms` or earlier.
@@ -188,16 +188,16 @@ class Purgatory:
         ):
             return alarm
         if alarm is not None:
-            alarm.finish()
+            alarm.mark_done()
         alarm = Alarm(deadline_ms, action)
         self.watch(alarm, (), deadline_ms)
         return alarm
 
-    def expire_all(self, operation_type: type[Delayed]) -> None:
+    def expire_all(self, operation_type: type[DelayedOperation]) -> None:
         """End the waiting requests of one kind, as if their deadlines had come."""
         for operation in [entry[2] for entry in self._heap]:
             if isinstance(operation, operation_type) and not operation.done:
-                operation.finish()
+                operation.mark_done()
                 operation.expire()
 
     def close(self) -> None:
@@ -207,7 +207,7 @@ class Purgatory:
             self._timer = None
         for _, _, operation in self._heap:
             if operation is not None:
-                operation.finish()
+                operation.mark_done()
         self._heap.clear()
 
     def _schedule_timer(self) -> None:
@@ -229,7 +229,7 @@ class Purgatory:
         while heap and (heap[0][0] <= now_ms or heap[0][2] is None):
             operation = heappop(heap)[2]
             if operation is not None:
-                operation.finish()
+                operation.mark_done()
                 operation.expire()
         self._schedule_timer()
 
@@ -240,7 +240,7 @@ class Purgatory:
         self._sweep_at = max(256, 2 * len(self._heap))
 
 
-class _Predicate(Delayed):
+class _PredicateWait(DelayedOperation):
     __slots__ = ("_answer", "_predicate")
 
     def __init__(self, predicate: Callable[[], bool], answer: Deferred[bool]) -> None:

@@ -14,7 +14,7 @@ from msgspec import Struct
 from minikafka.broker.background_work import BackgroundWork
 from minikafka.broker.net.channel import Channel
 from minikafka.broker.net.network import Network
-from minikafka.broker.net.turns import Turns
+from minikafka.broker.net.turns import CallbackQueue
 from minikafka.broker.purgatory import Condition, Purgatory, wait_for
 from minikafka.core.base.clock import Clock
 from minikafka.core.base.config import BrokerConfig
@@ -51,7 +51,7 @@ class MetadataView:
         self._purgatory = purgatory
 
     @property
-    def shown(self) -> MetadataImage:
+    def image_for_clients(self) -> MetadataImage:
         """The metadata in which clients look up brokers, leaders and coordinators."""
         return self.image if self.frozen is None else self.frozen
 
@@ -61,7 +61,9 @@ class MetadataView:
         leader_id = self._machine.leader_id
         return None if leader_id == NO_LEADER else leader_id
 
-    async def wait(self, predicate: Callable[[MetadataImage], bool], deadline_ms: int) -> bool:
+    async def wait_until(
+        self, predicate: Callable[[MetadataImage], bool], deadline_ms: int
+    ) -> bool:
         """Wait until the applied metadata satisfies `predicate`.
 
         Cancellation: safe.
@@ -70,7 +72,9 @@ class MetadataView:
             False if the deadline came first.
         """
         return await wait_for(
-            self._purgatory.wait(lambda: predicate(self.image), [self.changed], deadline_ms)
+            self._purgatory.wait_until(
+                lambda: predicate(self.image), [self.changed], deadline_ms
+            )
         )
 
     async def wait_for_controller(
@@ -82,7 +86,7 @@ class MetadataView:
             other_than: a controller that does not count, because it has failed.
         """
         return await wait_for(
-            self._purgatory.wait(
+            self._purgatory.wait_until(
                 lambda: self.controller_id not in (None, other_than),
                 [self.controller_changed],
                 deadline_ms,
@@ -106,7 +110,9 @@ class Channels:
         self._metadata = metadata
         self._channels: dict[tuple[BrokerId, str], Channel] = {}
 
-    def to(self, target: BrokerId, purpose: str, timeout_ms: int | None = None) -> Channel:
+    def to_broker(
+        self, target: BrokerId, purpose: str, timeout_ms: int | None = None
+    ) -> Channel:
         """Return the channel to a broker for `purpose`.
 
         Args:
@@ -117,12 +123,12 @@ class Channels:
         if channel is None:
             if timeout_ms is None:
                 timeout_ms = self._config.request_timeout_ms
-            channel = self._network.channel(self._node_id, target, timeout_ms)
+            channel = self._network.create_channel(self._node_id, target, timeout_ms)
             self._channels[target, purpose] = channel
         return channel
 
     def to_controller(self, purpose: str, timeout_ms: int | None = None) -> Channel:
-        """Return the channel to the active controller for `purpose`; see `to`.
+        """Return the channel to the active controller for `purpose`; see `to_broker`.
 
         DIVERGENCE(new-controller-at-once): Kafka keeps a former controller until a request fails.
 
@@ -132,7 +138,7 @@ class Channels:
         target = self._metadata.controller_id
         if target is None:
             raise KafkaError(ErrorCode.NOT_CONTROLLER)
-        return self.to(target, purpose, timeout_ms)
+        return self.to_broker(target, purpose, timeout_ms)
 
     def close(self) -> None:
         """Close all channels."""
@@ -155,7 +161,7 @@ class BrokerServices(Struct, frozen=True):
     config: BrokerConfig
     clock: Clock
     seeds: Seeds
-    turns: Turns
+    turns: CallbackQueue
     purgatory: Purgatory
     work: BackgroundWork
     metadata: MetadataView

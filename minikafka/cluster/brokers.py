@@ -217,7 +217,7 @@ class Brokers:
         self.bound_listeners[broker] = node.listeners
         if self.addresses:
             self.update_bootstrap_addresses()
-        node.broker.on_change(self.changes.notify)
+        node.broker.add_change_listener(self.changes.notify)
         return node
 
     async def admit_clients(self) -> None:

@@ -234,7 +234,7 @@ class AsyncCluster:
                 nodes = await stored_start.start_nodes_from_stored_data(brokers)
             deadline = brokers.hosting.time.time() + START_TIMEOUT_S
             if importer is not None:
-                nodes[0].broker.quorum.campaign()
+                nodes[0].broker.quorum.start_election_if_leaderless()
             for node in nodes:
                 await node.run_in_broker_context(node.wait_until_ready(deadline))
             if importer is not None:

@@ -67,7 +67,7 @@ def describe_expired_data(brokers: Collection[Broker]) -> Iterator[str]:
             if partition.leader is not None and _has_expired(partition.log, now_ms):
                 topics.add(partition.topic_partition.topic)
         oldest_ms = now_ms - broker.config.offsets_retention_minutes * 60_000
-        for runner in broker.groups.all():
+        for runner in broker.groups.all_runners():
             for (group, _), offset in runner.coordinator.offsets().items():
                 if offset.commit_timestamp_ms <= oldest_ms:
                     groups.add(group)

@@ -82,7 +82,7 @@ async def warn_of_overridden_configs_and_expired_data(
 ) -> None:
     """Log which of the user's configs have no effect, and what is about to expire."""
     running = [node.broker for node in brokers.nodes.values()]
-    runners = [runner for broker in running for runner in broker.groups.all()]
+    runners = [runner for broker in running for runner in broker.groups.all_runners()]
     with suppress(TimeoutError):
         await waits.wait_until(
             lambda: not any(runner.loading for runner in runners), CATCH_UP_S

@@ -23,7 +23,7 @@ from typing import Any
 
 from aiohttp import web
 
-from minikafka.broker.net.http.connections import read_body, report_error
+from minikafka.broker.net.http.connections import read_body, report_internal_error
 from minikafka.broker.net.http.errors import (
     GATEWAY_TIMEOUT,
     REQUEST_TIMEOUT,
@@ -32,7 +32,7 @@ from minikafka.broker.net.http.errors import (
     error_body,
     http_error_of,
 )
-from minikafka.broker.net.http.guard import Admission, Limits
+from minikafka.broker.net.http.guard import AccessPolicy, Limits
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.http.changes import Event
 from minikafka.http.feed import EventListener
@@ -109,7 +109,7 @@ def web_console_files_by_path() -> Mapping[str, ConsoleFile]:
 class App:
     """Answers the requests of one server."""
 
-    def __init__(self, server: ServerState, admission: Admission, limits: Limits) -> None:
+    def __init__(self, server: ServerState, admission: AccessPolicy, limits: Limits) -> None:
         self._server = server
         self._admission = admission
         self._limits = limits
@@ -121,7 +121,9 @@ class App:
         page = web_console_files_by_path().get(request.rel_url.raw_path)
         try:
             is_page = page is not None
-            self._admission.check(request.method, request.headers, open_to_all=is_page)
+            self._admission.check_request_allowed(
+                request.method, request.headers, open_to_all=is_page
+            )
             if page is not None:
                 return self._serve_console_file(request.method, page)
             route, texts = find_route(
@@ -145,7 +147,7 @@ class App:
         except ConnectionError:
             raise  # the client has disconnected
         except Exception as error:  # noqa: BLE001 - every request gets a response
-            response = error_response(report_error(name, error), media)
+            response = error_response(report_internal_error(name, error), media)
         self._count_response(name, response.status)
         return response
 

@@ -19,7 +19,7 @@ from msgspec import Meta, structs
 from minikafka.broker.net.connection_log import ConnectionRecord
 from minikafka.broker.net.http.errors import (
     bad_request,
-    unknown_broker,
+    unknown_broker_error,
 )
 from minikafka.cluster.exposed_methods import (
     CLUSTER_CALLS,
@@ -193,7 +193,7 @@ async def _handle_fault_request(
         raise bad_request(str(error)) from None
     for endpoint in fault.endpoints:
         if isinstance(endpoint, int) and endpoint not in call.cluster.brokers:
-            raise unknown_broker(endpoint, call.cluster.brokers)
+            raise unknown_broker_error(endpoint, call.cluster.brokers)
     is_serial = isinstance(fault, _SERIAL) and not isinstance(fault, Resume | WaitCall)
     lock: AbstractAsyncContextManager[None] = (
         call.server.broker_lock if is_serial else nullcontext()

@@ -6,7 +6,7 @@ from typing import Any
 
 from msgspec.structs import asdict
 
-from minikafka.broker.net.http.errors import NOT_FOUND, HttpError, unknown_broker
+from minikafka.broker.net.http.errors import NOT_FOUND, HttpError, unknown_broker_error
 from minikafka.broker.requests.fault_rule import FaultRule
 from minikafka.broker.requests.fault_rules import ActiveFault
 from minikafka.core.base.errors import ErrorCode
@@ -26,7 +26,7 @@ async def add_fault(call: ApiRequest) -> dict[str, Any]:
     given = asdict(call.body)
     brokers = call.cluster.brokers
     if given["broker"] is not None and given["broker"] not in brokers:
-        raise unknown_broker(given["broker"], brokers)
+        raise unknown_broker_error(given["broker"], brokers)
     for name in ("delay", "throttle"):
         wait_ms = given.pop(f"{name}_ms")
         given[name] = None if wait_ms is None else wait_ms / 1000

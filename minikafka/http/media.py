@@ -14,7 +14,7 @@ from typing import Any, Literal, TypeAlias
 import msgspec
 
 from minikafka.broker.net.http.errors import HttpError, bad_request
-from minikafka.broker.net.http.guard import negotiate_type
+from minikafka.broker.net.http.guard import negotiate_media_type
 from minikafka.core.base.errors import ErrorCode
 
 Media: TypeAlias = Literal["json", "msgpack"]
@@ -52,7 +52,7 @@ def negotiate_media(accept: str | None) -> Media:
     >>> negotiate_media("application/json;q=0.5, application/msgpack")
     'msgpack'
     """
-    name = negotiate_type(accept, tuple(_NAMES))
+    name = negotiate_media_type(accept, tuple(_NAMES))
     if name is None:
         message = "Accept must allow application/json or application/msgpack"
         raise HttpError(406, ErrorCode.INVALID_REQUEST, message)

@@ -11,7 +11,7 @@ from collections.abc import Coroutine
 from importlib import import_module
 from typing import TYPE_CHECKING, Self
 
-from minikafka.broker.net.http.guard import Admission, Limits, is_loopback
+from minikafka.broker.net.http.guard import AccessPolicy, Limits, is_loopback
 from minikafka.broker.net.listening import listen
 from minikafka.broker.net.socket_server import stop_accepting
 from minikafka.cluster.cluster import AsyncCluster
@@ -177,14 +177,14 @@ class HttpServer:
             )
             self._state.feed.start_recording_events()
             self._state.lag.start_recording(self._cluster)
-            app = App(self._state, Admission(self._token, self._hosts), self._limits)
+            app = App(self._state, AccessPolicy(self._token, self._hosts), self._limits)
             self._server = ConnectionFactory(
                 app.handle, error_response, self._limits, read_only_paths=("/v1/waits/",)
             )
         return self._server
 
     def _create_protocol(self) -> asyncio.BaseProtocol:
-        return self._ensure_connection_factory().protocol()
+        return self._ensure_connection_factory().create_protocol()
 
 
 def _unwrap_sync_cluster(cluster: object) -> tuple[AsyncCluster, LoopThread]:

@@ -7,7 +7,7 @@ from typing import Any
 
 from msgspec import to_builtins
 
-from minikafka.broker.net.http.errors import UNAVAILABLE, HttpError, unknown_broker
+from minikafka.broker.net.http.errors import UNAVAILABLE, HttpError, unknown_broker_error
 from minikafka.cluster.client.admin_client import AdminClient
 from minikafka.core.base.config import format_config_value
 from minikafka.core.base.errors import ErrorCode, KafkaError
@@ -133,7 +133,7 @@ def _admin_and_config_resource(call: ApiRequest) -> tuple[AdminClient, str | int
         return AdminClient(send_admin_request), call.given["topic"]
     broker = call.given["broker"]
     if broker not in call.cluster.brokers:
-        raise unknown_broker(broker, call.cluster.brokers)
+        raise unknown_broker_error(broker, call.cluster.brokers)
     return AdminClient(send_admin_request), broker
 
 

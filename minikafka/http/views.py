@@ -7,7 +7,12 @@ from contextlib import suppress
 from itertools import count
 from typing import Any
 
-from minikafka.broker.net.http.errors import NOT_FOUND, UNAVAILABLE, HttpError, unknown_broker
+from minikafka.broker.net.http.errors import (
+    NOT_FOUND,
+    UNAVAILABLE,
+    HttpError,
+    unknown_broker_error,
+)
 from minikafka.cluster.cluster import AsyncCluster
 from minikafka.cluster.internals import brokers_of, schema_registry_of
 from minikafka.cluster.overview import Overview, TopicState, partition_states_with_log_sizes
@@ -55,7 +60,7 @@ async def get_broker(call: ApiRequest) -> dict[str, Any]:
     for shape in _describe_brokers(call.cluster.overview()):
         if shape["id"] == wanted:
             return shape
-    raise unknown_broker(wanted, call.cluster.brokers)
+    raise unknown_broker_error(wanted, call.cluster.brokers)
 
 
 async def get_topics(call: ApiRequest) -> dict[str, Any]:

@@ -23,9 +23,13 @@ from typing import Self, TypeVar
 import msgspec
 from aiohttp import web
 
-from minikafka.broker.net.http.connections import ConnectionFactory, read_body, report_error
+from minikafka.broker.net.http.connections import (
+    ConnectionFactory,
+    read_body,
+    report_internal_error,
+)
 from minikafka.broker.net.http.errors import REQUEST_TIMEOUT, TOO_LARGE, HttpError
-from minikafka.broker.net.http.guard import Admission, Limits, negotiate_type
+from minikafka.broker.net.http.guard import AccessPolicy, Limits, negotiate_media_type
 from minikafka.broker.net.listening import listen
 from minikafka.broker.net.socket_server import stop_accepting
 from minikafka.core.base.addresses import format_host_port, host_for_clients
@@ -209,10 +213,10 @@ class SchemaRegistryServer:
         if self._running is not None:
             return
         self._port = self._port if port is None else port
-        admission = Admission(hosts=self._host_names())
+        admission = AccessPolicy(hosts=self._host_names())
         api = _Api(SchemaTopic(self._cluster), admission, self._token, self._users, self.faults)
         connections = ConnectionFactory(api.handle, _http_error_response, _LIMITS)
-        listener = await listen(connections.protocol, self._host, self._port)
+        listener = await listen(connections.create_protocol, self._host, self._port)
         self._running = listener, connections, api
         self._port = listener.sockets[0].getsockname()[1]
 
@@ -239,7 +243,7 @@ class _Api:
     def __init__(
         self,
         topic: SchemaTopic,
-        admission: Admission,
+        admission: AccessPolicy,
         token: str | None,
         users: Mapping[str, str],
         faults: RegistryFaults,
@@ -259,7 +263,7 @@ class _Api:
 
     async def handle(self, request: web.BaseRequest) -> web.Response:
         """Return the response to a request. Each error has `error_code` and `message`."""
-        content_type = negotiate_type(request.headers.get("Accept"), _PRODUCED)
+        content_type = negotiate_media_type(request.headers.get("Accept"), _PRODUCED)
         try:
             self._check_access(request)
             url = request.rel_url
@@ -282,7 +286,7 @@ class _Api:
             raise  # the client has disconnected
         except Exception as error:  # noqa: BLE001 - every request gets a response
             return _http_error_response(
-                report_error(f"{request.method} {request.path}", error), content_type
+                report_internal_error(f"{request.method} {request.path}", error), content_type
             )
         is_empty = request.method == "DELETE" and not body
         return web.Response(
@@ -290,7 +294,7 @@ class _Api:
         )
 
     def _check_access(self, request: web.BaseRequest) -> None:
-        self._admission.check(request.method, request.headers)
+        self._admission.check_request_allowed(request.method, request.headers)
         is_open = self._token is None and not self._users
         if not is_open and not self._is_authorized(request.headers.get("Authorization", "")):
             raise RegistryError(

@@ -365,7 +365,7 @@ class Simulation:
         how = "was killed" if broker.host.powered else "lost power"
         if broker.id in self.hosting.halts:
             how = "halted, because its disk failed"
-        brokers_of(self.cluster).connections.end_all(broker.id, f"the broker {how}")
+        brokers_of(self.cluster).connections.mark_all_closed(broker.id, f"the broker {how}")
         self.cluster.crashed(broker.id)
 
     # --- time --------------------------------------------------------------------------------

@@ -111,7 +111,9 @@ def committed(kafka: Cluster) -> int:
     if coordinator is None:
         return 0
     groups = kafka._cluster._nodes[coordinator].broker.groups
-    known = groups.runner_for("g").read(lambda state: state.committed_offsets_of("g"))
+    known = groups.runner_for("g").run_read_operation(
+        lambda state: state.committed_offsets_of("g")
+    )
     offsets = [known.get(TopicPartition("orders", p)) for p in range(PARTITIONS)]
     return sum(each.offset for each in offsets if each is not None)
 
@@ -172,7 +174,9 @@ def _generation(kafka: Cluster) -> int:
     coordinator = kafka.leader(OFFSETS_TOPIC, ord("g") % 50)
     assert coordinator is not None
     node = kafka._cluster._nodes[coordinator]
-    group = node.broker.groups.runner_for("g").read(lambda groups: groups.group("g"))
+    group = node.broker.groups.runner_for("g").run_read_operation(
+        lambda groups: groups.group("g")
+    )
     assert group is not None
     generation: int = group.generation_id
     return generation

@@ -68,7 +68,9 @@ def group(kafka: Cluster) -> Any:
     coordinator = kafka.leader(OFFSETS_TOPIC, ord("g") % 50)
     assert coordinator is not None
     node = kafka._cluster._nodes[coordinator]
-    return node.broker.groups.runner_for("g").read(lambda groups: groups.consumer_group("g"))
+    return node.broker.groups.runner_for("g").run_read_operation(
+        lambda groups: groups.consumer_group("g")
+    )
 
 
 def test_members_share_the_partitions_and_read_every_record(

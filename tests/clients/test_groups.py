@@ -251,6 +251,8 @@ def _generation(kafka: Cluster) -> int:
     coordinator = kafka.leader(OFFSETS_TOPIC, ord("g") % 50)
     assert coordinator is not None
     node = kafka._cluster._nodes[coordinator]
-    group = node.broker.groups.runner_for("g").read(lambda groups: groups.group("g"))
+    group = node.broker.groups.runner_for("g").run_read_operation(
+        lambda groups: groups.group("g")
+    )
     assert group is not None
     return group.generation_id

@@ -8,7 +8,7 @@ import pytest
 from confluent_kafka import Producer
 
 from minikafka import Cluster
-from minikafka.broker.net.socket_server import FullBacklog
+from minikafka.broker.net.socket_server import ListenBacklogFiller
 from minikafka.system import IS_LINUX
 from tests.clients.test_load_balancer import reached
 from tests.cluster.test_disconnect import connected, outcome
@@ -94,7 +94,7 @@ def test_drop_connects_fault_works_for_wildcard_and_named_listen_hosts(host):
 
 def test_drop_connects_fault_accepts_but_stays_silent_outside_linux(monkeypatch):
     """The request is answered after `heal`, and not after the end of a pause."""
-    monkeypatch.setattr(FullBacklog, "is_possible", lambda _: False)
+    monkeypatch.setattr(ListenBacklogFiller, "is_supported", lambda _: False)
 
     async def body(cluster):
         cluster.network.drop_connects(1)

@@ -166,9 +166,11 @@ async def test_restarted_broker_does_not_lead_in_a_stale_epoch() -> None:
         await cluster.create_topic("orders")
         await crash(cluster, 2)
         listener = hosting.listeners[2]
-        assert [told[0].topic_partition for told in listener.of("led")] == [ORDERS]
+        assert [told[0].topic_partition for told in listener.of("on_leadership_gained")] == [
+            ORDERS
+        ]
         listener.heard.clear()
         await cluster.boot(2)
         assert cluster.leader("orders", 0) == 2, "nobody has missed it yet"
         await cluster.wait_until(lambda: whole(cluster))
-        assert listener.of("led") == []
+        assert listener.of("on_leadership_gained") == []

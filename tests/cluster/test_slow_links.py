@@ -17,7 +17,7 @@ async def test_broker_behind_a_slow_link_stays_unfenced_and_rejoins(distant: int
         end_offset = quorum_log.log_end_offset
         for other in {1, 2, 3} - {distant}:
             cluster.network.set_link(distant, other, latency=0.2)
-        await cluster._nodes[3].broker.purgatory.pause(2_000)
+        await cluster._nodes[3].broker.purgatory.sleep(2_000)
         assert quorum_log.log_end_offset == end_offset
 
         await cluster.crash(distant)

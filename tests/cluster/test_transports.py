@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 
 from minikafka import AsyncCluster, ErrorCode, KafkaError
-from minikafka.broker.forwarding import forward
+from minikafka.broker.forwarding import forward_to_controller
 from minikafka.broker.net.network import Transport
 from minikafka.core.wire.shapes import build_request
 from minikafka.core.wire.versions import ApiKey
@@ -48,7 +48,9 @@ async def delete_records(cluster: AsyncCluster, offset: int) -> int:
         2,
         {"topics": [{"name": "orders", "partitions": partitions}], "timeout": 30_000},
     )
-    answer = await forward(cluster._nodes[1].broker.services, ApiKey.DELETE_RECORDS, 2, request)
+    answer = await forward_to_controller(
+        cluster._nodes[1].broker.services, ApiKey.DELETE_RECORDS, 2, request
+    )
     (told,) = answer.topics[0].partitions
     assert told.error_code.value == ErrorCode.NONE
     return int(told.low_watermark)

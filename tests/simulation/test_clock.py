@@ -31,7 +31,7 @@ def group(s: sim.Simulation) -> ClassicGroup | None:
     """Return the group, as its coordinator has it."""
     leader = s.cluster.leader(OFFSETS_TOPIC, 0)
     assert leader is not None
-    found = s.invariants.model.brokers[leader].groups.runner_at(0)
+    found = s.invariants.model.brokers[leader].groups.runner_for_partition(0)
     return found.coordinator.group("g")
 
 

@@ -7,7 +7,7 @@ import asyncio
 import pytest
 
 from minikafka import ErrorCode, KafkaError
-from minikafka.broker.forwarding import forward
+from minikafka.broker.forwarding import forward_to_controller
 from minikafka.core.wire.shapes import build_request
 from minikafka.core.wire.versions import ApiKey
 from minikafka.sim.scenario import run
@@ -26,7 +26,7 @@ def test_forwarded_request_times_out_after_a_minute(cut_s: int) -> None:
         request = build_request(ApiKey.DESCRIBE_CLUSTER, 0, {})
         with pytest.raises(KafkaError) as failed:
             await node.run_in_broker_context(
-                forward(node.broker.services, ApiKey.DESCRIBE_CLUSTER, 0, request)
+                forward_to_controller(node.broker.services, ApiKey.DESCRIBE_CLUSTER, 0, request)
             )
         assert failed.value.code == ErrorCode.REQUEST_TIMED_OUT
         assert sim.now - started == pytest.approx(60, abs=0.1)
@@ -44,12 +44,15 @@ def test_failed_producer_id_block_request_fails_all_waiting_callers() -> None:
         producer_ids = node.broker.producer_ids
         sim.cluster.network.partition(2, 1)
         results = await asyncio.gather(
-            *(node.run_in_broker_context(producer_ids.next()) for _ in range(3)),
+            *(
+                node.run_in_broker_context(producer_ids.generate_producer_id())
+                for _ in range(3)
+            ),
             return_exceptions=True,
         )
         assert [type(result) for result in results] == [KafkaError] * 3
         sim.cluster.network.heal()
-        assert await node.run_in_broker_context(producer_ids.next()) >= 0
+        assert await node.run_in_broker_context(producer_ids.generate_producer_id()) >= 0
 
     result = run(scenario, seed=1, brokers=2, keep_trace=False)
     assert result.error is None, result.text()

@@ -208,7 +208,7 @@ async def hold_a_commit(s: sim.Simulation) -> None:
 
 
 def _holds(found: GroupCoordinatorRunner) -> bool:
-    return found.closed or found.waiting_count > 0
+    return found.closed or found.uncommitted_write_count > 0
 
 
 def strike(s: sim.Simulation) -> int:

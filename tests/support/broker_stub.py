@@ -65,7 +65,7 @@ from tests.support.manual_clock import ManualClock
 if TYPE_CHECKING:
     from minikafka.broker.background_work import BackgroundWork
     from minikafka.broker.broker import Broker
-    from minikafka.broker.coordinators.transaction_registry import ProducerIds
+    from minikafka.broker.coordinators.transaction_registry import ProducerIdManager
     from minikafka.broker.services import BrokerServices, Channels
 
 __all__ = ["BrokerStub", "code", "registered"]
@@ -86,7 +86,9 @@ class StubQuorum:
         self.fetched = Condition(self)
         self.machine.start(clock.monotonic_ms())
 
-    async def decide(self, decide: Callable[[Controller, int], Decision[T]]) -> T:
+    async def run_controller_operation(
+        self, decide: Callable[[Controller, int], Decision[T]]
+    ) -> T:
         """Commit and apply a decision, and return its response."""
         return self._broker.commit(decide(self._broker.controller, self._clock.monotonic_ms()))
 
@@ -97,11 +99,11 @@ class StubQuorum:
         voters = change(self.machine.voter_set)
         self.machine.change_voters(voters, self._clock.monotonic_ms(), self._clock.wall_ms())
 
-    def vote(self, request: VoteRequest) -> VoteAnswer:
+    def handle_vote_request(self, request: VoteRequest) -> VoteAnswer:
         """Vote as the driver does."""
         return self.machine.on_vote_request(request, self._clock.monotonic_ms())
 
-    def on_leader(self, leader_id: int, epoch: int) -> None:
+    def on_leader_announced(self, leader_id: int, epoch: int) -> None:
         """Handle BeginQuorumEpoch."""
         self.machine.on_leader(leader_id, epoch, self._clock.monotonic_ms())
 
@@ -168,18 +170,22 @@ class BrokerStub:
             on_isr_wanted=lambda partition: None,
         )
         services = self.services = cast("BrokerServices", self)
-        self.producer_ids = SimpleNamespace(next=self._next_producer_id)
+        self.producer_ids = SimpleNamespace(generate_producer_id=self._next_producer_id)
         self.groups = GroupCoordinatorRegistry(services, self.replicas)
         self.share_state = ShareCoordinatorRegistry(services, self.replicas)
-        self.persister = Persister(services, self.share_state)
+        self.share_state_persister = Persister(services, self.share_state)
         self.share_groups = ShareGroupState(
-            cast("BackgroundWork", self), self.groups, self.persister
+            cast("BackgroundWork", self), self.groups, self.share_state_persister
         )
-        self.shares = SharePartitionRegistry(services, self.replicas, self.persister)
+        self.shares = SharePartitionRegistry(
+            services, self.replicas, self.share_state_persister
+        )
         self.transactions = TransactionCoordinatorRegistry(
-            services, self.replicas, cast("ProducerIds", self.producer_ids)
+            services, self.replicas, cast("ProducerIdManager", self.producer_ids)
         )
-        self.verifier = TransactionVerifier(cast("Channels", self), self.transactions)
+        self.transaction_verifier = TransactionVerifier(
+            cast("Channels", self), self.transactions
+        )
         self.controller_changed = Condition(self)
         self.quorum = StubQuorum(self)
         self.commit(self.controller.activate(self.clock.monotonic_ms()))
@@ -187,10 +193,10 @@ class BrokerStub:
             self.join(broker_id)
 
     def _on_role(self, partition: Partition) -> None:
-        self.groups.on_role(partition)
-        self.share_state.on_role(partition)
-        self.shares.on_role(partition)
-        self.transactions.on_role(partition)
+        self.groups.on_partition_role_change(partition)
+        self.share_state.on_partition_role_change(partition)
+        self.shares.on_partition_role_change(partition)
+        self.transactions.on_partition_role_change(partition)
 
     # what handlers use
 
@@ -199,14 +205,16 @@ class BrokerStub:
         """The applied metadata, which is all committed metadata."""
         return self.controller.image
 
-    shown = image
+    image_for_clients = image
 
     @property
     def is_controller(self) -> bool:
         """True unless another broker is named controller."""
         return self.controller_id == self.node_id
 
-    async def wait(self, predicate: Callable[[MetadataImage], bool], deadline_ms: int) -> bool:
+    async def wait_until(
+        self, predicate: Callable[[MetadataImage], bool], deadline_ms: int
+    ) -> bool:
         """Return whether the metadata satisfies `predicate`, without waiting: it does not change."""
         return predicate(self.image)
 
@@ -216,7 +224,7 @@ class BrokerStub:
         """Return at once, or at the deadline if the only controller does not count."""
         if other_than is None:
             return True
-        await self.purgatory.pause(deadline_ms - self.clock.monotonic_ms())
+        await self.purgatory.sleep(deadline_ms - self.clock.monotonic_ms())
         return False
 
     async def _next_producer_id(self) -> int:
@@ -239,7 +247,7 @@ class BrokerStub:
         """This stub, which runs coroutines."""
         return self
 
-    def to(self, target: int, purpose: str, timeout_ms: int | None = None) -> BrokerStub:
+    def to_broker(self, target: int, purpose: str, timeout_ms: int | None = None) -> BrokerStub:
         """Return a channel to this stub, whatever the target."""
         return self
 
@@ -323,9 +331,9 @@ class BrokerStub:
         """Apply records that have no response."""
         if records:
             delta = self.controller.replay(records, self.image.offset + len(records))
-            self.replicas.apply(self.image, delta)
-            self.groups.on_metadata(self.image, delta)
-            self.share_state.on_metadata(self.image, delta)
+            self.replicas.apply_metadata_delta(self.image, delta)
+            self.groups.on_metadata_update(self.image, delta)
+            self.share_state.on_metadata_update(self.image, delta)
 
     def join(self, broker_id: int, *listeners: AdvertisedListener) -> None:
         """Register and unfence a broker; `listeners` if it has more than the usual one."""
@@ -403,7 +411,7 @@ class BrokerStub:
                 epoch,
                 self.clock.monotonic_ms(),
             )
-        partition.wake_all()
+        partition.wake_waiting_requests()
 
     async def ask(self, api_key: int, version: int, **fields: Any) -> Any:
         """Return the decoded response to a request."""

@@ -13,7 +13,7 @@ from collections.abc import Callable
 from heapq import heappop, heappush
 from typing import Any, cast
 
-from minikafka.broker.net.turns import Turns
+from minikafka.broker.net.turns import CallbackQueue
 from tests.support.manual_clock import ManualClock
 
 __all__ = ["ManualLoop"]
@@ -44,7 +44,7 @@ class ManualLoop:
         self._soon: deque[_Handle] = deque()
         self._timers: list[tuple[int, int, _Handle]] = []
         self._count = 0
-        self._turns: Turns | None = None
+        self._turns: CallbackQueue | None = None
         self._failures: list[BaseException] = []
 
     @property
@@ -53,10 +53,10 @@ class ManualLoop:
         return cast("asyncio.AbstractEventLoop", self)
 
     @property
-    def turns(self) -> Turns:
+    def turns(self) -> CallbackQueue:
         """The one queue of steps on this loop."""
         if self._turns is None:
-            self._turns = Turns(self.as_loop)
+            self._turns = CallbackQueue(self.as_loop)
         return self._turns
 
     @property

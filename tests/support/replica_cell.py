@@ -14,7 +14,7 @@ from minikafka.broker.apis.registry import REGISTERED
 from minikafka.broker.connected_clients import ConnectedClients
 from minikafka.broker.context import RequestContext
 from minikafka.broker.fetch.fetch_sessions import FetchSessionCache
-from minikafka.broker.fetch.fetch_targets import read_target
+from minikafka.broker.fetch.fetch_targets import read_fetch_partition
 from minikafka.broker.net.channel import MemoryChannel
 from minikafka.broker.net.links import LinkTable
 from minikafka.broker.partition import Partition
@@ -80,14 +80,14 @@ class Member:
             self.storage,
             loop.clock,
             self.purgatory,
-            on_role=self.fetchers.on_role,
+            on_role=self.fetchers.on_partition_role_change,
             on_isr_wanted=self._isr_wanted,
         )
         self.fetch_sessions = FetchSessionCache(
             self.config.max_incremental_fetch_session_cache_slots,
             self.replicas,
             Seeds("cell").new_generator(f"sessions-{node_id}"),
-            loop.turns.soon,
+            loop.turns.call_soon,
         )
 
     def partition(self, topic: str = "t", index: int = 0) -> Partition:
@@ -96,7 +96,7 @@ class Member:
         assert found is not None
         return found
 
-    def call(
+    def handle_request(
         self,
         api_key: int,
         version: int,
@@ -133,7 +133,7 @@ class Member:
 
     def fetch(self, version: int = 17, **fields: Any) -> Deferred[Any]:
         """Send a Fetch request made of its fields."""
-        return self.call(ApiKey.FETCH, version, FetchRequest(**fields))
+        return self.handle_request(ApiKey.FETCH, version, FetchRequest(**fields))
 
     def produce(
         self, *values: bytes, topic: str = "t", index: int = 0, acks: int = -1, **more: Any
@@ -142,7 +142,7 @@ class Member:
         records = batch_of(*[1_700_000_000_000] * len(values), value=b"".join(values)).view
         asked = [ProduceTopic(topic, None, [ProducePartition(index, records)])]
         timeout_ms = more.pop("timeout_ms", 30_000)
-        return self.call(
+        return self.handle_request(
             ApiKey.PRODUCE, 12, ProduceRequest(None, acks, timeout_ms, asked), **more
         )
 
@@ -217,7 +217,7 @@ class Cell:
                 news = self.log[member.applied : end]
                 member.image, delta = member.image.apply(news, end)
                 member.applied = end
-                member.replicas.apply(member.image, delta)
+                member.replicas.apply_metadata_delta(member.image, delta)
 
     def create(
         self,
@@ -291,10 +291,10 @@ def by_id(*partitions: FetchPartition, number: int = 0) -> list[FetchTopic]:
 
 
 def watch_reads(record: Callable[[int], None]) -> Callable[..., Any]:
-    """Return `read_target`, wrapped to record the partition index of each call."""
+    """Return `read_fetch_partition`, wrapped to record the partition index of each call."""
 
     def reading(replicas: Any, target: Any, **options: Any) -> Any:
         record(target.index)
-        return read_target(replicas, target, **options)
+        return read_fetch_partition(replicas, target, **options)
 
     return reading

@@ -13,7 +13,7 @@ from minikafka.broker.context import RequestContext
 from minikafka.broker.coordinators.group_registry import OFFSETS_TOPIC
 from minikafka.broker.coordinators.share_registry import SHARE_STATE_TOPIC
 from minikafka.broker.coordinators.transaction_registry import TRANSACTIONS_TOPIC
-from minikafka.broker.forwarding import forward
+from minikafka.broker.forwarding import forward_to_controller
 from minikafka.core.base.config import BrokerConfig
 from minikafka.core.base.errors import DEFAULT_MESSAGES, ErrorCode, KafkaError
 from minikafka.core.wire.shapes import Shape, build_request, build_response, create_topics_entry
@@ -75,7 +75,9 @@ async def request_topic_creation(
             results = await handle_create_topics(request, own)
             response = build_response(ApiKey.CREATE_TOPICS, version, results)
         else:
-            response = await forward(broker.services, ApiKey.CREATE_TOPICS, version, request)
+            response = await forward_to_controller(
+                broker.services, ApiKey.CREATE_TOPICS, version, request
+            )
     except KafkaError as error:
         return {str(topic["name"]): _error_text(error.code, error.message) for topic in topics}
     return {
@@ -94,7 +96,7 @@ def _broker_count(context: RequestContext) -> int:
     return max(len(context.broker.image.brokers), len(context.broker.quorum.machine.voters))
 
 
-def build_creatable_topic(name: str, config: BrokerConfig, brokers: int) -> Shape:
+def build_creatable_topic(name: str, config: BrokerConfig, broker_count: int) -> Shape:
     """Return a topic for a CreateTopics request, with Kafka's configs if it is internal.
 
     DIVERGENCE(internal-topic-replicas): Kafka does not create internal topics with more
@@ -112,7 +114,7 @@ def build_creatable_topic(name: str, config: BrokerConfig, brokers: int) -> Shap
             config.get_int(key) if key in config.explicit else min(config.get_int(key), maximum)
         )
 
-    factor = config_or_capped_default(f"{prefix}.replication.factor", brokers)
+    factor = config_or_capped_default(f"{prefix}.replication.factor", broker_count)
     configs = dict(fixed)
     if name != OFFSETS_TOPIC:
         # DIVERGENCE(internal-topic-replicas): otherwise a single broker could write nothing.

@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, TypeAlias
 from minikafka.broker.apis.dispatch import MANAGEMENT_CLIENT
 from minikafka.broker.apis.permissions import config_authorization_error
 from minikafka.broker.context import RequestContext
-from minikafka.broker.forwarding import forward
+from minikafka.broker.forwarding import forward_to_controller
 from minikafka.broker.loggers import change_levels
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.metadata.configs import ConfigRefusal, prevalidate_changes
@@ -46,7 +46,7 @@ def configs_error_response(request: _ConfigsRequest, error: KafkaError, version:
     }
 
 
-async def change_configs(
+async def handle_config_change_request(
     request: _ConfigsRequest, context: RequestContext, api_key: ApiKey
 ) -> Shape:
     """Change configs and return the response, with a result for each resource in their order."""
@@ -60,14 +60,14 @@ async def change_configs(
         command.resources,
         receiver,
         replaces_all=command.replaces,
-        may_change_brokers=context.may(
+        may_change_brokers=context.is_authorized(
             Operation.ALTER_CONFIGS, ResourceType.CLUSTER, CLUSTER_NAME
         ),
     )
     checked = [
         (
             resource,
-            refusal or _handle_resource_locally(resource, context, command.validate_only),
+            refusal or _authorize_and_alter_if_logger(resource, context, command.validate_only),
         )
         for resource, refusal in zip(command.resources, checks, strict=True)
     ]
@@ -94,7 +94,7 @@ def _resource_result(resource: ConfigResource, outcome: ConfigRefusal) -> Shape:
     }
 
 
-def _handle_resource_locally(
+def _authorize_and_alter_if_logger(
     resource: ConfigResource, context: RequestContext, validate_only: bool
 ) -> ConfigRefusal | None:
     """Check the permission, and change levels of loggers; None leaves it to the controller."""
@@ -119,7 +119,7 @@ async def _alter_on_controller(
     """Return the controller's outcome by the type and the name of each resource."""
     broker = context.broker
     if broker.is_controller:
-        results = await broker.quorum.decide(
+        results = await broker.quorum.run_controller_operation(
             lambda controller, _: controller.alter_configs(command)
         )
         return {
@@ -128,7 +128,7 @@ async def _alter_on_controller(
         }
     version = context.api_version
     request = build_request(api_key, version, _build_controller_request(command))
-    answer = await forward(
+    answer = await forward_to_controller(
         broker.services,
         api_key,
         version,
@@ -161,7 +161,7 @@ def _parse_resources(request: _ConfigsRequest) -> tuple[ConfigResource, ...]:
 def _build_controller_request(command: AlterConfigs) -> Shape:
     """Return the request for the controller. AlterConfigs has no field for the operation."""
 
-    def config_shape(op: ConfigOp) -> Shape:
+    def config_op_fields(op: ConfigOp) -> Shape:
         shape = {"name": op.name, "value": op.value}
         return shape if command.replaces else {**shape, "config_operation": op.op}
 
@@ -170,7 +170,7 @@ def _build_controller_request(command: AlterConfigs) -> Shape:
             {
                 "resource_type": resource.resource_type,
                 "resource_name": resource.name,
-                "configs": [config_shape(op) for op in resource.ops],
+                "configs": [config_op_fields(op) for op in resource.ops],
             }
             for resource in command.resources
         ],

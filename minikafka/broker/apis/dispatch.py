@@ -16,8 +16,8 @@ from typing import TYPE_CHECKING, Any
 from minikafka.broker.apis.registry import REGISTERED, CloseConnection, Registration
 from minikafka.broker.broker import Broker
 from minikafka.broker.context import RequestContext
-from minikafka.broker.forwarding import forward
-from minikafka.broker.net.connection import Connection, Slot
+from minikafka.broker.forwarding import forward_to_controller
+from minikafka.broker.net.connection import Connection, ResponseSlot
 from minikafka.broker.net.links import LinkTable
 from minikafka.broker.requests.request_journal import ClientTraffic
 from minikafka.core.base.deferred import Deferred
@@ -73,27 +73,27 @@ class Dispatcher:
         self,
         frame: memoryview,
         connection: Connection,
-        slot: Slot,
+        slot: ResponseSlot,
         *,
         listener: str = "",
         from_broker: bool = False,
-        arrived: bool = False,
+        has_crossed_link: bool = False,
     ) -> None:
         """Answer one frame, now or later; malformed and unserved ones close the connection.
 
         Args:
             listener: name of the listener of the connection.
             from_broker: True also allows the requests that only brokers send.
-            arrived: True if the frame has passed the link between client and broker.
+            has_crossed_link: True if the frame has passed the link between client and broker.
         """
         try:
             header = decode_header(frame)
-            if self._links is not None and not (from_broker or arrived):
+            if self._links is not None and not (from_broker or has_crossed_link):
                 if connection.client_id is None:
                     connection.client_id = header.client_id or ""
                     self._links.register_client(connection.client_id)
                 if self._links.has_client_links:
-                    self._delay_on_client_link(self._links, frame, connection, slot, listener)
+                    self._handle_after_latency(self._links, frame, connection, slot, listener)
                     return
             key, version = header.api_key, header.api_version
             served = _EVERY_VERSION if from_broker else self._release.served
@@ -103,7 +103,7 @@ class Dispatcher:
             registration = REGISTERED[key]
             request = decode_request(key, version, frame, header.body_position)
         except FrameError as error:
-            slot.refuse(f"it sent an invalid request: {error}", frame)
+            slot.close_for_client_error(f"it sent an invalid request: {error}", frame)
             return
         context = RequestContext(
             self._broker,
@@ -136,7 +136,7 @@ class Dispatcher:
         request: Any,
         result: Deferred[Any],
         connection: Connection,
-        slot: Slot,
+        slot: ResponseSlot,
         client_frame: memoryview | None,
     ) -> None:
         """Respond when the value is set.
@@ -155,22 +155,22 @@ class Dispatcher:
 
         result.on_done(on_handler_done)
 
-    def _delay_on_client_link(
+    def _handle_after_latency(
         self,
         links: LinkTable,
         frame: memoryview,
         connection: Connection,
-        slot: Slot,
+        slot: ResponseSlot,
         listener: str,
     ) -> None:
         """Handle a frame when it has passed the link from its client."""
 
         def on_arrival() -> None:
             if not slot.closed:
-                self.on_frame(frame, connection, slot, listener=listener, arrived=True)
+                self.on_frame(frame, connection, slot, listener=listener, has_crossed_link=True)
 
         assert connection.client_id is not None
-        links.deliver(
+        links.call_on_arrival(
             connection.client_id,
             self._broker.node_id,
             connection.call_when_unmuted,
@@ -178,7 +178,7 @@ class Dispatcher:
             size=len(frame),
         )
 
-    def call(
+    def handle_request(
         self,
         api_key: int,
         version: int,
@@ -200,10 +200,10 @@ class Dispatcher:
         context = RequestContext(self._broker, version, client_id, 0, now_ms, from_broker)
         registration = REGISTERED[api_key]
         if from_broker or client_id == MANAGEMENT_CLIENT:
-            return self._call_handler(registration, request, context)
+            return self._handle_request_object(registration, request, context)
         return self._call_for_in_process_client(registration, request, context)
 
-    def _call_handler(
+    def _handle_request_object(
         self, registration: Registration, request: Any, context: RequestContext
     ) -> Deferred[Any]:
         """Run a request that came as an object."""
@@ -212,7 +212,9 @@ class Dispatcher:
         from_broker = context.from_broker
         result = self._run_handler(registration, request, context)
         if self._broker.observer is not None:
-            result = self._notify_observer(api_key, version, request, result, from_broker)
+            result = self._report_response_to_observer(
+                api_key, version, request, result, from_broker
+            )
         waits = isinstance(result, Deferred)
         if waits and api_key in _HAND_WRITTEN and not result.done:
             # A waiting produce or fetch is never refused as a whole, and needs no conversion.
@@ -242,9 +244,9 @@ class Dispatcher:
         header = RequestHeader(registration.key, context.api_version, 0, context.client_id, 0)
         faulty = self._match_fault_rules(registration, request, context, None)
         if faulty is None:
-            answer = self._call_handler(registration, request, context)
+            answer = self._handle_request_object(registration, request, context)
         else:
-            answer = self._get_fault_injector().run(faulty)
+            answer = self._get_fault_injector().handle_with_faults(faulty)
         faults = () if faulty is None else faulty.injection.faults
         later: Deferred[Any] = Deferred()
 
@@ -254,10 +256,10 @@ class Dispatcher:
             try:
                 response = done.result()
             except BaseException as error:
-                journal.add_call(broker, header, request, None, faults)
+                journal.add_in_process_request(broker, header, request, None, faults)
                 later.set_exception(error)
                 return
-            journal.add_call(broker, header, request, response, faults)
+            journal.add_in_process_request(broker, header, request, response, faults)
             later.set_result(response)
 
         answer.on_done(record_in_journal)
@@ -286,7 +288,7 @@ class Dispatcher:
             return None
         from minikafka.broker.apis.fault_injection import FaultyRequest
 
-        injection = self._get_fault_injector().decide(
+        injection = self._get_fault_injector().choose_faults(
             registration.key, request, context.client_id
         )
         if injection is None:
@@ -294,7 +296,11 @@ class Dispatcher:
         return FaultyRequest(injection, registration, request, context, connection)
 
     def _run_with_faults(
-        self, faulty: FaultyRequest, header: RequestHeader, frame: memoryview, slot: Slot
+        self,
+        faulty: FaultyRequest,
+        header: RequestHeader,
+        frame: memoryview,
+        slot: ResponseSlot,
     ) -> None:
         """Answer a request from a socket as the fault rules decide."""
         request = faulty.request
@@ -307,13 +313,13 @@ class Dispatcher:
                 response = done.result()
             except (KafkaError, CloseConnection, asyncio.CancelledError) as error:
                 logger.debug("closing a connection: %s", error)
-                journal.add_frame(broker, header, frame, request, None, None, faults)
+                journal.add_socket_request(broker, header, frame, request, None, None, faults)
                 journal.add_connection_close(broker, header, str(error))
-                slot.hang_up(str(error))
+                slot.close_instead_of_responding(str(error))
                 return
             self._write_response(header, request, response, slot, frame, faults)
 
-        self._get_fault_injector().run(faulty).on_done(on_handler_done)
+        self._get_fault_injector().handle_with_faults(faulty).on_done(on_handler_done)
 
     def _run_without_faults(self, faulty: FaultyRequest) -> Deferred[Any]:
         """Run a request; the value is its response object, or None for a request without one."""
@@ -330,7 +336,7 @@ class Dispatcher:
                 return
             observer = self._broker.observer
             if observer is not None and faulty.delivers_real_response:
-                observer.answered(registration.key, version, request, value, False)
+                observer.on_response_ready(registration.key, version, request, value, False)
             answer.set_result(to_response_object(registration.key, version, value))
 
         result = self._run_handler(registration, request, faulty.context)
@@ -341,27 +347,27 @@ class Dispatcher:
         result.on_done(on_handler_done)
         return answer
 
-    def _notify_observer(
+    def _report_response_to_observer(
         self, api_key: int, version: int, request: Any, result: Any, from_broker: bool
     ) -> Any:
         """Return the value of `result` unchanged, after passing it to the observer."""
         observer = self._broker.observer
         assert observer is not None
         if not isinstance(result, Deferred):
-            observer.answered(api_key, version, request, result, from_broker)
+            observer.on_response_ready(api_key, version, request, result, from_broker)
             return result
         later: Deferred[Any] = Deferred()
 
-        def observe(done: Deferred[Any]) -> None:
+        def report_response(done: Deferred[Any]) -> None:
             try:
                 value = done.result()
             except BaseException as error:
                 later.set_exception(error)
                 return
-            observer.answered(api_key, version, request, value, from_broker)
+            observer.on_response_ready(api_key, version, request, value, from_broker)
             later.set_result(value)
 
-        result.on_done(observe)
+        result.on_done(report_response)
         return later
 
     def _run_handler(
@@ -374,7 +380,7 @@ class Dispatcher:
                     # Do not forward a broker's request: that broker must find the controller.
                     raise KafkaError(ErrorCode.NOT_CONTROLLER)
                 return self._broker.work.spawn(
-                    forward(
+                    forward_to_controller(
                         self._broker.services,
                         registration.key,
                         context.api_version,
@@ -398,7 +404,7 @@ class Dispatcher:
         header: RequestHeader,
         request: Any,
         done: Deferred[Any],
-        slot: Slot,
+        slot: ResponseSlot,
         client_frame: memoryview | None,
     ) -> None:
         registration = REGISTERED[header.api_key]
@@ -411,7 +417,7 @@ class Dispatcher:
             if client_frame is not None:
                 journal = self._traffic.journal
                 broker = self._broker.node_id
-                journal.add_frame(broker, header, client_frame, request, None, None)
+                journal.add_socket_request(broker, header, client_frame, request, None, None)
                 journal.add_connection_close(broker, header, str(error) or "the broker stops")
             slot.close(str(error))
             return
@@ -435,7 +441,7 @@ class Dispatcher:
             else:
                 logger.exception("%s failed", registration.key.name)
             if self._broker.observer is not None:
-                self._broker.observer.failed(registration.key, error)
+                self._broker.observer.on_handler_failed(registration.key, error)
             refusal = KafkaError(ErrorCode.UNKNOWN_SERVER_ERROR, type(error).__name__)
         if registration.on_error is None:
             raise refusal
@@ -446,7 +452,7 @@ class Dispatcher:
         header: RequestHeader,
         request: Any,
         value: Any,
-        slot: Slot,
+        slot: ResponseSlot,
         client_frame: memoryview | None,
     ) -> None:
         """Send a response.
@@ -459,7 +465,9 @@ class Dispatcher:
         observer = self._broker.observer
         if observer is not None:
             from_broker = client_frame is None
-            observer.answered(header.api_key, header.api_version, request, value, from_broker)
+            observer.on_response_ready(
+                header.api_key, header.api_version, request, value, from_broker
+            )
         self._write_response(header, request, value, slot, client_frame)
 
     def _write_response(
@@ -467,7 +475,7 @@ class Dispatcher:
         header: RequestHeader,
         request: Any,
         value: Any,
-        slot: Slot,
+        slot: ResponseSlot,
         client_frame: memoryview | None,
         faults: Sequence[ActiveFault] = (),
     ) -> None:
@@ -484,16 +492,18 @@ class Dispatcher:
         if links is not None and links.has_client_links and client_frame is not None:
             client = header.client_id or ""
             size = sum(map(len, buffers))
-            links.deliver(self._broker.node_id, client, slot.answer, buffers, size=size)
+            links.call_on_arrival(
+                self._broker.node_id, client, slot.set_response, buffers, size=size
+            )
         else:
-            slot.answer(buffers)
+            slot.set_response(buffers)
         if client_frame is not None:
-            self._traffic.journal.add_frame(
+            self._traffic.journal.add_socket_request(
                 self._broker.node_id, header, client_frame, request, buffers, response, faults
             )
 
     def _reject_unsupported_version(
-        self, header: RequestHeader, frame: memoryview, slot: Slot
+        self, header: RequestHeader, frame: memoryview, slot: ResponseSlot
     ) -> None:
         """Close the connection, or answer ApiVersions in version 0 with UNSUPPORTED_VERSION."""
         if header.api_key != ApiKey.API_VERSIONS:
@@ -503,7 +513,7 @@ class Dispatcher:
             if other is not None:
                 self._traffic.journal.add_unsupported_request(reason, other)
                 reason += f'; use another release of the client, or version="{other}"'
-            slot.refuse(reason, frame)
+            slot.close_for_client_error(reason, frame)
             return
         # Imported here because a cluster that no client connects to does not need it.
         from minikafka.broker.apis.k18_api_versions import unsupported_version_response
@@ -511,7 +521,9 @@ class Dispatcher:
         response = build_response(
             ApiKey.API_VERSIONS, 0, unsupported_version_response(self._release)
         )
-        slot.answer(encode_response(ApiKey.API_VERSIONS, 0, header.correlation_id, response))
+        slot.set_response(
+            encode_response(ApiKey.API_VERSIONS, 0, header.correlation_id, response)
+        )
 
 
 def _describe_unsupported_version(

@@ -21,8 +21,17 @@ from minikafka.broker.apis.registry import CloseConnection, Registration
 from minikafka.broker.context import RequestContext
 from minikafka.broker.purgatory import Alarm, Condition, wait_for
 from minikafka.broker.requests.fault_rule import FaultRule
-from minikafka.broker.requests.fault_rules import ActiveFault, FaultRules, Injection, PartError
-from minikafka.broker.requests.request_parts import Part, parts_of, remove_parts
+from minikafka.broker.requests.fault_rules import (
+    ActiveFault,
+    FaultRules,
+    InjectedError,
+    InjectedFaults,
+)
+from minikafka.broker.requests.request_parts import (
+    ResourceRef,
+    remove_resources,
+    resources_named_in,
+)
 from minikafka.broker.requests.response_errors import (
     INJECTED,
     build_error_response,
@@ -61,14 +70,14 @@ class FaultyRequest:
         connection: None if the client is in this process.
     """
 
-    injection: Injection
+    injection: InjectedFaults
     registration: Registration
     request: Any
     context: RequestContext
     connection: Connection | None
 
     @property
-    def key(self) -> ApiKey:
+    def api_key(self) -> ApiKey:
         """The API."""
         return self.registration.key
 
@@ -95,23 +104,28 @@ class FaultInjector:
         self._rules = rules
         self._answer = answer
 
-    def decide(self, key: ApiKey, request: Any, client_id: str | None) -> Injection | None:
+    def choose_faults(
+        self, key: ApiKey, request: Any, client_id: str | None
+    ) -> InjectedFaults | None:
         """Return what the rules do to a request, or None if no rule fires."""
-        return self._rules.decide(
-            key, self._broker.node_id, client_id, lambda: self._request_parts(key, request)
+        return self._rules.choose_faults(
+            key,
+            self._broker.node_id,
+            client_id,
+            lambda: self._requested_resources(key, request),
         )
 
-    def _request_parts(self, key: ApiKey, request: Any) -> Sequence[Part]:
+    def _requested_resources(self, key: ApiKey, request: Any) -> Sequence[ResourceRef]:
         """Return the parts of a request, with the names and ids of topics that exist."""
-        parts = dict.fromkeys(map(self._resolve_topic, parts_of(request)))
+        parts = dict.fromkeys(map(self._fill_in_topic_name_and_id, resources_named_in(request)))
         if key == ApiKey.FETCH:
             session = self._broker.fetch_sessions.peek(request.session_id)
             for target in () if session is None else session.targets.values():
-                part = Part(None, None, target.topic, target.topic_id, target.index)
-                parts[self._resolve_topic(part)] = None
+                part = ResourceRef(None, None, target.topic, target.topic_id, target.index)
+                parts[self._fill_in_topic_name_and_id(part)] = None
         return tuple(parts)
 
-    def _resolve_topic(self, part: Part) -> Part:
+    def _fill_in_topic_name_and_id(self, part: ResourceRef) -> ResourceRef:
         image = self._broker.image
         if part.topic is None and part.topic_id is not None:
             return part._replace(topic=image.topic_names.get(part.topic_id))
@@ -120,7 +134,7 @@ class FaultInjector:
             return part if topic is None else part._replace(topic_id=topic.topic_id)
         return part
 
-    def run(self, faulty: FaultyRequest) -> Deferred[Any]:
+    def handle_with_faults(self, faulty: FaultyRequest) -> Deferred[Any]:
         """Run a request with its faults; the value is a response object, or None without one."""
         injection = faulty.injection
         connection = faulty.connection
@@ -164,7 +178,7 @@ class FaultInjector:
 
     async def _run_with_delays(self, faulty: FaultyRequest) -> Any:
         await self._wait_for_delays_and_holds(faulty.injection, after_handler=False)
-        for fault in faulty.injection.faults_holding_request(after=False):
+        for fault in faulty.injection.faults_holding_request(after_handler=False):
             if fault.drops_held:
                 faulty.injection.dropped = fault.rule
         now_ms = self._broker.clock.monotonic_ms()
@@ -174,20 +188,22 @@ class FaultInjector:
         return value
 
     async def _wait_for_delays_and_holds(
-        self, injection: Injection, *, after_handler: bool
+        self, injection: InjectedFaults, *, after_handler: bool
     ) -> None:
-        delay_s = injection.delay_s(after=after_handler)
+        delay_s = injection.delay_s(after_handler=after_handler)
         if delay_s:
-            await self._broker.purgatory.pause(round(delay_s * 1000))
-        for fault in injection.faults_holding_request(after=after_handler):
-            await wait_for(self._wait_for_release(fault))
+            await self._broker.purgatory.sleep(round(delay_s * 1000))
+        for fault in injection.faults_holding_request(after_handler=after_handler):
+            await wait_for(self._wait_until_hold_ends(fault))
 
-    def _wait_for_release(self, fault: ActiveFault) -> Deferred[bool]:
+    def _wait_until_hold_ends(self, fault: ActiveFault) -> Deferred[bool]:
         """Return a value that is set at the end of a hold."""
         condition = Condition(fault)
-        fault.on_release.append(condition.wake)
+        fault.on_release.append(condition.notify_watchers)
         deadline_ms = self._broker.clock.monotonic_ms() + _HELD_MS
-        return self._broker.purgatory.wait(lambda: fault.released, (condition,), deadline_ms)
+        return self._broker.purgatory.wait_until(
+            lambda: fault.released, (condition,), deadline_ms
+        )
 
     def _run_and_inject_faults(self, faulty: FaultyRequest) -> Deferred[Any]:
         """Run the request as far as the rules let it, and write their errors into the response."""
@@ -197,7 +213,8 @@ class FaultInjector:
         if dropped is not None and not dropped.after:
             return _close_connection(dropped)
         whole = next(
-            (e for e in injection.errors if _fails_whole_request(e, faulty.key, version)), None
+            (e for e in injection.errors if _fails_whole_request(e, faulty.api_key, version)),
+            None,
         )
         if whole is not None and not whole.rule.after:
             return _error_response(whole, faulty)
@@ -219,22 +236,24 @@ class FaultInjector:
 
     def _run_with_partial_errors(self, faulty: FaultyRequest) -> Deferred[Any]:
         """Run the request without the parts that fail, and add their errors to the response."""
-        key = faulty.key
+        key = faulty.api_key
         version = faulty.context.api_version
         request = faulty.request
         errors = faulty.injection.errors
-        everything = self._request_parts(key, request)
+        everything = self._requested_resources(key, request)
         failing = [
             (error, everything if error.parts is None else error.parts) for error in errors
         ]
-        rest, left = self._remove_failing_parts(faulty, failing)
+        rest, left = self._remove_failing_resources(faulty, failing)
 
         def add_errors(response: Any) -> Any:
             if response is None:
                 raise CloseConnection("a batch with acks=0 was rejected")
             for error, parts in failing:
                 if error.open_ended or not everything:
-                    parts = [part for part in parts_of(response) if error.rule.wants(part)]
+                    parts = [
+                        part for part in resources_named_in(response) if error.rule.wants(part)
+                    ]
                 placed = dict.fromkeys(
                     _widen_to_failing_topic_or_group(error, key, version, part)
                     for part in parts
@@ -254,11 +273,13 @@ class FaultInjector:
         )
         return map_deferred(answer, add_errors)
 
-    def _remove_failing_parts(
-        self, faulty: FaultyRequest, failing: Sequence[tuple[PartError, Sequence[Part]]]
+    def _remove_failing_resources(
+        self,
+        faulty: FaultyRequest,
+        failing: Sequence[tuple[InjectedError, Sequence[ResourceRef]]],
     ) -> tuple[Any, bool]:
         """Return the request to run, and False if nothing is left of it."""
-        key = faulty.key
+        key = faulty.api_key
         request = faulty.request
         if key == ApiKey.FETCH:
             return replace_fields(request, max_wait_ms=0), True
@@ -271,11 +292,13 @@ class FaultInjector:
         if not gone or (key == ApiKey.METADATA and faulty.context.api_version == 0):
             # Version 0 of Metadata returns all topics if the request names none.
             return request, True
-        rest, left = remove_parts(request, lambda part: self._resolve_topic(part) in gone)
+        rest, left = remove_resources(
+            request, lambda part: self._fill_in_topic_name_and_id(part) in gone
+        )
         return rest, left or key == ApiKey.METADATA
 
     def _mark_fetch_partitions_for_resend(
-        self, session_id: int, parts: Collection[Part]
+        self, session_id: int, parts: Collection[ResourceRef]
     ) -> None:
         """Let a fetch session read partitions again whose records an error has replaced."""
         session = self._broker.fetch_sessions.peek(session_id)
@@ -291,7 +314,7 @@ class FaultInjector:
                 session.dirty[key] = target
 
 
-def _fails_whole_request(error: PartError, key: ApiKey, version: int) -> bool:
+def _fails_whole_request(error: InjectedError, key: ApiKey, version: int) -> bool:
     """Return True if the response has one error for the whole request."""
     if error.parts is None:
         return key not in _ALWAYS_IN_PARTS or error.code in _WHOLE_ERRORS
@@ -304,7 +327,7 @@ def _close_connection(rule: FaultRule) -> Deferred[Any]:
     return answer
 
 
-def _error_response(error: PartError, faulty: FaultyRequest) -> Deferred[Any]:
+def _error_response(error: InjectedError, faulty: FaultyRequest) -> Deferred[Any]:
     """Return the API's own response to a request that fails as a whole."""
     on_error = faulty.registration.on_error
     version = faulty.context.api_version
@@ -313,18 +336,18 @@ def _error_response(error: PartError, faulty: FaultyRequest) -> Deferred[Any]:
     refused = on_error(faulty.request, KafkaError(error.code, INJECTED), version)
     answer: Deferred[Any] = Deferred()
     is_shape = isinstance(refused, Mapping)
-    answer.set_result(build_response(faulty.key, version, refused) if is_shape else refused)
+    answer.set_result(build_response(faulty.api_key, version, refused) if is_shape else refused)
     return answer
 
 
 def _widen_to_failing_topic_or_group(
-    error: PartError, key: ApiKey, version: int, part: Part
-) -> Part:
+    error: InjectedError, key: ApiKey, version: int, part: ResourceRef
+) -> ResourceRef:
     """Return the topic or group of a partition if the rule fails it as a whole."""
     rule = error.rule
     if key in _WITH_TOPIC_ERRORS and rule.partition is None:
         return part._replace(partition=None)
     if not rule.names_place and (part.group is not None or part.transactional_id is not None):
-        outer = Part(part.group, part.transactional_id)
+        outer = ResourceRef(part.group, part.transactional_id)
         return outer if has_error_field_for(key, version, (outer,)) else part
     return part

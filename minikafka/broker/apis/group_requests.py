@@ -53,7 +53,9 @@ def check_can_describe_group(context: RequestContext, group_id: str) -> None:
     check_group_id(group_id)
 
 
-def check_subscription(context: RequestContext, topic_names: Iterable[str] | None) -> None:
+def check_can_describe_topics(
+    context: RequestContext, topic_names: Iterable[str] | None
+) -> None:
     """Raise KafkaError if the client may not describe a topic that it subscribes to."""
     if unauthorized_topics(context, Operation.DESCRIBE, topic_names or ()):
         # Kafka sends no message here.
@@ -64,7 +66,7 @@ def describable_topic_filter(context: RequestContext) -> Callable[[str], bool] |
     """Return a predicate for topics that the client may describe; None allows all topics."""
     if context.authorizer is None:
         return None
-    return partial(context.may, Operation.DESCRIBE, ResourceType.TOPIC)
+    return partial(context.is_authorized, Operation.DESCRIBE, ResourceType.TOPIC)
 
 
 _FEATURES = {"consumer": "group.version", "streams": "streams.version"}
@@ -80,7 +82,9 @@ def require_rebalance_protocol(context: RequestContext, name: str) -> None:
 
 def track_member_connection(context: RequestContext, group_id: str, member_id: str) -> None:
     """Record that a member is connected, so that `clock.advance` keeps its session alive."""
-    context.broker.groups.connected.track(group_id, member_id, context.connection_id)
+    context.broker.groups.connected.record_connection(
+        group_id, member_id, context.connection_id
+    )
 
 
 def format_client_host(context: RequestContext) -> str:
@@ -155,7 +159,9 @@ def describe_groups(
         try:
             check_can_describe_group(context, group_id)
             runner = context.broker.groups.runner_for(group_id)
-            group, assignor = runner.read(lambda coordinator: describe(coordinator, group_id))
+            group, assignor = runner.run_read_operation(
+                lambda coordinator: describe(coordinator, group_id)
+            )
         except KafkaError as error:
             return _group_error(group_id, error)
         members = [

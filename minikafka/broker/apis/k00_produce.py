@@ -31,18 +31,18 @@ from msgspec.structs import replace
 from minikafka.broker.apis.leader_hints import current_leader, with_leader_endpoint
 from minikafka.broker.apis.produce_transactions import (
     Refusals,
-    begin_verifications,
+    collect_unverified_transactions,
     has_transactional_batch,
     verify_transactions,
 )
-from minikafka.broker.apis.registry import CloseConnection, api
+from minikafka.broker.apis.registry import CloseConnection, api_handler
 from minikafka.broker.context import RequestContext
 from minikafka.broker.coordinators.transaction_verification import (
     TransactionUnverified,
     UnverifiedTransaction,
 )
 from minikafka.broker.partition import Partition
-from minikafka.broker.purgatory import Delayed, wait_for
+from minikafka.broker.purgatory import DelayedOperation, wait_for
 from minikafka.core.base.config import LogConfig
 from minikafka.core.base.deferred import Deferred, map_deferred
 from minikafka.core.base.errors import ErrorCode, KafkaError
@@ -117,7 +117,7 @@ class _PendingAck:
         return True
 
 
-class _DelayedProduce(Delayed):
+class _DelayedProduce(DelayedOperation):
     """An acks=-1 request whose batches are appended and wait for the ISR."""
 
     __slots__ = ("_awaited", "answer", "response")
@@ -145,7 +145,8 @@ def _authorize_and_produce(request: ProduceRequest, context: RequestContext) -> 
     """Append to the topics to which the client may write."""
     name = request.transactional_id
     if has_transactional_batch(request) and not (
-        name is not None and context.may(Operation.WRITE, ResourceType.TRANSACTIONAL_ID, name)
+        name is not None
+        and context.is_authorized(Operation.WRITE, ResourceType.TRANSACTIONAL_ID, name)
     ):
         return _reject_request(
             request, KafkaError(ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED)
@@ -156,7 +157,7 @@ def _authorize_and_produce(request: ProduceRequest, context: RequestContext) -> 
     refused: list[ProduceTopic] = []
     for topic in request.topics:
         name = topic.name or context.broker.image.topic_names.get(topic.topic_id or ZERO_ID)
-        may = name is None or context.may(Operation.WRITE, ResourceType.TOPIC, name)
+        may = name is None or context.is_authorized(Operation.WRITE, ResourceType.TOPIC, name)
         (permitted if may else refused).append(topic)
     if not refused:
         return produce(request, checked)
@@ -176,7 +177,7 @@ def _authorize_and_produce(request: ProduceRequest, context: RequestContext) -> 
     )
 
 
-@api(ApiKey.PRODUCE)
+@api_handler(ApiKey.PRODUCE)
 def produce(request: ProduceRequest, context: RequestContext) -> _Answer:
     """Append each partition's batch; respond as `acks` requires."""
     if context.authorizer is not None:
@@ -190,17 +191,19 @@ def produce(request: ProduceRequest, context: RequestContext) -> _Answer:
         if has_transactional_batch(request):
             error = KafkaError(ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED)
             return _reject_request(request, error)
-        return _produce(request, context, {})
+        return _append_and_respond(request, context, {})
     try:
-        to_verify = begin_verifications(request, context)
+        to_verify = collect_unverified_transactions(request, context)
     except KafkaError as error:
         return _reject_request(request, error)
-    if to_verify or context.broker.verifier.has_pending_batch(transactional_id):
-        earlier, own_turn = context.broker.verifier.join_queue(transactional_id)
-        return context.broker.work.spawn(
-            _verify_and_produce(request, context, to_verify, earlier, own_turn)
+    if to_verify or context.broker.transaction_verifier.has_pending_batch(transactional_id):
+        earlier, request_done = context.broker.transaction_verifier.enqueue_produce_request(
+            transactional_id
         )
-    return _produce(request, context, {})
+        return context.broker.work.spawn(
+            _verify_transactions_and_produce(request, context, to_verify, earlier, request_done)
+        )
+    return _append_and_respond(request, context, {})
 
 
 def _reject_request(request: ProduceRequest, error: KafkaError) -> ProduceResponse:
@@ -224,28 +227,30 @@ def _reject_request(request: ProduceRequest, error: KafkaError) -> ProduceRespon
     )
 
 
-async def _verify_and_produce(
+async def _verify_transactions_and_produce(
     request: ProduceRequest,
     context: RequestContext,
     to_verify: Sequence[UnverifiedTransaction],
-    previous_turn: Deferred[None] | None,
-    own_turn: Deferred[None],
+    previous_request_done: Deferred[None] | None,
+    request_done: Deferred[None],
 ) -> ProduceResponse | None:
     """Append the batches that the coordinator has verified, after the producer's earlier requests."""
     transactional_id = request.transactional_id
     assert transactional_id is not None
     try:
-        refusals = await verify_transactions(request, context, to_verify, previous_turn)
-        answer = _produce(request, context, refusals)
+        refusals = await verify_transactions(request, context, to_verify, previous_request_done)
+        answer = _append_and_respond(request, context, refusals)
     finally:
-        context.broker.verifier.leave_queue(transactional_id, own_turn)
+        context.broker.transaction_verifier.dequeue_produce_request(
+            transactional_id, request_done
+        )
     if isinstance(answer, Deferred):
         response: ProduceResponse = await wait_for(answer)
         return response
     return answer
 
 
-def _produce(
+def _append_and_respond(
     request: ProduceRequest, context: RequestContext, refusals: Refusals
 ) -> ProduceResponse | Deferred[ProduceResponse] | None:
     response = ProduceResponse(topics=[])
@@ -264,7 +269,9 @@ def _produce(
             result = ProducePartitionResult(partition_data.index)
             results.partitions.append(result)
             try:
-                _append(request, name, partition_data, context, result, awaited, refusals)
+                _append_partition_batch(
+                    request, name, partition_data, context, result, awaited, refusals
+                )
             except KafkaError as error:
                 refused = True
                 _set_partition_error(result, error, context, name, response)
@@ -284,7 +291,7 @@ def _produce(
     return operation.answer
 
 
-def _append(
+def _append_partition_batch(
     request: ProduceRequest,
     name: str | None,
     partition_data: ProducePartition,
@@ -308,7 +315,7 @@ def _append(
     if request.acks not in (-1, 0, 1):
         raise KafkaError(ErrorCode.INVALID_REQUIRED_ACKS)
     if broker.memory_limit is not None:
-        broker.memory_limit.check()
+        broker.memory_limit.raise_if_exceeded()
     leader = partition.leader
     assert leader is not None
     config = partition.log.config

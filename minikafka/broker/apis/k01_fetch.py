@@ -33,7 +33,7 @@ from collections.abc import Collection
 from functools import partial
 
 from minikafka.broker.apis.leader_hints import current_leader, with_leader_endpoint
-from minikafka.broker.apis.registry import api
+from minikafka.broker.apis.registry import api_handler
 from minikafka.broker.context import RequestContext
 from minikafka.broker.fetch.fetch_operation import READ_COMMITTED, FetchOperation
 from minikafka.broker.fetch.fetch_sessions import FetchSession, TargetKey
@@ -42,7 +42,7 @@ from minikafka.broker.fetch.fetch_targets import (
     find_partition,
     record_follower_fetch,
 )
-from minikafka.broker.fetch.idle_partitions import IdlePartitions
+from minikafka.broker.fetch.idle_partitions import IdlePartitionCache
 from minikafka.broker.partition import Partition
 from minikafka.broker.purgatory import Condition
 from minikafka.core.base.deferred import Deferred
@@ -93,7 +93,7 @@ def _error_response(request: FetchRequest, error: KafkaError, version: int) -> F
     return response
 
 
-@api(ApiKey.FETCH, on_error=_error_response)
+@api_handler(ApiKey.FETCH, on_error=_error_response)
 def fetch(
     request: FetchRequest, context: RequestContext
 ) -> FetchResponse | Deferred[FetchResponse]:
@@ -110,13 +110,13 @@ def _fetch(
 ) -> FetchResponse | Deferred[FetchResponse]:
     broker = context.broker
     session, full = _find_or_create_session(request, context)
-    idle = _idle_partitions(request, context) if session is None else None
-    targets = _resolve_targets(request, context, session, idle)
+    idle = _idle_partition_cache_if_usable(request, context) if session is None else None
+    targets = _resolve_partitions_to_fetch(request, context, session, idle)
     requested = targets if idle is None else idle.requested
     nothing_left = False
     if context.authorizer is not None:
         nothing_left = _mark_unauthorized_partitions(request, context, targets, session)
-    if not targets and session is not None and not full and session.abandoned:
+    if not targets and session is not None and not full and session.is_empty_consumer_session:
         broker.fetch_sessions.remove(session.number)
         session = None
     if not READ_UNCOMMITTED <= request.isolation_level <= READ_COMMITTED:
@@ -172,7 +172,7 @@ def _find_or_create_session(
             now_ms=context.received_ms,
         )
         return created, True
-    session = cache.find(
+    session = cache.get_and_advance_epoch(
         request.session_id, request.session_epoch, uses_topic_ids=uses_topic_ids
     )
     session.begin_request(
@@ -189,7 +189,9 @@ def _forgotten_partitions(request: FetchRequest) -> list[TargetKey]:
     ]
 
 
-def _idle_partitions(request: FetchRequest, context: RequestContext) -> IdlePartitions | None:
+def _idle_partition_cache_if_usable(
+    request: FetchRequest, context: RequestContext
+) -> IdlePartitionCache | None:
     """Return the idle partitions of a consumer's connection, if they need no work at all."""
     broker = context.broker
     if request.replica_id >= 0 or context.from_broker or not context.connection_id:
@@ -198,9 +200,9 @@ def _idle_partitions(request: FetchRequest, context: RequestContext) -> IdlePart
         return None
     idle = broker.idle_partitions.get(context.connection_id)
     if idle is None:
-        idle = IdlePartitions(broker.replicas)
+        idle = IdlePartitionCache(broker.replicas)
         broker.idle_partitions[context.connection_id] = idle
-    idle.begin(
+    idle.begin_fetch(
         context.api_version,
         any_replica=context.api_version >= RACK_VERSION,
         committed_only=request.isolation_level == READ_COMMITTED,
@@ -208,11 +210,11 @@ def _idle_partitions(request: FetchRequest, context: RequestContext) -> IdlePart
     return idle
 
 
-def _resolve_targets(
+def _resolve_partitions_to_fetch(
     request: FetchRequest,
     context: RequestContext,
     session: FetchSession | None,
-    idle: IdlePartitions | None,
+    idle: IdlePartitionCache | None,
 ) -> dict[TargetKey, FetchTarget]:
     """Return the partitions to read, with the names of topic ids that the metadata has."""
     replicas = context.broker.replicas
@@ -268,7 +270,9 @@ def _mark_unauthorized_partitions(
             target.topic for target in targets.values() if target.topic is not None
         )
         refused = unauthorized_topics(context, Operation.READ, names)
-    elif not context.may(Operation.CLUSTER_ACTION, ResourceType.CLUSTER, CLUSTER_NAME):
+    elif not context.is_authorized(
+        Operation.CLUSTER_ACTION, ResourceType.CLUSTER, CLUSTER_NAME
+    ):
         refused = {target.topic for target in targets.values()}
     for key, target in targets.items():
         target.refused = target.topic in refused
@@ -308,7 +312,7 @@ def _record_follower_progress(
             # Reading this partition fails with the same error, which the response then has.
             continue
     for partition in moved:
-        partition.high_watermark_moved.wake()
+        partition.high_watermark_moved.notify_watchers()
 
 
 def _wake_conditions(

@@ -34,7 +34,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from minikafka.broker.apis.registry import api
+from minikafka.broker.apis.registry import api_handler
 from minikafka.broker.context import RequestContext
 from minikafka.broker.fetch.fetch_operation import READ_COMMITTED
 from minikafka.broker.partition import Partition
@@ -94,13 +94,13 @@ def _error_response(request: ListOffsetsRequest, error: KafkaError, version: int
     return {"topics": build_partition_results(request.topics, partition_error)}
 
 
-@api(ApiKey.LIST_OFFSETS, on_error=_error_response)
+@api_handler(ApiKey.LIST_OFFSETS, on_error=_error_response)
 def handle_list_offsets(request: ListOffsetsRequest, context: RequestContext) -> Shape:
     """Return the offset of each partition at the requested timestamp."""
     answers: dict[str, dict[int, Shape]] = {}
     for topic in request.topics:
         results = answers.setdefault(topic.name, {})
-        permitted = context.may(Operation.DESCRIBE, ResourceType.TOPIC, topic.name)
+        permitted = context.is_authorized(Operation.DESCRIBE, ResourceType.TOPIC, topic.name)
         for query in topic.partitions:
             index = query.partition_index
             if not permitted:

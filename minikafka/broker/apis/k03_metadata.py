@@ -30,11 +30,11 @@ from typing import TYPE_CHECKING, Any
 
 from minikafka.broker.apis.auto_topics import create_missing_topics
 from minikafka.broker.apis.permissions import (
+    authorized_cluster_operations,
     authorized_operations_field,
-    cluster_operations,
     unauthorized_topics,
 )
-from minikafka.broker.apis.registry import api
+from minikafka.broker.apis.registry import api_handler
 from minikafka.broker.apis.topic_shapes import (
     advertised_controller,
     build_partition_metadata,
@@ -77,7 +77,7 @@ def _error_response(request: MetadataRequest, error: KafkaError, version: int) -
     }
 
 
-@api(ApiKey.METADATA, on_error=_error_response)
+@api_handler(ApiKey.METADATA, on_error=_error_response)
 def handle_metadata(request: MetadataRequest, context: RequestContext) -> Any:
     """Return the brokers and topics in this broker's applied metadata.
 
@@ -86,7 +86,7 @@ def handle_metadata(request: MetadataRequest, context: RequestContext) -> Any:
     own.
     """
     view = context.broker.metadata
-    image = view.shown
+    image = view.image_for_clients
     cache = view.large_answers
     controller_id = advertised_controller(image, view.controller_id)
     key: object = None
@@ -97,7 +97,7 @@ def handle_metadata(request: MetadataRequest, context: RequestContext) -> Any:
             return cached[1]
     topics = _describe_topics(request, image, image.addresses(context.listener), context)
     shape = _build_response(request, context, controller_id, topics)
-    if context.authorizer is not None or not _is_worth_caching(topics):
+    if context.authorizer is not None or not _should_cache_response(topics):
         return shape
     version = context.api_version
     answer = with_cached_encoding(
@@ -126,7 +126,7 @@ def _cache_key(
     )
 
 
-def _is_worth_caching(topics: list[Any]) -> bool:
+def _should_cache_response(topics: list[Any]) -> bool:
     """Return True for a large response without errors; a missing topic may need creating."""
     return sum(len(topic["partitions"]) for topic in topics) >= _LARGE and all(
         topic["error_code"] is ErrorCode.NONE for topic in topics
@@ -140,7 +140,7 @@ def _build_response(
     topics: list[Shape],
 ) -> Shape:
     broker = context.broker
-    image = broker.metadata.shown
+    image = broker.metadata.image_for_clients
     is_requested = field_or_default(request, "include_cluster_authorized_operations", False)
     addresses = image.addresses(context.listener)
     return {
@@ -157,7 +157,9 @@ def _build_response(
         "cluster_id": broker.cluster_id,
         "controller_id": controller_id,
         "topics": topics,
-        "cluster_authorized_operations": cluster_operations(context, is_requested=is_requested),
+        "cluster_authorized_operations": authorized_cluster_operations(
+            context, is_requested=is_requested
+        ),
         "error_code": ErrorCode.NONE,
     }
 
@@ -262,7 +264,9 @@ def _handle_missing_topics(
         and context.broker.config.auto_create_topics_enable
     )
     refused: Collection[str] = ()
-    if creates and not context.may(Operation.CREATE, ResourceType.CLUSTER, CLUSTER_NAME):
+    if creates and not context.is_authorized(
+        Operation.CREATE, ResourceType.CLUSTER, CLUSTER_NAME
+    ):
         refused = unauthorized_topics(context, Operation.CREATE, names)
     codes = {name: missing_topic_error_code(name) for name in names if name not in refused}
     creatable = [

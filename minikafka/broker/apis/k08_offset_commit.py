@@ -24,7 +24,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.offset_requests import OffsetsInRequest, commit_error_response
-from minikafka.broker.apis.registry import api
+from minikafka.broker.apis.registry import api_handler
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.deferred import Deferred, map_deferred
 from minikafka.core.base.errors import KafkaError
@@ -40,21 +40,21 @@ _NO_GENERATION = -1
 _EPOCHS_FROM = 9
 
 
-@api(ApiKey.OFFSET_COMMIT, on_error=commit_error_response)
+@api_handler(ApiKey.OFFSET_COMMIT, on_error=commit_error_response)
 def handle_offset_commit(
     request: OffsetCommitRequest, context: RequestContext
 ) -> Shape | Deferred[Shape]:
     """Commit a group's offsets."""
-    context.require(Operation.READ, ResourceType.GROUP, request.group_id)
+    context.require_permission(Operation.READ, ResourceType.GROUP, request.group_id)
     offsets = OffsetsInRequest(request, context)
     if not offsets.to_commit:
-        return offsets.response()
+        return offsets.response_with_known_errors()
     generation_id = field_or_default(request, "generation_id_or_member_epoch", _NO_GENERATION)
     command = offsets.build_command(
         generation_id, supports_member_epochs=context.api_version >= _EPOCHS_FROM
     )
     try:
-        answer = context.broker.groups.write(
+        answer = context.broker.groups.run_write_operation(
             request.group_id, lambda coordinator, now: coordinator.commit_offsets(command, now)
         )
     except KafkaError as error:

@@ -23,7 +23,7 @@ from __future__ import annotations
 from collections.abc import Container, Iterable, Mapping, Sequence
 from typing import TYPE_CHECKING, TypeAlias
 
-from minikafka.broker.apis.registry import api
+from minikafka.broker.apis.registry import api_handler
 from minikafka.broker.context import RequestContext
 from minikafka.broker.purgatory import wait_for
 from minikafka.core.base.errors import ErrorCode, KafkaError
@@ -75,7 +75,7 @@ def _error_response(request: OffsetFetchRequest, error: KafkaError, version: int
     return {"error_code": error.code, "topics": topics}
 
 
-@api(ApiKey.OFFSET_FETCH, on_error=_error_response)
+@api_handler(ApiKey.OFFSET_FETCH, on_error=_error_response)
 async def handle_offset_fetch(request: OffsetFetchRequest, context: RequestContext) -> Shape:
     """Return the committed offsets of groups."""
     stable = field_or_default(request, "require_stable", False)
@@ -121,12 +121,12 @@ async def _fetch_group_offsets(
         return dict(groups.committed_offsets_of(group_id))
 
     try:
-        context.require(Operation.DESCRIBE, ResourceType.GROUP, group_id)
+        context.require_permission(Operation.DESCRIBE, ResourceType.GROUP, group_id)
         coordinator = context.broker.groups.runner_for(group_id)
         if require_stable:
-            offsets = await wait_for(coordinator.read_stable(read_offsets))
+            offsets = await wait_for(coordinator.read_after_pending_writes(read_offsets))
         else:
-            offsets = coordinator.read(read_offsets)
+            offsets = coordinator.run_read_operation(read_offsets)
     except KafkaError as error:
         elsewhere = error.code in _LOOK_ELSEWHERE
         return (ErrorCode.NOT_COORDINATOR if elsewhere else error.code), []
@@ -195,7 +195,7 @@ class _GroupOffsets:
         return shapes + refused
 
     def _may_describe(self, name: str) -> bool:
-        return self._context.may(Operation.DESCRIBE, ResourceType.TOPIC, name)
+        return self._context.is_authorized(Operation.DESCRIBE, ResourceType.TOPIC, name)
 
     def _topic_result(
         self, name: str, topic_id: TopicId, partition_indexes: Iterable[int]

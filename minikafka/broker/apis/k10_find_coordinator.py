@@ -24,7 +24,7 @@ from types import MappingProxyType
 from typing import TYPE_CHECKING, Any
 
 from minikafka.broker.apis.auto_topics import create_missing_topics
-from minikafka.broker.apis.registry import api, error_fields
+from minikafka.broker.apis.registry import api_handler, error_fields
 from minikafka.broker.context import RequestContext
 from minikafka.broker.coordinators.coordinator_registry import CoordinatorRegistry
 from minikafka.core.base.errors import ErrorCode, KafkaError, error_with_default_message
@@ -64,7 +64,7 @@ def _error_response(request: FindCoordinatorRequest, error: KafkaError, version:
     return {"coordinators": [{"key": key, **refused} for key in request.coordinator_keys]}
 
 
-@api(ApiKey.FIND_COORDINATOR, on_error=_error_response)
+@api_handler(ApiKey.FIND_COORDINATOR, on_error=_error_response)
 async def handle_find_coordinator(
     request: FindCoordinatorRequest, context: RequestContext
 ) -> Shape:
@@ -103,19 +103,19 @@ def _key_error_code(key: str, key_type: int, context: RequestContext) -> ErrorCo
     """Return the error of a key for which the coordinator is not looked up, or NONE."""
     resource_type = _RESOURCE_TYPES.get(key_type)
     if resource_type is not None:
-        if context.may(Operation.DESCRIBE, resource_type, key):
+        if context.is_authorized(Operation.DESCRIBE, resource_type, key):
             return ErrorCode.NONE
         return authorization_failed_error(resource_type).code
     if context.api_version < _SHARES_FROM:
         return ErrorCode.INVALID_REQUEST
-    context.require(Operation.CLUSTER_ACTION, ResourceType.CLUSTER, CLUSTER_NAME)
+    context.require_permission(Operation.CLUSTER_ACTION, ResourceType.CLUSTER, CLUSTER_NAME)
     return ErrorCode.NONE if _SHARE_KEY.fullmatch(key) else ErrorCode.INVALID_REQUEST
 
 
 def _look_up_coordinator(
     key: str, registry: CoordinatorRegistry[Any], context: RequestContext
 ) -> dict[str, Any]:
-    image = context.broker.metadata.shown
+    image = context.broker.metadata.image_for_clients
     broker_id = registry.coordinator_of(key, image)
     broker = None if broker_id is None else image.brokers.get(broker_id)
     address = None if broker is None or broker.fenced else broker.address(context.listener)
@@ -136,7 +136,7 @@ async def _ensure_internal_topic(name: str, context: RequestContext) -> None:
         return
     await create_missing_topics((name,), context)
     deadline_ms = context.received_ms + _TOPIC_WAIT_MS
-    await broker.metadata.wait(
+    await broker.metadata.wait_until(
         lambda image: _all_partitions_have_leaders(image, name), deadline_ms
     )
 

@@ -28,7 +28,7 @@ from minikafka.broker.apis.group_requests import (
     respond_if_write_fails,
     track_member_connection,
 )
-from minikafka.broker.apis.registry import api
+from minikafka.broker.apis.registry import api_handler
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.deferred import Deferred, map_deferred
 from minikafka.core.base.errors import ErrorCode, KafkaError
@@ -69,10 +69,10 @@ def _error_response(request: JoinGroupRequest, error: KafkaError, version: int) 
     return _build_response(JoinAnswer(error.code, member_id), version)
 
 
-@api(ApiKey.JOIN_GROUP, on_error=_error_response)
+@api_handler(ApiKey.JOIN_GROUP, on_error=_error_response)
 def handle_join_group(request: JoinGroupRequest, context: RequestContext) -> Deferred[Shape]:
     """Add a consumer to a group."""
-    context.require(Operation.READ, ResourceType.GROUP, request.group_id)
+    context.require_permission(Operation.READ, ResourceType.GROUP, request.group_id)
     check_group_id(request.group_id)
     config = context.broker.config
     version = context.api_version
@@ -99,7 +99,7 @@ def handle_join_group(request: JoinGroupRequest, context: RequestContext) -> Def
     )
     track_member_connection(context, request.group_id, request.member_id)
     answer: Deferred[JoinAnswer] = Deferred()
-    written = context.broker.groups.write(
+    written = context.broker.groups.run_write_operation(
         request.group_id, lambda coordinator, now: coordinator.join_group(command, answer, now)
     )
     respond_if_write_fails(written, answer, lambda code: JoinAnswer(code, UNKNOWN_MEMBER))

@@ -14,7 +14,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.group_requests import check_group_id, track_member_connection
-from minikafka.broker.apis.registry import api
+from minikafka.broker.apis.registry import api_handler
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.deferred import Deferred, map_deferred
 from minikafka.core.base.errors import ErrorCode, KafkaError
@@ -32,10 +32,10 @@ def _error_response(request: HeartbeatRequest, error: KafkaError, version: int) 
     return {"error_code": ErrorCode.NONE if loading else error.code}
 
 
-@api(ApiKey.HEARTBEAT, on_error=_error_response)
+@api_handler(ApiKey.HEARTBEAT, on_error=_error_response)
 def handle_heartbeat(request: HeartbeatRequest, context: RequestContext) -> Deferred[Shape]:
     """Extend a member's session."""
-    context.require(Operation.READ, ResourceType.GROUP, request.group_id)
+    context.require_permission(Operation.READ, ResourceType.GROUP, request.group_id)
     check_group_id(request.group_id)
     track_member_connection(context, request.group_id, request.member_id)
     command = Heartbeat(
@@ -44,7 +44,7 @@ def handle_heartbeat(request: HeartbeatRequest, context: RequestContext) -> Defe
         request.member_id,
         field_or_default(request, "group_instance_id", None),
     )
-    answer = context.broker.groups.write(
+    answer = context.broker.groups.run_write_operation(
         request.group_id, lambda coordinator, now: coordinator.heartbeat(command, now)
     )
     return map_deferred(answer, lambda code: {"error_code": code})

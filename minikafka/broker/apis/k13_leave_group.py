@@ -15,7 +15,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.group_requests import check_group_id
-from minikafka.broker.apis.registry import api, error_code_response
+from minikafka.broker.apis.registry import api_handler, error_code_response
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.deferred import Deferred, map_deferred
 from minikafka.core.base.errors import ErrorCode
@@ -28,10 +28,10 @@ if TYPE_CHECKING:
     from minikafka.core.wire.request_types import LeaveGroupRequest
 
 
-@api(ApiKey.LEAVE_GROUP, on_error=error_code_response)
+@api_handler(ApiKey.LEAVE_GROUP, on_error=error_code_response)
 def handle_leave_group(request: LeaveGroupRequest, context: RequestContext) -> Deferred[Shape]:
     """Remove members from a group."""
-    context.require(Operation.READ, ResourceType.GROUP, request.group_id)
+    context.require_permission(Operation.READ, ResourceType.GROUP, request.group_id)
     check_group_id(request.group_id)
     many = context.api_version >= 3
     members = (
@@ -55,7 +55,7 @@ def handle_leave_group(request: LeaveGroupRequest, context: RequestContext) -> D
             ],
         }
 
-    answer = context.broker.groups.write(
+    answer = context.broker.groups.run_write_operation(
         request.group_id, lambda coordinator, now: coordinator.leave_group(command, now)
     )
     return map_deferred(answer, build_response)

@@ -15,7 +15,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.group_requests import check_group_id, respond_if_write_fails
-from minikafka.broker.apis.registry import api
+from minikafka.broker.apis.registry import api_handler
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.deferred import Deferred, map_deferred
 from minikafka.core.base.errors import ErrorCode, KafkaError
@@ -41,14 +41,14 @@ def _error_response(request: SyncGroupRequest, error: KafkaError, version: int) 
     return _build_response(SyncAnswer(error.code))
 
 
-@api(ApiKey.SYNC_GROUP, on_error=_error_response)
+@api_handler(ApiKey.SYNC_GROUP, on_error=_error_response)
 def handle_sync_group(request: SyncGroupRequest, context: RequestContext) -> Deferred[Shape]:
     """Return a member's assignment."""
     protocol_type = field_or_default(request, "protocol_type", None)
     protocol_name = field_or_default(request, "protocol_name", None)
     if context.api_version >= 5 and (protocol_type is None or protocol_name is None):
         raise KafkaError(ErrorCode.INCONSISTENT_GROUP_PROTOCOL)
-    context.require(Operation.READ, ResourceType.GROUP, request.group_id)
+    context.require_permission(Operation.READ, ResourceType.GROUP, request.group_id)
     check_group_id(request.group_id)
     command = SyncGroup(
         request.group_id,
@@ -62,7 +62,7 @@ def handle_sync_group(request: SyncGroupRequest, context: RequestContext) -> Def
         ),
     )
     answer: Deferred[SyncAnswer] = Deferred()
-    written = context.broker.groups.write(
+    written = context.broker.groups.run_write_operation(
         request.group_id, lambda coordinator, now: coordinator.sync_group(command, answer, now)
     )
     respond_if_write_fails(written, answer, SyncAnswer)

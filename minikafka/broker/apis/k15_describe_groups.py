@@ -20,7 +20,7 @@ from minikafka.broker.apis.permissions import (
     authorized_operations_field,
     check_permission,
 )
-from minikafka.broker.apis.registry import api, error_fields
+from minikafka.broker.apis.registry import api_handler, error_fields
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.groups.group_commands import DescribedGroup
@@ -42,7 +42,7 @@ def _error_response(request: DescribeGroupsRequest, error: KafkaError, version: 
     }
 
 
-@api(ApiKey.DESCRIBE_GROUPS, on_error=_error_response)
+@api_handler(ApiKey.DESCRIBE_GROUPS, on_error=_error_response)
 def handle_describe_groups(request: DescribeGroupsRequest, context: RequestContext) -> Shape:
     """Describe groups and their members."""
     is_requested = field_or_default(request, "include_authorized_operations", False)
@@ -67,7 +67,7 @@ def _describe_group(
     )
     try:
         check_permission(context, Operation.DESCRIBE, ResourceType.GROUP, group_id)
-        group = context.broker.groups.runner_for(group_id).read(
+        group = context.broker.groups.runner_for(group_id).run_read_operation(
             lambda coordinator: coordinator.describe_group(group_id)
         )
     except KafkaError as error:

@@ -14,7 +14,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from minikafka.broker.apis.registry import api, error_code_response
+from minikafka.broker.apis.registry import api_handler, error_code_response
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.errors import ErrorCode
 from minikafka.core.groups.group_commands import ListedGroup
@@ -26,7 +26,7 @@ if TYPE_CHECKING:
     from minikafka.core.wire.request_types import ListGroupsRequest
 
 
-@api(ApiKey.LIST_GROUPS, on_error=error_code_response)
+@api_handler(ApiKey.LIST_GROUPS, on_error=error_code_response)
 def handle_list_groups(request: ListGroupsRequest, context: RequestContext) -> Shape:
     """Return the groups that this broker coordinates and the client may describe."""
     states = [state.strip().lower() for state in field_or_default(request, "states_filter", ())]
@@ -34,10 +34,10 @@ def handle_list_groups(request: ListGroupsRequest, context: RequestContext) -> S
         group_type.strip().lower()
         for group_type in field_or_default(request, "types_filter", ())
     ]
-    sees_all = context.may(Operation.DESCRIBE, ResourceType.CLUSTER, CLUSTER_NAME)
+    sees_all = context.is_authorized(Operation.DESCRIBE, ResourceType.CLUSTER, CLUSTER_NAME)
     groups: list[ListedGroup] = []
-    for partition in context.broker.groups.all():
-        groups += partition.read(lambda coordinator: coordinator.list_groups())
+    for partition in context.broker.groups.all_runners():
+        groups += partition.run_read_operation(lambda coordinator: coordinator.list_groups())
     return {
         "error_code": ErrorCode.NONE,
         "groups": [
@@ -51,7 +51,8 @@ def handle_list_groups(request: ListGroupsRequest, context: RequestContext) -> S
             if (not states or group.state.lower() in states)
             and (not types or group.group_type in types)
             and (
-                sees_all or context.may(Operation.DESCRIBE, ResourceType.GROUP, group.group_id)
+                sees_all
+                or context.is_authorized(Operation.DESCRIBE, ResourceType.GROUP, group.group_id)
             )
         ],
     }

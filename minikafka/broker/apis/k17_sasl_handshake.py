@@ -20,7 +20,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from minikafka.broker.apis.registry import api, error_code_response
+from minikafka.broker.apis.registry import api_handler, error_code_response
 from minikafka.broker.apis.rejected_logins import delay_and_disconnect
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.errors import ErrorCode, KafkaError
@@ -32,7 +32,7 @@ if TYPE_CHECKING:
     from minikafka.core.wire.request_types import SaslHandshakeRequest
 
 
-@api(ApiKey.SASL_HANDSHAKE, on_error=error_code_response)
+@api_handler(ApiKey.SASL_HANDSHAKE, on_error=error_code_response)
 async def handle_sasl_handshake(
     request: SaslHandshakeRequest, context: RequestContext
 ) -> Shape:

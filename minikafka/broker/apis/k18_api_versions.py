@@ -27,7 +27,7 @@ import re
 from functools import lru_cache
 from typing import TYPE_CHECKING, Any
 
-from minikafka.broker.apis.registry import api, error_code_response
+from minikafka.broker.apis.registry import api_handler, error_code_response
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import Offset
@@ -43,7 +43,7 @@ if TYPE_CHECKING:
 _SOFTWARE = re.compile(r"[a-zA-Z0-9](?:[a-zA-Z0-9\-.]*[a-zA-Z0-9])?")
 
 
-@api(ApiKey.API_VERSIONS, on_error=error_code_response)
+@api_handler(ApiKey.API_VERSIONS, on_error=error_code_response)
 def handle_api_versions(request: ApiVersionsRequest, context: RequestContext) -> Any:
     """Return the advertised versions of all APIs."""
     if context.api_version >= 3 and not (

@@ -28,7 +28,7 @@ from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.partition_quota import PartitionQuota
 from minikafka.broker.apis.permissions import unauthorized_topics
-from minikafka.broker.apis.registry import api
+from minikafka.broker.apis.registry import api_handler
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import CLUSTER_METADATA_TOPIC
@@ -57,7 +57,7 @@ def _unauthorized_topics(
     request: CreateTopicsRequest, context: RequestContext
 ) -> Collection[str]:
     """Return the topics that the client may not create."""
-    if context.may(Operation.CREATE, ResourceType.CLUSTER, CLUSTER_NAME):
+    if context.is_authorized(Operation.CREATE, ResourceType.CLUSTER, CLUSTER_NAME):
         return ()
     # Skip duplicates and the metadata topic: the controller refuses them for other reasons.
     counts = Counter(topic.name for topic in request.topics)
@@ -66,7 +66,7 @@ def _unauthorized_topics(
     return unauthorized_topics(context, Operation.CREATE, once)
 
 
-@api(ApiKey.CREATE_TOPICS, controller=True, on_error=_error_response)
+@api_handler(ApiKey.CREATE_TOPICS, controller=True, on_error=_error_response)
 async def handle_create_topics(request: CreateTopicsRequest, context: RequestContext) -> Shape:
     """Create topics; return a result for each."""
     if to_ms(request.timeout) <= 0:
@@ -77,8 +77,8 @@ async def handle_create_topics(request: CreateTopicsRequest, context: RequestCon
         validate_only=field_or_default(request, "validate_only", False),
     )
     quota = PartitionQuota(context, strict_from_version=6)
-    results = await context.broker.quorum.decide(
-        lambda controller, _: controller.create_topics(command, quota.charge)
+    results = await context.broker.quorum.run_controller_operation(
+        lambda controller, _: controller.create_topics(command, quota.record_mutations_or_raise)
     )
     created = [result.name for result in results if not result.error]
     hidden = unauthorized_topics(context, Operation.DESCRIBE_CONFIGS, created)

@@ -20,7 +20,7 @@ from collections import Counter
 from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.partition_quota import PartitionQuota
-from minikafka.broker.apis.registry import api
+from minikafka.broker.apis.registry import api_handler
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.errors import ErrorCode, KafkaError, error_with_default_message
 from minikafka.core.base.ids import ZERO_ID
@@ -52,9 +52,10 @@ def _authorization_error(topic: TopicRef, context: RequestContext) -> DeletedTop
     name = image.topic_names.get(topic.topic_id) if by_id else topic.name
     if name is None or (not by_id and topic.topic_id != ZERO_ID):
         return None  # the controller refuses it for another reason
-    is_visible = context.may(Operation.DESCRIBE, ResourceType.TOPIC, name)
+    is_visible = context.is_authorized(Operation.DESCRIBE, ResourceType.TOPIC, name)
     if is_visible and (
-        name not in image.topics or context.may(Operation.DELETE, ResourceType.TOPIC, name)
+        name not in image.topics
+        or context.is_authorized(Operation.DELETE, ResourceType.TOPIC, name)
     ):
         return None
     error = error_with_default_message(ErrorCode.TOPIC_AUTHORIZATION_FAILED)
@@ -62,7 +63,7 @@ def _authorization_error(topic: TopicRef, context: RequestContext) -> DeletedTop
     return DeletedTopic(shown, topic.topic_id, error.code, error.message)
 
 
-@api(ApiKey.DELETE_TOPICS, controller=True, on_error=_error_response)
+@api_handler(ApiKey.DELETE_TOPICS, controller=True, on_error=_error_response)
 async def handle_delete_topics(request: DeleteTopicsRequest, context: RequestContext) -> Shape:
     """Delete topics; return a result for each."""
     if not context.broker.config.delete_topic_enable:
@@ -74,15 +75,15 @@ async def handle_delete_topics(request: DeleteTopicsRequest, context: RequestCon
         raise KafkaError(ErrorCode.REQUEST_TIMED_OUT)
     topics = _requested_topics(request, context.api_version)
     refused: dict[TopicRef, DeletedTopic] = {}
-    if not context.may(Operation.DELETE, ResourceType.CLUSTER, CLUSTER_NAME):
+    if not context.is_authorized(Operation.DELETE, ResourceType.CLUSTER, CLUSTER_NAME):
         # The controller refuses topics that are named twice.
         once = [topic for topic, count in Counter(topics).items() if count == 1]
         refusals = ((topic, _authorization_error(topic, context)) for topic in once)
         refused = {topic: error for topic, error in refusals if error is not None}
     command = DeleteTopics(tuple(topic for topic in topics if topic not in refused))
     quota = PartitionQuota(context, strict_from_version=5)
-    results = await context.broker.quorum.decide(
-        lambda controller, _: controller.delete_topics(command, quota.charge)
+    results = await context.broker.quorum.run_controller_operation(
+        lambda controller, _: controller.delete_topics(command, quota.record_mutations_or_raise)
     )
     return {
         "throttle_time": quota.throttle_ms,

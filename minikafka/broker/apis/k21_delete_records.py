@@ -16,7 +16,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from minikafka.broker.apis.registry import api
+from minikafka.broker.apis.registry import api_handler
 from minikafka.broker.context import RequestContext
 from minikafka.broker.purgatory import wait_for
 from minikafka.broker.replicas import record_deletion
@@ -48,7 +48,7 @@ def _error_response(request: DeleteRecordsRequest, error: KafkaError, version: i
     return {"topics": build_partition_results(request.topics, partition_error)}
 
 
-@api(ApiKey.DELETE_RECORDS, on_error=_error_response)
+@api_handler(ApiKey.DELETE_RECORDS, on_error=_error_response)
 async def handle_delete_records(
     request: DeleteRecordsRequest, context: RequestContext
 ) -> Shape:
@@ -77,13 +77,13 @@ async def handle_delete_records(
 def _start_deletion(
     partition: TopicPartition, offset: Offset, deadline_ms: int, context: RequestContext
 ) -> Deferred[Offset] | ErrorCode:
-    if not context.may(Operation.DELETE, ResourceType.TOPIC, partition.topic):
+    if not context.is_authorized(Operation.DELETE, ResourceType.TOPIC, partition.topic):
         return ErrorCode.TOPIC_AUTHORIZATION_FAILED
     if is_internal_topic(partition.topic):
         return ErrorCode.INVALID_TOPIC_EXCEPTION
     replicas = context.broker.replicas
     try:
-        config = replicas.leader(partition).log.config
+        config = replicas.get_leader_state(partition).log.config
         if config.has_compact_policy and not config.has_delete_policy:
             return ErrorCode.POLICY_VIOLATION
         return record_deletion.delete_records(replicas, partition, offset, deadline_ms)

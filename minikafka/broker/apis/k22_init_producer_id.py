@@ -19,7 +19,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from minikafka.broker.apis.registry import api, downgrade_fenced_error
+from minikafka.broker.apis.registry import api_handler, downgrade_fenced_error
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.security.authorization import CLUSTER_NAME, Operation, ResourceType
@@ -41,20 +41,24 @@ def _error_response(request: InitProducerIdRequest, error: KafkaError, version: 
     }
 
 
-def _check_permission(transactional_id: str | None, context: RequestContext) -> None:
+def _check_write_permission(transactional_id: str | None, context: RequestContext) -> None:
     """Check that the client may write. Without a transactional id, one topic is enough (KIP-679)."""
     if transactional_id is not None:
-        context.require(Operation.WRITE, ResourceType.TRANSACTIONAL_ID, transactional_id)
-    elif not context.may_on_any_resource(Operation.WRITE, ResourceType.TOPIC):
-        context.require(Operation.IDEMPOTENT_WRITE, ResourceType.CLUSTER, CLUSTER_NAME)
+        context.require_permission(
+            Operation.WRITE, ResourceType.TRANSACTIONAL_ID, transactional_id
+        )
+    elif not context.is_authorized_for_any_resource(Operation.WRITE, ResourceType.TOPIC):
+        context.require_permission(
+            Operation.IDEMPOTENT_WRITE, ResourceType.CLUSTER, CLUSTER_NAME
+        )
 
 
-@api(ApiKey.INIT_PRODUCER_ID, on_error=_error_response)
+@api_handler(ApiKey.INIT_PRODUCER_ID, on_error=_error_response)
 async def handle_init_producer_id(
     request: InitProducerIdRequest, context: RequestContext
 ) -> Shape:
     """Return a producer id and epoch."""
-    _check_permission(request.transactional_id, context)
+    _check_write_permission(request.transactional_id, context)
     known_id = field_or_default(request, "producer_id", NO_PRODUCER_ID)
     known_epoch = field_or_default(request, "producer_epoch", NO_PRODUCER_EPOCH)
     if (known_id == NO_PRODUCER_ID) != (known_epoch == NO_PRODUCER_EPOCH):
@@ -62,7 +66,7 @@ async def handle_init_producer_id(
     if request.transactional_id is None:
         return {
             "error_code": ErrorCode.NONE,
-            "producer_id": await context.broker.producer_ids.next(),
+            "producer_id": await context.broker.producer_ids.generate_producer_id(),
             "producer_epoch": 0,
         }
     expected = ProducerIdentity(known_id, known_epoch)

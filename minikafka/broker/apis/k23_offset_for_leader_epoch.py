@@ -17,7 +17,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from minikafka.broker.apis.registry import api
+from minikafka.broker.apis.registry import api_handler
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import NO_LEADER_EPOCH, NO_OFFSET, TopicPartition
@@ -51,17 +51,19 @@ def _error_response(
     }
 
 
-@api(ApiKey.OFFSET_FOR_LEADER_EPOCH, on_error=_error_response)
+@api_handler(ApiKey.OFFSET_FOR_LEADER_EPOCH, on_error=_error_response)
 def handle_offset_for_leader_epoch(
     request: OffsetForLeaderEpochRequest, context: RequestContext
 ) -> Shape:
     """Return the end offset of each requested leader epoch."""
-    is_broker = context.may(Operation.CLUSTER_ACTION, ResourceType.CLUSTER, CLUSTER_NAME)
+    is_broker = context.is_authorized(
+        Operation.CLUSTER_ACTION, ResourceType.CLUSTER, CLUSTER_NAME
+    )
 
     def look_up_partition(
         topic: str, query: OffsetForLeaderEpochRequest.OffsetForLeaderPartition
     ) -> Shape:
-        if is_broker or context.may(Operation.DESCRIBE, ResourceType.TOPIC, topic):
+        if is_broker or context.is_authorized(Operation.DESCRIBE, ResourceType.TOPIC, topic):
             return _look_up_epoch_end(topic, query, context)
         code = ErrorCode.TOPIC_AUTHORIZATION_FAILED
         return _partition_result(query.partition, code, NO_LEADER_EPOCH, NO_OFFSET)
@@ -81,7 +83,7 @@ def _look_up_epoch_end(
     partition = TopicPartition(topic, query.partition)
     try:
         current = field_or_default(query, "current_leader_epoch", NO_LEADER_EPOCH)
-        log = context.broker.replicas.leader(partition, current).log
+        log = context.broker.replicas.get_leader_state(partition, current).log
         if current < NO_LEADER_EPOCH:
             # In Fetch any negative epoch means "unknown"; here only -1 does.
             raise KafkaError(ErrorCode.FENCED_LEADER_EPOCH)

@@ -19,7 +19,7 @@ from collections.abc import Mapping, Sequence
 from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.group_requests import unknown_partitions
-from minikafka.broker.apis.registry import api, downgrade_fenced_error
+from minikafka.broker.apis.registry import api_handler, downgrade_fenced_error
 from minikafka.broker.context import RequestContext
 from minikafka.broker.purgatory import wait_for
 from minikafka.core.base.errors import ErrorCode, KafkaError
@@ -74,13 +74,13 @@ def _error_response(
     return {"results_by_topic_v3_and_below": _topic_results(topics, codes)}
 
 
-@api(ApiKey.ADD_PARTITIONS_TO_TXN, on_error=_error_response)
+@api_handler(ApiKey.ADD_PARTITIONS_TO_TXN, on_error=_error_response)
 async def handle_add_partitions_to_txn(
     request: AddPartitionsToTxnRequest, context: RequestContext
 ) -> Shape:
     """Add partitions to transactions, or verify that they are part of them."""
     if context.api_version < _BATCHED_FROM:
-        context.require(
+        context.require_permission(
             Operation.WRITE,
             ResourceType.TRANSACTIONAL_ID,
             request.v3_and_below_transactional_id,
@@ -96,7 +96,7 @@ async def handle_add_partitions_to_txn(
         codes = await _add_or_verify_partitions(command, context)
         return {"results_by_topic_v3_and_below": _topic_results(topics, codes)}
     # Since this version only brokers send the request.
-    context.require(Operation.CLUSTER_ACTION, ResourceType.CLUSTER, CLUSTER_NAME)
+    context.require_permission(Operation.CLUSTER_ACTION, ResourceType.CLUSTER, CLUSTER_NAME)
     results = []
     for transaction in request.transactions:
         command = AddPartitions(
@@ -130,7 +130,7 @@ async def _add_or_verify_partitions(
             partition: ErrorCode.TOPIC_AUTHORIZATION_FAILED
             for partition in command.partitions
             if is_internal_topic(partition.topic)
-            or not context.may(Operation.WRITE, ResourceType.TOPIC, partition.topic)
+            or not context.is_authorized(Operation.WRITE, ResourceType.TOPIC, partition.topic)
         }
     if refused:
         codes = dict.fromkeys(command.partitions, ErrorCode.OPERATION_NOT_ATTEMPTED)
@@ -139,12 +139,12 @@ async def _add_or_verify_partitions(
     key = command.transactional_id
     try:
         if verify_only:
-            verified = transactions.runner_for(key).read_stable(
+            verified = transactions.runner_for(key).read_after_pending_writes(
                 lambda coordinator: coordinator.verify_partitions(command)
             )
             return await wait_for(verified)
         await wait_for(
-            transactions.write(
+            transactions.run_write_operation(
                 key, lambda coordinator, now: coordinator.add_partitions(command, now)
             )
         )

@@ -14,7 +14,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from minikafka.broker.apis.registry import api, downgrade_fenced_error
+from minikafka.broker.apis.registry import api_handler, downgrade_fenced_error
 from minikafka.broker.context import RequestContext
 from minikafka.broker.purgatory import wait_for
 from minikafka.core.base.errors import ErrorCode, KafkaError
@@ -32,13 +32,15 @@ def _error_response(request: AddOffsetsToTxnRequest, error: KafkaError, version:
     return {"error_code": downgrade_fenced_error(error.code, version >= 2)}
 
 
-@api(ApiKey.ADD_OFFSETS_TO_TXN, on_error=_error_response)
+@api_handler(ApiKey.ADD_OFFSETS_TO_TXN, on_error=_error_response)
 async def handle_add_offsets_to_txn(
     request: AddOffsetsToTxnRequest, context: RequestContext
 ) -> Shape:
     """Add a group's offsets to a transaction."""
-    context.require(Operation.WRITE, ResourceType.TRANSACTIONAL_ID, request.transactional_id)
-    context.require(Operation.READ, ResourceType.GROUP, request.group_id)
+    context.require_permission(
+        Operation.WRITE, ResourceType.TRANSACTIONAL_ID, request.transactional_id
+    )
+    context.require_permission(Operation.READ, ResourceType.GROUP, request.group_id)
     groups = context.broker.groups
     partition = TopicPartition(groups.topic, groups.partition_for(request.group_id))
     command = AddPartitions(
@@ -47,7 +49,7 @@ async def handle_add_offsets_to_txn(
         (partition,),
     )
     await wait_for(
-        context.broker.transactions.write(
+        context.broker.transactions.run_write_operation(
             command.transactional_id, lambda machine, now: machine.add_partitions(command, now)
         )
     )

@@ -17,7 +17,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from minikafka.broker.apis.registry import api, downgrade_fenced_error
+from minikafka.broker.apis.registry import api_handler, downgrade_fenced_error
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.security.authorization import Operation, ResourceType
@@ -37,10 +37,12 @@ def _error_response(request: EndTxnRequest, error: KafkaError, version: int) -> 
     return {"error_code": downgrade_fenced_error(error.code, version >= 2)}
 
 
-@api(ApiKey.END_TXN, on_error=_error_response)
+@api_handler(ApiKey.END_TXN, on_error=_error_response)
 async def handle_end_txn(request: EndTxnRequest, context: RequestContext) -> Shape:
     """Commit or abort a transaction."""
-    context.require(Operation.WRITE, ResourceType.TRANSACTIONAL_ID, request.transactional_id)
+    context.require_permission(
+        Operation.WRITE, ResourceType.TRANSACTIONAL_ID, request.transactional_id
+    )
     command = EndTransaction(
         request.transactional_id,
         ProducerIdentity(request.producer_id, request.producer_epoch),

@@ -18,7 +18,7 @@ from collections.abc import Callable
 from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.permissions import require_cluster_permission
-from minikafka.broker.apis.registry import api
+from minikafka.broker.apis.registry import api_handler
 from minikafka.broker.broker import Broker
 from minikafka.broker.context import RequestContext
 from minikafka.broker.purgatory import wait_for
@@ -64,7 +64,7 @@ def _error_response(request: WriteTxnMarkersRequest, error: KafkaError, version:
     return _build_response(request, lambda *_: error.code)
 
 
-@api(ApiKey.WRITE_TXN_MARKERS, on_error=_error_response)
+@api_handler(ApiKey.WRITE_TXN_MARKERS, on_error=_error_response)
 async def handle_write_txn_markers(
     request: WriteTxnMarkersRequest, context: RequestContext
 ) -> Shape:
@@ -105,13 +105,13 @@ def _start_marker_write(
     try:
         producer = _producer_id_and_epoch(marker)
         if field_or_default(marker, "transaction_version", 0) >= V2:
-            _reject_late_marker(context.broker, partition, producer)
+            _reject_marker_of_earlier_transaction(context.broker, partition, producer)
         return _write_marker(context.broker, partition, producer, end_marker)
     except KafkaError as error:
         return error.code
 
 
-def _reject_late_marker(
+def _reject_marker_of_earlier_transaction(
     broker: Broker, topic_partition: TopicPartition, producer: tuple[ProducerId, int]
 ) -> None:
     """Raise KafkaError if the marker belongs to an earlier transaction than the open one.
@@ -147,7 +147,7 @@ def _write_marker(
     topic, index = topic_partition
     partition = broker.replicas.get_leader_partition(topic, index)
     # The group coordinator needs the marker to commit or drop the transaction's offsets.
-    groups = broker.groups.runner_at(index) if topic == broker.groups.topic else None
+    groups = broker.groups.runner_for_partition(index) if topic == broker.groups.topic else None
     leader = partition.leader
     assert leader is not None
     timestamp_ms = broker.clock.wall_ms()
@@ -156,9 +156,11 @@ def _write_marker(
     end_offset = info.last_offset + 1
     tenure = leader.tenure
     if groups is not None:
-        groups.on_appended((TransactionEnded(producer[0], marker.committed),), end_offset)
+        groups.replay_appended_records(
+            (TransactionEnded(producer[0], marker.committed),), end_offset
+        )
 
-    def is_replicated_or_deposed() -> bool:
+    def is_replicated_or_leadership_lost() -> bool:
         current_leader = partition.leader
         return (
             current_leader is None
@@ -178,7 +180,7 @@ def _write_marker(
     deadline_ms = broker.clock.monotonic_ms() + broker.config.request_timeout_ms
     conditions = (partition.high_watermark_moved,)
     return map_deferred(
-        broker.purgatory.wait(is_replicated_or_deposed, conditions, deadline_ms),
+        broker.purgatory.wait_until(is_replicated_or_leadership_lost, conditions, deadline_ms),
         final_error_code,
     )
 

@@ -20,9 +20,9 @@ from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.group_requests import check_group_id
 from minikafka.broker.apis.offset_requests import OffsetsInRequest, commit_error_response
-from minikafka.broker.apis.registry import api
+from minikafka.broker.apis.registry import api_handler
 from minikafka.broker.context import RequestContext
-from minikafka.broker.coordinators.coordinator_runner import coordinator_error
+from minikafka.broker.coordinators.coordinator_runner import append_error_to_coordinator_error
 from minikafka.broker.coordinators.transaction_verification import transaction_to_verify
 from minikafka.broker.purgatory import wait_for
 from minikafka.core.base.errors import ErrorCode, KafkaError
@@ -44,16 +44,18 @@ _NO_GENERATION = -1
 _TOO_LARGE = (ErrorCode.MESSAGE_TOO_LARGE, ErrorCode.RECORD_LIST_TOO_LARGE)
 
 
-@api(ApiKey.TXN_OFFSET_COMMIT, on_error=commit_error_response)
+@api_handler(ApiKey.TXN_OFFSET_COMMIT, on_error=commit_error_response)
 async def handle_txn_offset_commit(
     request: TxnOffsetCommitRequest, context: RequestContext
 ) -> Shape:
     """Commit a group's offsets in a transaction."""
-    context.require(Operation.WRITE, ResourceType.TRANSACTIONAL_ID, request.transactional_id)
-    context.require(Operation.READ, ResourceType.GROUP, request.group_id)
+    context.require_permission(
+        Operation.WRITE, ResourceType.TRANSACTIONAL_ID, request.transactional_id
+    )
+    context.require_permission(Operation.READ, ResourceType.GROUP, request.group_id)
     offsets = OffsetsInRequest(request, context)
     if not offsets.to_commit:
-        return offsets.response()
+        return offsets.response_with_known_errors()
     command = offsets.build_command(
         field_or_default(request, "generation_id", _NO_GENERATION),
         supports_member_epochs=context.api_version >= _EPOCHS_FROM,
@@ -74,7 +76,7 @@ async def _commit_offsets(
     groups = context.broker.groups
     await _verify_transaction(transactional_id, command, context)
     try:
-        answer = groups.write(
+        answer = groups.run_write_operation(
             command.group_id, lambda coordinator, now: coordinator.commit_offsets(command, now)
         )
         return await wait_for(answer)
@@ -100,8 +102,10 @@ async def _verify_transaction(
     if transaction is None:
         return
     like_produce = _PRODUCE_VERSIONS.get(context.api_version, _PRODUCE_BEFORE)
-    refusals = await broker.verifier.verify(transactional_id, (transaction,), like_produce)
+    refusals = await broker.transaction_verifier.verify_with_coordinator(
+        transactional_id, (transaction,), like_produce
+    )
     for refusal in refusals.values():
-        raise KafkaError(coordinator_error(refusal.code))
+        raise KafkaError(append_error_to_coordinator_error(refusal.code))
     if not adds:
         transaction.check_not_ended()

@@ -19,7 +19,7 @@ from operator import attrgetter
 from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.permissions import require_cluster_permission
-from minikafka.broker.apis.registry import CloseConnection, api, error_message_response
+from minikafka.broker.apis.registry import CloseConnection, api_handler, error_message_response
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.metadata.acls import describe_acls
@@ -32,7 +32,7 @@ if TYPE_CHECKING:
     from minikafka.core.wire.request_types import DescribeAclsRequest
 
 
-@api(ApiKey.DESCRIBE_ACLS, on_error=error_message_response)
+@api_handler(ApiKey.DESCRIBE_ACLS, on_error=error_message_response)
 def handle_describe_acls(request: DescribeAclsRequest, context: RequestContext) -> Shape:
     """Return the matching ACLs by resource."""
     acl_filter = AclFilter(

@@ -17,7 +17,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.permissions import require_cluster_permission
-from minikafka.broker.apis.registry import api
+from minikafka.broker.apis.registry import api_handler
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.metadata.acls import create_acls
@@ -40,7 +40,7 @@ def _creation_result(error: KafkaError | None) -> Shape:
     return {"error_code": error.code, "error_message": error.message}
 
 
-@api(ApiKey.CREATE_ACLS, controller=True, on_error=_error_response)
+@api_handler(ApiKey.CREATE_ACLS, controller=True, on_error=_error_response)
 async def handle_create_acls(request: CreateAclsRequest, context: RequestContext) -> Shape:
     """Create ACLs; return a result for each."""
     require_cluster_permission(context, Operation.ALTER)
@@ -58,7 +58,7 @@ async def handle_create_acls(request: CreateAclsRequest, context: RequestContext
         )
         for creation in request.creations
     )
-    results = await context.broker.quorum.decide(
+    results = await context.broker.quorum.run_controller_operation(
         lambda controller, _: create_acls(controller.image, acls)
     )
     return {"results": [_creation_result(result) for result in results]}

@@ -17,7 +17,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.permissions import require_cluster_permission
-from minikafka.broker.apis.registry import api, error_fields
+from minikafka.broker.apis.registry import api_handler, error_fields
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.metadata.acls import AclDeletion, delete_acls
@@ -55,7 +55,7 @@ def _filter_result(deletion: AclDeletion) -> Shape:
     }
 
 
-@api(ApiKey.DELETE_ACLS, controller=True, on_error=_error_response)
+@api_handler(ApiKey.DELETE_ACLS, controller=True, on_error=_error_response)
 async def handle_delete_acls(request: DeleteAclsRequest, context: RequestContext) -> Shape:
     """Delete ACLs; return a result for each filter."""
     require_cluster_permission(context, Operation.ALTER)
@@ -73,7 +73,7 @@ async def handle_delete_acls(request: DeleteAclsRequest, context: RequestContext
         )
         for acl_filter in request.filters
     )
-    results = await context.broker.quorum.decide(
+    results = await context.broker.quorum.run_controller_operation(
         lambda controller, _: delete_acls(controller.image, filters)
     )
     return {"filter_results": [_filter_result(result) for result in results]}

@@ -23,9 +23,9 @@ from collections.abc import Iterable
 from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.permissions import config_authorization_error
-from minikafka.broker.apis.registry import api
+from minikafka.broker.apis.registry import api_handler
 from minikafka.broker.context import RequestContext
-from minikafka.broker.loggers import levels
+from minikafka.broker.loggers import levels_by_logger
 from minikafka.core.base.config_keys import ConfigType
 from minikafka.core.base.errors import ErrorCode, KafkaError, error_with_default_message
 from minikafka.core.metadata.controller_commands import ConfigEntry
@@ -87,7 +87,7 @@ def _error_response(request: DescribeConfigsRequest, error: KafkaError, version:
     }
 
 
-@api(ApiKey.DESCRIBE_CONFIGS, on_error=_error_response)
+@api_handler(ApiKey.DESCRIBE_CONFIGS, on_error=_error_response)
 def handle_describe_configs(request: DescribeConfigsRequest, context: RequestContext) -> Shape:
     """Return the configs of each resource."""
     if any(resource.resource_type not in _KINDS for resource in request.resources):
@@ -145,21 +145,22 @@ def _config_entries(
     _require_own_broker_id(name, image.static_config.node_id, "")
     return [
         ConfigEntry(logger, level, False, LOGGER_SOURCE, False, (), ConfigType.UNKNOWN, "")
-        for logger, level in levels().items()
+        for logger, level in levels_by_logger().items()
     ]
 
 
-def _require_own_broker_id(name: str, own_id: int, alternative: str) -> None:
+def _require_own_broker_id(resource_name: str, own_id: int, error_message_hint: str) -> None:
     try:
-        broker_id = int(name)
+        broker_id = int(resource_name)
     except ValueError:
         raise KafkaError(
-            ErrorCode.INVALID_REQUEST, f"Broker id must be an integer, but it is: {name}"
+            ErrorCode.INVALID_REQUEST,
+            f"Broker id must be an integer, but it is: {resource_name}",
         ) from None
     if broker_id != own_id:
         raise KafkaError(
             ErrorCode.INVALID_REQUEST,
-            f"Unexpected broker id, expected {own_id}{alternative} but received {name}",
+            f"Unexpected broker id, expected {own_id}{error_message_hint} but received {resource_name}",
         )
 
 

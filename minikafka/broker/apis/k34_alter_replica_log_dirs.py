@@ -16,7 +16,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from minikafka.broker.apis.registry import api
+from minikafka.broker.apis.registry import api_handler
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import TopicPartition
@@ -39,14 +39,14 @@ def _error_response(
     return _build_response(dict.fromkeys(_requested_log_dirs(request), error.code))
 
 
-@api(ApiKey.ALTER_REPLICA_LOG_DIRS, on_error=_error_response)
+@api_handler(ApiKey.ALTER_REPLICA_LOG_DIRS, on_error=_error_response)
 def handle_alter_replica_log_dirs(
     request: AlterReplicaLogDirsRequest, context: RequestContext
 ) -> Shape:
     """Return a result for each replica; none moves."""
-    context.require(Operation.ALTER, ResourceType.CLUSTER, CLUSTER_NAME)
+    context.require_permission(Operation.ALTER, ResourceType.CLUSTER, CLUSTER_NAME)
     codes = {
-        topic_partition: _move_error_code(context, topic_partition, path)
+        topic_partition: _error_code_for_log_dir_move(context, topic_partition, path)
         for topic_partition, path in _requested_log_dirs(request).items()
     }
     return _build_response(codes)
@@ -61,7 +61,7 @@ def _requested_log_dirs(request: AlterReplicaLogDirsRequest) -> dict[tuple[str, 
     }
 
 
-def _move_error_code(
+def _error_code_for_log_dir_move(
     context: RequestContext, topic_partition: tuple[str, int], path: str
 ) -> ErrorCode:
     topic, index = topic_partition

@@ -20,7 +20,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from minikafka.broker.apis.registry import api
+from minikafka.broker.apis.registry import api_handler
 from minikafka.broker.context import RequestContext
 from minikafka.broker.partition import Partition
 from minikafka.core.base.errors import ErrorCode, KafkaError
@@ -43,10 +43,10 @@ def _error_response(request: DescribeLogDirsRequest, error: KafkaError, version:
     return {"results": [refused] if is_shown else [], "error_code": error.code}
 
 
-@api(ApiKey.DESCRIBE_LOG_DIRS, on_error=_error_response)
+@api_handler(ApiKey.DESCRIBE_LOG_DIRS, on_error=_error_response)
 def handle_describe_log_dirs(request: DescribeLogDirsRequest, context: RequestContext) -> Shape:
     """Return the replicas that this broker stores."""
-    context.require(Operation.DESCRIBE, ResourceType.CLUSTER, CLUSTER_NAME)
+    context.require_permission(Operation.DESCRIBE, ResourceType.CLUSTER, CLUSTER_NAME)
     broker = context.broker
     wanted = None
     if request.topics is not None:

@@ -19,7 +19,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from minikafka.broker.apis.registry import api, error_message_response
+from minikafka.broker.apis.registry import api_handler, error_message_response
 from minikafka.broker.apis.rejected_logins import delay_and_disconnect
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.errors import ErrorCode, KafkaError
@@ -32,7 +32,7 @@ if TYPE_CHECKING:
     from minikafka.core.wire.request_types import SaslAuthenticateRequest
 
 
-@api(ApiKey.SASL_AUTHENTICATE, on_error=error_message_response)
+@api_handler(ApiKey.SASL_AUTHENTICATE, on_error=error_message_response)
 async def handle_sasl_authenticate(
     request: SaslAuthenticateRequest, context: RequestContext
 ) -> Shape:

@@ -19,7 +19,7 @@ from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.partition_quota import PartitionQuota
 from minikafka.broker.apis.permissions import unauthorized_topics
-from minikafka.broker.apis.registry import api
+from minikafka.broker.apis.registry import api_handler
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.metadata.controller_commands import (
@@ -41,7 +41,7 @@ def _error_response(request: CreatePartitionsRequest, error: KafkaError, version
     return {"results": [_topic_result(result) for result in refused]}
 
 
-@api(ApiKey.CREATE_PARTITIONS, controller=True, on_error=_error_response)
+@api_handler(ApiKey.CREATE_PARTITIONS, controller=True, on_error=_error_response)
 async def handle_create_partitions(
     request: CreatePartitionsRequest, context: RequestContext
 ) -> Shape:
@@ -57,8 +57,10 @@ async def handle_create_partitions(
         validate_only=request.validate_only,
     )
     quota = PartitionQuota(context, strict_from_version=3)
-    results = await context.broker.quorum.decide(
-        lambda controller, _: controller.create_partitions(command, quota.charge)
+    results = await context.broker.quorum.run_controller_operation(
+        lambda controller, _: controller.create_partitions(
+            command, quota.record_mutations_or_raise
+        )
     )
     code = ErrorCode.TOPIC_AUTHORIZATION_FAILED
     errors = [NewPartitionsResult(name, code) for name in refused]

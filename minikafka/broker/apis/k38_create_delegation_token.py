@@ -15,12 +15,12 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any
 
-from minikafka.broker.apis.registry import api
+from minikafka.broker.apis.registry import api_handler
 from minikafka.broker.apis.token_requests import (
-    check_token_request,
     error_response_timestamp,
     forward_token_request,
     owner_and_requester_fields,
+    require_non_token_authentication,
     token_fields,
 )
 from minikafka.broker.broker import Broker
@@ -61,7 +61,7 @@ def _token_owner(request: CreateDelegationTokenRequest, requester: Principal) ->
     return Principal(name, request.owner_principal_type or "") if name else requester
 
 
-@api(ApiKey.CREATE_DELEGATION_TOKEN, on_error=_error_response)
+@api_handler(ApiKey.CREATE_DELEGATION_TOKEN, on_error=_error_response)
 async def handle_create_delegation_token(
     request: CreateDelegationTokenRequest, context: RequestContext
 ) -> Any:
@@ -82,11 +82,11 @@ def _validate_request(
     request: CreateDelegationTokenRequest, context: RequestContext
 ) -> NewToken:
     """Validate the request and return the token to create; as in Kafka, each broker checks."""
-    check_token_request(context)
+    require_non_token_authentication(context)
     requester = context.principal
     owner = _token_owner(request, requester)
     if owner != requester:
-        context.require(Operation.CREATE_TOKENS, ResourceType.USER, str(owner))
+        context.require_permission(Operation.CREATE_TOKENS, ResourceType.USER, str(owner))
     renewers = tuple(
         Principal(renewer.principal_name, renewer.principal_type)
         for renewer in request.renewers
@@ -101,7 +101,7 @@ async def _create_on_controller(
 ) -> tuple[str, DelegationToken]:
     token_id = ""
 
-    def decide(controller: Controller, _: int) -> Decision[DelegationToken]:
+    def create_token_with_new_id(controller: Controller, _: int) -> Decision[DelegationToken]:
         nonlocal token_id
         image = controller.image
         # Each token is created at another metadata offset, and so gets another id.
@@ -109,5 +109,5 @@ async def _create_on_controller(
         token_id = format_base64_uuid(random_id(chance))
         return create_token(image, new_token, token_id, broker.clock.wall_ms())
 
-    token = await broker.quorum.decide(decide)
+    token = await broker.quorum.run_controller_operation(create_token_with_new_id)
     return token_id, token

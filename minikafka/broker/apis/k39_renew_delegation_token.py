@@ -13,8 +13,8 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any
 
-from minikafka.broker.apis.registry import api
-from minikafka.broker.apis.token_requests import change_expiry, expiry_error_response
+from minikafka.broker.apis.registry import api_handler
+from minikafka.broker.apis.token_requests import expiry_error_response, renew_or_expire_token
 from minikafka.broker.context import RequestContext
 from minikafka.core.metadata.delegation_tokens import renew_token
 from minikafka.core.wire.shapes import to_ms
@@ -24,12 +24,12 @@ if TYPE_CHECKING:
     from minikafka.core.wire.request_types import RenewDelegationTokenRequest
 
 
-@api(ApiKey.RENEW_DELEGATION_TOKEN, on_error=expiry_error_response)
+@api_handler(ApiKey.RENEW_DELEGATION_TOKEN, on_error=expiry_error_response)
 async def handle_renew_delegation_token(
     request: RenewDelegationTokenRequest, context: RequestContext
 ) -> Any:
     """Renew the token with this HMAC."""
-    return await change_expiry(
+    return await renew_or_expire_token(
         ApiKey.RENEW_DELEGATION_TOKEN,
         request,
         context,

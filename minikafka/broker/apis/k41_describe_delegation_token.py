@@ -14,11 +14,11 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from minikafka.broker.apis.registry import api, error_code_response
+from minikafka.broker.apis.registry import api_handler, error_code_response
 from minikafka.broker.apis.token_requests import (
-    check_token_request,
     owner_and_requester_fields,
     principal_fields,
+    require_non_token_authentication,
     token_fields,
 )
 from minikafka.broker.context import RequestContext
@@ -38,12 +38,12 @@ if TYPE_CHECKING:
     from minikafka.core.wire.request_types import DescribeDelegationTokenRequest
 
 
-@api(ApiKey.DESCRIBE_DELEGATION_TOKEN, on_error=error_code_response)
+@api_handler(ApiKey.DESCRIBE_DELEGATION_TOKEN, on_error=error_code_response)
 def handle_describe_delegation_token(
     request: DescribeDelegationTokenRequest, context: RequestContext
 ) -> Shape:
     """Return the tokens that the client may see."""
-    check_token_request(context)
+    require_non_token_authentication(context)
     if not tokens_are_enabled(context.broker.config):
         raise KafkaError(ErrorCode.DELEGATION_TOKEN_AUTH_DISABLED)
     owners = None
@@ -52,12 +52,14 @@ def handle_describe_delegation_token(
             Principal(owner.principal_name, owner.principal_type) for owner in request.owners
         }
 
-    def may_see(token_id: str, owner: Principal) -> bool:
-        return context.may(
+    def may_describe_token(token_id: str, owner: Principal) -> bool:
+        return context.is_authorized(
             Operation.DESCRIBE, ResourceType.DELEGATION_TOKEN, token_id
-        ) or context.may(Operation.DESCRIBE_TOKENS, ResourceType.USER, str(owner))
+        ) or context.is_authorized(Operation.DESCRIBE_TOKENS, ResourceType.USER, str(owner))
 
-    visible_tokens = describe_tokens(context.broker.image, context.principal, owners, may_see)
+    visible_tokens = describe_tokens(
+        context.broker.image, context.principal, owners, may_describe_token
+    )
     tokens = [_describe_token(token_id, token, context) for token_id, token in visible_tokens]
     return {"error_code": ErrorCode.NONE, "tokens": tokens}
 

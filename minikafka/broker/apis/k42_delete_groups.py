@@ -13,7 +13,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from minikafka.broker.apis.registry import api
+from minikafka.broker.apis.registry import api_handler
 from minikafka.broker.context import RequestContext
 from minikafka.broker.purgatory import wait_for
 from minikafka.core.base.errors import ErrorCode, KafkaError
@@ -34,7 +34,7 @@ def _error_response(request: DeleteGroupsRequest, error: KafkaError, version: in
     }
 
 
-@api(ApiKey.DELETE_GROUPS, on_error=_error_response)
+@api_handler(ApiKey.DELETE_GROUPS, on_error=_error_response)
 async def handle_delete_groups(request: DeleteGroupsRequest, context: RequestContext) -> Shape:
     """Delete groups and their offsets."""
     results = [
@@ -46,10 +46,10 @@ async def handle_delete_groups(request: DeleteGroupsRequest, context: RequestCon
 
 async def _delete_group(group_id: str, context: RequestContext) -> ErrorCode:
     try:
-        context.require(Operation.DELETE, ResourceType.GROUP, group_id)
+        context.require_permission(Operation.DELETE, ResourceType.GROUP, group_id)
         await context.broker.share_groups.delete_state(group_id)
         [(_, error)] = await wait_for(
-            context.broker.groups.write(
+            context.broker.groups.run_write_operation(
                 group_id, lambda coordinator, now: coordinator.delete_groups((group_id,))
             )
         )

@@ -19,7 +19,7 @@ from collections.abc import Iterable
 from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.permissions import require_cluster_permission
-from minikafka.broker.apis.registry import api
+from minikafka.broker.apis.registry import api_handler
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.metadata.controller_commands import (
@@ -44,7 +44,7 @@ def _error_response(request: ElectLeadersRequest, error: KafkaError, version: in
     return _build_response(_topic_names(topics), refused, error.code)
 
 
-@api(ApiKey.ELECT_LEADERS, controller=True, on_error=_error_response)
+@api_handler(ApiKey.ELECT_LEADERS, controller=True, on_error=_error_response)
 async def handle_elect_leaders(request: ElectLeadersRequest, context: RequestContext) -> Shape:
     """Elect leaders; return a result for each partition."""
     require_cluster_permission(context, Operation.ALTER)
@@ -55,7 +55,7 @@ async def handle_elect_leaders(request: ElectLeadersRequest, context: RequestCon
         request.election_type if context.api_version else ElectionType.PREFERRED,
         None if topics is None else _requested_partitions(topics),
     )
-    results = await context.broker.quorum.decide(
+    results = await context.broker.quorum.run_controller_operation(
         lambda controller, _: controller.elect_leaders(command)
     )
     names = sorted(context.broker.image.topics) if topics is None else _topic_names(topics)

@@ -17,7 +17,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.permissions import require_cluster_permission
-from minikafka.broker.apis.registry import api, error_fields
+from minikafka.broker.apis.registry import api_handler, error_fields
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.metadata.reassignment import (
@@ -46,7 +46,7 @@ def _error_response(
     return {**_build_response(request, refused), **error_fields(error)}
 
 
-@api(ApiKey.ALTER_PARTITION_REASSIGNMENTS, controller=True, on_error=_error_response)
+@api_handler(ApiKey.ALTER_PARTITION_REASSIGNMENTS, controller=True, on_error=_error_response)
 async def handle_alter_partition_reassignments(
     request: AlterPartitionReassignmentsRequest, context: RequestContext
 ) -> Shape:
@@ -60,7 +60,7 @@ async def handle_alter_partition_reassignments(
     command = AlterReassignments(
         _parse_reassignments(request), field_or_default(request, _MAY_CHANGE, True)
     )
-    results = await context.broker.quorum.decide(
+    results = await context.broker.quorum.run_controller_operation(
         lambda controller, _: controller.alter_reassignments(command)
     )
     return _build_response(request, list(results))

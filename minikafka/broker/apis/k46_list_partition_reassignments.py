@@ -15,7 +15,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.permissions import require_cluster_permission
-from minikafka.broker.apis.registry import api
+from minikafka.broker.apis.registry import api_handler
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.decisions import Decision
 from minikafka.core.base.errors import ErrorCode, KafkaError
@@ -40,7 +40,7 @@ def _error_response(
     return {"error_code": error.code, "error_message": error.message, "topics": topics}
 
 
-@api(ApiKey.LIST_PARTITION_REASSIGNMENTS, controller=True, on_error=_error_response)
+@api_handler(ApiKey.LIST_PARTITION_REASSIGNMENTS, controller=True, on_error=_error_response)
 async def handle_list_partition_reassignments(
     request: ListPartitionReassignmentsRequest, context: RequestContext
 ) -> Shape:
@@ -51,7 +51,7 @@ async def handle_list_partition_reassignments(
         wanted = [
             (topic.name, index) for topic in request.topics for index in topic.partition_indexes
         ]
-    reassignments = await context.broker.quorum.decide(
+    reassignments = await context.broker.quorum.run_controller_operation(
         lambda controller, _: Decision((), ongoing_reassignments(controller.image, wanted))
     )
     topics = group_entries_by_topic(

@@ -13,7 +13,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.group_requests import check_group_id, unknown_partitions
-from minikafka.broker.apis.registry import api, error_code_response
+from minikafka.broker.apis.registry import api_handler, error_code_response
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.deferred import Deferred, map_deferred
 from minikafka.core.base.errors import ErrorCode
@@ -27,12 +27,12 @@ if TYPE_CHECKING:
     from minikafka.core.wire.request_types import OffsetDeleteRequest
 
 
-@api(ApiKey.OFFSET_DELETE, on_error=error_code_response)
+@api_handler(ApiKey.OFFSET_DELETE, on_error=error_code_response)
 def handle_offset_delete(
     request: OffsetDeleteRequest, context: RequestContext
 ) -> Deferred[Shape]:
     """Delete some of a group's offsets."""
-    context.require(Operation.DELETE, ResourceType.GROUP, request.group_id)
+    context.require_permission(Operation.DELETE, ResourceType.GROUP, request.group_id)
     check_group_id(request.group_id)
     partitions = [
         TopicPartition(topic.name, partition.partition_index)
@@ -43,7 +43,7 @@ def handle_offset_delete(
     codes |= {
         partition: ErrorCode.TOPIC_AUTHORIZATION_FAILED
         for partition in partitions
-        if not context.may(Operation.READ, ResourceType.TOPIC, partition.topic)
+        if not context.is_authorized(Operation.READ, ResourceType.TOPIC, partition.topic)
     }
     known = [partition for partition in partitions if partition not in codes]
 
@@ -56,7 +56,7 @@ def handle_offset_delete(
         topics = build_partition_results(request.topics, partition_result)
         return {"error_code": ErrorCode.NONE, "topics": topics}
 
-    answer = context.broker.groups.write(
+    answer = context.broker.groups.run_write_operation(
         request.group_id,
         lambda coordinator, now: coordinator.delete_offsets(request.group_id, known),
     )

@@ -13,7 +13,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.permissions import check_permission
-from minikafka.broker.apis.registry import api
+from minikafka.broker.apis.registry import api_handler
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.metadata.client_quotas import (
@@ -35,7 +35,7 @@ def _error_response(
     return {"error_code": error.code, "error_message": error.message, "entries": None}
 
 
-@api(ApiKey.DESCRIBE_CLIENT_QUOTAS, on_error=_error_response)
+@api_handler(ApiKey.DESCRIBE_CLIENT_QUOTAS, on_error=_error_response)
 def handle_describe_client_quotas(
     request: DescribeClientQuotasRequest, context: RequestContext
 ) -> Shape:

@@ -16,7 +16,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from minikafka.broker.apis.registry import api
+from minikafka.broker.apis.registry import api_handler
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.errors import KafkaError
 from minikafka.core.metadata.client_quotas import (
@@ -43,12 +43,12 @@ def _error_response(
     return {"entries": [_entity_result(result) for result in refused]}
 
 
-@api(ApiKey.ALTER_CLIENT_QUOTAS, controller=True, on_error=_error_response)
+@api_handler(ApiKey.ALTER_CLIENT_QUOTAS, controller=True, on_error=_error_response)
 async def handle_alter_client_quotas(
     request: AlterClientQuotasRequest, context: RequestContext
 ) -> Shape:
     """Change quotas; return a result for each entity."""
-    context.require(Operation.ALTER_CONFIGS, ResourceType.CLUSTER, CLUSTER_NAME)
+    context.require_permission(Operation.ALTER_CONFIGS, ResourceType.CLUSTER, CLUSTER_NAME)
     command = AlterClientQuotas(
         tuple(
             QuotaAlteration(
@@ -59,7 +59,7 @@ async def handle_alter_client_quotas(
         ),
         validate_only=request.validate_only,
     )
-    results = await context.broker.quorum.decide(
+    results = await context.broker.quorum.run_controller_operation(
         lambda controller, _: alter_client_quotas(controller.image, command)
     )
     return {"entries": [_entity_result(result) for result in results]}

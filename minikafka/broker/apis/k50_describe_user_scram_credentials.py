@@ -13,7 +13,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.permissions import check_permission
-from minikafka.broker.apis.registry import api, error_message_response
+from minikafka.broker.apis.registry import api_handler, error_message_response
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.metadata.scram_credentials import ScramUser, describe_scram_credentials
@@ -33,7 +33,7 @@ def _error_response(
     return {**fields, "results": [{**fields, "user": ""} for _ in request.users or ()]}
 
 
-@api(ApiKey.DESCRIBE_USER_SCRAM_CREDENTIALS, on_error=_error_response)
+@api_handler(ApiKey.DESCRIBE_USER_SCRAM_CREDENTIALS, on_error=_error_response)
 def handle_describe_scram_credentials(
     request: DescribeUserScramCredentialsRequest, context: RequestContext
 ) -> Shape:

@@ -13,7 +13,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.permissions import require_cluster_permission
-from minikafka.broker.apis.registry import api
+from minikafka.broker.apis.registry import api_handler
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.errors import KafkaError
 from minikafka.core.metadata.scram_credentials import (
@@ -40,7 +40,7 @@ def _error_response(
     }
 
 
-@api(ApiKey.ALTER_USER_SCRAM_CREDENTIALS, controller=True, on_error=_error_response)
+@api_handler(ApiKey.ALTER_USER_SCRAM_CREDENTIALS, controller=True, on_error=_error_response)
 async def handle_alter_scram_credentials(
     request: AlterUserScramCredentialsRequest, context: RequestContext
 ) -> Shape:
@@ -61,7 +61,7 @@ async def handle_alter_scram_credentials(
             for upsertion in request.upsertions
         ),
     )
-    results = await context.broker.quorum.decide(
+    results = await context.broker.quorum.run_controller_operation(
         lambda controller, _: alter_scram_credentials(controller.image, command)
     )
     return {"results": [_user_result(result) for result in results]}

@@ -21,11 +21,11 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from minikafka.broker.apis.registry import api, error_code_response
+from minikafka.broker.apis.registry import api_handler, error_code_response
 from minikafka.broker.context import RequestContext
 from minikafka.broker.quorum.quorum_messages import (
     build_quorum_response,
-    check_cluster,
+    check_cluster_id,
     extract_metadata_partition,
     is_addressed_to_voter,
     parse_vote_request,
@@ -38,15 +38,15 @@ if TYPE_CHECKING:
     from minikafka.core.wire.request_types import VoteRequest
 
 
-@api(ApiKey.VOTE, on_error=error_code_response)
+@api_handler(ApiKey.VOTE, on_error=error_code_response)
 def handle_vote(request: VoteRequest, context: RequestContext) -> Shape:
     """Grant or reject a vote."""
     quorum = context.broker.quorum
-    check_cluster(request, context.broker.cluster_id)
+    check_cluster_id(request, context.broker.cluster_id)
     partition: VoteRequest.PartitionData = extract_metadata_partition(request)
     candidacy = parse_vote_request(partition)
     error = ErrorCode.NONE
-    if not _is_valid_candidate_log(partition, pre_vote=candidacy.pre_vote):
+    if not _has_valid_last_offset_and_epoch(partition, pre_vote=candidacy.pre_vote):
         error = ErrorCode.INVALID_REQUEST
     elif candidacy.epoch < quorum.machine.epoch:
         error = ErrorCode.FENCED_LEADER_EPOCH
@@ -56,11 +56,13 @@ def handle_vote(request: VoteRequest, context: RequestContext) -> Shape:
         return build_quorum_response(
             quorum.machine.epoch, quorum.machine.leader_id, error, vote_granted=False
         )
-    answer = quorum.vote(candidacy)
+    answer = quorum.handle_vote_request(candidacy)
     return build_quorum_response(answer.epoch, answer.leader_id, vote_granted=answer.granted)
 
 
-def _is_valid_candidate_log(partition: VoteRequest.PartitionData, *, pre_vote: bool) -> bool:
+def _has_valid_last_offset_and_epoch(
+    partition: VoteRequest.PartitionData, *, pre_vote: bool
+) -> bool:
     """Return True if a candidate of this epoch can have the log end that it reports."""
     log_epoch = partition.last_offset_epoch
     epoch = partition.replica_epoch

@@ -14,11 +14,11 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from minikafka.broker.apis.registry import api, error_code_response
+from minikafka.broker.apis.registry import api_handler, error_code_response
 from minikafka.broker.context import RequestContext
 from minikafka.broker.quorum.quorum_messages import (
     build_quorum_response,
-    check_cluster,
+    check_cluster_id,
     extract_metadata_partition,
     is_addressed_to_voter,
 )
@@ -30,16 +30,16 @@ if TYPE_CHECKING:
     from minikafka.core.wire.request_types import BeginQuorumEpochRequest
 
 
-@api(ApiKey.BEGIN_QUORUM_EPOCH, on_error=error_code_response)
+@api_handler(ApiKey.BEGIN_QUORUM_EPOCH, on_error=error_code_response)
 def handle_begin_quorum_epoch(
     request: BeginQuorumEpochRequest, context: RequestContext
 ) -> Shape:
     """Follow the new leader."""
     quorum = context.broker.quorum
-    check_cluster(request, context.broker.cluster_id)
+    check_cluster_id(request, context.broker.cluster_id)
     partition: BeginQuorumEpochRequest.PartitionData = extract_metadata_partition(request)
     fenced = partition.leader_epoch < quorum.machine.epoch
-    quorum.on_leader(partition.leader_id, partition.leader_epoch)
+    quorum.on_leader_announced(partition.leader_id, partition.leader_epoch)
     error = ErrorCode.FENCED_LEADER_EPOCH if fenced else ErrorCode.NONE
     if not fenced and not is_addressed_to_voter(request, partition, quorum.machine):
         # Like Kafka, follow the leader in spite of this error.

@@ -13,11 +13,11 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from minikafka.broker.apis.registry import api, error_code_response
+from minikafka.broker.apis.registry import api_handler, error_code_response
 from minikafka.broker.context import RequestContext
 from minikafka.broker.quorum.quorum_messages import (
     build_quorum_response,
-    check_cluster,
+    check_cluster_id,
     extract_metadata_partition,
 )
 from minikafka.core.base.errors import ErrorCode
@@ -28,11 +28,11 @@ if TYPE_CHECKING:
     from minikafka.core.wire.request_types import EndQuorumEpochRequest
 
 
-@api(ApiKey.END_QUORUM_EPOCH, on_error=error_code_response)
+@api_handler(ApiKey.END_QUORUM_EPOCH, on_error=error_code_response)
 def handle_end_quorum_epoch(request: EndQuorumEpochRequest, context: RequestContext) -> Shape:
     """Start an election soon."""
     quorum = context.broker.quorum
-    check_cluster(request, context.broker.cluster_id)
+    check_cluster_id(request, context.broker.cluster_id)
     partition: EndQuorumEpochRequest.PartitionData = extract_metadata_partition(request)
     preferred = tuple(field_or_default(partition, "preferred_successors", ())) or tuple(
         candidate.candidate_id

@@ -21,7 +21,7 @@ from typing import TYPE_CHECKING
 
 from msgspec.structs import asdict
 
-from minikafka.broker.apis.registry import api, error_message_response
+from minikafka.broker.apis.registry import api_handler, error_message_response
 from minikafka.broker.broker import Broker
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.addresses import DEFAULT_LISTENER, AdvertisedListener
@@ -36,10 +36,10 @@ if TYPE_CHECKING:
     from minikafka.core.wire.request_types import DescribeQuorumRequest
 
 
-@api(ApiKey.DESCRIBE_QUORUM, controller=True, on_error=error_message_response)
+@api_handler(ApiKey.DESCRIBE_QUORUM, controller=True, on_error=error_message_response)
 def handle_describe_quorum(request: DescribeQuorumRequest, context: RequestContext) -> Shape:
     """Describe the metadata quorum."""
-    context.require(Operation.DESCRIBE, ResourceType.CLUSTER, CLUSTER_NAME)
+    context.require_permission(Operation.DESCRIBE, ResourceType.CLUSTER, CLUSTER_NAME)
     requested = [
         (topic.topic_name, [partition.partition_index for partition in topic.partitions])
         for topic in request.topics

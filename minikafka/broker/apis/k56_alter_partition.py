@@ -15,7 +15,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from minikafka.broker.apis.registry import api, error_code_response
+from minikafka.broker.apis.registry import api_handler, error_code_response
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.errors import ErrorCode
 from minikafka.core.base.ids import ZERO_ID, TopicId
@@ -35,7 +35,7 @@ _RECOVERING = 1
 _UNKNOWN_BROKER_EPOCH = -1
 
 
-@api(ApiKey.ALTER_PARTITION, controller=True, on_error=error_code_response)
+@api_handler(ApiKey.ALTER_PARTITION, controller=True, on_error=error_code_response)
 async def handle_alter_partition(
     request: AlterPartitionRequest, context: RequestContext
 ) -> Shape:
@@ -49,7 +49,7 @@ async def handle_alter_partition(
             for partition in topic.partitions
         ),
     )
-    results = await context.broker.quorum.decide(
+    results = await context.broker.quorum.run_controller_operation(
         lambda controller, _: controller.alter_partition(command)
     )
     topics = group_entries_by_topic(

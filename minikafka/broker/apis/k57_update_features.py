@@ -19,7 +19,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.permissions import require_cluster_permission
-from minikafka.broker.apis.registry import api, error_message_response
+from minikafka.broker.apis.registry import api_handler, error_message_response
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.errors import ErrorCode
 from minikafka.core.metadata import features
@@ -32,7 +32,7 @@ if TYPE_CHECKING:
     from minikafka.core.wire.request_types import UpdateFeaturesRequest
 
 
-@api(ApiKey.UPDATE_FEATURES, controller=True, on_error=error_message_response)
+@api_handler(ApiKey.UPDATE_FEATURES, controller=True, on_error=error_message_response)
 async def handle_update_features(
     request: UpdateFeaturesRequest, context: RequestContext
 ) -> Shape:
@@ -43,7 +43,7 @@ async def handle_update_features(
         for update in request.feature_updates
     ]
     validate_only = field_or_default(request, "validate_only", False)
-    await context.broker.quorum.decide(
+    await context.broker.quorum.run_controller_operation(
         lambda controller, _: features.update_features(
             controller.image, updates, validate_only=validate_only
         )

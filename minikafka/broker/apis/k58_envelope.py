@@ -14,7 +14,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any
 
-from minikafka.broker.apis.registry import REGISTERED, api
+from minikafka.broker.apis.registry import REGISTERED, api_handler
 from minikafka.broker.context import RequestContext
 from minikafka.broker.envelope import ForwardedRequest, unwrap_request, wrap_response
 from minikafka.broker.purgatory import wait_for
@@ -33,7 +33,7 @@ def _error_response(request: EnvelopeRequest, error: KafkaError, version: int) -
     return {"response_data": None, "error_code": error.code}
 
 
-@api(ApiKey.ENVELOPE, controller=True, on_error=_error_response)
+@api_handler(ApiKey.ENVELOPE, controller=True, on_error=_error_response)
 async def handle_envelope(request: EnvelopeRequest, context: RequestContext) -> Shape:
     """Handle a client's request that another broker has forwarded."""
     try:

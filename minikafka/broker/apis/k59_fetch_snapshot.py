@@ -14,10 +14,10 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from minikafka.broker.apis.registry import api, error_code_response
+from minikafka.broker.apis.registry import api_handler, error_code_response
 from minikafka.broker.broker import Broker
 from minikafka.broker.context import RequestContext
-from minikafka.broker.quorum.quorum_messages import check_cluster
+from minikafka.broker.quorum.quorum_messages import check_cluster_id
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import CLUSTER_METADATA_TOPIC, ZERO_ID
 from minikafka.core.quorum.machine import QuorumMachine
@@ -29,10 +29,10 @@ if TYPE_CHECKING:
     from minikafka.core.wire.request_types import FetchSnapshotRequest
 
 
-@api(ApiKey.FETCH_SNAPSHOT, on_error=error_code_response)
+@api_handler(ApiKey.FETCH_SNAPSHOT, on_error=error_code_response)
 def handle_fetch_snapshot(request: FetchSnapshotRequest, context: RequestContext) -> Shape:
     """Return a part of a snapshot."""
-    check_cluster(request, context.broker.cluster_id)
+    check_cluster_id(request, context.broker.cluster_id)
     topics = build_partition_results(
         request.topics,
         lambda name, partition: _read_snapshot_chunk(context.broker, request, name, partition),
@@ -60,7 +60,7 @@ def _read_snapshot_chunk(
     try:
         if topic != CLUSTER_METADATA_TOPIC or partition.partition != 0:
             raise KafkaError(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
-        _check_leader(machine, partition.current_leader_epoch)
+        _require_leader_in_epoch(machine, partition.current_leader_epoch)
         piece = machine.snapshots.read(snapshot, partition.position, request.max_bytes)
         result["size"] = machine.snapshots.size(snapshot)
         result["unaligned_records"] = piece
@@ -76,7 +76,7 @@ def _read_snapshot_chunk(
     return result
 
 
-def _check_leader(machine: QuorumMachine, epoch: int) -> None:
+def _require_leader_in_epoch(machine: QuorumMachine, epoch: int) -> None:
     if 0 <= epoch < machine.epoch:
         raise KafkaError(ErrorCode.FENCED_LEADER_EPOCH)
     if epoch > machine.epoch:

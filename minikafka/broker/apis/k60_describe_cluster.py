@@ -15,8 +15,8 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from minikafka.broker.apis.permissions import cluster_operations
-from minikafka.broker.apis.registry import api, error_fields, error_message_response
+from minikafka.broker.apis.permissions import authorized_cluster_operations
+from minikafka.broker.apis.registry import api_handler, error_fields, error_message_response
 from minikafka.broker.apis.topic_shapes import advertised_controller
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.errors import ErrorCode, KafkaError
@@ -32,11 +32,11 @@ _BROKERS = 1
 _CONTROLLERS = 2
 
 
-@api(ApiKey.DESCRIBE_CLUSTER, on_error=error_message_response)
+@api_handler(ApiKey.DESCRIBE_CLUSTER, on_error=error_message_response)
 def handle_describe_cluster(request: DescribeClusterRequest, context: RequestContext) -> Shape:
     """Return the brokers of the cluster."""
     _check_endpoint_type(field_or_default(request, "endpoint_type", _BROKERS))
-    image = context.broker.metadata.shown
+    image = context.broker.metadata.image_for_clients
     brokers = image.alive_brokers()
     if field_or_default(request, "include_fenced_brokers", False):
         brokers = [broker for _, broker in sorted(image.brokers.items())]
@@ -52,7 +52,9 @@ def handle_describe_cluster(request: DescribeClusterRequest, context: RequestCon
             for broker in brokers
             if broker.broker_id in addresses
         ],
-        "cluster_authorized_operations": cluster_operations(context, is_requested=is_requested),
+        "cluster_authorized_operations": authorized_cluster_operations(
+            context, is_requested=is_requested
+        ),
     }
 
 

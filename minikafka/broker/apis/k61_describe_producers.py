@@ -15,7 +15,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from minikafka.broker.apis.registry import api
+from minikafka.broker.apis.registry import api_handler
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.errors import DEFAULT_MESSAGES, ErrorCode, KafkaError
 from minikafka.core.base.ids import NO_OFFSET, ProducerId
@@ -40,7 +40,7 @@ def _error_response(
     return {"topics": topics}
 
 
-@api(ApiKey.DESCRIBE_PRODUCERS, on_error=_error_response)
+@api_handler(ApiKey.DESCRIBE_PRODUCERS, on_error=_error_response)
 def handle_describe_producers(
     request: DescribeProducersRequest, context: RequestContext
 ) -> Shape:
@@ -57,7 +57,7 @@ def _describe_partition(name: str, index: int, context: RequestContext) -> Shape
     problem = topic_name_problem(name)
     if problem is not None:
         return _partition_result(index, ErrorCode.INVALID_TOPIC_EXCEPTION, problem)
-    if not context.may(Operation.READ, ResourceType.TOPIC, name):
+    if not context.is_authorized(Operation.READ, ResourceType.TOPIC, name):
         code = ErrorCode.TOPIC_AUTHORIZATION_FAILED
         return _partition_result(index, code, DEFAULT_MESSAGES[code])
     if name not in context.broker.image.topics:

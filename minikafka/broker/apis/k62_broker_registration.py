@@ -23,7 +23,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from minikafka.broker.apis.registry import api, error_code_response
+from minikafka.broker.apis.registry import api_handler, error_code_response
 from minikafka.broker.context import RequestContext
 from minikafka.broker.lifecycle import BROKER_LISTENER
 from minikafka.core.base.addresses import DEFAULT_LISTENER, AdvertisedListener
@@ -37,7 +37,7 @@ if TYPE_CHECKING:
     from minikafka.core.wire.request_types import BrokerRegistrationRequest
 
 
-@api(ApiKey.BROKER_REGISTRATION, controller=True, on_error=error_code_response)
+@api_handler(ApiKey.BROKER_REGISTRATION, controller=True, on_error=error_code_response)
 async def handle_broker_registration(
     request: BrokerRegistrationRequest, context: RequestContext
 ) -> Shape:
@@ -64,7 +64,7 @@ async def handle_broker_registration(
         () if list(listeners_by_name) == [DEFAULT_LISTENER] else listeners,
         next(iter(field_or_default(request, "log_dirs", ())), None) or ZERO_ID,
     )
-    registration = await context.broker.quorum.decide(
+    registration = await context.broker.quorum.run_controller_operation(
         lambda controller, now_ms: controller.register_broker(command, now_ms)
     )
     return {"error_code": ErrorCode.NONE, "broker_epoch": registration.broker_epoch}

@@ -20,7 +20,7 @@ from typing import TYPE_CHECKING
 
 from msgspec.structs import asdict
 
-from minikafka.broker.apis.registry import api, error_code_response
+from minikafka.broker.apis.registry import api_handler, error_code_response
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.errors import ErrorCode
 from minikafka.core.metadata.controller_commands import BrokerHeartbeat
@@ -31,7 +31,7 @@ if TYPE_CHECKING:
     from minikafka.core.wire.request_types import BrokerHeartbeatRequest
 
 
-@api(ApiKey.BROKER_HEARTBEAT, controller=True, on_error=error_code_response)
+@api_handler(ApiKey.BROKER_HEARTBEAT, controller=True, on_error=error_code_response)
 async def handle_broker_heartbeat(
     request: BrokerHeartbeatRequest, context: RequestContext
 ) -> Shape:
@@ -43,7 +43,7 @@ async def handle_broker_heartbeat(
         want_fence=request.want_fence,
         want_shut_down=request.want_shut_down,
     )
-    result = await context.broker.quorum.decide(
+    result = await context.broker.quorum.run_controller_operation(
         lambda controller, now_ms: controller.heartbeat(command, now_ms)
     )
     return {"error_code": ErrorCode.NONE, **asdict(result)}

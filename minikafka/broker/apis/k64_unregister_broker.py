@@ -15,7 +15,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.permissions import require_cluster_permission
-from minikafka.broker.apis.registry import api, error_message_response
+from minikafka.broker.apis.registry import api_handler, error_message_response
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.errors import ErrorCode
 from minikafka.core.security.authorization import Operation
@@ -26,14 +26,14 @@ if TYPE_CHECKING:
     from minikafka.core.wire.request_types import UnregisterBrokerRequest
 
 
-@api(ApiKey.UNREGISTER_BROKER, controller=True, on_error=error_message_response)
+@api_handler(ApiKey.UNREGISTER_BROKER, controller=True, on_error=error_message_response)
 async def handle_unregister_broker(
     request: UnregisterBrokerRequest, context: RequestContext
 ) -> Shape:
     """Delete the registration of a broker."""
     require_cluster_permission(context, Operation.ALTER)
     broker_id = request.broker_id
-    await context.broker.quorum.decide(
+    await context.broker.quorum.run_controller_operation(
         lambda controller, _: controller.unregister_broker(broker_id)
     )
     return {"error_code": ErrorCode.NONE, "error_message": None}

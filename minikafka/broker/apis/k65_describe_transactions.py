@@ -14,7 +14,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.permissions import unauthorized_topics
-from minikafka.broker.apis.registry import api
+from minikafka.broker.apis.registry import api_handler
 from minikafka.broker.context import RequestContext
 from minikafka.broker.purgatory import wait_for
 from minikafka.core.base.errors import ErrorCode, KafkaError
@@ -47,7 +47,7 @@ def _error_response(
     }
 
 
-@api(ApiKey.DESCRIBE_TRANSACTIONS, on_error=_error_response)
+@api_handler(ApiKey.DESCRIBE_TRANSACTIONS, on_error=_error_response)
 async def handle_describe_transactions(
     request: DescribeTransactionsRequest, context: RequestContext
 ) -> Shape:
@@ -62,7 +62,9 @@ async def handle_describe_transactions(
 
 
 async def _describe_transaction(transactional_id: str, context: RequestContext) -> Shape:
-    if not context.may(Operation.DESCRIBE, ResourceType.TRANSACTIONAL_ID, transactional_id):
+    if not context.is_authorized(
+        Operation.DESCRIBE, ResourceType.TRANSACTIONAL_ID, transactional_id
+    ):
         return _transaction_error(
             transactional_id, ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED
         )
@@ -71,7 +73,9 @@ async def _describe_transaction(transactional_id: str, context: RequestContext) 
     try:
         coordinator = context.broker.transactions.runner_for(transactional_id)
         metadata = await wait_for(
-            coordinator.read_stable(lambda machine: machine.describe(transactional_id))
+            coordinator.read_after_pending_writes(
+                lambda machine: machine.describe(transactional_id)
+            )
         )
     except KafkaError as error:
         return _transaction_error(transactional_id, error.code)

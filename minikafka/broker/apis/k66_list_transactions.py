@@ -16,7 +16,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import TYPE_CHECKING
 
-from minikafka.broker.apis.registry import api, error_code_response
+from minikafka.broker.apis.registry import api_handler, error_code_response
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.groups.re2 import RegexError, compile_regex
@@ -32,7 +32,7 @@ if TYPE_CHECKING:
 _STATES = {state.text: state for state in TransactionState}
 
 
-@api(ApiKey.LIST_TRANSACTIONS, on_error=error_code_response)
+@api_handler(ApiKey.LIST_TRANSACTIONS, on_error=error_code_response)
 def handle_list_transactions(
     request: ListTransactionsRequest, context: RequestContext
 ) -> Shape:
@@ -45,8 +45,8 @@ def handle_list_transactions(
     timestamp_ms = context.broker.clock.wall_ms()
     listed = [
         transaction
-        for coordinator in context.broker.transactions.all()
-        for transaction in coordinator.read(
+        for coordinator in context.broker.transactions.all_runners()
+        for transaction in coordinator.run_read_operation(
             lambda machine: machine.list_transactions(
                 request.producer_id_filters, states, duration_ms, timestamp_ms
             )
@@ -63,7 +63,7 @@ def handle_list_transactions(
             }
             for transaction in listed
             if (matches is None or matches(transaction.transactional_id))
-            and context.may(
+            and context.is_authorized(
                 Operation.DESCRIBE, ResourceType.TRANSACTIONAL_ID, transaction.transactional_id
             )
         ],

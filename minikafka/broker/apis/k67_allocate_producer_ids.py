@@ -12,7 +12,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from minikafka.broker.apis.registry import api
+from minikafka.broker.apis.registry import api_handler
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.metadata.controller_commands import AllocateProducerIds
@@ -29,13 +29,13 @@ def _error_response(
     return {"error_code": error.code, "producer_id_start": -1, "producer_id_len": 0}
 
 
-@api(ApiKey.ALLOCATE_PRODUCER_IDS, controller=True, on_error=_error_response)
+@api_handler(ApiKey.ALLOCATE_PRODUCER_IDS, controller=True, on_error=_error_response)
 async def handle_allocate_producer_ids(
     request: AllocateProducerIdsRequest, context: RequestContext
 ) -> Shape:
     """Assign the next block of producer ids to a broker."""
     command = AllocateProducerIds(request.broker_id, request.broker_epoch)
-    block = await context.broker.quorum.decide(
+    block = await context.broker.quorum.run_controller_operation(
         lambda controller, _: controller.allocate_producer_ids(command)
     )
     return {

@@ -21,14 +21,14 @@ from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.group_requests import (
     build_heartbeat_response,
-    check_subscription,
+    check_can_describe_topics,
     describable_topic_filter,
     format_client_host,
     require_rebalance_protocol,
     track_member_connection,
 )
 from minikafka.broker.apis.permissions import check_permission
-from minikafka.broker.apis.registry import api, error_message_response
+from minikafka.broker.apis.registry import api_handler, error_message_response
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.deferred import Deferred, map_deferred
 from minikafka.core.base.ids import ZERO_ID
@@ -42,14 +42,14 @@ if TYPE_CHECKING:
     from minikafka.core.wire.request_types import ConsumerGroupHeartbeatRequest
 
 
-@api(ApiKey.CONSUMER_GROUP_HEARTBEAT, on_error=error_message_response)
+@api_handler(ApiKey.CONSUMER_GROUP_HEARTBEAT, on_error=error_message_response)
 def handle_consumer_group_heartbeat(
     request: ConsumerGroupHeartbeatRequest, context: RequestContext
 ) -> Deferred[Shape]:
     """Add a member to its group, extend its session, or remove it."""
     require_rebalance_protocol(context, "consumer")
     check_permission(context, Operation.READ, ResourceType.GROUP, request.group_id)
-    check_subscription(context, request.subscribed_topic_names)
+    check_can_describe_topics(context, request.subscribed_topic_names)
     command = ConsumerHeartbeat(
         request.group_id,
         request.member_id,
@@ -57,7 +57,7 @@ def handle_consumer_group_heartbeat(
         request.instance_id,
         request.rack_id,
         to_ms(request.rebalance_timeout),
-        _subscribed_names(request.subscribed_topic_names),
+        _parse_subscribed_topic_names(request.subscribed_topic_names),
         field_or_default(request, "subscribed_topic_regex", None),
         request.server_assignor,
         _parse_owned_partitions(request.topic_partitions),
@@ -69,13 +69,13 @@ def handle_consumer_group_heartbeat(
     groups = context.broker.groups
     groups.check_heartbeat(command)
     track_member_connection(context, request.group_id, request.member_id)
-    answer = groups.write(
+    answer = groups.run_write_operation(
         request.group_id, lambda coordinator, now: coordinator.consumer_heartbeat(command, now)
     )
     return map_deferred(answer, build_heartbeat_response)
 
 
-def _subscribed_names(names: Sequence[str] | None) -> tuple[str, ...] | None:
+def _parse_subscribed_topic_names(names: Sequence[str] | None) -> tuple[str, ...] | None:
     return None if names is None else tuple(names)
 
 

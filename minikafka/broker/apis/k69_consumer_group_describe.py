@@ -19,7 +19,7 @@ from minikafka.broker.apis.group_requests import (
     group_describe_error_response,
     require_rebalance_protocol,
 )
-from minikafka.broker.apis.registry import api
+from minikafka.broker.apis.registry import api_handler
 from minikafka.broker.context import RequestContext
 from minikafka.core.groups.assignable_topics import NO_PARTITIONS
 from minikafka.core.groups.group_coordinator import GroupCoordinator
@@ -36,7 +36,7 @@ _CLASSIC_MEMBER = 0
 _CONSUMER_MEMBER = 1
 
 
-@api(ApiKey.CONSUMER_GROUP_DESCRIBE, on_error=group_describe_error_response)
+@api_handler(ApiKey.CONSUMER_GROUP_DESCRIBE, on_error=group_describe_error_response)
 def handle_consumer_group_describe(
     request: ConsumerGroupDescribeRequest, context: RequestContext
 ) -> Shape:

@@ -15,7 +15,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from minikafka.broker.apis.registry import api, error_code_response
+from minikafka.broker.apis.registry import api_handler, error_code_response
 from minikafka.broker.apis.telemetry_clients import client_identity
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.errors import ErrorCode
@@ -30,15 +30,15 @@ if TYPE_CHECKING:
 _CODECS = (Codec.ZSTD, Codec.LZ4, Codec.GZIP, Codec.SNAPPY)
 
 
-@api(ApiKey.GET_TELEMETRY_SUBSCRIPTIONS, on_error=error_code_response)
+@api_handler(ApiKey.GET_TELEMETRY_SUBSCRIPTIONS, on_error=error_code_response)
 def handle_get_telemetry_subscriptions(
     request: GetTelemetrySubscriptionsRequest, context: RequestContext
 ) -> Shape:
     """Return the client's metrics subscription."""
     broker = context.broker
     telemetry = broker.telemetry
-    telemetry.apply(broker.image.client_metrics)
-    subscription = telemetry.subscribe(
+    telemetry.set_subscription_configs(broker.image.client_metrics)
+    subscription = telemetry.get_subscription(
         request.client_instance_id, client_identity(context), broker.clock.monotonic_ms()
     )
     return {

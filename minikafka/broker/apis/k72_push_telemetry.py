@@ -13,7 +13,7 @@ from __future__ import annotations
 import uuid
 from typing import TYPE_CHECKING
 
-from minikafka.broker.apis.registry import api, error_code_response
+from minikafka.broker.apis.registry import api_handler, error_code_response
 from minikafka.broker.apis.telemetry_clients import client_identity
 from minikafka.broker.context import RequestContext
 from minikafka.broker.requests.client_metric import PushedMetrics
@@ -25,12 +25,12 @@ if TYPE_CHECKING:
     from minikafka.core.wire.request_types import PushTelemetryRequest
 
 
-@api(ApiKey.PUSH_TELEMETRY, on_error=error_code_response)
+@api_handler(ApiKey.PUSH_TELEMETRY, on_error=error_code_response)
 def handle_push_telemetry(request: PushTelemetryRequest, context: RequestContext) -> Shape:
     """Keep the metrics of a client."""
     broker = context.broker
     telemetry = broker.telemetry
-    telemetry.apply(broker.image.client_metrics)
+    telemetry.set_subscription_configs(broker.image.client_metrics)
     metrics = PushedMetrics(
         broker.node_id,
         context.client_id,
@@ -39,7 +39,7 @@ def handle_push_telemetry(request: PushTelemetryRequest, context: RequestContext
         request.terminating,
         bytes(request.metrics or b""),
     )
-    telemetry.push(
+    telemetry.accept_pushed_metrics(
         metrics,
         request.compression_type,
         request.subscription_id,

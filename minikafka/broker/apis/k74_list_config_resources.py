@@ -14,7 +14,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from minikafka.broker.apis.registry import api, error_code_response
+from minikafka.broker.apis.registry import api_handler, error_code_response
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.metadata.image_parts import (
@@ -32,12 +32,12 @@ if TYPE_CHECKING:
     from minikafka.core.wire.request_types import ListConfigResourcesRequest
 
 
-@api(ApiKey.LIST_CONFIG_RESOURCES, on_error=error_code_response)
+@api_handler(ApiKey.LIST_CONFIG_RESOURCES, on_error=error_code_response)
 def handle_list_config_resources(
     request: ListConfigResourcesRequest, context: RequestContext
 ) -> Shape:
     """Return the type and the name of each resource."""
-    context.require(Operation.DESCRIBE_CONFIGS, ResourceType.CLUSTER, CLUSTER_NAME)
+    context.require_permission(Operation.DESCRIBE_CONFIGS, ResourceType.CLUSTER, CLUSTER_NAME)
     wanted = request.resource_types if context.api_version else (CLIENT_METRICS_RESOURCE,)
     image = context.broker.image
     brokers = [str(broker.broker_id) for broker in image.brokers.values() if not broker.fenced]

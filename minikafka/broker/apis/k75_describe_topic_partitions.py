@@ -23,7 +23,7 @@ from collections.abc import Container
 from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.permissions import authorized_operations_field, unauthorized_topics
-from minikafka.broker.apis.registry import api
+from minikafka.broker.apis.registry import api_handler
 from minikafka.broker.apis.topic_shapes import (
     build_partition_metadata,
     build_topic_metadata,
@@ -49,12 +49,12 @@ def _error_response(
     return {"topics": topics, "next_cursor": None}
 
 
-@api(ApiKey.DESCRIBE_TOPIC_PARTITIONS, on_error=_error_response)
+@api_handler(ApiKey.DESCRIBE_TOPIC_PARTITIONS, on_error=_error_response)
 def handle_describe_topic_partitions(
     request: DescribeTopicPartitionsRequest, context: RequestContext
 ) -> Shape:
     """Return the partitions of the requested topics, up to the limit."""
-    image = context.broker.metadata.shown
+    image = context.broker.metadata.image_for_clients
     addresses = image.addresses(context.listener)
     names = _topic_names_from_cursor(request, image)
     refused = unauthorized_topics(context, Operation.DESCRIBE, names)

@@ -16,12 +16,12 @@ from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.group_requests import (
     build_heartbeat_response,
-    check_subscription,
+    check_can_describe_topics,
     format_client_host,
     track_member_connection,
 )
 from minikafka.broker.apis.permissions import check_permission
-from minikafka.broker.apis.registry import api, error_message_response
+from minikafka.broker.apis.registry import api_handler, error_message_response
 from minikafka.broker.apis.share_requests import MEMBER_ID_MAX, require_share_groups_enabled
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.deferred import Deferred, map_deferred
@@ -35,7 +35,7 @@ if TYPE_CHECKING:
     from minikafka.core.wire.request_types import ShareGroupHeartbeatRequest
 
 
-@api(ApiKey.SHARE_GROUP_HEARTBEAT, on_error=error_message_response)
+@api_handler(ApiKey.SHARE_GROUP_HEARTBEAT, on_error=error_message_response)
 def handle_share_group_heartbeat(
     request: ShareGroupHeartbeatRequest, context: RequestContext
 ) -> Deferred[Shape]:
@@ -44,7 +44,7 @@ def handle_share_group_heartbeat(
     check_permission(context, Operation.READ, ResourceType.GROUP, request.group_id)
     if not request.member_id or len(request.member_id) > MEMBER_ID_MAX:
         raise KafkaError(ErrorCode.INVALID_REQUEST)
-    check_subscription(context, request.subscribed_topic_names)
+    check_can_describe_topics(context, request.subscribed_topic_names)
     track_member_connection(context, request.group_id, request.member_id)
     names = request.subscribed_topic_names
     command = ShareHeartbeat(
@@ -57,5 +57,5 @@ def handle_share_group_heartbeat(
         format_client_host(context),
     )
     return map_deferred(
-        context.broker.share_groups.heartbeat(command), build_heartbeat_response
+        context.broker.share_groups.handle_heartbeat(command), build_heartbeat_response
     )

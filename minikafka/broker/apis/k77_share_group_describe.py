@@ -14,7 +14,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.group_requests import describe_groups, group_describe_error_response
-from minikafka.broker.apis.registry import api
+from minikafka.broker.apis.registry import api_handler
 from minikafka.broker.apis.share_requests import require_share_groups_enabled
 from minikafka.broker.context import RequestContext
 from minikafka.core.groups.group_coordinator import GroupCoordinator
@@ -25,7 +25,7 @@ if TYPE_CHECKING:
     from minikafka.core.wire.request_types import ShareGroupDescribeRequest
 
 
-@api(ApiKey.SHARE_GROUP_DESCRIBE, on_error=group_describe_error_response)
+@api_handler(ApiKey.SHARE_GROUP_DESCRIBE, on_error=group_describe_error_response)
 def handle_share_group_describe(
     request: ShareGroupDescribeRequest, context: RequestContext
 ) -> Shape:

@@ -24,12 +24,12 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping, Sequence
 from typing import TYPE_CHECKING
 
-from minikafka.broker.apis.registry import api, error_code_response
+from minikafka.broker.apis.registry import api_handler, error_code_response
 from minikafka.broker.apis.share_requests import (
     await_acknowledgements,
     begin_acknowledging,
     build_share_response,
-    check_member,
+    check_group_access_and_member_id,
     partition_access_error,
     require_share_groups_enabled,
     session_key,
@@ -57,11 +57,11 @@ if TYPE_CHECKING:
     from minikafka.core.wire.request_types import ShareFetchRequest
 
 
-@api(ApiKey.SHARE_FETCH, on_error=error_code_response)
+@api_handler(ApiKey.SHARE_FETCH, on_error=error_code_response)
 async def handle_share_fetch(request: ShareFetchRequest, context: RequestContext) -> Shape:
     """Handle acknowledgements, then deliver records to a member."""
     require_share_groups_enabled(context)
-    check_member(request, context)
+    check_group_access_and_member_id(request, context)
     renews = bool(field_or_default(request, "is_renew_ack", False))
     if renews:
         _reject_fetch_with_lock_renewal(request)
@@ -109,10 +109,10 @@ async def _find_or_create_session(
     epoch = request.share_session_epoch
     partition_keys = list(_requested_partitions(request.topics))
     if epoch == FINAL_EPOCH:
-        sessions.find(key, epoch)
+        sessions.get_and_advance_epoch(key, epoch)
         return None
     if epoch != INITIAL_EPOCH:
-        session = sessions.find(key, epoch)
+        session = sessions.get_and_advance_epoch(key, epoch)
         session.update_partitions(
             partition_keys, _forgotten_partitions(request.forgotten_topics_data)
         )
@@ -120,11 +120,11 @@ async def _find_or_create_session(
     if _has_acknowledgements(request):
         raise KafkaError(ErrorCode.INVALID_REQUEST)
     try:
-        return sessions.begin(key, partition_keys, context.connection_id)
+        return sessions.create_session(key, partition_keys, context.connection_id)
     except KafkaError:
         # The client retries at once, so delay the error as long as an empty fetch.
         deadline_ms = context.received_ms + to_ms(request.max_wait)
-        await wait_for(context.broker.purgatory.wait(lambda: False, [], deadline_ms))
+        await wait_for(context.broker.purgatory.wait_until(lambda: False, [], deadline_ms))
         raise
 
 
@@ -206,7 +206,7 @@ def _resolve_fetch_target(
     if topic is None or refusal is not None:
         return ShareFetchTarget(topic_id, index, topic, error=refusal)
     try:
-        runner = context.broker.shares.open(ShareKey(group_id, topic_id, index), topic)
+        runner = context.broker.shares.get_or_load(ShareKey(group_id, topic_id, index), topic)
     except KafkaError as error:
         return ShareFetchTarget(topic_id, index, topic, error=error)
     return ShareFetchTarget(topic_id, index, topic, runner)
@@ -227,7 +227,7 @@ def _build_response(
         partition_key = result.target.partition_key
         is_included = True
         if session is not None and epoch != INITIAL_EPOCH:
-            is_included = session.should_include(
+            is_included = session.update_and_check_must_respond(
                 partition_key,
                 has_records=bool(result.acquired),
                 has_error=result.error is not None,

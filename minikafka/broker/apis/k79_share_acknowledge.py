@@ -16,12 +16,12 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from minikafka.broker.apis.registry import api, error_code_response
+from minikafka.broker.apis.registry import api_handler, error_code_response
 from minikafka.broker.apis.share_requests import (
     await_acknowledgements,
     begin_acknowledging,
     build_share_response,
-    check_member,
+    check_group_access_and_member_id,
     require_share_groups_enabled,
     session_key,
     share_partition_fields,
@@ -36,19 +36,19 @@ if TYPE_CHECKING:
     from minikafka.core.wire.request_types import ShareAcknowledgeRequest
 
 
-@api(ApiKey.SHARE_ACKNOWLEDGE, on_error=error_code_response)
+@api_handler(ApiKey.SHARE_ACKNOWLEDGE, on_error=error_code_response)
 async def handle_share_acknowledge(
     request: ShareAcknowledgeRequest, context: RequestContext
 ) -> Shape:
     """Acknowledge records that a member holds."""
     require_share_groups_enabled(context)
-    check_member(request, context)
+    check_group_access_and_member_id(request, context)
     epoch = request.share_session_epoch
     if epoch == INITIAL_EPOCH:
         raise error_with_default_message(ErrorCode.INVALID_SHARE_SESSION_EPOCH)
     shares = context.broker.shares
     key = session_key(request)
-    shares.sessions.find(key, epoch)
+    shares.sessions.get_and_advance_epoch(key, epoch)
     errors = await await_acknowledgements(begin_acknowledging(request, context))
     if epoch == FINAL_EPOCH:
         shares.end_session(key)

@@ -21,10 +21,10 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from minikafka.broker.apis.registry import api, error_message_response
+from minikafka.broker.apis.registry import api_handler, error_message_response
 from minikafka.broker.context import RequestContext
 from minikafka.broker.purgatory import wait_for
-from minikafka.broker.quorum.quorum_messages import check_cluster
+from minikafka.broker.quorum.quorum_messages import check_cluster_id
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import ZERO_ID
 from minikafka.core.quorum.voter_changes import add_voter, check_can_add_voter
@@ -37,14 +37,14 @@ if TYPE_CHECKING:
     from minikafka.core.wire.request_types import AddRaftVoterRequest
 
 
-@api(ApiKey.ADD_RAFT_VOTER, controller=True, on_error=error_message_response)
+@api_handler(ApiKey.ADD_RAFT_VOTER, controller=True, on_error=error_message_response)
 async def handle_add_raft_voter(request: AddRaftVoterRequest, context: RequestContext) -> Shape:
     """Make an observer a voter."""
-    context.require(Operation.ALTER, ResourceType.CLUSTER, CLUSTER_NAME)
+    context.require_permission(Operation.ALTER, ResourceType.CLUSTER, CLUSTER_NAME)
     broker = context.broker
     quorum = broker.quorum
     clock = broker.clock
-    check_cluster(request, broker.cluster_id)
+    check_cluster_id(request, broker.cluster_id)
     directory_id = request.voter_directory_id or ZERO_ID
     if request.voter_id < 0 or not request.listeners or directory_id == ZERO_ID:
         raise KafkaError(
@@ -64,7 +64,7 @@ async def handle_add_raft_voter(request: AddRaftVoterRequest, context: RequestCo
         return leadership is None or leadership.has_caught_up((voter.voter_id, directory_id))
 
     waits_for = [quorum.fetched, context.broker.metadata.controller_changed]
-    await wait_for(broker.purgatory.wait(has_new_voter_caught_up, waits_for, deadline_ms))
+    await wait_for(broker.purgatory.wait_until(has_new_voter_caught_up, waits_for, deadline_ms))
     if not has_new_voter_caught_up():
         raise KafkaError(
             ErrorCode.REQUEST_TIMED_OUT, f"Node {voter.voter_id} has not caught up in time."

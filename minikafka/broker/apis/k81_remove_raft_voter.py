@@ -15,9 +15,9 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from minikafka.broker.apis.registry import api, error_message_response
+from minikafka.broker.apis.registry import api_handler, error_message_response
 from minikafka.broker.context import RequestContext
-from minikafka.broker.quorum.quorum_messages import check_cluster
+from minikafka.broker.quorum.quorum_messages import check_cluster_id
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import ZERO_ID
 from minikafka.core.quorum.voter_changes import remove_voter
@@ -29,14 +29,14 @@ if TYPE_CHECKING:
     from minikafka.core.wire.request_types import RemoveRaftVoterRequest
 
 
-@api(ApiKey.REMOVE_RAFT_VOTER, controller=True, on_error=error_message_response)
+@api_handler(ApiKey.REMOVE_RAFT_VOTER, controller=True, on_error=error_message_response)
 async def handle_remove_raft_voter(
     request: RemoveRaftVoterRequest, context: RequestContext
 ) -> Shape:
     """Remove a voter."""
-    context.require(Operation.ALTER, ResourceType.CLUSTER, CLUSTER_NAME)
+    context.require_permission(Operation.ALTER, ResourceType.CLUSTER, CLUSTER_NAME)
     broker = context.broker
-    check_cluster(request, broker.cluster_id)
+    check_cluster_id(request, broker.cluster_id)
     directory_id = request.voter_directory_id or ZERO_ID
     if request.voter_id < 0 or directory_id == ZERO_ID:
         raise KafkaError(

@@ -16,9 +16,9 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from minikafka.broker.apis.registry import api, error_code_response
+from minikafka.broker.apis.registry import api_handler, error_code_response
 from minikafka.broker.context import RequestContext
-from minikafka.broker.quorum.quorum_messages import check_cluster
+from minikafka.broker.quorum.quorum_messages import check_cluster_id
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import ZERO_ID
 from minikafka.core.quorum.voter_changes import update_voter
@@ -30,7 +30,7 @@ if TYPE_CHECKING:
     from minikafka.core.wire.request_types import UpdateRaftVoterRequest
 
 
-@api(ApiKey.UPDATE_RAFT_VOTER, on_error=error_code_response)
+@api_handler(ApiKey.UPDATE_RAFT_VOTER, on_error=error_code_response)
 async def handle_update_raft_voter(
     request: UpdateRaftVoterRequest, context: RequestContext
 ) -> Shape:
@@ -56,7 +56,7 @@ async def handle_update_raft_voter(
 async def _update_endpoints(request: UpdateRaftVoterRequest, context: RequestContext) -> None:
     broker = context.broker
     machine = broker.quorum.machine
-    check_cluster(request, broker.cluster_id)
+    check_cluster_id(request, broker.cluster_id)
     if not machine.is_leader:
         raise KafkaError(ErrorCode.NOT_LEADER_OR_FOLLOWER)
     if request.current_leader_epoch != machine.epoch:

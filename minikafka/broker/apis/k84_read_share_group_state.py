@@ -13,10 +13,10 @@ from __future__ import annotations
 from types import MappingProxyType
 from typing import TYPE_CHECKING
 
-from minikafka.broker.apis.registry import api
+from minikafka.broker.apis.registry import api_handler
 from minikafka.broker.apis.share_state_requests import (
     error_response_builder,
-    handle_share_partitions,
+    handle_share_state_request,
 )
 from minikafka.broker.context import RequestContext
 from minikafka.broker.shares.persister import state_batch_fields
@@ -31,12 +31,12 @@ if TYPE_CHECKING:
 _BLANK = MappingProxyType({"state_epoch": 0, "start_offset": 0, "state_batches": ()})
 
 
-@api(ApiKey.READ_SHARE_GROUP_STATE, on_error=error_response_builder(_BLANK))
+@api_handler(ApiKey.READ_SHARE_GROUP_STATE, on_error=error_response_builder(_BLANK))
 async def handle_read_share_group_state(
     request: ReadShareGroupStateRequest, context: RequestContext
 ) -> Shape:
     """Return the states of share-partitions to their leader."""
-    return await handle_share_partitions(
+    return await handle_share_state_request(
         request,
         context,
         lambda coordinator, key, partition, now: coordinator.read(

@@ -12,10 +12,10 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from minikafka.broker.apis.registry import api
+from minikafka.broker.apis.registry import api_handler
 from minikafka.broker.apis.share_state_requests import (
     error_response_builder,
-    handle_share_partitions,
+    handle_share_state_request,
 )
 from minikafka.broker.context import RequestContext
 from minikafka.core.wire.shapes import Shape
@@ -25,11 +25,11 @@ if TYPE_CHECKING:
     from minikafka.core.wire.request_types import DeleteShareGroupStateRequest
 
 
-@api(ApiKey.DELETE_SHARE_GROUP_STATE, on_error=error_response_builder({}))
+@api_handler(ApiKey.DELETE_SHARE_GROUP_STATE, on_error=error_response_builder({}))
 async def handle_delete_share_group_state(
     request: DeleteShareGroupStateRequest, context: RequestContext
 ) -> Shape:
     """Delete the states of share-partitions."""
-    return await handle_share_partitions(
+    return await handle_share_state_request(
         request, context, lambda coordinator, key, partition, now: coordinator.delete(key)
     )

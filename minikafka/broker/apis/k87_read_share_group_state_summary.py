@@ -15,10 +15,10 @@ from __future__ import annotations
 from types import MappingProxyType
 from typing import TYPE_CHECKING
 
-from minikafka.broker.apis.registry import api
+from minikafka.broker.apis.registry import api_handler
 from minikafka.broker.apis.share_state_requests import (
     error_response_builder,
-    handle_share_partitions,
+    handle_share_state_request,
 )
 from minikafka.broker.context import RequestContext
 from minikafka.core.shares.share_state_records import StoredShare
@@ -34,12 +34,12 @@ _BLANK = MappingProxyType(
 )
 
 
-@api(ApiKey.READ_SHARE_GROUP_STATE_SUMMARY, on_error=error_response_builder(_BLANK))
+@api_handler(ApiKey.READ_SHARE_GROUP_STATE_SUMMARY, on_error=error_response_builder(_BLANK))
 async def handle_read_share_group_state_summary(
     request: ReadShareGroupStateSummaryRequest, context: RequestContext
 ) -> Shape:
     """Return the start offsets of share-partitions."""
-    return await handle_share_partitions(
+    return await handle_share_state_request(
         request,
         context,
         lambda coordinator, key, partition, now: coordinator.summary(key),

@@ -20,16 +20,16 @@ from collections.abc import Iterable, Sequence
 from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.group_requests import (
-    check_subscription,
+    check_can_describe_topics,
     format_client_host,
     require_rebalance_protocol,
     track_member_connection,
 )
 from minikafka.broker.apis.permissions import check_permission
-from minikafka.broker.apis.registry import api, error_message_response
+from minikafka.broker.apis.registry import api_handler, error_message_response
 from minikafka.broker.apis.streams_requests import (
-    assigned_tasks,
-    create_internal_topics,
+    assigned_task_fields,
+    create_internal_topics_and_describe_failures,
 )
 from minikafka.broker.context import RequestContext
 from minikafka.broker.purgatory import wait_for
@@ -64,7 +64,7 @@ def _error_response(
     return {**error_message_response(request, error, version), **dict.fromkeys(unchanged)}
 
 
-@api(ApiKey.STREAMS_GROUP_HEARTBEAT, on_error=_error_response)
+@api_handler(ApiKey.STREAMS_GROUP_HEARTBEAT, on_error=_error_response)
 async def handle_streams_group_heartbeat(
     request: StreamsGroupHeartbeatRequest, context: RequestContext
 ) -> Shape:
@@ -73,7 +73,7 @@ async def handle_streams_group_heartbeat(
     check_permission(context, Operation.READ, ResourceType.GROUP, request.group_id)
     topology = None if request.topology is None else _parse_topology(request.topology)
     if topology is not None:
-        _check_topic_names(topology, context)
+        _validate_and_authorize_topics(topology, context)
     command = StreamsHeartbeat(
         request.group_id,
         request.member_id,
@@ -100,12 +100,12 @@ async def handle_streams_group_heartbeat(
     )
     track_member_connection(context, request.group_id, request.member_id)
     answer = await wait_for(
-        context.broker.groups.write(
+        context.broker.groups.run_write_operation(
             request.group_id,
             lambda coordinator, now: coordinator.streams_heartbeat(command, now),
         )
     )
-    failures = create_internal_topics(answer, context)
+    failures = create_internal_topics_and_describe_failures(answer, context)
     return _build_response(answer, failures, context.api_version)
 
 
@@ -157,7 +157,7 @@ def _parse_topology(topology: StreamsGroupHeartbeatRequest.Topology) -> Topology
     )
 
 
-def _check_topic_names(topology: Topology, context: RequestContext) -> None:
+def _validate_and_authorize_topics(topology: Topology, context: RequestContext) -> None:
     """Raise KafkaError if a topic is internal, is invalid, or may not be described."""
     names = dict.fromkeys(
         name
@@ -181,7 +181,7 @@ def _check_topic_names(topology: Topology, context: RequestContext) -> None:
             ErrorCode.STREAMS_INVALID_TOPOLOGY,
             f"Topic names {invalid} are not valid topic names.",
         )
-    check_subscription(context, names)
+    check_can_describe_topics(context, names)
 
 
 def _parse_owned_tasks(request: StreamsGroupHeartbeatRequest) -> TargetTasks | None:
@@ -225,7 +225,9 @@ def _parse_task_offsets(
 # --- the response ------------------------------------------------------------------------
 
 
-def _build_response(answer: StreamsHeartbeatAnswer, failures: str, version: int) -> Shape:
+def _build_response(
+    answer: StreamsHeartbeatAnswer, topic_creation_errors: str, version: int
+) -> Shape:
     return {
         "member_id": answer.member_id,
         "member_epoch": answer.member_epoch,
@@ -236,13 +238,13 @@ def _build_response(answer: StreamsHeartbeatAnswer, failures: str, version: int)
         "status": [
             {
                 "status_code": status.code,
-                "status_detail": status.detail + failures
+                "status_detail": status.detail + topic_creation_errors
                 if status.code == StatusCode.MISSING_INTERNAL_TOPICS
                 else status.detail,
             }
             for status in answer.statuses
         ],
-        **assigned_tasks(answer.assigned),
+        **assigned_task_fields(answer.assigned),
         "endpoint_information_epoch": answer.endpoint_epoch,
         "partitions_by_user_endpoint": None
         if answer.endpoints is None

@@ -24,8 +24,8 @@ from minikafka.broker.apis.permissions import (
     authorized_operations_field,
     unauthorized_topics,
 )
-from minikafka.broker.apis.registry import api, error_fields
-from minikafka.broker.apis.streams_requests import assigned_tasks
+from minikafka.broker.apis.registry import api_handler, error_fields
+from minikafka.broker.apis.streams_requests import assigned_task_fields
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.groups.records.streams_group_records import (
@@ -60,7 +60,7 @@ def _error_response(
     return {"groups": [_group_error(group_id, error) for group_id in request.group_ids]}
 
 
-@api(ApiKey.STREAMS_GROUP_DESCRIBE, on_error=_error_response)
+@api_handler(ApiKey.STREAMS_GROUP_DESCRIBE, on_error=_error_response)
 def handle_streams_group_describe(
     request: StreamsGroupDescribeRequest, context: RequestContext
 ) -> Shape:
@@ -76,7 +76,7 @@ def handle_streams_group_describe(
         try:
             check_can_describe_group(context, group_id)
             runner = context.broker.groups.runner_for(group_id)
-            group = runner.read(
+            group = runner.run_read_operation(
                 lambda coordinator: _group_result(*coordinator.describe_streams_group(group_id))
             )
             _check_topic_permissions(group["topology"], context)
@@ -206,8 +206,8 @@ def _describe_member(member: StreamsMember, target: TargetTasks, offsets: TaskOf
         "client_tags": [{"key": name, "value": value} for name, value in member.tags],
         "task_offsets": _describe_task_offsets(offsets.offsets),
         "task_end_offsets": _describe_task_offsets(offsets.end_offsets),
-        "assignment": assigned_tasks(member.assigned),
-        "target_assignment": assigned_tasks(target),
+        "assignment": assigned_task_fields(member.assigned),
+        "target_assignment": assigned_task_fields(target),
         "is_classic": False,
     }
 

@@ -20,7 +20,7 @@ from contextlib import suppress
 from typing import TYPE_CHECKING, Any
 
 from minikafka.broker.apis.permissions import unauthorized_topics
-from minikafka.broker.apis.registry import api, error_fields
+from minikafka.broker.apis.registry import api_handler, error_fields
 from minikafka.broker.apis.share_requests import require_share_groups_enabled
 from minikafka.broker.context import RequestContext
 from minikafka.broker.net.channel import ChannelClosed
@@ -55,7 +55,7 @@ def _group_error(group_id: str, error: KafkaError) -> Shape:
     return {"group_id": group_id, "topics": [], **error_fields(error)}
 
 
-@api(ApiKey.DESCRIBE_SHARE_GROUP_OFFSETS, on_error=_error_response)
+@api_handler(ApiKey.DESCRIBE_SHARE_GROUP_OFFSETS, on_error=_error_response)
 async def handle_describe_share_group_offsets(
     request: DescribeShareGroupOffsetsRequest, context: RequestContext
 ) -> Shape:
@@ -67,7 +67,7 @@ async def handle_describe_share_group_offsets(
 async def _describe_group(
     group: DescribeShareGroupOffsetsRequest.Group, context: RequestContext
 ) -> Shape:
-    if not context.may(Operation.DESCRIBE, ResourceType.GROUP, group.group_id):
+    if not context.is_authorized(Operation.DESCRIBE, ResourceType.GROUP, group.group_id):
         # Kafka sends no message here.
         return _group_error(group.group_id, KafkaError(ErrorCode.GROUP_AUTHORIZATION_FAILED))
     try:
@@ -106,7 +106,7 @@ def _requested_partitions(
     if group.topics is not None:
         return [(topic.topic_name, topic.partitions) for topic in group.topics]
     names = context.broker.image.topic_names
-    partitions = context.broker.share_groups.initialized(group.group_id)
+    partitions = context.broker.share_groups.initialized_partitions(group.group_id)
     return [
         (names[topic_id], partition_indexes)
         for topic_id, partition_indexes in partitions.items()
@@ -127,7 +127,7 @@ async def _describe_topic(
             topic_partition = TopicPartition(name, number)
             # Like Kafka, send -1 if the share coordinator returns an error.
             with suppress(KafkaError):
-                summary = await context.broker.persister.summary(
+                summary = await context.broker.share_state_persister.read_summary(
                     ShareKey(group_id, topic.topic_id, number)
                 )
             try:
@@ -186,7 +186,7 @@ async def _fetch_latest_offset(
         "topics": [{"name": topic_partition.topic, "partitions": [partition]}],
     }
     request = build_request(ApiKey.LIST_OFFSETS, _LIST_OFFSETS_VERSION, shape)
-    channel = services.channels.to(state.leader, "latest-offset")
+    channel = services.channels.to_broker(state.leader, "latest-offset")
     try:
         answer: Any = await wait_for(
             channel.request(ApiKey.LIST_OFFSETS, _LIST_OFFSETS_VERSION, request)

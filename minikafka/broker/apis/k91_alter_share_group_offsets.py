@@ -14,7 +14,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.permissions import unauthorized_topics
-from minikafka.broker.apis.registry import api, error_fields, error_message_response
+from minikafka.broker.apis.registry import api_handler, error_fields, error_message_response
 from minikafka.broker.apis.share_requests import require_share_groups_enabled
 from minikafka.broker.context import RequestContext
 from minikafka.broker.shares.share_sessions import PartitionKey
@@ -32,13 +32,13 @@ _UNKNOWN = error_with_default_message(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
 _REFUSED = error_with_default_message(ErrorCode.TOPIC_AUTHORIZATION_FAILED)
 
 
-@api(ApiKey.ALTER_SHARE_GROUP_OFFSETS, on_error=error_message_response)
+@api_handler(ApiKey.ALTER_SHARE_GROUP_OFFSETS, on_error=error_message_response)
 async def handle_alter_share_group_offsets(
     request: AlterShareGroupOffsetsRequest, context: RequestContext
 ) -> Shape:
     """Reset a share group to other offsets."""
     require_share_groups_enabled(context)
-    context.require(Operation.READ, ResourceType.GROUP, request.group_id)
+    context.require_permission(Operation.READ, ResourceType.GROUP, request.group_id)
     if not request.group_id:
         raise error_with_default_message(ErrorCode.INVALID_GROUP_ID)
     image = context.broker.image

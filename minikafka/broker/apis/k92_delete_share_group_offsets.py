@@ -15,7 +15,7 @@ from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.group_requests import check_group_id
 from minikafka.broker.apis.permissions import unauthorized_topics
-from minikafka.broker.apis.registry import api, error_fields, error_message_response
+from minikafka.broker.apis.registry import api_handler, error_fields, error_message_response
 from minikafka.broker.apis.share_requests import require_share_groups_enabled
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.errors import ErrorCode, KafkaError, error_with_default_message
@@ -35,13 +35,13 @@ _NOTHING = KafkaError(
 )
 
 
-@api(ApiKey.DELETE_SHARE_GROUP_OFFSETS, on_error=error_message_response)
+@api_handler(ApiKey.DELETE_SHARE_GROUP_OFFSETS, on_error=error_message_response)
 async def handle_delete_share_group_offsets(
     request: DeleteShareGroupOffsetsRequest, context: RequestContext
 ) -> Shape:
     """Delete a share group's state of topics."""
     require_share_groups_enabled(context)
-    context.require(Operation.DELETE, ResourceType.GROUP, request.group_id)
+    context.require_permission(Operation.DELETE, ResourceType.GROUP, request.group_id)
     check_group_id(request.group_id)
     topics = context.broker.image.topics
     names = [topic.topic_name for topic in request.topics]
@@ -51,7 +51,7 @@ async def handle_delete_share_group_offsets(
     }
     responses: list[Shape] = []
     if names:
-        errors = await context.broker.share_groups.delete_topics(
+        errors = await context.broker.share_groups.delete_state_of_topics(
             request.group_id, list(ids.values())
         )
         for name in names:

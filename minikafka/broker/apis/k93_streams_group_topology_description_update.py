@@ -17,7 +17,7 @@ from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.group_requests import require_rebalance_protocol
 from minikafka.broker.apis.permissions import check_permission
-from minikafka.broker.apis.registry import api, error_message_response
+from minikafka.broker.apis.registry import api_handler, error_message_response
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.security.authorization import Operation, ResourceType
@@ -28,7 +28,7 @@ if TYPE_CHECKING:
     from minikafka.core.wire.request_types import StreamsGroupTopologyDescriptionUpdateRequest
 
 
-@api(ApiKey.STREAMS_GROUP_TOPOLOGY_DESCRIPTION_UPDATE, on_error=error_message_response)
+@api_handler(ApiKey.STREAMS_GROUP_TOPOLOGY_DESCRIPTION_UPDATE, on_error=error_message_response)
 def handle_streams_group_topology_description_update(
     request: StreamsGroupTopologyDescriptionUpdateRequest, context: RequestContext
 ) -> Shape:

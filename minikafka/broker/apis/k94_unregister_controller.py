@@ -16,7 +16,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.permissions import require_cluster_permission
-from minikafka.broker.apis.registry import api, error_message_response
+from minikafka.broker.apis.registry import api_handler, error_message_response
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.security.authorization import Operation
@@ -27,7 +27,7 @@ if TYPE_CHECKING:
     from minikafka.core.wire.request_types import UnregisterControllerRequest
 
 
-@api(ApiKey.UNREGISTER_CONTROLLER, controller=True, on_error=error_message_response)
+@api_handler(ApiKey.UNREGISTER_CONTROLLER, controller=True, on_error=error_message_response)
 def handle_unregister_controller(
     request: UnregisterControllerRequest, context: RequestContext
 ) -> Shape:

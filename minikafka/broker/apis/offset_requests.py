@@ -46,7 +46,7 @@ class OffsetsInRequest:
                 self._names[topic.topic_id] = name
             topic_image = image.topics.get(name)
             count = 0 if topic_image is None else len(topic_image.partitions)
-            if not context.may(Operation.READ, ResourceType.TOPIC, name):
+            if not context.is_authorized(Operation.READ, ResourceType.TOPIC, name):
                 topic_image = None
                 missing = ErrorCode.TOPIC_AUTHORIZATION_FAILED
             for commit in topic.partitions:
@@ -99,9 +99,9 @@ class OffsetsInRequest:
         self._codes.update(
             {TopicPartition(topic, partition): code for topic, partition, code in results}
         )
-        return self.response()
+        return self.response_with_known_errors()
 
-    def response(self) -> Shape:
+    def response_with_known_errors(self) -> Shape:
         """Return a response with the errors that are known so far."""
         return _build_response(self._request, self._partition_error_code)
 

@@ -36,7 +36,7 @@ def down_convert_response(
     """Return a response with message sets instead of batches, now or later."""
     magic = 0 if version < _FETCH_WITH_TIMESTAMPS else 1
 
-    def convert(response: FetchResponse) -> FetchResponse:
+    def convert_to_message_sets(response: FetchResponse) -> FetchResponse:
         for topic in response.topics:
             for partition in topic.partitions:
                 try:
@@ -51,4 +51,8 @@ def down_convert_response(
                 partition.size = len(records)
         return response
 
-    return map_deferred(answer, convert) if isinstance(answer, Deferred) else convert(answer)
+    return (
+        map_deferred(answer, convert_to_message_sets)
+        if isinstance(answer, Deferred)
+        else convert_to_message_sets(answer)
+    )

@@ -23,7 +23,7 @@ class PartitionQuota:
         self._strict = context.api_version >= strict_from_version
         self._free_ms = 0
 
-    def charge(self, partition_count: int) -> None:
+    def record_mutations_or_raise(self, partition_count: int) -> None:
         """Count partitions that are created or deleted.
 
         Raises:

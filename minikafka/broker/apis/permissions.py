@@ -31,7 +31,8 @@ def require_cluster_permission(context: RequestContext, *operations: Operation) 
     The message is that of Kafka's controller, without a dump of the request.
     """
     if not any(
-        context.may(operation, ResourceType.CLUSTER, CLUSTER_NAME) for operation in operations
+        context.is_authorized(operation, ResourceType.CLUSTER, CLUSTER_NAME)
+        for operation in operations
     ):
         raise KafkaError(
             ErrorCode.CLUSTER_AUTHORIZATION_FAILED,
@@ -42,11 +43,11 @@ def require_cluster_permission(context: RequestContext, *operations: Operation) 
 def check_permission(
     context: RequestContext, operation: Operation, resource_type: ResourceType, name: str
 ) -> None:
-    """Raise KafkaError as `RequestContext.require` does, but without a message.
+    """Raise KafkaError as `RequestContext.require_permission` does, but without a message.
 
     Some of Kafka's responses have only the code.
     """
-    if not context.may(operation, resource_type, name):
+    if not context.is_authorized(operation, resource_type, name):
         raise KafkaError(authorization_failed_error(resource_type).code)
 
 
@@ -59,7 +60,7 @@ def unauthorized_topics(
     return {
         name: None
         for name in dict.fromkeys(names)
-        if not context.may(operation, ResourceType.TOPIC, name)
+        if not context.is_authorized(operation, ResourceType.TOPIC, name)
     }
 
 
@@ -77,7 +78,7 @@ def config_authorization_error(
         name = CLUSTER_NAME
     return (
         None
-        if context.may(operation, resource_type, name)
+        if context.is_authorized(operation, resource_type, name)
         else authorization_failed_error(resource_type)
     )
 
@@ -85,11 +86,11 @@ def config_authorization_error(
 # --- authorized operations (KIP-430) -------------------------------------------------------
 
 
-def cluster_operations(context: RequestContext, *, is_requested: bool) -> int:
+def authorized_cluster_operations(context: RequestContext, *, is_requested: bool) -> int:
     """Return the client's authorized operations on the cluster; 0 without DESCRIBE."""
     if not is_requested:
         return NOT_ASKED
-    if not context.may(Operation.DESCRIBE, ResourceType.CLUSTER, CLUSTER_NAME):
+    if not context.is_authorized(Operation.DESCRIBE, ResourceType.CLUSTER, CLUSTER_NAME):
         return 0
     return context.authorized_operations(ResourceType.CLUSTER, CLUSTER_NAME)
 

@@ -35,7 +35,7 @@ Refusals: TypeAlias = Mapping[TopicPartition, KafkaError]
 """The partitions whose batches must not be appended, with the error."""
 
 
-def begin_verifications(
+def collect_unverified_transactions(
     request: ProduceRequest, context: RequestContext
 ) -> Sequence[UnverifiedTransaction]:
     """Return the batches of a transactional request that the coordinator has to verify.
@@ -103,31 +103,31 @@ async def verify_transactions(
     request: ProduceRequest,
     context: RequestContext,
     to_verify: Sequence[UnverifiedTransaction],
-    previous_turn: Deferred[None] | None,
+    previous_request_done: Deferred[None] | None,
 ) -> Refusals:
     """Return the partitions that are not part of the transaction, according to the coordinator.
 
     Args:
-        to_verify: empty if only `previous_turn` is awaited.
+        to_verify: empty if only `previous_request_done` is awaited.
     """
     transactional_id = request.transactional_id
     assert transactional_id is not None
     refusals: dict[TopicPartition, KafkaError] = {}
     if to_verify:
         refusals |= await _verify_with_retries(transactional_id, to_verify, context)
-    if previous_turn is not None:
-        await wait_for(previous_turn)
+    if previous_request_done is not None:
+        await wait_for(previous_request_done)
     for transaction in to_verify if context.api_version < ADDS_FROM else ():
         try:
             transaction.check_not_ended()
         except KafkaError as error:
             refusals.setdefault(transaction.partition.topic_partition, error)
     if _is_verification_enabled(context):
-        _reject_newly_unverified(request, context, to_verify, refusals)
+        _reject_batches_that_now_need_verification(request, context, to_verify, refusals)
     return refusals
 
 
-def _reject_newly_unverified(
+def _reject_batches_that_now_need_verification(
     request: ProduceRequest,
     context: RequestContext,
     to_verify: Sequence[UnverifiedTransaction],
@@ -162,14 +162,16 @@ async def _verify_with_retries(
     limit_ms = config.get_int("add.partitions.to.txn.retry.backoff.max.ms")
     until_ms = broker.clock.monotonic_ms() + min(limit_ms, config.request_timeout_ms)
     while True:
-        refusals = await broker.verifier.verify(transactional_id, to_verify, version)
+        refusals = await broker.transaction_verifier.verify_with_coordinator(
+            transactional_id, to_verify, version
+        )
         if (
             version < ADDS_FROM
             or broker.clock.monotonic_ms() >= until_ms
             or all(refusal.code != _BUSY for refusal in refusals.values())
         ):
             return refusals
-        await broker.purgatory.pause(pause_ms)
+        await broker.purgatory.sleep(pause_ms)
 
 
 def has_transactional_batch(request: ProduceRequest) -> bool:

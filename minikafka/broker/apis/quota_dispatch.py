@@ -16,7 +16,7 @@ from typing import TYPE_CHECKING, Any
 
 from minikafka.broker.apis.dispatch import Dispatcher, to_response_object
 from minikafka.broker.broker import Broker
-from minikafka.broker.net.connection import Buffer, Connection, Slot
+from minikafka.broker.net.connection import Buffer, Connection, ResponseSlot
 from minikafka.broker.net.links import LinkTable
 from minikafka.broker.purgatory import Alarm
 from minikafka.broker.requests.request_journal import ClientTraffic
@@ -35,7 +35,7 @@ _READING = (ApiKey.FETCH, ApiKey.SHARE_FETCH)
 _FLEXIBLE_FETCH = 12
 
 
-class _LimitedSlot(Slot):
+class _ThrottledResponseSlot(ResponseSlot):
     """The slot of a request whose client has a quota: it mutes the connection.
 
     Args:
@@ -60,7 +60,7 @@ class _LimitedSlot(Slot):
     def __init__(
         self,
         connection: Connection,
-        slot: Slot,
+        slot: ResponseSlot,
         started_s: float,
         pause: Callable[[int, Callable[[], None]], None],
     ) -> None:
@@ -73,10 +73,10 @@ class _LimitedSlot(Slot):
         self._call_later = pause
         self._mutes = False
 
-    def answer(self, buffers: Sequence[Buffer]) -> None:
+    def set_response(self, buffers: Sequence[Buffer]) -> None:
         """Set the response; unmute the connection, now or later."""
         self.done = True
-        self._slot.answer(buffers)
+        self._slot.set_response(buffers)
         if self.throttle_ms:
             self.mute_connection()
             self._call_later(self.throttle_ms, self.connection.unmute)
@@ -89,9 +89,9 @@ class _LimitedSlot(Slot):
             self._mutes = True
             self.connection.mute()
 
-    def hang_up(self, reason: str = "") -> None:
+    def close_instead_of_responding(self, reason: str = "") -> None:
         """Close the connection instead of responding, after the responses to earlier requests."""
-        self._slot.hang_up(reason)
+        self._slot.close_instead_of_responding(reason)
 
 
 class QuotaDispatcher(Dispatcher):
@@ -117,20 +117,29 @@ class QuotaDispatcher(Dispatcher):
         self,
         frame: memoryview,
         connection: Connection,
-        slot: Slot,
+        slot: ResponseSlot,
         *,
         listener: str = "",
         from_broker: bool = False,
-        arrived: bool = False,
+        has_crossed_link: bool = False,
     ) -> None:
         """Answer one frame of a client; see `Dispatcher.on_frame`."""
         # A frame that has to pass a link comes here again after that.
-        has_arrived = arrived or self._links is None or not self._links.has_client_links
-        limited: _LimitedSlot | None = None
+        has_arrived = (
+            has_crossed_link or self._links is None or not self._links.has_client_links
+        )
+        limited: _ThrottledResponseSlot | None = None
         if has_arrived and self._has_quota(frame, connection):
-            slot = limited = _LimitedSlot(connection, slot, self._time_s(), self._call_later)
+            slot = limited = _ThrottledResponseSlot(
+                connection, slot, self._time_s(), self._call_later
+            )
         super().on_frame(
-            frame, connection, slot, listener=listener, from_broker=from_broker, arrived=arrived
+            frame,
+            connection,
+            slot,
+            listener=listener,
+            from_broker=from_broker,
+            has_crossed_link=has_crossed_link,
         )
         if limited is not None and not limited.done:
             limited.busy_s = self._time_s() - limited.started_s
@@ -164,17 +173,17 @@ class QuotaDispatcher(Dispatcher):
         header: RequestHeader,
         request: Any,
         value: Any,
-        slot: Slot,
+        slot: ResponseSlot,
         client_frame: memoryview | None,
     ) -> None:
         """Send a response; a Fetch response has no records if the client exceeds a quota."""
-        if isinstance(slot, _LimitedSlot) and not slot.closed:
+        if isinstance(slot, _ThrottledResponseSlot) and not slot.closed:
             assert client_frame is not None
             slot.throttle_ms = self._record_usage(
                 header, request, value, slot, len(client_frame)
             )
             if slot.throttle_ms and header.api_key == ApiKey.FETCH and not value.error_code:
-                value = self._withhold_records(request, value)
+                value = self._empty_throttled_fetch_response(request, value)
         super()._send_response(header, request, value, slot, client_frame)
 
     def _write_response(
@@ -182,19 +191,24 @@ class QuotaDispatcher(Dispatcher):
         header: RequestHeader,
         request: Any,
         value: Any,
-        slot: Slot,
+        slot: ResponseSlot,
         client_frame: memoryview | None,
         faults: Sequence[ActiveFault] = (),
     ) -> None:
         """Encode a response with the time for which the client is throttled."""
-        if value is not None and isinstance(slot, _LimitedSlot) and slot.throttle_ms:
+        if value is not None and isinstance(slot, _ThrottledResponseSlot) and slot.throttle_ms:
             value = with_throttle_ms(
                 to_response_object(header.api_key, header.api_version, value), slot.throttle_ms
             )
         super()._write_response(header, request, value, slot, client_frame, faults)
 
     def _record_usage(
-        self, header: RequestHeader, request: Any, value: Any, slot: _LimitedSlot, size: int
+        self,
+        header: RequestHeader,
+        request: Any,
+        value: Any,
+        slot: _ThrottledResponseSlot,
+        size: int,
     ) -> int:
         """Charge a request to the quotas, and return the throttle time in milliseconds."""
         quotas = self._quotas
@@ -224,7 +238,7 @@ class QuotaDispatcher(Dispatcher):
                 quotas.fetched.unrecord_usage(*client, size, now_ms)
         return throttle_ms
 
-    def _withhold_records(
+    def _empty_throttled_fetch_response(
         self, request: FetchRequest, response: FetchResponse
     ) -> FetchResponse:
         """Return the response without records; the client's next request gets them.

@@ -41,9 +41,9 @@ def error_fields(error: KafkaError | None) -> Shape:
     return {"error_code": error.code, "error_message": error.message}
 
 
-def downgrade_fenced_error(code: ErrorCode, knows_fenced: bool) -> ErrorCode:
+def downgrade_fenced_error(code: ErrorCode, supports_producer_fenced: bool) -> ErrorCode:
     """Return the error code for a client; older versions lack PRODUCER_FENCED (KIP-588)."""
-    if code is ErrorCode.PRODUCER_FENCED and not knows_fenced:
+    if code is ErrorCode.PRODUCER_FENCED and not supports_producer_fenced:
         return ErrorCode.INVALID_PRODUCER_EPOCH
     return code
 
@@ -88,7 +88,7 @@ REGISTERED: dict[int, Registration] = _Handlers()
 """The handler of every served API."""
 
 
-def api(
+def api_handler(
     key: ApiKey, *, controller: bool = False, on_error: ErrorResponseBuilder | None = None
 ) -> Callable[[H], H]:
     """Register the decorated function as the handler of `key`.

@@ -48,11 +48,11 @@ def require_share_groups_enabled(context: RequestContext) -> None:
         raise error_with_default_message(ErrorCode.UNSUPPORTED_VERSION)
 
 
-def check_member(request: _ShareRequest, context: RequestContext) -> None:
+def check_group_access_and_member_id(request: _ShareRequest, context: RequestContext) -> None:
     """Raise KafkaError unless a request names a valid member of a group that the client may read."""
     if request.group_id is None:
         raise KafkaError(ErrorCode.INVALID_REQUEST, "Invalid group id in the request.")
-    context.require(Operation.READ, ResourceType.GROUP, request.group_id)
+    context.require_permission(Operation.READ, ResourceType.GROUP, request.group_id)
     if not request.member_id or len(request.member_id) > MEMBER_ID_MAX:
         raise KafkaError(ErrorCode.INVALID_REQUEST, "Invalid member id in the request.")
 
@@ -75,7 +75,9 @@ def begin_acknowledging(
     otherwise.
     """
     key = session_key(request)
-    types_max = RENEW if field_or_default(request, "is_renew_ack", False) else RENEW - 1
+    max_acknowledge_type = (
+        RENEW if field_or_default(request, "is_renew_ack", False) else RENEW - 1
+    )
     partitions = [
         (
             (topic.topic_id or ZERO_ID, partition.partition_index),
@@ -86,7 +88,10 @@ def begin_acknowledging(
     ]
     has_acknowledgements = any(batches for _, batches in partitions)
     return [
-        (partition_key, _acknowledge_partition(key, partition_key, batches, types_max, context))
+        (
+            partition_key,
+            _acknowledge_partition(key, partition_key, batches, max_acknowledge_type, context),
+        )
         for partition_key, batches in partitions
         if has_acknowledgements or partition_access_error(partition_key, context) is not None
     ]
@@ -111,7 +116,7 @@ def _acknowledge_partition(
     key: SessionKey,
     partition_key: PartitionKey,
     batches: Sequence[_WireBatch],
-    types_max: int,
+    max_acknowledge_type: int,
     context: RequestContext,
 ) -> Deferred[None]:
     answer: Deferred[None] = Deferred()
@@ -119,7 +124,7 @@ def _acknowledge_partition(
         refusal = partition_access_error(partition_key, context)
         if refusal is not None and refusal.code is ErrorCode.UNKNOWN_TOPIC_ID:
             raise refusal
-        _check_acknowledgement_batches(batches, types_max)
+        _check_acknowledgement_batches(batches, max_acknowledge_type)
         if refusal is not None:
             raise refusal
         if batches:
@@ -139,7 +144,9 @@ def _acknowledge_partition(
     return answer
 
 
-def _check_acknowledgement_batches(batches: Iterable[_WireBatch], types_max: int) -> None:
+def _check_acknowledgement_batches(
+    batches: Iterable[_WireBatch], max_acknowledge_type: int
+) -> None:
     """Reject batches that are out of order or have invalid types; two may share an offset."""
     end = -1
     for batch in batches:
@@ -147,7 +154,9 @@ def _check_acknowledgement_batches(batches: Iterable[_WireBatch], types_max: int
         last = batch.last_offset
         types = batch.acknowledge_types
         fits = len(types) == 1 or (len(types) > 1 and len(types) == last - first + 1)
-        if not (end <= first <= last and fits and all(0 <= t <= types_max for t in types)):
+        if not (
+            end <= first <= last and fits and all(0 <= t <= max_acknowledge_type for t in types)
+        ):
             raise KafkaError(ErrorCode.INVALID_REQUEST)
         end = last
 
@@ -163,7 +172,7 @@ def partition_access_error(
     name = image.topic_names.get(partition_key[0])
     if name is None:
         return KafkaError(ErrorCode.UNKNOWN_TOPIC_ID)
-    if not context.may(Operation.READ, ResourceType.TOPIC, name):
+    if not context.is_authorized(Operation.READ, ResourceType.TOPIC, name):
         return KafkaError(ErrorCode.TOPIC_AUTHORIZATION_FAILED)
     if image.partition(TopicPartition(name, partition_key[1])) is None:
         return KafkaError(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)

@@ -73,7 +73,7 @@ def _partition_result(partition: int, error: KafkaError | None, fields: Shape) -
     return {"partition": partition, **error_fields(error), **fields}
 
 
-async def handle_share_partitions(
+async def handle_share_state_request(
     request: _StateRequest[P],
     context: RequestContext,
     decide: Decide[P, T],
@@ -84,7 +84,7 @@ async def handle_share_partitions(
 
     As in Kafka the response is empty if there is no group id, or if a topic has no partitions.
     """
-    context.require(Operation.CLUSTER_ACTION, ResourceType.CLUSTER, CLUSTER_NAME)
+    context.require_permission(Operation.CLUSTER_ACTION, ResourceType.CLUSTER, CLUSTER_NAME)
     if not request.group_id or any(not topic.partitions for topic in request.topics):
         return {"results": []}
     pending = [
@@ -116,7 +116,7 @@ def _submit_to_coordinator(
 ) -> Deferred[T]:
     key = ShareKey(group_id, topic.topic_id or ZERO_ID, partition.partition)
     try:
-        return context.broker.share_state.write(
+        return context.broker.share_state.run_write_operation(
             str(key), lambda coordinator, now: decide(coordinator, key, partition, now)
         )
     except KafkaError as error:

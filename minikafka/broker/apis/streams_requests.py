@@ -21,7 +21,9 @@ from minikafka.core.wire.shapes import Shape, create_topics_entry
 _SHOWN_MAX = 3
 
 
-def create_internal_topics(answer: StreamsHeartbeatAnswer, context: RequestContext) -> str:
+def create_internal_topics_and_describe_failures(
+    answer: StreamsHeartbeatAnswer, context: RequestContext
+) -> str:
     """Start to create the missing topics, and return a text about earlier failures.
 
     If the client may not create one of them, none is created. A refused topic is requested again
@@ -29,7 +31,7 @@ def create_internal_topics(answer: StreamsHeartbeatAnswer, context: RequestConte
     """
     if not answer.missing:
         return ""
-    if not context.may(Operation.CREATE, ResourceType.CLUSTER, CLUSTER_NAME):
+    if not context.is_authorized(Operation.CREATE, ResourceType.CLUSTER, CLUSTER_NAME):
         refused = unauthorized_topics(
             context, Operation.CREATE, [topic.name for topic in answer.missing]
         )
@@ -37,7 +39,7 @@ def create_internal_topics(answer: StreamsHeartbeatAnswer, context: RequestConte
             return f"; Unauthorized to CREATE on topics {', '.join(refused)}."
     state = context.broker.groups.internal_topics
     now_ms = context.broker.clock.monotonic_ms()
-    failures = state.failures(now_ms)
+    failures = state.recent_errors_by_topic(now_ms)
     wanted = [
         topic
         for topic in answer.missing
@@ -80,7 +82,7 @@ def _build_creatable_topic(topic: InternalTopic) -> Shape:
     return create_topics_entry(topic.name, topic.partitions, factor, topic.configs)
 
 
-def assigned_tasks(tasks: AssignedTasks | TargetTasks | None) -> Shape:
+def assigned_task_fields(tasks: AssignedTasks | TargetTasks | None) -> Shape:
     """Return the active, standby and warm-up tasks; all are null for None."""
     return {
         f"{role}_tasks": None if tasks is None else _build_task_id_fields(getattr(tasks, role))

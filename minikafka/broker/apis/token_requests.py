@@ -6,7 +6,7 @@ from collections.abc import Callable
 from typing import TYPE_CHECKING, Any, TypeAlias
 
 from minikafka.broker.context import RequestContext
-from minikafka.broker.forwarding import forward
+from minikafka.broker.forwarding import forward_to_controller
 from minikafka.core.base.decisions import Decision
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.principal import ANONYMOUS, Principal
@@ -32,7 +32,7 @@ _OF_BROKER = (
 )
 
 
-def check_token_request(context: RequestContext) -> None:
+def require_non_token_authentication(context: RequestContext) -> None:
     """Reject a client that is not authenticated, or has logged in with a token itself.
 
     Raises:
@@ -47,7 +47,7 @@ async def forward_token_request(key: ApiKey, request: object, context: RequestCo
     """Return the active controller's response."""
     services = context.broker.services
     client = context.forwarded_client
-    return await forward(services, key, context.api_version, request, client)
+    return await forward_to_controller(services, key, context.api_version, request, client)
 
 
 def error_response_timestamp(error: KafkaError) -> int:
@@ -84,7 +84,7 @@ def expiry_error_response(request: object, error: KafkaError, version: int) -> S
     return {"error_code": error.code, "expiry_timestamp": error_response_timestamp(error)}
 
 
-async def change_expiry(
+async def renew_or_expire_token(
     key: ApiKey,
     request: _ExpiryRequest,
     context: RequestContext,
@@ -92,12 +92,12 @@ async def change_expiry(
     period_ms: int,
 ) -> Any:
     """Let the active controller call `change`, which is `renew_token` or `expire_token`."""
-    check_token_request(context)
+    require_non_token_authentication(context)
     broker = context.broker
     proof = bytes(request.hmac)
     if not broker.is_controller:
         return await forward_token_request(key, request, context)
-    expires_ms = await broker.quorum.decide(
+    expires_ms = await broker.quorum.run_controller_operation(
         lambda controller, _: change(
             controller.image, proof, context.principal, period_ms, broker.clock.wall_ms()
         )

@@ -75,7 +75,7 @@ class CoordinatorRegistry(Generic[C]):
             raise KafkaError(ErrorCode.NOT_COORDINATOR)
         return runner
 
-    def runner_at(self, index: int) -> CoordinatorRunner[C]:
+    def runner_for_partition(self, index: int) -> CoordinatorRunner[C]:
         """Return the loaded runner of a partition.
 
         Raises:
@@ -88,17 +88,19 @@ class CoordinatorRegistry(Generic[C]):
             raise KafkaError(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS)
         return runner
 
-    def all(self) -> Sequence[CoordinatorRunner[C]]:
+    def all_runners(self) -> Sequence[CoordinatorRunner[C]]:
         """Return all runners, ordered by partition."""
         return [runner for _, runner in sorted(self._partitions.items())]
 
-    def write(self, key: str, decide: Callable[[C, Moment], Decision[T]]) -> Deferred[T]:
-        """Let the coordinator of a key decide; see `CoordinatorRunner.write`."""
-        return self.runner_for(key).write(decide)
+    def run_write_operation(
+        self, key: str, decide: Callable[[C, Moment], Decision[T]]
+    ) -> Deferred[T]:
+        """Let the coordinator of a key decide; see `CoordinatorRunner.run_write_operation`."""
+        return self.runner_for(key).run_write_operation(decide)
 
     # --- changes of role ---------------------------------------------------------------------
 
-    def on_role(self, partition: Partition) -> None:
+    def on_partition_role_change(self, partition: Partition) -> None:
         """Load or unload the coordinator of a partition whose role has changed."""
         topic, index = partition.topic_partition
         if topic != self.topic:

@@ -21,7 +21,7 @@ from collections.abc import Callable, Sequence
 from typing import Any, Generic, NamedTuple, Protocol, TypeVar
 
 from minikafka.broker.partition import Partition
-from minikafka.broker.purgatory import Alarm, Condition, Delayed, Purgatory, Watcher
+from minikafka.broker.purgatory import Alarm, Condition, DelayedOperation, Purgatory, Watcher
 from minikafka.broker.replicas.replica_manager import ReplicaManager
 from minikafka.core.base.clock import Clock
 from minikafka.core.base.decisions import Decision, Moment
@@ -62,13 +62,13 @@ class CoordinatorMachine(Protocol):
         """Stop work, and fail the waiting requests with `error`."""
 
     def next_deadline_ms(self) -> int | None:
-        """Return the latest time for the next `tick`, or None."""
+        """Return the latest time for the next `run_due_tasks`, or None."""
 
     def tick(self, now: Moment, /) -> Decision[None] | None:
         """Do the first task that is due; return None if nothing is due."""
 
     def schedule_expiry_check_now(self, now: Moment, /) -> None:
-        """Let the next `tick` do all periodic checks."""
+        """Let the next `run_due_tasks` do all periodic checks."""
 
 
 C = TypeVar("C", bound=CoordinatorMachine)
@@ -81,7 +81,7 @@ class RecordFormat(NamedTuple):
     decode: Callable[[bytes | None, bytes | None], Any]
 
 
-def coordinator_error(code: ErrorCode) -> ErrorCode:
+def append_error_to_coordinator_error(code: ErrorCode) -> ErrorCode:
     """Return the error for a client whose request needed a record that the log refused."""
     if code in _NOT_AVAILABLE:
         return ErrorCode.COORDINATOR_NOT_AVAILABLE
@@ -90,7 +90,7 @@ def coordinator_error(code: ErrorCode) -> ErrorCode:
     return ErrorCode.UNKNOWN_SERVER_ERROR if code in _TOO_LARGE else code
 
 
-class _Write(Delayed):
+class _UncommittedWrite(DelayedOperation):
     """A decision whose records are in the log and not committed yet.
 
     If the deadline comes first, the client gets an error. The records may still be committed.
@@ -118,7 +118,7 @@ class _Write(Delayed):
         """Send the answer, unless it was sent already."""
         if self.done:
             return
-        self.finish()
+        self.mark_done()
         if self._decision.on_commit is not None:
             self._decision.on_commit(error, self._now())
         if error is ErrorCode.NONE:
@@ -131,7 +131,7 @@ class _Write(Delayed):
 
     def expire(self) -> None:
         self.done = False
-        self.complete(coordinator_error(ErrorCode.REQUEST_TIMED_OUT))
+        self.complete(append_error_to_coordinator_error(ErrorCode.REQUEST_TIMED_OUT))
         self._failed()
 
 
@@ -185,14 +185,14 @@ class CoordinatorRunner(Watcher, Generic[C]):
         self._purgatory: Purgatory = replicas.purgatory
         self._commit_timeout_ms = commit_timeout_ms
         self._load_end = partition.log.log_end_offset
-        self._waiting: deque[_Write] = deque()
+        self._waiting: deque[_UncommittedWrite] = deque()
         self._alarm: Alarm | None = None
         partition.high_watermark_moved.watchers[self] = None
-        self.on_wake(partition.high_watermark_moved)
+        self.on_condition_changed(partition.high_watermark_moved)
 
     # --- requests ----------------------------------------------------------------------------
 
-    def write(self, decide: Callable[[C, Moment], Decision[T]]) -> Deferred[T]:
+    def run_write_operation(self, decide: Callable[[C, Moment], Decision[T]]) -> Deferred[T]:
         """Let the machine decide; the value is set when the records are committed.
 
         Raises:
@@ -207,12 +207,12 @@ class CoordinatorRunner(Watcher, Generic[C]):
         self._schedule_tick()
         return answer
 
-    def read(self, query: Callable[[C], T]) -> T:
-        """Read the committed state; raise KafkaError as `write`."""
+    def run_read_operation(self, query: Callable[[C], T]) -> T:
+        """Read the committed state; raise KafkaError as `run_write_operation`."""
         self._check_active()
         return query(self.coordinator)
 
-    def read_stable(self, query: Callable[[C], T]) -> Deferred[T]:
+    def read_after_pending_writes(self, query: Callable[[C], T]) -> Deferred[T]:
         """Wait until everything written so far is committed, then read the state."""
         self._check_active()
         reached: Deferred[None] = Deferred()
@@ -221,7 +221,7 @@ class CoordinatorRunner(Watcher, Generic[C]):
         return answer
 
     @property
-    def waiting_count(self) -> int:
+    def uncommitted_write_count(self) -> int:
         """The number of decisions that wait for records to be committed."""
         return len(self._waiting)
 
@@ -236,7 +236,7 @@ class CoordinatorRunner(Watcher, Generic[C]):
         self.closed = True
         self.partition.high_watermark_moved.watchers.pop(self, None)
         if self._alarm is not None:
-            self._alarm.finish()
+            self._alarm.mark_done()
         waiting = self._waiting
         self._waiting = deque()
         for write in waiting:
@@ -245,7 +245,7 @@ class CoordinatorRunner(Watcher, Generic[C]):
 
     # --- the log -----------------------------------------------------------------------------
 
-    def on_wake(self, condition: Condition) -> None:
+    def on_condition_changed(self, condition: Condition) -> None:
         """Continue after the high watermark has moved or the role has changed."""
         high_watermark = self.partition.log.high_watermark
         if self.closed:
@@ -254,7 +254,7 @@ class CoordinatorRunner(Watcher, Generic[C]):
             if high_watermark < self._load_end:
                 return
             try:
-                self._load()
+                self._load_state_from_log()
             except KafkaError as error:
                 # Clients look for a coordinator, as with Apache Kafka, until the log is repaired.
                 logger.warning("cannot load %s: %s", self.partition.topic_partition, error)
@@ -279,7 +279,7 @@ class CoordinatorRunner(Watcher, Generic[C]):
         `decision` is None if the change came from the log.
         """
 
-    def _load(self) -> None:
+    def _load_state_from_log(self) -> None:
         """Replay the log. All of it is committed, and no record was added since the start."""
         for batch in self.partition.log.batches():
             records = self._decode_batch(batch)
@@ -297,7 +297,7 @@ class CoordinatorRunner(Watcher, Generic[C]):
         )
         return [record for record in decoded if record is not None]
 
-    def on_appended(self, records: Sequence[Any], end_offset: Offset) -> None:
+    def replay_appended_records(self, records: Sequence[Any], end_offset: Offset) -> None:
         """Apply records that another part has just appended, as a transaction marker.
 
         Do not call this method while the runner is loading, since loading reads the whole log.
@@ -306,10 +306,10 @@ class CoordinatorRunner(Watcher, Generic[C]):
         self._wait_for_commit(Decision(tuple(records), None), end_offset, Deferred())
 
     def _execute_decision(self, decision: Decision[T], answer: Deferred[T]) -> None:
-        self._append_or_wait(decision, answer)
+        self._append_and_answer_on_commit(decision, answer)
         self._on_state_change(decision, answer)
 
-    def _append_or_wait(self, decision: Decision[T], answer: Deferred[T]) -> None:
+    def _append_and_answer_on_commit(self, decision: Decision[T], answer: Deferred[T]) -> None:
         if not decision.records:
             if not self._waiting:
                 if decision.on_commit is not None:
@@ -321,7 +321,7 @@ class CoordinatorRunner(Watcher, Generic[C]):
         try:
             end_offset = self._append(decision.records, decision.producer)
         except KafkaError as refusal:
-            error = coordinator_error(refusal.code)
+            error = append_error_to_coordinator_error(refusal.code)
             if decision.on_commit is not None:
                 decision.on_commit(error, self._now())
             answer.set_exception(KafkaError(error))
@@ -335,7 +335,9 @@ class CoordinatorRunner(Watcher, Generic[C]):
     def _wait_for_commit(
         self, decision: Decision[T], end_offset: Offset, answer: Deferred[T]
     ) -> None:
-        write = _Write(decision, end_offset, answer, self._now, self._on_log_progress)
+        write = _UncommittedWrite(
+            decision, end_offset, answer, self._now, self._on_log_progress
+        )
         self._waiting.append(write)
         deadline_ms = self._clock.monotonic_ms() + self._commit_timeout_ms
         self._purgatory.watch(write, (), deadline_ms)
@@ -369,15 +371,17 @@ class CoordinatorRunner(Watcher, Generic[C]):
     def _schedule_tick(self) -> None:
         """Set the alarm for the machine's next deadline."""
         deadline_ms = self.coordinator.next_deadline_ms()
-        self._alarm = self._purgatory.rearm(self._alarm, deadline_ms, self.tick)
+        self._alarm = self._purgatory.ensure_alarm_by_deadline(
+            self._alarm, deadline_ms, self.run_due_tasks
+        )
 
     def run_periodic_checks_now(self) -> None:
         """Do all periodic checks of the machine now."""
         if not self.loading:
             self.coordinator.schedule_expiry_check_now(self._now())
-            self.tick()
+            self.run_due_tasks()
 
-    def tick(self) -> None:
+    def run_due_tasks(self) -> None:
         """Let the machine do everything that is due."""
         if self.closed:
             return

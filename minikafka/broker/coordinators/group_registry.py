@@ -51,7 +51,7 @@ class InternalTopicRequests:
         self.requested: dict[str, None] = {}
         self.refused: dict[str, tuple[str, int]] = {}
 
-    def failures(self, now_ms: int) -> dict[str, str]:
+    def recent_errors_by_topic(self, now_ms: int) -> dict[str, str]:
         """Return the reasons that are not outdated, by topic."""
         self.refused = {
             name: refusal for name, refusal in self.refused.items() if refusal[1] > now_ms
@@ -69,7 +69,7 @@ class ConnectedMembers:
     def __init__(self) -> None:
         self._connections: dict[tuple[str, str], int] = {}
 
-    def track(self, group_id: str, member_id: str, connection_id: int) -> None:
+    def record_connection(self, group_id: str, member_id: str, connection_id: int) -> None:
         """Remember the connection of a member; in-process calls have no connection."""
         if member_id and connection_id:
             known = self._connections
@@ -102,7 +102,9 @@ class GroupTopics:
         self.topics: Topics = NO_TOPICS
         self._racks: Mapping[BrokerId, str] = {}
 
-    def update(self, image: MetadataImage, delta: MetadataDelta) -> tuple[str, ...]:
+    def update_and_list_changed_topics(
+        self, image: MetadataImage, delta: MetadataDelta
+    ) -> tuple[str, ...]:
         """Follow applied metadata; return the names of the topics that changed."""
         by_name = dict(self.topics.by_name)
         changed: dict[str, None] = {}
@@ -200,13 +202,13 @@ class GroupCoordinatorRegistry(CoordinatorRegistry["GroupCoordinator"]):
         """Return the runner of a group; raise KafkaError NOT_COORDINATOR if it is not here."""
         return cast("GroupCoordinatorRunner", super().runner_for(key))
 
-    def all(self) -> Sequence[GroupCoordinatorRunner]:
+    def all_runners(self) -> Sequence[GroupCoordinatorRunner]:
         """Return all runners, ordered by partition."""
-        return cast("Sequence[GroupCoordinatorRunner]", super().all())
+        return cast("Sequence[GroupCoordinatorRunner]", super().all_runners())
 
     def prepare_clock_advance(self, ms: int, *, first: bool) -> None:
         """Prepare for an advance of the clock; see `GroupCoordinator.prepare_clock_skip`."""
-        for runner in self.all():
+        for runner in self.all_runners():
             runner.coordinator.prepare_clock_skip(ms, self.connected, first=first)
 
     def check_heartbeat(self, command: ConsumerHeartbeat) -> None:
@@ -215,18 +217,18 @@ class GroupCoordinatorRegistry(CoordinatorRegistry["GroupCoordinator"]):
 
         check_heartbeat(command, self._limits.consumer.assignors)
 
-    def on_metadata(self, image: MetadataImage, delta: MetadataDelta) -> None:
+    def on_metadata_update(self, image: MetadataImage, delta: MetadataDelta) -> None:
         """Give groups the changed topics and configs; delete the offsets of deleted topics."""
-        changed = self._topics.update(image, delta)
+        changed = self._topics.update_and_list_changed_topics(image, delta)
         if image.configs is not self._configs:
             self._configs = image.configs
             self._apply_group_configs(image)
         removed = [name for name, _ in delta.topics_removed]
         topic_ids = [topic_id for _, topic_id in delta.topics_removed]
-        for runner in self.all():
+        for runner in self.all_runners():
             runner.coordinator.update_topics(self._topics.topics, changed)
             if removed and not runner.loading:
-                runner.write(
+                runner.run_write_operation(
                     lambda coordinator, now: coordinator.on_topics_removed(removed, topic_ids)
                 )
 
@@ -242,5 +244,5 @@ class GroupCoordinatorRegistry(CoordinatorRegistry["GroupCoordinator"]):
                 continue
         self._times = times
         self._default_times = GroupTimeouts.of(image.broker_config(), {})
-        for runner in self.all():
+        for runner in self.all_runners():
             runner.coordinator.set_group_timeouts(self._times, self._default_times)

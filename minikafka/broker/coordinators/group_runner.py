@@ -35,7 +35,7 @@ if TYPE_CHECKING:
 class GroupObserver(Protocol):
     """Follows the work of group coordinators, for checks; must not change anything."""
 
-    def commanded(
+    def on_group_command_accepted(
         self,
         groups: CoordinatorRunner[GroupCoordinator],
         command: MemberCommand,
@@ -44,7 +44,7 @@ class GroupObserver(Protocol):
         """A coordinator has accepted a command and is about to carry it out."""
         ...
 
-    def coordinated(
+    def on_group_state_changed(
         self,
         groups: CoordinatorRunner[GroupCoordinator],
         decision: Decision[Any] | None,
@@ -84,7 +84,7 @@ class GroupCoordinatorRunner(CoordinatorRunner[GroupCoordinator]):
         self._observer = observer
         self.changed_ms: dict[str, int] = {}
         if observer is not None:
-            coordinator.on_command = partial(observer.commanded, self)
+            coordinator.on_command = partial(observer.on_group_command_accepted, self)
         codec = RecordFormat(partial(encode_record, release=release), decode_record)
         super().__init__(
             partition, coordinator, codec, replicas, commit_timeout_ms=commit_timeout_ms
@@ -101,8 +101,8 @@ class GroupCoordinatorRunner(CoordinatorRunner[GroupCoordinator]):
         """
         self._check_active()
         self.coordinator.end_sessions(lambda member: member not in members_to_keep, self._now())
-        self.tick()
-        return self.read_stable(lambda coordinator: None)
+        self.run_due_tasks()
+        return self.read_after_pending_writes(lambda coordinator: None)
 
     def evict_when_new_member_joins(
         self,
@@ -130,7 +130,7 @@ class GroupCoordinatorRunner(CoordinatorRunner[GroupCoordinator]):
                 if not self.coordinator.table.has_group(record.group_id):
                     del self.changed_ms[record.group_id]
         if self._observer is not None:
-            self._observer.coordinated(self, decision, answer)
+            self._observer.on_group_state_changed(self, decision, answer)
 
     def _decode_batch(self, batch: Batch) -> list[GroupRecord]:
         """Decode a batch, also a transaction marker; mark transactional offsets as pending."""

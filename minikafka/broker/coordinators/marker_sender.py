@@ -48,12 +48,12 @@ class MarkerSender:
         self._owed = owed_markers
         self._coordinator_epoch = coordinator_epoch
 
-    async def run(self) -> None:
+    async def send_markers_and_complete(self) -> None:
         """Send all markers and complete the transaction; stop if the coordinator moves."""
         runner = self._runner
         owed = self._owed
         if delay_ms := self._services.config.transaction_marker_delay_ms:
-            await self._services.purgatory.pause(delay_ms)
+            await self._services.purgatory.sleep(delay_ms)
             if runner.closed:
                 return
         left = owed.partitions
@@ -76,15 +76,19 @@ class MarkerSender:
             )
             if left:
                 runner.coordinator.set_partitions_awaiting_markers(owed, left)
-                pause_ms = await self._back_off(pause_ms)
+                pause_ms = await self._sleep_and_increase_backoff(pause_ms)
         while not await self._try_complete_transaction():
-            pause_ms = await self._back_off(pause_ms)
+            pause_ms = await self._sleep_and_increase_backoff(pause_ms)
 
     async def _try_complete_transaction(self) -> bool:
         """Let the coordinator complete the transaction; return False if that must be tried again."""
         owed = self._owed
         try:
-            await wait_for(self._runner.write(lambda machine, now: machine.complete(owed, now)))
+            await wait_for(
+                self._runner.run_write_operation(
+                    lambda machine, now: machine.complete(owed, now)
+                )
+            )
         except KafkaError as error:
             return error.code is ErrorCode.NOT_COORDINATOR
         return True
@@ -110,12 +114,12 @@ class MarkerSender:
         request = build_request(
             ApiKey.WRITE_TXN_MARKERS, _MARKERS_VERSION, {"markers": [marker]}
         )
-        channel = self._services.channels.to(leader, "markers")
+        channel = self._services.channels.to_broker(leader, "markers")
         return channel.request(ApiKey.WRITE_TXN_MARKERS, _MARKERS_VERSION, request)
 
-    async def _back_off(self, pause_ms: int) -> int:
+    async def _sleep_and_increase_backoff(self, pause_ms: int) -> int:
         """Wait, and return the length of the next pause."""
-        await self._services.purgatory.pause(pause_ms)
+        await self._services.purgatory.sleep(pause_ms)
         return min(2 * pause_ms, _PAUSE_MAX_MS)
 
 

@@ -60,9 +60,11 @@ class ShareCoordinatorRegistry(CoordinatorRegistry["ShareCoordinator"]):
         name = image.topic_names.get(topic_id)
         return name is not None and image.partition(TopicPartition(name, partition)) is not None
 
-    def on_metadata(self, image: MetadataImage, delta: MetadataDelta) -> None:
+    def on_metadata_update(self, image: MetadataImage, delta: MetadataDelta) -> None:
         """Delete the share state of topics that were deleted."""
         removed = [topic_id for _, topic_id in delta.topics_removed]
-        for runner in self.all():
+        for runner in self.all_runners():
             if removed and not runner.loading:
-                runner.write(lambda coordinator, now: coordinator.on_topics_removed(removed))
+                runner.run_write_operation(
+                    lambda coordinator, now: coordinator.on_topics_removed(removed)
+                )

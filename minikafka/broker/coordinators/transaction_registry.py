@@ -2,7 +2,7 @@
 
 Counterpart: TransactionCoordinator, TransactionStateManager. KIP-98.
 
-`ProducerIds` hands out producer ids, which the controller allocates in blocks.
+`ProducerIdManager` hands out producer ids, which the controller allocates in blocks.
 
 Counterpart: ProducerIdManager. KIP-730.
 """
@@ -13,7 +13,7 @@ from collections.abc import Callable
 from typing import TYPE_CHECKING, TypeVar
 
 from minikafka.broker.coordinators.coordinator_registry import CoordinatorRegistry
-from minikafka.broker.forwarding import forward
+from minikafka.broker.forwarding import forward_to_controller
 from minikafka.broker.partition import Partition
 from minikafka.broker.purgatory import wait_for
 from minikafka.broker.replicas.replica_manager import ReplicaManager
@@ -34,7 +34,7 @@ T = TypeVar("T")
 TRANSACTIONS_TOPIC = "__transaction_state"
 
 
-class ProducerIds:
+class ProducerIdManager:
     """The producer ids of this broker. At most one request for a new block is in flight."""
 
     def __init__(self, services: BrokerServices, broker_epoch: Callable[[], int]) -> None:
@@ -45,7 +45,7 @@ class ProducerIds:
         self._refill: Deferred[None] | None = None
         self._waiting: list[Deferred[None]] = []
 
-    async def next(self) -> ProducerId:
+    async def generate_producer_id(self) -> ProducerId:
         """Return a producer id that no broker of the cluster has given out before.
 
         Raises:
@@ -80,7 +80,9 @@ class ProducerIds:
             0,
             {"broker_id": services.node_id, "broker_epoch": self._broker_epoch()},
         )
-        response = await forward(services, ApiKey.ALLOCATE_PRODUCER_IDS, 0, request)
+        response = await forward_to_controller(
+            services, ApiKey.ALLOCATE_PRODUCER_IDS, 0, request
+        )
         code = ErrorCode(int(response.error_code.value))
         if code != ErrorCode.NONE:
             raise KafkaError(code)
@@ -95,7 +97,7 @@ class TransactionCoordinatorRegistry(CoordinatorRegistry["TransactionCoordinator
         self,
         services: BrokerServices,
         replicas: ReplicaManager,
-        producer_ids: ProducerIds,
+        producer_ids: ProducerIdManager,
         on_end_asked: Callable[[EndTransaction], None] | None = None,
     ) -> None:
         count = services.config.transaction_state_log_num_partitions
@@ -133,13 +135,18 @@ class TransactionCoordinatorRegistry(CoordinatorRegistry["TransactionCoordinator
         """Let the coordinator of a key decide, with a new producer id if the decision needs one.
 
         Raises:
-            KafkaError: as `CoordinatorRunner.write` and `ProducerIds.next`.
+            KafkaError: as `CoordinatorRunner.run_write_operation` and
+                `ProducerIdManager.generate_producer_id`.
         """
         from minikafka.core.transactions.transaction_commands import ProducerIdNeeded
 
         try:
-            answer = self.write(key, lambda machine, now: decide(machine, None, now))
+            answer = self.run_write_operation(
+                key, lambda machine, now: decide(machine, None, now)
+            )
         except ProducerIdNeeded:
-            producer_id = await self._producer_ids.next()
-            answer = self.write(key, lambda machine, now: decide(machine, producer_id, now))
+            producer_id = await self._producer_ids.generate_producer_id()
+            answer = self.run_write_operation(
+                key, lambda machine, now: decide(machine, producer_id, now)
+            )
         return await wait_for(answer)

@@ -54,4 +54,4 @@ class TransactionCoordinatorRunner(CoordinatorRunner[TransactionCoordinator]):
     ) -> None:
         for owed in self.coordinator.take_pending_markers():
             sender = MarkerSender(self._services, self, owed, self.leader_epoch)
-            self._services.work.run_until_stopped("markers", sender.run())
+            self._services.work.run_until_stopped("markers", sender.send_markers_and_complete())

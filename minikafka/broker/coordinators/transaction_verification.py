@@ -112,20 +112,24 @@ class TransactionVerifier:
         """Return True if an earlier batch of the transactional id is not appended yet."""
         return transactional_id in self._last
 
-    def join_queue(self, transactional_id: str) -> tuple[Deferred[None] | None, Deferred[None]]:
-        """Return the earlier batch to wait for, or None, and the value for `leave_queue`."""
+    def enqueue_produce_request(
+        self, transactional_id: str
+    ) -> tuple[Deferred[None] | None, Deferred[None]]:
+        """Return the earlier batch to wait for, or None, and the value for `dequeue_produce_request`."""
         earlier = self._last.get(transactional_id)
-        own_turn = Deferred[None]()
-        self._last[transactional_id] = own_turn
-        return earlier, own_turn
+        request_done = Deferred[None]()
+        self._last[transactional_id] = request_done
+        return earlier, request_done
 
-    def leave_queue(self, transactional_id: str, own_turn: Deferred[None]) -> None:
+    def dequeue_produce_request(
+        self, transactional_id: str, request_done: Deferred[None]
+    ) -> None:
         """Let the next batch continue."""
-        if self._last.get(transactional_id) is own_turn:
+        if self._last.get(transactional_id) is request_done:
             del self._last[transactional_id]
-        own_turn.set_result(None)
+        request_done.set_result(None)
 
-    async def verify(
+    async def verify_with_coordinator(
         self,
         transactional_id: str,
         to_verify: Sequence[UnverifiedTransaction],
@@ -141,7 +145,9 @@ class TransactionVerifier:
             fenced = KafkaError(ErrorCode.INVALID_PRODUCER_EPOCH)
             others = [transaction for transaction in to_verify if not transaction.is_fenced]
             refusals = (
-                await self.verify(transactional_id, others, api_version) if others else {}
+                await self.verify_with_coordinator(transactional_id, others, api_version)
+                if others
+                else {}
             )
             return {
                 **refusals,
@@ -190,7 +196,7 @@ class TransactionVerifier:
         request = build_request(
             ApiKey.ADD_PARTITIONS_TO_TXN, _ADD_VERSION, {"transactions": [transaction]}
         )
-        channel = self._channels.to(coordinator_id, "verification")
+        channel = self._channels.to_broker(coordinator_id, "verification")
         answer = await wait_for(
             channel.request(ApiKey.ADD_PARTITIONS_TO_TXN, _ADD_VERSION, request)
         )

@@ -13,16 +13,16 @@ from msgspec import Struct
 from minikafka.broker.fetch.fetch_sessions import FetchSession, ParkedFetch, TargetKey
 from minikafka.broker.fetch.fetch_targets import (
     FetchTarget,
-    accumulated_bytes,
+    bytes_toward_fetch_min_bytes,
     caught_up_response,
     is_caught_up,
     is_stale_metadata_error,
-    partition_sort_key,
-    read_target,
+    read_fetch_partition,
     record_follower_fetch,
+    unknown_partitions_last_sort_key,
     was_watermark_sent,
 )
-from minikafka.broker.fetch.idle_partitions import IdlePartitions, PartitionResult
+from minikafka.broker.fetch.idle_partitions import IdlePartitionCache, PartitionResult
 from minikafka.broker.replicas.replica_manager import ReplicaManager
 from minikafka.core.base.deferred import Deferred
 from minikafka.core.base.ids import CLUSTER_METADATA_TOPIC
@@ -88,7 +88,7 @@ class FetchOperation(ParkedFetch):
         max_bytes: int,
         full: bool,
         on_refusal: Callable[[FetchResponse], None],
-        idle: IdlePartitions | None = None,
+        idle: IdlePartitionCache | None = None,
     ) -> None:
         super().__init__()
         self._request = request
@@ -120,18 +120,18 @@ class FetchOperation(ParkedFetch):
         The limits cut a response at a whole batch. With a limit near min_bytes, the fetch would
         otherwise always wait.
         """
-        throttles = self._is_throttling()
+        throttles = self._is_replication_quota_exceeded()
         size = sum(
             max(
                 response.size,
-                accumulated_bytes(
+                bytes_toward_fetch_min_bytes(
                     target,
                     from_replica=self._from_replica,
                     committed_only=self._request.isolation_level == READ_COMMITTED,
                 ),
             )
             for _, target, response in read_results.results
-            if not (throttles and self._is_throttled(target))
+            if not (throttles and self._is_partition_throttled(target))
         )
         return size >= self._request.min_bytes
 
@@ -144,13 +144,13 @@ class FetchOperation(ParkedFetch):
         first_of_session = self._full and self._session is not None
         self._respond(self._read_partitions(last_try=not first_of_session))
 
-    def release(self) -> None:
+    def respond_now(self) -> None:
         """Answer now, because the session has sent its next request.
 
         The next request repeats what this response leaves out.
         """
         if not self.done:
-            self.finish()
+            self.mark_done()
             self._respond(self._read_partitions(last_try=False))
 
     def _read_partitions(self, *, last_try: bool) -> _ReadResults:
@@ -166,7 +166,7 @@ class FetchOperation(ParkedFetch):
         session = self._session
         from_replica = self._from_replica
         full = self._full or session is None
-        throttles = self._is_throttling()
+        throttles = self._is_replication_quota_exceeded()
         looked_at = self._targets if full or session is None else session.dirty
         for key, target in tuple(looked_at.items()):
             if not full and is_caught_up(target, from_replica=from_replica):
@@ -175,8 +175,8 @@ class FetchOperation(ParkedFetch):
                 else:
                     read_results.quiet.append((key, target))
                 continue
-            waits = throttles and self._is_throttled(target)
-            response = read_target(
+            waits = throttles and self._is_partition_throttled(target)
+            response = read_fetch_partition(
                 replicas,
                 target,
                 from_replica=from_replica,
@@ -191,14 +191,14 @@ class FetchOperation(ParkedFetch):
             else:
                 if response.error_code:
                     left = max(0, left)
-                if not self._triage_empty_partition_response(
+                if not self._note_urgency_and_check_must_respond(
                     read_results, target, response, last_try=last_try
                 ):
                     continue
             read_results.results.append((key, target, response))
         return read_results
 
-    def _triage_empty_partition_response(
+    def _note_urgency_and_check_must_respond(
         self,
         read_results: _ReadResults,
         target: FetchTarget,
@@ -249,12 +249,12 @@ class FetchOperation(ParkedFetch):
     def _now_ms(self) -> int:
         return self._replicas.clock.unadvanced_monotonic_ms()
 
-    def _is_throttling(self) -> bool:
+    def _is_replication_quota_exceeded(self) -> bool:
         """Return True if a follower fetches and the leader's quota is exceeded."""
         quota = self._replicas.throttles.leader
         return quota.active and self._from_replica and quota.is_exceeded(self._now_ms())
 
-    def _is_throttled(self, target: FetchTarget) -> bool:
+    def _is_partition_throttled(self, target: FetchTarget) -> bool:
         """Return True if the leader's quota is exceeded and the follower is not in the ISR.
 
         Such a follower gets no records now, and the next fetch reads the partition again
@@ -293,7 +293,7 @@ class FetchOperation(ParkedFetch):
             return
         target.noted_by = partition.leader
         if record_follower_fetch(self._replicas, partition, target, self._now_ms()):
-            partition.high_watermark_moved.wake()
+            partition.high_watermark_moved.notify_watchers()
             response.high_watermark = partition.log.high_watermark
             response.last_stable_offset = partition.log.last_stable_offset
 
@@ -308,22 +308,27 @@ class FetchOperation(ParkedFetch):
             self._record_throttled_bytes(read_results)
         results: list[PartitionResult] = []
         if self._idle is not None:
-            results = self._idle.complete(read_results.results)
+            results = self._idle.end_fetch_and_merge_results(read_results.results)
         elif session is None:
             results += read_results.results
         else:
             session.parked = None
             for key, target, response in read_results.results:
-                if self._update_session_partition(session, key, target, response) or self._full:
+                if (
+                    self._update_session_and_check_must_respond(session, key, target, response)
+                    or self._full
+                ):
                     results.append((key, target, response))
         if read_results.refused:
-            results.sort(key=lambda result: partition_sort_key(result[2].error_code))
+            results.sort(
+                key=lambda result: unknown_partitions_last_sort_key(result[2].error_code)
+            )
         answer = _build_response(results, 0 if session is None else session.number)
         if read_results.refused:
             self._on_refusal(answer)
         self.answer.set_result(answer)
 
-    def _update_session_partition(
+    def _update_session_and_check_must_respond(
         self,
         session: FetchSession,
         key: TargetKey,

@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, TypeAlias
 
 from minikafka.broker.fetch.fetch_targets import FetchTarget
 from minikafka.broker.partition import Partition
-from minikafka.broker.purgatory import Condition, Delayed, Watcher
+from minikafka.broker.purgatory import Condition, DelayedOperation, Watcher
 from minikafka.broker.replicas.replica_manager import ReplicaManager
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import TopicId
@@ -26,12 +26,12 @@ TargetKey: TypeAlias = tuple[object, int]
 """Topic name, or topic id if the request has no names; and the partition index."""
 
 
-class ParkedFetch(Delayed):
+class ParkedFetch(DelayedOperation):
     """A fetch that waits for changes in its session."""
 
     __slots__ = ()
 
-    def release(self) -> None:
+    def respond_now(self) -> None:
         """Answer now, because the session has sent its next request."""
         raise NotImplementedError
 
@@ -95,7 +95,7 @@ class FetchSession(Watcher):
         self._unresolved: dict[TargetKey, FetchTarget] = {}
 
     @property
-    def abandoned(self) -> bool:
+    def is_empty_consumer_session(self) -> bool:
         """True if a consumer's session has no partition left, which ends the session, as in Kafka.
 
         A follower's session continues: a follower also removes a partition to pause it, and
@@ -107,9 +107,9 @@ class FetchSession(Watcher):
         """Start the session's next request; answer a parked request first."""
         self.used_ms = now_ms
         if self.parked is not None:
-            self.parked.release()
+            self.parked.respond_now()
         for key in forgotten:
-            self.forget(key)
+            self.remove_partition(key)
 
     def add_or_update_partition(
         self,
@@ -125,11 +125,11 @@ class FetchSession(Watcher):
             target.activity = self.activity
             self._watch_partition(key, target)
         else:
-            target.update(requested)
+            target.update_from_request(requested)
         self.dirty[key] = target
         return target
 
-    def forget(self, key: TargetKey) -> None:
+    def remove_partition(self, key: TargetKey) -> None:
         """Remove a partition."""
         self.targets.pop(key, None)
         self.dirty.pop(key, None)
@@ -149,11 +149,11 @@ class FetchSession(Watcher):
     def close(self) -> None:
         """Stop watching all partitions."""
         for key in tuple(self.targets):
-            self.forget(key)
+            self.remove_partition(key)
         self._replicas.roles_changed.watchers.pop(self, None)
         self.parked = None
 
-    def on_wake(self, condition: Condition) -> None:
+    def on_condition_changed(self, condition: Condition) -> None:
         """Mark a changed target as dirty, and retry the parked request at the end of this turn.
 
         A new high watermark alone does not wake a follower; the next response includes it.
@@ -182,7 +182,7 @@ class FetchSession(Watcher):
         self._scheduled = False
         parked = self.parked
         if parked is not None and not parked.done and parked.try_complete():
-            parked.finish()
+            parked.mark_done()
 
     def _watch_partition(self, key: TargetKey, target: FetchTarget) -> None:
         hosted = None
@@ -229,7 +229,7 @@ class FetchSessionCache:
 
     Args:
         generator: draws session ids, which must be unique on this broker only.
-        schedule: runs a function at the end of the turn, as `Turns.soon` does.
+        schedule: runs a function at the end of the turn, as `CallbackQueue.call_soon` does.
     """
 
     # Kafka's min.incremental.fetch.session.eviction.ms, which is a constant there, too.
@@ -255,7 +255,9 @@ class FetchSessionCache:
         """Return a session without changing it, or None if it does not exist."""
         return self._sessions.get(session_id)
 
-    def find(self, session_id: int, epoch: int, *, uses_topic_ids: bool) -> FetchSession:
+    def get_and_advance_epoch(
+        self, session_id: int, epoch: int, *, uses_topic_ids: bool
+    ) -> FetchSession:
         """Return the session of a request, and increment the session's epoch.
 
         Raises:
@@ -276,7 +278,9 @@ class FetchSessionCache:
         self, *, from_replica: bool, uses_topic_ids: bool, now_ms: int
     ) -> FetchSession | None:
         """Return a new session, or None if active sessions use all slots."""
-        if len(self._sessions) >= self._slots and not self._evict(from_replica, now_ms):
+        if len(self._sessions) >= self._slots and not self._try_evict_oldest_session(
+            from_replica, now_ms
+        ):
             return None
         session_id = 0
         while session_id == 0 or session_id in self._sessions:
@@ -303,13 +307,13 @@ class FetchSessionCache:
         for session_id in tuple(self._sessions):
             self.remove(session_id)
 
-    def close_consumers(self) -> None:
+    def close_consumer_sessions(self) -> None:
         """Close the sessions of consumers, and keep those of followers."""
         for session_id, session in tuple(self._sessions.items()):
             if not session.from_replica:
                 self.remove(session_id)
 
-    def _evict(self, for_replica: bool, now_ms: int) -> bool:
+    def _try_evict_oldest_session(self, for_replica: bool, now_ms: int) -> bool:
         """Remove the session that was unused for longest; only a follower may evict a follower."""
         candidates = [s for s in self._sessions.values() if for_replica or not s.from_replica]
         if not candidates:

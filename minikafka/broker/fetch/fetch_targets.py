@@ -90,14 +90,14 @@ class FetchTarget:
         self.rack: str | None = None
         self.refused = False
         self.activity: SessionActivity | None = None
-        self.update(requested)
+        self.update_from_request(requested)
 
     @property
     def is_repair_fetch(self) -> bool:
         """True if a broker asks for a copy of records that its disk has damaged."""
         return self.current_leader_epoch == COPY_EPOCH and self.replica_id >= 0
 
-    def update(self, requested: FetchPartition) -> None:
+    def update_from_request(self, requested: FetchPartition) -> None:
         """Take the values of a later request."""
         self.fetch_offset = requested.fetch_offset
         self.max_bytes = requested.max_bytes
@@ -140,7 +140,7 @@ def is_unknown_partition_error(error_code: int) -> bool:
     return error_code in _UNKNOWN
 
 
-def partition_sort_key(error_code: int) -> int:
+def unknown_partitions_last_sort_key(error_code: int) -> int:
     """Return the place of a partition in a response: unknown partitions come last, as in Kafka."""
     return _UNKNOWN.get(error_code, 0)
 
@@ -268,7 +268,7 @@ def caught_up_response(partition: Partition, committed_only: bool) -> FetchParti
     )
 
 
-def read_target(
+def read_fetch_partition(
     replicas: ReplicaManager,
     target: FetchTarget,
     *,
@@ -300,9 +300,9 @@ def read_target(
     in_latest = epoch == log.epochs.latest_epoch and offset <= log.log_end_offset
     may_part = partition.internal or not (in_latest or epoch < 0)
     aborted: list[tuple[ProducerId, Offset]] = []
-    if target.rack is not None and _redirect_to_replica(replicas, partition, target, response):
+    if target.rack is not None and _try_set_read_replica(replicas, partition, target, response):
         offset = log.high_watermark  # no records are read
-    elif may_part and not _report_divergence(partition, target, response):
+    elif may_part and not _try_set_diverging_epoch(partition, target, response):
         # The fetcher has no offset to truncate to and must look for one.
         return _set_out_of_range_error(response, log, from_replica)
     if log.awaits_copy and _diverges_at_damaged_range(log, response):
@@ -314,7 +314,7 @@ def read_target(
         limit = log_end if from_replica else _consumer_end_offset(log, offset, committed_only)
         if offset < limit:
             try:
-                records = _read(log, target, limit, max_bytes, at_least_one)
+                records = _read_from_fetch_offset(log, target, limit, max_bytes, at_least_one)
             except KafkaError as error:
                 code = _error_code_for_failed_read(log, target, error)
                 return FetchPartitionResponse(target.index, code)
@@ -330,7 +330,7 @@ def read_target(
     return response
 
 
-def _read(
+def _read_from_fetch_offset(
     log: PartitionLog, target: FetchTarget, limit: Offset, max_bytes: int, at_least_one: bool
 ) -> Slice:
     most = min(max_bytes, target.max_bytes)
@@ -365,7 +365,7 @@ def _consumer_end_offset(log: PartitionLog, offset: Offset, committed_only: bool
     return min(committed, log.end_of_segment(offset)) if offset < committed else committed
 
 
-def accumulated_bytes(
+def bytes_toward_fetch_min_bytes(
     target: FetchTarget, *, from_replica: bool = False, committed_only: bool = False
 ) -> float:
     """Return how many bytes a partition contributes to fetch.min.bytes.
@@ -387,7 +387,7 @@ def accumulated_bytes(
     return math.inf if distance is None else min(distance, target.max_bytes)
 
 
-def _report_divergence(
+def _try_set_diverging_epoch(
     partition: Partition, target: FetchTarget, response: FetchPartitionResponse
 ) -> bool:
     """Set the diverging epoch in the response; return False if there is no offset to name."""
@@ -395,7 +395,7 @@ def _report_divergence(
     log = partition.log
     offset = target.fetch_offset
     if isinstance(leader, MetadataLeader):
-        leader.report_divergence(offset, target.last_fetched_epoch, response)
+        leader.set_diverging_epoch_or_snapshot(offset, target.last_fetched_epoch, response)
         return True
     if target.is_repair_fetch and target.last_fetched_epoch == END_EPOCH:
         response.diverging_epoch = (log.last_epoch, log.log_end_offset)
@@ -409,7 +409,7 @@ def _report_divergence(
     return True
 
 
-def _redirect_to_replica(
+def _try_set_read_replica(
     replicas: ReplicaManager,
     partition: Partition,
     target: FetchTarget,

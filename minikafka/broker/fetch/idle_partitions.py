@@ -37,7 +37,7 @@ PartitionResult: TypeAlias = tuple[
 ]
 
 
-class IdlePartitions(Watcher):
+class IdlePartitionCache(Watcher):
     """The idle partitions of one connection, which has at most one fetch at a time.
 
     Attributes:
@@ -68,7 +68,7 @@ class IdlePartitions(Watcher):
         self.requested: dict[TargetKey, IdlePartition | None] = {}
         self.changed = Condition(self)
 
-    def begin(self, version: int, *, any_replica: bool, committed_only: bool) -> None:
+    def begin_fetch(self, version: int, *, any_replica: bool, committed_only: bool) -> None:
         """Start the connection's next fetch."""
         # The kept responses are valid only for one version and isolation level.
         if version != self._version or committed_only != self._committed_only:
@@ -132,7 +132,7 @@ class IdlePartitions(Watcher):
         self._watched[partition.high_watermark_moved] = None
         return idle
 
-    def on_wake(self, condition: Condition) -> None:
+    def on_condition_changed(self, condition: Condition) -> None:
         """Drop the response for a partition whose offsets or role have changed."""
         partition = condition.owner
         assert isinstance(partition, Partition)
@@ -140,7 +140,7 @@ class IdlePartitions(Watcher):
         if partition.topic_partition in self.requested:
             # Keep watching, because the fetch may need several changes to reach min_bytes.
             self._woken.add(partition)
-            self.changed.wake()
+            self.changed.notify_watchers()
         if partition.deleted or partition.topic_partition not in self.requested:
             condition.watchers.pop(self, None)
             self._watched.pop(condition, None)
@@ -168,7 +168,9 @@ class IdlePartitions(Watcher):
                 targets[key].any_replica = self._any_replica
         return {key: targets[key] for key, _ in changed}
 
-    def complete(self, results: Iterable[PartitionResult]) -> list[PartitionResult]:
+    def end_fetch_and_merge_results(
+        self, results: Iterable[PartitionResult]
+    ) -> list[PartitionResult]:
         """End the fetch; return `results` and those of the idle partitions, in request order."""
         read = {result[0]: result for result in results}
         requested = self.requested

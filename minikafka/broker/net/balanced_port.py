@@ -14,7 +14,7 @@ from minikafka.broker.net.listening import BACKLOG, bind_sockets
 from minikafka.broker.net.socket_server import Server, stop_accepting
 
 
-class _NoServer(asyncio.Protocol):
+class _RejectingProtocol(asyncio.Protocol):
     """Closes a connection at once, as a load balancer without a healthy target does."""
 
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
@@ -41,17 +41,21 @@ class BalancedPort:
             listener.listen(BACKLOG)
         self.port: int = listeners[0].getsockname()[1]
         self._choose = choose_server
-        self._serving = [loop.create_task(self._serve(listener)) for listener in listeners]
+        self._serving = [
+            loop.create_task(self._start_server(listener)) for listener in listeners
+        ]
 
-    async def _serve(self, listener: socket.socket) -> asyncio.Server:
+    async def _start_server(self, listener: socket.socket) -> asyncio.Server:
         loop = asyncio.get_running_loop()
-        server = await loop.create_server(self._accept, sock=listener, backlog=BACKLOG)
+        server = await loop.create_server(
+            self._accept_on_chosen_server, sock=listener, backlog=BACKLOG
+        )
         close_sockets_in_forked_children(server)
         return server
 
-    def _accept(self) -> asyncio.BaseProtocol:
+    def _accept_on_chosen_server(self) -> asyncio.BaseProtocol:
         server = self._choose()
-        return _NoServer() if server is None else server.accept()
+        return _RejectingProtocol() if server is None else server.create_connection_protocol()
 
     async def close(self) -> None:
         """Stop listening. Open connections stay with their servers."""

@@ -27,10 +27,10 @@ class ChannelClosed(ConnectionError):
     """
 
 
-class ObjectHandler(Protocol):
+class InProcessRequestHandler(Protocol):
     """Handles requests as objects, in this process."""
 
-    def call(
+    def handle_request(
         self,
         api_key: int,
         version: int,
@@ -82,7 +82,7 @@ class Channel:
         self._pending: deque[PendingRequest] = deque()
         self._watchdog: Timer | None = None
         # Counts resets, so that responses from before a reset are ignored.
-        self._incarnation = 0
+        self._connection_generation = 0
         self._closed = False
 
     def request(self, api_key: int, version: int, request: object) -> Deferred[Any]:
@@ -96,7 +96,7 @@ class Channel:
             return pending
         self._pending.append(pending)
         if self._watchdog is None:
-            self._watchdog = self._time.call_at(pending.deadline, self._on_watchdog)
+            self._watchdog = self._time.call_at(pending.deadline, self._check_request_timeout)
         self._transmit(pending, request)
         return pending
 
@@ -111,27 +111,30 @@ class Channel:
         if self._watchdog is not None:
             self._watchdog.cancel()
             self._watchdog = None
-        self.reset("closed")
+        self.reset_connection("closed")
 
     def on_peer_disconnect(self) -> None:
         """End the connection from the other side.
 
         A paused broker first reads the responses that its kernel has received.
         """
-        if self.links.is_frozen(self.source):
-            self.links.deliver(
-                self.target, self.source, self._reset_if_same_incarnation, self._incarnation
+        if self.links.is_traffic_paused(self.source):
+            self.links.call_on_arrival(
+                self.target,
+                self.source,
+                self._reset_unless_reconnected,
+                self._connection_generation,
             )
         else:
-            self.reset("connection lost")
+            self.reset_connection("connection lost")
 
-    def _reset_if_same_incarnation(self, incarnation: int) -> None:
-        if incarnation == self._incarnation:
-            self.reset("connection lost")
+    def _reset_unless_reconnected(self, connection_generation: int) -> None:
+        if connection_generation == self._connection_generation:
+            self.reset_connection("connection lost")
 
-    def reset(self, reason: str) -> None:
+    def reset_connection(self, reason: str) -> None:
         """Fail all pending requests; later ones use a new connection."""
-        self._incarnation += 1
+        self._connection_generation += 1
         failed = self._pending
         self._pending = deque()
         for pending in failed:
@@ -152,17 +155,19 @@ class Channel:
             return True
         return False
 
-    def _on_watchdog(self) -> None:
+    def _check_request_timeout(self) -> None:
         self._watchdog = None
         now = self._time.time()
         if self._pending and self._pending[0].deadline <= now:
-            self.reset("timed out")
+            self.reset_connection("timed out")
         # A listener of a failed request may have sent another one, which sets the timer.
         if self._pending and not self._closed and self._watchdog is None:
-            self._watchdog = self._time.call_at(self._pending[0].deadline, self._on_watchdog)
+            self._watchdog = self._time.call_at(
+                self._pending[0].deadline, self._check_request_timeout
+            )
 
 
-def _response_bytes(pending: PendingRequest, done: Deferred[Any]) -> int:
+def _response_size_bytes(pending: PendingRequest, done: Deferred[Any]) -> int:
     """Return the size that a response would have on a socket."""
     try:
         response = done.result()
@@ -181,7 +186,7 @@ class MemoryChannel(Channel):
         links: LinkTable,
         time: TimeSource,
         timeout_ms: int,
-        find_handler: Callable[[], ObjectHandler | None],
+        find_handler: Callable[[], InProcessRequestHandler | None],
     ) -> None:
         super().__init__(source, target, links, time, timeout_ms)
         self._find = find_handler
@@ -193,26 +198,26 @@ class MemoryChannel(Channel):
             key = pending.api_key
             version = pending.version
             size = sum(map(len, encode_request(key, version, 0, self._client_id, request)))
-        self.links.deliver(
+        self.links.call_on_arrival(
             self.source,
             self.target,
             self._deliver_request,
             pending,
             request,
-            self._incarnation,
+            self._connection_generation,
             size=size,
         )
 
     def _deliver_request(
-        self, pending: PendingRequest, request: object, incarnation: int
+        self, pending: PendingRequest, request: object, connection_generation: int
     ) -> None:
-        if incarnation != self._incarnation:
+        if connection_generation != self._connection_generation:
             return
         handler = self._find()
         if handler is None:
-            self.reset("connection refused")
+            self.reset_connection("connection refused")
             return
-        answer = handler.call(
+        answer = handler.handle_request(
             pending.api_key,
             pending.version,
             request,
@@ -220,21 +225,21 @@ class MemoryChannel(Channel):
             from_broker=True,
         )
         answer.on_done(
-            lambda done: self.links.deliver(
+            lambda done: self.links.call_on_arrival(
                 self.target,
                 self.source,
                 self._deliver_response,
                 pending,
                 done,
-                incarnation,
-                size=_response_bytes(pending, done) if self.links.has_bandwidth else 0,
+                connection_generation,
+                size=_response_size_bytes(pending, done) if self.links.has_bandwidth else 0,
             )
         )
 
     def _deliver_response(
-        self, pending: PendingRequest, done: Deferred[Any], incarnation: int
+        self, pending: PendingRequest, done: Deferred[Any], connection_generation: int
     ) -> None:
-        if incarnation != self._incarnation:
+        if connection_generation != self._connection_generation:
             return
         pending.early_response = done
         # A listener may reset the channel, which replaces the queue.
@@ -249,6 +254,6 @@ class MemoryChannel(Channel):
             except Exception as error:  # noqa: BLE001 - over TCP it would close the connection
                 why = f"the broker closed the connection: {error}"
                 answer.set_exception(ChannelClosed(f"channel to {self.target}: {why}"))
-                self.reset(why)
+                self.reset_connection(why)
             else:
                 answer.set_result(value)

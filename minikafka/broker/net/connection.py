@@ -19,7 +19,7 @@ from minikafka.broker.net.descriptors import ensure_spare_descriptors
 from minikafka.broker.net.frame_memory import allocate_frame_buffer
 from minikafka.broker.net.idle_watch import IdleWatch
 from minikafka.broker.net.socket_writer import SocketWriter
-from minikafka.broker.net.turns import Turns
+from minikafka.broker.net.turns import CallbackQueue
 from minikafka.core.security.session import OPEN_SESSION, Session
 from minikafka.system import RESET_ON_CLOSE
 
@@ -75,7 +75,7 @@ def _describe_disconnect(error: Exception | None) -> str:
     )
 
 
-class Slot:
+class ResponseSlot:
     """The place of one response in the order of its connection."""
 
     __slots__ = ("_connection", "buffers", "done")
@@ -90,7 +90,7 @@ class Slot:
         """True if the connection is closed, so that a response would be dropped."""
         return self._connection.closed
 
-    def answer(self, buffers: Sequence[Buffer]) -> None:
+    def set_response(self, buffers: Sequence[Buffer]) -> None:
         """Set the response, length included; empty if the request has none (acks=0)."""
         self.buffers = buffers
         self.done = True
@@ -100,11 +100,11 @@ class Slot:
         """Close the connection instead of responding."""
         self._connection.close(reason)
 
-    def refuse(self, reason: str, frame: memoryview | None = None) -> None:
-        """Close the connection because of what the client sent; see `Connection.refuse`."""
-        self._connection.refuse(reason, frame)
+    def close_for_client_error(self, reason: str, frame: memoryview | None = None) -> None:
+        """Close the connection because of what the client sent; see `Connection.close_for_client_error`."""
+        self._connection.close_for_client_error(reason, frame)
 
-    def hang_up(self, reason: str = "") -> None:
+    def close_instead_of_responding(self, reason: str = "") -> None:
         """Close the connection instead of responding, after the responses to earlier requests."""
         self._connection.close_after_earlier_responses(self, reason)
 
@@ -112,7 +112,7 @@ class Slot:
 class FrameHandler(Protocol):
     """Receives the frames of a connection."""
 
-    def on_frame(self, frame: memoryview, connection: Connection, slot: Slot) -> None:
+    def on_frame(self, frame: memoryview, connection: Connection, slot: ResponseSlot) -> None:
         """Handle one frame, without its length. The handler may keep the memory."""
         ...
 
@@ -133,7 +133,7 @@ class Connection(asyncio.BufferedProtocol):
         refusal: why the broker closed the connection, if the client made a mistake.
         idle: ends the connection if it is idle; None for connections of brokers.
         on_made: called once when the connection is open; may be None.
-        on_refused: called by `refuse`; may be None.
+        on_refused: called by `close_for_client_error`; may be None.
         session: the authenticated state of the client.
     """
 
@@ -142,7 +142,7 @@ class Connection(asyncio.BufferedProtocol):
         handler: FrameHandler,
         connection_id: int,
         frame_bytes_max: int,
-        turns: Turns,
+        turns: CallbackQueue,
         on_lost: Callable[[Connection], None],
     ) -> None:
         self.number = connection_id
@@ -166,7 +166,7 @@ class Connection(asyncio.BufferedProtocol):
         self._filled = 0
         self._large: memoryview | None = None
         self._large_filled = 0
-        self._slots: deque[Slot] = deque()
+        self._slots: deque[ResponseSlot] = deque()
         self._corked = False
         self._flush_scheduled = False
         self._reading_paused = False
@@ -174,7 +174,7 @@ class Connection(asyncio.BufferedProtocol):
         self._held = False
         self._is_silent = False
         self._mutes = 0
-        self._last: Slot | None = None
+        self._last: ResponseSlot | None = None
         self._reason = self._reason_of_last = ""
         self._postponed: deque[Callable[[], None]] = deque()
 
@@ -184,7 +184,7 @@ class Connection(asyncio.BufferedProtocol):
         return self._transport is not None
 
     @property
-    def reason(self) -> str:
+    def close_reason(self) -> str:
         """Why the connection is closed or silent: the first cause. Empty if it works."""
         if self._reason or self._transport is None:
             return self._reason
@@ -194,14 +194,14 @@ class Connection(asyncio.BufferedProtocol):
     @property
     def is_open_and_idle(self) -> bool:
         """True if the connection works, and each of its requests has a response."""
-        return not (self.reason or self._mutes) and all(slot.done for slot in self._slots)
+        return not (self.close_reason or self._mutes) and all(slot.done for slot in self._slots)
 
     # called by asyncio
 
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
         # The transports of uvloop have the methods of this class, and do not inherit from it.
         self._transport = transport = cast("asyncio.Transport", transport)
-        self._writer = SocketWriter.of(transport)
+        self._writer = SocketWriter.create_if_plain_socket(transport)
         peer = transport.get_extra_info("peername")
         if peer:
             self.peer_host = str(peer[0])
@@ -211,7 +211,7 @@ class Connection(asyncio.BufferedProtocol):
             # The listener stopped after it accepted this connection.
             transport.close()
         elif sock is not None and not ensure_spare_descriptors(sock.fileno()):
-            self.refuse(
+            self.close_for_client_error(
                 "the process has no file descriptors left; raise the limit with ulimit -n"
             )
         elif self._held:
@@ -220,8 +220,8 @@ class Connection(asyncio.BufferedProtocol):
             self.on_made(self)
 
     def connection_lost(self, exc: Exception | None) -> None:
-        self.silence_if_idle_too_long()
-        self._reason = self.reason or _describe_disconnect(exc)
+        self.blackhole_if_idle_too_long()
+        self._reason = self.close_reason or _describe_disconnect(exc)
         self.closed = True
         self._slots.clear()
         self._large = None
@@ -262,7 +262,7 @@ class Connection(asyncio.BufferedProtocol):
         finally:
             self._corked = False
             if self._slots and self._slots[0].done:
-                self._flush()
+                self._write_ready_responses()
 
     def pause_writing(self) -> None:
         self._writing_paused = True
@@ -282,17 +282,17 @@ class Connection(asyncio.BufferedProtocol):
     def close(self, reason: str = "") -> None:
         """Close the connection after the pending writes; drop later responses."""
         if self._flush_scheduled:
-            self._scheduled_flush()
+            self._run_scheduled_flush()
         if not self.closed:
-            self._reason = self.reason or reason or "the broker closed it"
+            self._reason = self.close_reason or reason or "the broker closed it"
             self.closed = True
             self._slots.clear()
             if self._transport is not None:
                 if self._writer is not None:
-                    self._writer.finish()
+                    self._writer.flush_to_transport()
                 self._transport.close()
 
-    def refuse(self, reason: str, frame: memoryview | None = None) -> None:
+    def close_for_client_error(self, reason: str, frame: memoryview | None = None) -> None:
         """Close the connection because of what the client sent.
 
         Args:
@@ -303,7 +303,7 @@ class Connection(asyncio.BufferedProtocol):
             self.on_refused(self.client_id, reason, frame)
         self.close(reason)
 
-    def expire(self, reason: str) -> bool:
+    def try_close_as_idle(self, reason: str) -> bool:
         """Close an idle connection without a warning; return False if the broker is paused."""
         if not self._held:
             if self.on_refused is not None and not self.closed:
@@ -311,9 +311,9 @@ class Connection(asyncio.BufferedProtocol):
             self.close(reason)
         return not self._held
 
-    def silence(self, reason: str) -> None:
+    def blackhole(self, reason: str) -> None:
         """Drop all data from now on and stay open, as if a firewall had forgotten the connection."""
-        self._reason = self.reason or reason
+        self._reason = self.close_reason or reason
         self._is_silent = True
         self._slots.clear()
         self._postponed.clear()
@@ -322,21 +322,21 @@ class Connection(asyncio.BufferedProtocol):
         if self.idle is not None:
             self.idle.cancel()
 
-    def silence_if_idle_too_long(self) -> None:
+    def blackhole_if_idle_too_long(self) -> None:
         """Silence the connection if it was idle for longer than the network allows."""
         if self.idle is not None and not self.closed:
-            self.idle.silence_if_idle_too_long()
+            self.idle.blackhole_if_idle_too_long()
 
-    def close_after_earlier_responses(self, slot: Slot, reason: str = "") -> None:
+    def close_after_earlier_responses(self, slot: ResponseSlot, reason: str = "") -> None:
         """Close the connection when all responses before this slot have been written."""
         self._last = slot
         self._reason_of_last = reason
         if self._slots and self._slots[0] is slot:
             self.close(reason)
 
-    def end(self, reason: str = "") -> None:
+    def close_after_pending_responses(self, reason: str = "") -> None:
         """Close the connection after the responses to all requests that have arrived."""
-        slot = Slot(self)
+        slot = ResponseSlot(self)
         self._slots.append(slot)
         self.close_after_earlier_responses(slot, reason)
 
@@ -364,7 +364,7 @@ class Connection(asyncio.BufferedProtocol):
         if self._mutes:
             self._mutes -= 1
             if not self._mutes and (self._filled or self._postponed or self._reading_paused):
-                self._turns.soon(self._resume_requests)
+                self._turns.call_soon(self._resume_requests)
 
     def _resume_requests(self) -> None:
         while self._postponed and not self._mutes:
@@ -375,7 +375,7 @@ class Connection(asyncio.BufferedProtocol):
 
     def abort(self, reason: str = "") -> None:
         """Reset the connection, as the kernel does if a process dies."""
-        self._reason = self.reason or reason or "the broker reset it"
+        self._reason = self.close_reason or reason or "the broker reset it"
         self.closed = True
         self._slots.clear()
         if self._transport is not None:
@@ -386,16 +386,16 @@ class Connection(asyncio.BufferedProtocol):
                     sock.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, RESET_ON_CLOSE)
             self._transport.abort()
 
-    def hold(self) -> None:
-        """Stop reading and writing until `release`."""
+    def pause_io(self) -> None:
+        """Stop reading and writing until `resume_io`."""
         self._held = True
         self._pause_or_resume_reading()
 
-    def release(self) -> None:
-        """Continue after `hold`."""
+    def resume_io(self) -> None:
+        """Continue after `pause_io`."""
         self._held = False
         if self._filled:
-            self._turns.soon(self._resume_requests)
+            self._turns.call_soon(self._resume_requests)
         self._resume_large_write()
         self._pause_or_resume_reading()
         self.schedule_flush()
@@ -414,18 +414,18 @@ class Connection(asyncio.BufferedProtocol):
         self._flush_scheduled = True
         if self._filled:
             # Further requests have arrived, and their responses can share the system call.
-            self._turns.last(self._scheduled_flush)
+            self._turns.call_when_drained(self._run_scheduled_flush)
         else:
-            self._turns.soon(self._scheduled_flush)
+            self._turns.call_soon(self._run_scheduled_flush)
 
-    def _scheduled_flush(self) -> None:
+    def _run_scheduled_flush(self) -> None:
         self._flush_scheduled = False
         if self.idle is not None:
             self.idle.note_activity()
         if not self.closed:
-            self._flush()
+            self._write_ready_responses()
 
-    def _flush(self) -> None:
+    def _write_ready_responses(self) -> None:
         """Write the responses that are due, unless the client reads too slowly.
 
         Unwritten responses need little memory: they refer to batches of the log.
@@ -465,7 +465,7 @@ class Connection(asyncio.BufferedProtocol):
         while filled - position >= 4 and not self.closed and not self._mutes:
             (length,) = LENGTH.unpack_from(scratch, position)
             if not 0 < length <= self._frame_bytes_max:
-                self.refuse(
+                self.close_for_client_error(
                     _describe_bad_frame(bytes(scratch[position:filled]), self._frame_bytes_max)
                 )
                 return
@@ -502,7 +502,7 @@ class Connection(asyncio.BufferedProtocol):
         self._consumed = self._filled = 0
 
     def _dispatch_frame(self, frame: memoryview) -> None:
-        slot = Slot(self)
+        slot = ResponseSlot(self)
         self._slots.append(slot)
         if len(self._slots) >= PENDING_MAX:
             self._pause_or_resume_reading()

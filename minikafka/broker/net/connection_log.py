@@ -67,7 +67,7 @@ class ConnectionLog:
             self._closed.append(self._build_record(connection, reason))
             del self._open[connection]
 
-    def end_all(self, broker: int, reason: str) -> None:
+    def mark_all_closed(self, broker: int, reason: str) -> None:
         """Record all connections of a broker as closed, because its process exits."""
         for connection, opened in list(self._open.items()):
             if opened.broker == broker:
@@ -82,11 +82,11 @@ class ConnectionLog:
         present = (self._build_record(connection, "") for connection in self._open)
         return sorted([*self._closed, *present], key=lambda record: record.id)
 
-    def _build_record(self, connection: Connection, ending: str) -> ConnectionRecord:
-        connection.silence_if_idle_too_long()
+    def _build_record(self, connection: Connection, close_reason: str) -> ConnectionRecord:
+        connection.blackhole_if_idle_too_long()
         number, broker, listener, opened_ms = self._open[connection]
-        reason = connection.reason or ending
-        is_closed = bool(ending) or connection.closed
+        reason = connection.close_reason or close_reason
+        is_closed = bool(close_reason) or connection.closed
         return ConnectionRecord(
             number,
             broker,

@@ -24,7 +24,7 @@ def close_sockets_in_forked_children(server: asyncio.Server) -> None:
     _servers.add(server)
 
 
-def _drop_sockets() -> None:
+def _close_inherited_sockets() -> None:
     """Replace the sockets by the null device, because their objects still own the numbers."""
     taken: set[tuple[str, int]] = set()
     for server in _servers:
@@ -65,4 +65,4 @@ def _local_address(descriptor: int) -> tuple[str, int]:
     return "", -1
 
 
-register_after_fork_in_child(_drop_sockets)
+register_after_fork_in_child(_close_inherited_sockets)

@@ -56,7 +56,7 @@ class IdleWatch:
             self._silence(DropIdle.reason)
         self._active_s = now
 
-    def silence_if_idle_too_long(self) -> None:
+    def blackhole_if_idle_too_long(self) -> None:
         """Silence the connection if the network has dropped it meanwhile. No timer does that."""
         if self._time.time() - self._active_s > self._links.drop_idle_s:
             self._silence(DropIdle.reason)
@@ -69,9 +69,9 @@ class IdleWatch:
     def _schedule_check(self, when: float) -> None:
         self._timer = self._time.call_at(when, self._expire_if_idle, self._active_s)
 
-    def _expire_if_idle(self, active_s: float) -> None:
+    def _expire_if_idle(self, last_activity_s: float) -> None:
         limit_s = self._idle_max_ms / 1000
-        if self._active_s != active_s:
+        if self._active_s != last_activity_s:
             self._schedule_check(self._active_s + limit_s)
         elif limit_s > self._links.drop_idle_s:
             self._silence(DropIdle.reason)  # the network would not deliver the close

@@ -1,7 +1,7 @@
 """The links between hosts, which tests can cut and delay.
 
 All traffic between brokers passes here, whether over objects or over TCP. A cut link behaves as
-a broken network does for TCP: data is kept and arrives in order after `heal`, unless the sender
+a broken network does for TCP: data is kept and arrives in order after `clear_link_faults`, unless the sender
 times out first.
 """
 
@@ -12,7 +12,7 @@ from collections.abc import Callable, Iterable
 from itertools import product
 from math import inf
 
-from minikafka.broker.net.turns import Turns
+from minikafka.broker.net.turns import CallbackQueue
 from minikafka.core.base.clock import TimeSource
 from minikafka.faults import CLIENTS, Endpoint, SetLink
 
@@ -39,9 +39,9 @@ class _Link:
         self.in_flight = 0
         self.round = 0  # counts how often the data in flight was sent again
         self.free_at = -inf  # when the link has sent all data at its bandwidth
-        self.repair()
+        self.clear_faults()
 
-    def repair(self) -> None:
+    def clear_faults(self) -> None:
         self.cut = False
         self.latency = (0.0, 0.0)
         self.jitter = 0.0
@@ -70,7 +70,7 @@ class LinkTable:
         has_bandwidth: True if senders must give the size of their data.
         clients: ids of the clients that have sent a request, newest last.
         drop_idle_s: a client's connection that was idle for longer carries nothing more.
-        has_client_links: True if the data of clients must pass here. It stays True after `heal`,
+        has_client_links: True if the data of clients must pass here. It stays True after `clear_link_faults`,
             so that new data does not overtake data that is being delivered.
     """
 
@@ -86,7 +86,7 @@ class LinkTable:
         "has_client_links",
     )
 
-    def __init__(self, turns: Turns, time: TimeSource | None = None) -> None:
+    def __init__(self, turns: CallbackQueue, time: TimeSource | None = None) -> None:
         self.chance: Callable[[], float] = lambda: 0.5
         self.has_bandwidth = False
         self._time = time
@@ -97,7 +97,7 @@ class LinkTable:
         self._frozen: dict[Endpoint, None] = {}
         self._turns = turns
 
-    def deliver(
+    def call_on_arrival(
         self,
         source: Endpoint,
         target: Endpoint,
@@ -108,18 +108,18 @@ class LinkTable:
         """Run `callback(*args)` when `size` bytes that `source` sends now reach `target`."""
         # In most clusters no link is ever cut or delayed.
         link = self._links.get((source, target)) if self._links else None
-        if self._frozen and self._is_frozen(source, target):
+        if self._frozen and self._is_either_end_paused(source, target):
             self._get_or_create_link(source, target).waiting.append((callback, args, size))
         elif link is None:
-            self._turns.soon(callback, *args)
+            self._turns.call_soon(callback, *args)
         elif link.cut or link.in_flight or link.is_slow:
             link.waiting.append((callback, args, size))
             if not link.cut:
                 self._schedule_delivery(source, target, link)
         else:
-            self._turns.soon(callback, *args)
+            self._turns.call_soon(callback, *args)
 
-    def partition(
+    def cut_links(
         self, a: Iterable[Endpoint], b: Iterable[Endpoint], *, oneway: bool = False
     ) -> None:
         """Cut every link from `a` to `b`, and also the way back unless `oneway`."""
@@ -130,7 +130,7 @@ class LinkTable:
                 if not oneway:
                     self._get_or_create_link(target, source).cut = True
 
-    def set_link(self, fault: SetLink) -> None:
+    def apply_link_fault(self, fault: SetLink) -> None:
         """Slow down data from `a` to `b`, and back unless `oneway`; see `ClusterNetwork.set_link`."""
         latency = fault.latency
         jitter = fault.jitter
@@ -152,33 +152,33 @@ class LinkTable:
                 self.has_bandwidth = True
         self._release_waiting_data()
 
-    def cuts(self) -> list[tuple[Endpoint, Endpoint]]:
+    def list_cut_links(self) -> list[tuple[Endpoint, Endpoint]]:
         """Return sender and receiver of each link that is cut."""
         return [pair for pair, link in self._links.items() if link.cut]
 
-    def heal(self) -> None:
+    def clear_link_faults(self) -> None:
         """Remove all cuts and delays, and deliver the data that was kept."""
         for link in self._links.values():
             link.requeue_in_flight()
-            link.repair()
+            link.clear_faults()
         self.has_bandwidth = False
         self.drop_idle_s = inf
         self._release_waiting_data()
 
-    def freeze(self, host: Endpoint) -> None:
+    def pause_traffic(self, host: Endpoint) -> None:
         """Keep all data from and to a host, as if its process were suspended.
 
-        `heal` does not end this, `thaw` does.
+        `clear_link_faults` does not end this, `resume_traffic` does.
         """
         self._frozen[host] = None
 
-    def thaw(self, host: Endpoint) -> None:
+    def resume_traffic(self, host: Endpoint) -> None:
         """Deliver the data that was kept for a frozen host, in order."""
         self._frozen.pop(host, None)
         self._release_waiting_data()
 
-    def is_frozen(self, host: Endpoint) -> bool:
-        """Return True between `freeze` and `thaw`."""
+    def is_traffic_paused(self, host: Endpoint) -> bool:
+        """Return True between `pause_traffic` and `resume_traffic`."""
         return host in self._frozen
 
     def is_cut(self, source: Endpoint, target: Endpoint) -> bool:
@@ -188,7 +188,7 @@ class LinkTable:
 
     def are_connected(self, a: Endpoint, b: Endpoint) -> bool:
         """Return True if neither end is frozen, and neither direction is cut."""
-        return not (self._is_frozen(a, b) or self.is_cut(a, b) or self.is_cut(b, a))
+        return not (self._is_either_end_paused(a, b) or self.is_cut(a, b) or self.is_cut(b, a))
 
     def register_client(self, client_id: str) -> None:
         """Note a client that has sent a request. A new one gets the faults of `CLIENTS`."""
@@ -214,13 +214,13 @@ class LinkTable:
             self.has_client_links = True
         return self._links.setdefault((source, target), _Link())
 
-    def _is_frozen(self, source: Endpoint, target: Endpoint) -> bool:
+    def _is_either_end_paused(self, source: Endpoint, target: Endpoint) -> bool:
         return source in self._frozen or target in self._frozen
 
     def _release_waiting_data(self) -> None:
         """Deliver the waiting data of links that are neither cut nor frozen any more."""
         for (source, target), link in self._links.items():
-            if not link.cut and not self._is_frozen(source, target):
+            if not link.cut and not self._is_either_end_paused(source, target):
                 while link.in_flight < len(link.waiting):
                     self._schedule_delivery(source, target, link)
 
@@ -232,7 +232,7 @@ class LinkTable:
                 delay, self._deliver_oldest_data, source, target, link, link.round
             )
         else:
-            self._turns.soon(self._deliver_oldest_data, source, target, link, link.round)
+            self._turns.call_soon(self._deliver_oldest_data, source, target, link, link.round)
 
     def _next_delay_s(self, link: _Link) -> float:
         """Return the seconds until the next data that departs has arrived."""
@@ -250,14 +250,14 @@ class LinkTable:
         return delay
 
     def _deliver_oldest_data(
-        self, source: Endpoint, target: Endpoint, link: _Link, sent_in: int
+        self, source: Endpoint, target: Endpoint, link: _Link, sent_in_round: int
     ) -> None:
         """Deliver the oldest data, whichever delay has ended: so jitter keeps the order."""
-        if sent_in != link.round:
+        if sent_in_round != link.round:
             return
         link.in_flight -= 1
-        # A cut also stops data that is already under way; `heal` sends it again.
-        if link.cut or not link.waiting or self._is_frozen(source, target):
+        # A cut also stops data that is already under way; `clear_link_faults` sends it again.
+        if link.cut or not link.waiting or self._is_either_end_paused(source, target):
             return
         callback, args, _ = link.waiting.popleft()
         callback(*args)

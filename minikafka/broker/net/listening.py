@@ -54,7 +54,7 @@ async def listen(
         if len(addresses) == 1:
             return await create(addresses[0], port)
         # For port 0, asyncio would give each address a different port.
-        return await create(addresses, port or _free_port(host))
+        return await create(addresses, port or _find_free_port(host))
 
     retries = 0 if port else _PORT_RETRIES_MAX
     while True:
@@ -98,7 +98,7 @@ def _bind_all(addresses: list[str], port: int) -> list[socket.socket]:
     return sockets
 
 
-def _free_port(host: str) -> int:
+def _find_free_port(host: str) -> int:
     sockets = bind_sockets(host, 0)
     port: int = sockets[0].getsockname()[1]
     for bound in sockets:
@@ -111,7 +111,7 @@ def _addresses_to_bind(host: str, port: int) -> list[str]:
         return [host]
     if not has_ipv6_loopback():
         return ["127.0.0.1"]
-    if port and not _is_free("::1", port) and _is_free("127.0.0.1", port):
+    if port and not _is_port_free("::1", port) and _is_port_free("127.0.0.1", port):
         logger.warning(
             "another program uses port %d on ::1, so clients of localhost may reach that program; "
             "connect to 127.0.0.1, or choose another port",
@@ -121,7 +121,7 @@ def _addresses_to_bind(host: str, port: int) -> list[str]:
     return ["127.0.0.1", "::1"]
 
 
-def _is_free(address: str, port: int) -> bool:
+def _is_port_free(address: str, port: int) -> bool:
     try:
         (probe,) = _bind_all([address], port)
     except OSError:

@@ -23,13 +23,13 @@ class _MovableTimer(Struct, eq=False):
 
     __repr__ = object.__repr__
 
-    def arm(self, time: TimeSource, seconds: float = 0.0) -> None:
-        """Set the timer, `seconds` earlier than it was set before."""
+    def schedule(self, time: TimeSource, earlier_by_s: float = 0.0) -> None:
+        """Set the timer, `earlier_by_s` earlier than it was set before."""
         if self._set is not None:
             self._set.cancel()
-        self._when -= seconds
+        self._when -= earlier_by_s
         self._pending[self] = None
-        self._set = time.call_at(self._when, self._call, context=self._context)
+        self._set = time.call_at(self._when, self._run_callback, context=self._context)
 
     def cancel(self) -> None:
         """Do not make the call."""
@@ -37,7 +37,7 @@ class _MovableTimer(Struct, eq=False):
         if self._set is not None:
             self._set.cancel()
 
-    def _call(self) -> None:
+    def _run_callback(self) -> None:
         self._pending.pop(self, None)
         self._set = None  # break the reference cycle, which only a collection would free
         self._callback(*self._args)
@@ -56,10 +56,10 @@ class MovableTimers:
         """Call `callback(*args)` after `delay` seconds."""
         when = self._time.time() + delay
         timer = _MovableTimer(self._pending, when, callback, args, contextvars.copy_context())
-        timer.arm(self._time)
+        timer.schedule(self._time)
         return timer
 
     def advance(self, seconds: float) -> None:
         """Make all timers fire `seconds` earlier. Timers that become due keep their order."""
         for timer in tuple(self._pending):
-            timer.arm(self._time, seconds)
+            timer.schedule(self._time, seconds)

@@ -9,9 +9,9 @@ from __future__ import annotations
 import asyncio
 from typing import TYPE_CHECKING, Literal, TypeAlias
 
-from minikafka.broker.net.channel import Channel, MemoryChannel, ObjectHandler
+from minikafka.broker.net.channel import Channel, InProcessRequestHandler, MemoryChannel
 from minikafka.broker.net.links import LinkTable
-from minikafka.broker.net.turns import Turns
+from minikafka.broker.net.turns import CallbackQueue
 from minikafka.core.base.clock import TimeSource
 
 if TYPE_CHECKING:
@@ -40,15 +40,17 @@ class Network:
     ) -> None:
         self._opener = opener
         self.time: TimeSource = time or loop
-        self.turns = Turns(loop, time)
+        self.turns = CallbackQueue(loop, time)
         self.links = LinkTable(self.turns, self.time)
         self.transport = transport
-        self._handlers: dict[int, ObjectHandler] = {}
+        self._handlers: dict[int, InProcessRequestHandler] = {}
         self._channels: list[MemoryChannel] = []
         self._addresses = {} if addresses is None else addresses
         self._learnt: dict[int, tuple[int, str, int]] = {}
 
-    def register(self, broker_id: int, handler: ObjectHandler, host: str, port: int) -> None:
+    def register(
+        self, broker_id: int, handler: InProcessRequestHandler, host: str, port: int
+    ) -> None:
         """Set the address of a broker of this process."""
         self._handlers[broker_id] = handler
         self._addresses[broker_id] = (host, port)
@@ -77,9 +79,9 @@ class Network:
         self._addresses.pop(broker_id, None)
         for channel in self._channels:
             if channel.target == broker_id:
-                self.turns.soon(channel.on_peer_disconnect)
+                self.turns.call_soon(channel.on_peer_disconnect)
 
-    def channel(self, source: int, target: int, timeout_ms: int) -> Channel:
+    def create_channel(self, source: int, target: int, timeout_ms: int) -> Channel:
         """Return a new channel; a broker always reaches itself through memory."""
         if self.transport == "memory" or source == target:
             channel = MemoryChannel(

@@ -2,7 +2,7 @@
 
 As a fault, a listener can leave new connections unanswered.
 
-Linux drops a SYN while the queue of connections that wait for `accept` is full. The client sends
+Linux drops a SYN while the queue of connections that wait for `create_connection_protocol` is full. The client sends
 its SYN again after a second or more, as it does if a network loses packets.
 """
 
@@ -21,7 +21,7 @@ from typing import Any, Protocol
 from minikafka.broker.net.connection import Connection, FrameHandler, OnRefused
 from minikafka.broker.net.descriptors import ensure_spare_descriptors
 from minikafka.broker.net.listening import listen
-from minikafka.broker.net.turns import Turns
+from minikafka.broker.net.turns import CallbackQueue
 from minikafka.system import IS_LINUX
 
 _LOOPBACK = {"0.0.0.0": "127.0.0.1", "::": "::1"}
@@ -35,7 +35,7 @@ FLUSH_S = 1.0
 logger = logging.getLogger(__name__)
 
 
-class FullBacklog:
+class ListenBacklogFiller:
     """Stops accepting, and fills the queue of each socket of a server with one connection."""
 
     def __init__(self, server: asyncio.Server) -> None:
@@ -60,11 +60,11 @@ class FullBacklog:
             filler.connect_ex((_LOOPBACK.get(host, host), *rest))
 
     @staticmethod
-    def is_possible(server: asyncio.Server) -> bool:
+    def is_supported(server: asyncio.Server) -> bool:
         """Return False for other systems, which refuse the connect, and for other event loops."""
         return IS_LINUX and isinstance(server.get_loop(), BaseSelectorEventLoop)
 
-    def end(self) -> None:
+    def resume_accepting(self) -> None:
         """Accept connections again."""
         for listener, filler in self._pairs:
             # The filler is not connected if a client had filled the queue before.
@@ -82,7 +82,7 @@ class FullBacklog:
         self._sockets.close()
 
 
-class Protection(Protocol):
+class ConnectionSecurity(Protocol):
     """The security of a listener."""
 
     def add_tls_and_sasl(self, connection: Connection) -> asyncio.BaseProtocol:
@@ -113,10 +113,10 @@ class Server:
         self,
         handler: FrameHandler,
         frame_bytes_max: int,
-        turns: Turns,
+        turns: CallbackQueue,
         on_lost: Callable[[int], None] | None = None,
         connection_ids: Iterator[int] | None = None,
-        protection: Protection | None = None,
+        protection: ConnectionSecurity | None = None,
         on_made: Callable[[Connection], None] | None = None,
     ) -> None:
         self.handler = handler
@@ -133,7 +133,7 @@ class Server:
         self._all_gone: asyncio.Future[None] | None = None
         self._held = False
         self._drops_connects = False
-        self._backlog: FullBacklog | None = None
+        self._backlog: ListenBacklogFiller | None = None
         self._unanswered: list[Connection] = []  # if the backlog cannot be filled
         self._mistakes: set[tuple[str, str]] = set()  # reported already
         self.port = 0
@@ -141,7 +141,9 @@ class Server:
         self.on_accepted: Callable[[Connection], None] | None = None
         self.on_gone: Callable[[Connection], None] | None = None
 
-    def protect(self, handler: FrameHandler, protection: Protection) -> None:
+    def set_handler_and_security(
+        self, handler: FrameHandler, protection: ConnectionSecurity
+    ) -> None:
         """Replace the handler and the protection, before `start`."""
         self.handler = handler
         self._protection = protection
@@ -156,12 +158,14 @@ class Server:
 
         Args:
             host: "" and "::" stand for all interfaces, IPv4 and IPv6.
-            accept_now: if False, connections are refused until `open`.
+            accept_now: if False, connections are refused until `start_accepting`.
 
         Raises:
             OSError: the address cannot be bound.
         """
-        self._server = await listen(self.accept, host, port, accept_now=accept_now)
+        self._server = await listen(
+            self.create_connection_protocol, host, port, accept_now=accept_now
+        )
         self.port = self._server.sockets[0].getsockname()[1]
         ensure_spare_descriptors(self._server.sockets[0].fileno())
 
@@ -171,7 +175,7 @@ class Server:
         is_serving = self._server is not None and self._server.is_serving()
         return is_serving and not self._drops_connects
 
-    def accept(self) -> asyncio.BaseProtocol:
+    def create_connection_protocol(self) -> asyncio.BaseProtocol:
         """Return the protocol for a socket that was accepted."""
         connection = Connection(
             self.handler,
@@ -194,14 +198,14 @@ class Server:
             self._unanswered = [waiting for waiting in self._unanswered if not waiting.closed]
             self._unanswered.append(connection)
         if self._held or self._drops_connects:
-            connection.hold()
+            connection.pause_io()
         return (
             connection
             if self._protection is None
             else self._protection.add_tls_and_sasl(connection)
         )
 
-    async def open(self) -> None:
+    async def start_accepting(self) -> None:
         """Accept connections from now on. Further calls do nothing, or raise the same error.
 
         Raises:
@@ -224,8 +228,8 @@ class Server:
         self._drops_connects = True
         server = self._server
         is_open = server is not None and server.is_serving() and self._backlog is None
-        if server is not None and is_open and FullBacklog.is_possible(server):
-            self._backlog = FullBacklog(server)
+        if server is not None and is_open and ListenBacklogFiller.is_supported(server):
+            self._backlog = ListenBacklogFiller(server)
 
     def stop_dropping_connects(self) -> None:
         """End `drop_connects`."""
@@ -233,24 +237,24 @@ class Server:
         backlog = self._backlog
         self._backlog = None
         if backlog is not None:
-            backlog.end()
+            backlog.resume_accepting()
         waiting = self._unanswered
         self._unanswered = []
         for connection in () if self._held else waiting:
-            connection.release()
+            connection.resume_io()
 
-    def hold(self) -> None:
-        """Accept connections, but read and write nothing until `release`."""
+    def pause_io(self) -> None:
+        """Accept connections, but read and write nothing until `resume_io`."""
         self._held = True
         for connection in list(self._connections):
-            connection.hold()
+            connection.pause_io()
 
-    def release(self) -> None:
-        """Continue after `hold`."""
+    def resume_io(self) -> None:
+        """Continue after `pause_io`."""
         self._held = False
         for connection in list(self._connections):
             if connection not in self._unanswered:
-                connection.release()
+                connection.resume_io()
 
     async def stop(self, *, reset: bool = False) -> None:
         """Stop listening, close every connection, and return when all have closed.
@@ -280,7 +284,7 @@ class Server:
                 connection.close()
         if self._connections:
             self._all_gone = asyncio.get_running_loop().create_future()
-            late = self._turns.later(FLUSH_S, self._abort_all)
+            late = self._turns.later(FLUSH_S, self._abort_all_connections)
             try:
                 await self._all_gone
             finally:
@@ -295,7 +299,7 @@ class Server:
                         copies.callback(_shut_down, listener.dup())
             server.close()
 
-    def _abort_all(self) -> None:
+    def _abort_all_connections(self) -> None:
         for connection in list(self._connections):
             connection.abort()
             if not connection.was_established:

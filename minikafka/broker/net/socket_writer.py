@@ -28,7 +28,7 @@ _PIECE_BYTES = 2 * _QUEUED_MAX
 class SocketWriter:
     """Sends buffers over the socket of a transport, in order with what the transport sends.
 
-    Use `of` to create one.
+    Use `create_if_plain_socket` to create one.
     """
 
     __slots__ = ("_fd", "_pending", "_transport")
@@ -39,7 +39,7 @@ class SocketWriter:
         self._pending: deque[_Buffer] = deque()
 
     @classmethod
-    def of(cls, transport: asyncio.Transport) -> SocketWriter | None:
+    def create_if_plain_socket(cls, transport: asyncio.Transport) -> SocketWriter | None:
         """Return a writer, or None if the transport is not a plain socket of asyncio's own loop."""
         plain = getattr(selector_events, "_SelectorSocketTransport", None)
         if plain is None or type(transport) is not plain or write_buffers is None:
@@ -68,15 +68,15 @@ class SocketWriter:
             queued = transport.get_write_buffer_size()
             if queued > _QUEUED_MAX:
                 return
-            if queued or not self._send():
+            if queued or not self._try_write_to_socket():
                 transport.write(self._pop_bytes(_PIECE_BYTES))
 
-    def finish(self) -> None:
+    def flush_to_transport(self) -> None:
         """Pass all waiting buffers to the transport, which sends them before it closes."""
         while self._pending:
             self._transport.write(self._pending.popleft())
 
-    def _send(self) -> bool:
+    def _try_write_to_socket(self) -> bool:
         """Pass buffers to the kernel; return False if it did not take all of them."""
         left = self._pending
         count = min(len(left), _BUFFERS_MAX)

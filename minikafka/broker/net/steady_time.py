@@ -116,7 +116,7 @@ class SteadyTime:
             self._schedule_tick()
         return timer
 
-    def catch_up(self) -> None:
+    def run_overdue_timers(self) -> None:
         """Make the calls that are overdue: the loop omits the tick if its own clock stands still."""
         if self._tick is not None and (self.time() >= self._tick_at or self._left <= 0):
             self._tick.cancel()

@@ -51,7 +51,7 @@ class TcpChannel(Channel, asyncio.BufferedProtocol):
         self._large: memoryview | None = None
         self._filled = 0
 
-    def reset(self, reason: str) -> None:
+    def reset_connection(self, reason: str) -> None:
         """Close the connection and fail all pending requests."""
         if self._transport is not None:
             self._transport.abort()
@@ -63,7 +63,7 @@ class TcpChannel(Channel, asyncio.BufferedProtocol):
         self._by_correlation.clear()
         self._large = None
         self._filled = 0
-        super().reset(reason)
+        super().reset_connection(reason)
 
     def _transmit(self, pending: PendingRequest, request: object) -> None:
         self._correlation_id = (self._correlation_id + 1) & 0x7FFFFFFF
@@ -73,12 +73,19 @@ class TcpChannel(Channel, asyncio.BufferedProtocol):
             pending.api_key, pending.version, correlation_id, f"broker-{self.source}", request
         )
         size = sum(map(len, buffers)) if self.links.has_bandwidth else 0
-        self.links.deliver(
-            self.source, self.target, self._write, buffers, self._incarnation, size=size
+        self.links.call_on_arrival(
+            self.source,
+            self.target,
+            self._write,
+            buffers,
+            self._connection_generation,
+            size=size,
         )
 
-    def _write(self, buffers: list[bytes | bytearray | memoryview], incarnation: int) -> None:
-        if incarnation != self._incarnation:
+    def _write(
+        self, buffers: list[bytes | bytearray | memoryview], connection_generation: int
+    ) -> None:
+        if connection_generation != self._connection_generation:
             return
         if self._transport is not None:
             # In CPython 3.12 and 3.13 `writelines` fails on a closing transport. The request then
@@ -89,34 +96,34 @@ class TcpChannel(Channel, asyncio.BufferedProtocol):
         self._outbox.extend(buffers)
         if self._connecting is None:
             self._connecting = asyncio.get_running_loop().create_task(
-                self._connect(incarnation)
+                self._connect(connection_generation)
             )
 
-    async def _connect(self, incarnation: int) -> None:
+    async def _connect(self, connection_generation: int) -> None:
         address = self._address()
         try:
             if address is None:
                 raise OSError("address unknown")
-            transport = await self._open(*address)
+            transport = await self._open_transport(*address)
         except OSError as error:
-            if incarnation == self._incarnation:
+            if connection_generation == self._connection_generation:
                 self._connecting = None
-                self.reset(f"cannot connect: {error}")
+                self.reset_connection(f"cannot connect: {error}")
             return
-        if incarnation != self._incarnation:
+        if connection_generation != self._connection_generation:
             transport.abort()
             return
         self._connecting = None
         if transport.is_closing():
             # The connection was lost at once: `connection_lost` has run already.
-            self.reset("connection lost")
+            self.reset_connection("connection lost")
             return
         self._transport = transport
         outbox = self._outbox
         self._outbox = []
         transport.writelines(outbox)
 
-    async def _open(self, host: str, port: int) -> asyncio.WriteTransport:
+    async def _open_transport(self, host: str, port: int) -> asyncio.WriteTransport:
         if self._opener is None:
             loop = asyncio.get_running_loop()
             return (await loop.create_connection(lambda: self, host, port))[0]
@@ -150,7 +157,7 @@ class TcpChannel(Channel, asyncio.BufferedProtocol):
         while filled - position >= LENGTH.size:
             (length,) = LENGTH.unpack_from(scratch, position)
             if not LENGTH.size <= length <= RESPONSE_BYTES_MAX:
-                self.reset("malformed response")
+                self.reset_connection("malformed response")
                 return
             start = position + LENGTH.size
             end = start + length
@@ -170,22 +177,27 @@ class TcpChannel(Channel, asyncio.BufferedProtocol):
             scratch[:rest] = bytes(scratch[position:filled])
 
     def _deliver_frame(self, frame: memoryview) -> None:
-        self.links.deliver(
-            self.target, self.source, self._on_frame, frame, self._incarnation, size=len(frame)
+        self.links.call_on_arrival(
+            self.target,
+            self.source,
+            self._on_frame,
+            frame,
+            self._connection_generation,
+            size=len(frame),
         )
 
-    def _on_frame(self, frame: memoryview, incarnation: int) -> None:
-        if incarnation != self._incarnation:
+    def _on_frame(self, frame: memoryview, connection_generation: int) -> None:
+        if connection_generation != self._connection_generation:
             return
         (correlation_id,) = LENGTH.unpack_from(frame, 0)
         pending = self._by_correlation.pop(correlation_id, None)
         if pending is None:
-            self.reset("response without a request")
+            self.reset_connection("response without a request")
             return
         try:
             _, response = decode_response(pending.api_key, pending.version, frame)
         except FrameError as error:
-            self.reset(f"malformed response: {error}")
+            self.reset_connection(f"malformed response: {error}")
             return
         if self._remove_pending(pending):
             pending.set_result(response)

@@ -19,7 +19,7 @@ from minikafka.core.base.clock import Timer, TimerSource
 STEPS_MAX = 256
 
 
-class Turns:
+class CallbackQueue:
     """A first-in, first-out queue of steps on an event loop.
 
     Steps that are added during `run_and_drain` need no callback of the event loop.
@@ -43,19 +43,19 @@ class Turns:
         self._scheduled = False
         self.later: Callable[..., Timer] = (timers or loop).call_later
 
-    def soon(self, step: Callable[..., Any], *args: Any) -> None:
+    def call_soon(self, step: Callable[..., Any], *args: Any) -> None:
         """Run `step(*args)` after all steps that are due already, in this turn if possible."""
         self._steps.append((step, args))
         if not self._entered and not self._scheduled:
             self._scheduled = True
-            self._loop.call_soon(self._run_scheduled)
+            self._loop.call_soon(self._run_scheduled_drain)
 
-    def last(self, step: Callable[[], None]) -> None:
+    def call_when_drained(self, step: Callable[[], None]) -> None:
         """Run `step` after the other steps of this turn, before the event loop continues."""
         if self._entered:
             self._last_steps.append(step)
         else:
-            self.soon(step)
+            self.call_soon(step)
 
     def run_and_drain(self, step: Callable[..., Any], *args: Any) -> None:
         """Run `step(*args)` now, then all steps that it added.
@@ -69,14 +69,14 @@ class Turns:
         try:
             step(*args)
         finally:
-            self._run_steps()
+            self._run_queued_callbacks()
 
-    def _run_scheduled(self) -> None:
+    def _run_scheduled_drain(self) -> None:
         self._scheduled = False
         self._entered = True
-        self._run_steps()
+        self._run_queued_callbacks()
 
-    def _run_steps(self) -> None:
+    def _run_queued_callbacks(self) -> None:
         """Run the queued steps, up to the limit; a step that fails does not stop the others."""
         steps = self._steps
         left = STEPS_MAX
@@ -100,4 +100,4 @@ class Turns:
             self._entered = False
             if steps and not self._scheduled:
                 self._scheduled = True
-                self._loop.call_soon(self._run_scheduled)
+                self._loop.call_soon(self._run_scheduled_drain)

@@ -78,14 +78,14 @@ class AppliedMetadata:
         """Load the latest snapshot on the disk."""
         latest = self._machine.snapshots.latest
         if latest is not None:
-            self.load(latest)
+            self.load_snapshot(latest)
 
-    def on_committed(self) -> None:
+    def on_records_committed(self) -> None:
         """Apply the newly committed records, now or after the delay."""
         if self._delay_s:
             timer = self._later(self._delay_s, self._on_metadata_delay_elapsed)
             self._delayed.append((self._committed, timer))
-            self._metadata.changed.wake()  # the controller answers at the commit
+            self._metadata.changed.notify_watchers()  # the controller answers at the commit
         self._committed = self._log.high_watermark
         self.apply_committed()
 
@@ -96,8 +96,8 @@ class AppliedMetadata:
     def apply_committed(self) -> None:
         """Apply the committed records that are not delayed, and publish the new image."""
         if self._rest:
-            # `_run_next_step` applies them after the present change.
-            self._metadata.changed.wake()
+            # `_apply_next_chunk` applies them after the present change.
+            self._metadata.changed.notify_watchers()
             return
         start = self._metadata.image.offset
         end = self._delayed[0][0] if self._delayed else self._log.high_watermark
@@ -121,26 +121,26 @@ class AppliedMetadata:
             self._install_image(image, delta, delta)
             self._snapshots.maybe_write_snapshot(image, size, timestamp_ms)
             return
-        parts, rest = _split_delta(delta)
+        parts, rest = _split_delta_into_chunks(delta)
         self._rest.extend(partial(self._apply_partition_changes, image, part) for part in parts)
         self._rest.append(partial(self._install_image, image, delta, rest))
         self._rest.append(
             partial(self._snapshots.maybe_write_snapshot, image, size, timestamp_ms)
         )
-        self._metadata.changed.wake()
-        self._run_next_step()
+        self._metadata.changed.notify_watchers()
+        self._apply_next_chunk()
 
-    def _run_next_step(self) -> None:
+    def _apply_next_chunk(self) -> None:
         """Take the next step of a large change."""
         self._rest.popleft()()
         if self._rest:
-            self._timer = self._later(0, self._run_next_step)
+            self._timer = self._later(0, self._apply_next_chunk)
         else:
             self._timer = None
             self.apply_committed()
 
     @property
-    def busy(self) -> bool:
+    def is_applying_large_change(self) -> bool:
         """True while a large change is applied, which the image does not have yet."""
         return bool(self._rest)
 
@@ -151,7 +151,7 @@ class AppliedMetadata:
         while self._delayed:
             self._delayed.pop()[1].cancel()
 
-    def load(self, snapshot: SnapshotId) -> None:
+    def load_snapshot(self, snapshot: SnapshotId) -> None:
         """Replace the image by the content of a snapshot."""
         # Imported with the first snapshot.
         from minikafka.core.metadata.snapshot import delta_between
@@ -163,7 +163,7 @@ class AppliedMetadata:
         image, _ = MetadataImage.empty(self._config).apply(
             [decode_record(payload) for payload in payloads], *snapshot
         )
-        self._snapshots.reset()
+        self._snapshots.reset_byte_count_and_timer()
         delta = delta_between(self._metadata.image, image)
         self._install_image(image, delta, delta)
 
@@ -174,7 +174,7 @@ class AppliedMetadata:
         self._publish(image, delta, unapplied_delta)
 
 
-def _split_delta(delta: MetadataDelta) -> tuple[list[MetadataDelta], MetadataDelta]:
+def _split_delta_into_chunks(delta: MetadataDelta) -> tuple[list[MetadataDelta], MetadataDelta]:
     """Return parts of the changes of partitions, and the last part with all other changes."""
     changed = delta.partitions_changed
     *parts, last = (
@@ -225,14 +225,14 @@ class SnapshotKeeper:
         self._bytes += size
         waited_ms = self._clock.monotonic_ms() - self._since_ms
         if self._bytes >= self._max_bytes or 0 < self._max_interval_ms <= waited_ms:
-            self._write(image, timestamp_ms)
+            self._write_snapshot(image, timestamp_ms)
             self._machine.clean(
                 self._retention_bytes, self._retention_ms, self._clock.wall_ms()
             )
         elif self._is_log_much_larger_than_snapshot(image):
             # The records since the previous snapshot stay, for followers that are a little behind.
             self._machine.clean(0, -1, self._clock.wall_ms())
-            self._write(image, timestamp_ms)
+            self._write_snapshot(image, timestamp_ms)
 
     def _is_log_much_larger_than_snapshot(self, image: MetadataImage) -> bool:
         """Return True if the log has many more records than a new snapshot would have.
@@ -246,15 +246,15 @@ class SnapshotKeeper:
         partitions = sum(len(topic.partitions) for topic in image.topics.values())
         return count > _RECORDS_PER_PARTITION * partitions
 
-    def reset(self) -> None:
+    def reset_byte_count_and_timer(self) -> None:
         """Reset the limits after a new snapshot."""
         self._bytes = 0
         self._since_ms = self._clock.monotonic_ms()
 
-    def _write(self, image: MetadataImage, timestamp_ms: int) -> None:
+    def _write_snapshot(self, image: MetadataImage, timestamp_ms: int) -> None:
         from minikafka.core.metadata.snapshot import image_records
 
-        self.reset()
+        self.reset_byte_count_and_timer()
         machine = self._machine
         snapshot = SnapshotId(image.offset, image.epoch)
         voters = machine.history.voters_before(image.offset)

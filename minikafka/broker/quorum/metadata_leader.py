@@ -66,13 +66,13 @@ class MetadataLeader(PartitionLeader):
             now_ms=clock.unadvanced_monotonic_ms(),
             now_timestamp_ms=clock.wall_ms(),
         )
-        self._fetched.wake()
+        self._fetched.notify_watchers()
         if self.log.high_watermark == before:
             return False
         self._on_progress()
         return True
 
-    def report_divergence(
+    def set_diverging_epoch_or_snapshot(
         self, fetch_offset: Offset, last_fetched_epoch: int, response: FetchPartitionResponse
     ) -> None:
         """Add to a response where the fetcher's log diverges, or the snapshot that it needs."""

@@ -123,7 +123,7 @@ class QuorumDriver:
         )
         self._fetcher.follow_or_find_leader()
 
-    def campaign(self) -> None:
+    def start_election_if_leaderless(self) -> None:
         """Start an election now, if this broker is a voter without a leader."""
         clock = self._services.clock
         self.execute_effects(
@@ -140,8 +140,10 @@ class QuorumDriver:
             services.clock.monotonic_ms() + services.config.controller_quorum_request_timeout_ms
         )
         await wait_for(
-            services.purgatory.wait(
-                lambda: self._sender.idle, [self._sender.answered], deadline_ms
+            services.purgatory.wait_until(
+                lambda: self._sender.are_epoch_requests_done,
+                [self._sender.answered],
+                deadline_ms,
             )
         )
 
@@ -157,7 +159,7 @@ class QuorumDriver:
 
     # --- requests of other nodes ---
 
-    def vote(self, request: VoteRequest) -> VoteAnswer:
+    def handle_vote_request(self, request: VoteRequest) -> VoteAnswer:
         """Handle a Vote request."""
         answer = self.machine.on_vote_request(
             request, self._services.clock.unadvanced_monotonic_ms()
@@ -165,7 +167,7 @@ class QuorumDriver:
         self.execute_effects(self.machine.take_effects())
         return answer
 
-    def on_leader(self, leader_id: BrokerId, epoch: int) -> None:
+    def on_leader_announced(self, leader_id: BrokerId, epoch: int) -> None:
         """Handle a message that names the leader of an epoch."""
         now_ms = self._services.clock.unadvanced_monotonic_ms()
         self.execute_effects(self.machine.on_leader(leader_id, epoch, now_ms))
@@ -179,7 +181,9 @@ class QuorumDriver:
 
     # --- decisions ---
 
-    async def decide(self, decide: Callable[[Controller, int], Decision[T]]) -> T:
+    async def run_controller_operation(
+        self, decide: Callable[[Controller, int], Decision[T]]
+    ) -> T:
         """Let the controller decide, and return the result when the records are applied here.
 
         A result without records depends on the controller's earlier decisions, and waits until
@@ -200,23 +204,25 @@ class QuorumDriver:
         def can_respond() -> bool:
             return services.metadata.image.offset >= end or (
                 self._log.high_watermark >= end
-                and (is_late or (not decision.records and self._applied.busy))
+                and (
+                    is_late or (not decision.records and self._applied.is_applying_large_change)
+                )
             )
 
         if can_respond():
             return decision.result
 
-        def is_deposed() -> bool:
+        def has_lost_leadership() -> bool:
             return machine.epoch != epoch or not machine.is_leader
 
         applied = await wait_for(
-            services.purgatory.wait(
-                lambda: can_respond() or is_deposed(),
+            services.purgatory.wait_until(
+                lambda: can_respond() or has_lost_leadership(),
                 [services.metadata.changed, self._services.metadata.controller_changed],
                 services.clock.monotonic_ms() + services.config.request_timeout_ms,
             )
         )
-        if is_deposed():
+        if has_lost_leadership():
             raise KafkaError(
                 ErrorCode.NOT_CONTROLLER, "deposed before the decision was applied"
             )
@@ -255,12 +261,12 @@ class QuorumDriver:
         epoch = machine.epoch
         offset = machine.change_voters(voters, clock.unadvanced_monotonic_ms(), clock.wall_ms())
         controller.replay((), self._log.log_end_offset, epoch)
-        self.partition.log_end_moved.wake()
+        self.partition.log_end_moved.notify_watchers()
         self.execute_effects(machine.take_effects())
         if not until_committed:
             return
         await wait_for(
-            services.purgatory.wait(
+            services.purgatory.wait_until(
                 lambda: self._services.metadata.image.offset > offset or machine.epoch != epoch,
                 [services.metadata.changed, self._services.metadata.controller_changed],
                 deadline_ms,
@@ -279,17 +285,19 @@ class QuorumDriver:
             raise KafkaError(ErrorCode.NOT_CONTROLLER)
         decision = decide(controller, self._services.clock.unadvanced_monotonic_ms())
         if decision.records:
-            self._append(controller, decision.records)
+            self._append_and_replay(controller, decision.records)
         self._schedule_timer()
         return controller.image.offset, decision
 
-    def _append(self, controller: Controller, records: tuple[MetadataRecord, ...]) -> None:
+    def _append_and_replay(
+        self, controller: Controller, records: tuple[MetadataRecord, ...]
+    ) -> None:
         """Append records to the log, replay them in the controller, and wake the followers."""
         payloads = [encode_record(record) for record in records]
         clock = self._services.clock
         self.machine.append(payloads, clock.unadvanced_monotonic_ms(), clock.wall_ms())
         controller.replay(records, self._log.log_end_offset, self.machine.epoch)
-        self.partition.log_end_moved.wake()
+        self.partition.log_end_moved.notify_watchers()
         self.execute_effects(self.machine.take_effects())
 
     # --- effects of the machine ---
@@ -306,26 +314,26 @@ class QuorumDriver:
             elif isinstance(effect, LeaderLost):
                 self._on_leader_lost()
             elif isinstance(effect, HighWatermarkAdvanced):
-                self._on_committed()
+                self._on_records_committed()
             elif isinstance(effect, SnapshotInstalled):
-                self._applied.load(effect.snapshot)
+                self._applied.load_snapshot(effect.snapshot)
             else:
                 self._sender.send(effect)
         self._schedule_timer()
 
-    def on_progress(self) -> None:
+    def schedule_pending_effects(self) -> None:
         """Apply newly committed records after the fetch that committed them, in the same turn."""
         if not self._effects_scheduled:
             self._effects_scheduled = True
-            self._services.turns.soon(self._execute_pending_effects)
+            self._services.turns.call_soon(self._execute_pending_effects)
 
     def _execute_pending_effects(self) -> None:
         self._effects_scheduled = False
         self.execute_effects(self.machine.take_effects())
 
-    def _on_committed(self) -> None:
-        self._applied.on_committed()
-        self.partition.high_watermark_moved.wake()
+    def _on_records_committed(self) -> None:
+        self._applied.on_records_committed()
+        self.partition.high_watermark_moved.notify_watchers()
 
     def _become_leader(self) -> None:
         """Become the controller: replay the whole log, then accept decisions."""
@@ -346,11 +354,16 @@ class QuorumDriver:
         self.controller = controller
         self.partition.follower = None
         self.partition.leader = MetadataLeader(
-            self._log, services.node_id, machine, services.clock, self.on_progress, self.fetched
+            self._log,
+            services.node_id,
+            machine,
+            services.clock,
+            self.schedule_pending_effects,
+            self.fetched,
         )
         self._on_led(self.partition)
         if bootstrap.records:
-            self._append(controller, bootstrap.records)
+            self._append_and_replay(controller, bootstrap.records)
         self._notify_role_change()
 
     def _become_follower(self, effect: LeaderFound) -> None:
@@ -370,8 +383,8 @@ class QuorumDriver:
         self._fetcher.follow_or_find_leader()
 
     def _notify_role_change(self) -> None:
-        self.partition.wake_all()
-        self._services.metadata.controller_changed.wake()
+        self.partition.wake_waiting_requests()
+        self._services.metadata.controller_changed.notify_watchers()
 
     # --- time ---
 

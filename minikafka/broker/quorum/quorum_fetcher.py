@@ -81,13 +81,13 @@ class QuorumFetcher:
         """Fetch from the leader; an observer without a leader asks one voter after another."""
         machine = self._machine
         if machine.role is Role.FOLLOWER:
-            self._follow(machine.leader_id, machine.epoch)
+            self._start_fetching_from(machine.leader_id, machine.epoch)
         elif not machine.is_voter:
             # A node with a voter's id and another disk has no vote, and must not ask itself.
             others = [voter for voter in machine.voters if voter != machine.node_id]
             if others:
                 self._probed += 1
-                self._follow(others[self._probed % len(others)], machine.epoch)
+                self._start_fetching_from(others[self._probed % len(others)], machine.epoch)
 
     def stop(self) -> None:
         """Stop fetching, and ignore the response to a fetch in flight."""
@@ -99,7 +99,7 @@ class QuorumFetcher:
 
     # --- requests ---
 
-    def _follow(self, target: BrokerId, epoch: int) -> None:
+    def _start_fetching_from(self, target: BrokerId, epoch: int) -> None:
         """Fetch from `target` in quorum `epoch`, unless such a fetch is in flight."""
         if self._target != (target, epoch):
             self.stop()
@@ -132,7 +132,7 @@ class QuorumFetcher:
             cluster_id=services.cluster_id,
         )
         request_number = self._number
-        answer = self._channel(target).request(ApiKey.FETCH, FETCH_VERSION, request)
+        answer = self._channel_to(target).request(ApiKey.FETCH, FETCH_VERSION, request)
         answer.on_done(lambda done: self._on_fetched(request_number, done))
 
     def _fetch_snapshot_chunk(self, snapshot: SnapshotId, data: bytearray) -> None:
@@ -149,18 +149,20 @@ class QuorumFetcher:
             self._piece_bytes,
         )
         request_number = self._number
-        answer = self._channel(target).request(
+        answer = self._channel_to(target).request(
             ApiKey.FETCH_SNAPSHOT, FETCH_SNAPSHOT_VERSION, request
         )
         answer.on_done(
             lambda done: self._on_snapshot_chunk(request_number, snapshot, data, done)
         )
 
-    def _channel(self, target: BrokerId) -> Channel:
+    def _channel_to(self, target: BrokerId) -> Channel:
         timeout_ms = self._services.config.controller_quorum_request_timeout_ms
-        return self._services.channels.to(target, "quorum-fetch", self._wait_ms + timeout_ms)
+        return self._services.channels.to_broker(
+            target, "quorum-fetch", self._wait_ms + timeout_ms
+        )
 
-    def _retry(self) -> None:
+    def _find_leader_after_backoff(self) -> None:
         """Look for the leader again after controller.quorum.retry.backoff.ms."""
         backoff_ms = self._services.config.controller_quorum_retry_backoff_ms
         self.stop()
@@ -180,7 +182,7 @@ class QuorumFetcher:
         except (ChannelClosed, KafkaError, IndexError) as error:
             logger.debug("broker %d: quorum fetch: %s", self._services.node_id, error)
             self._machine.on_leader_unavailable(self._services.clock.unadvanced_monotonic_ms())
-            self._retry()
+            self._find_leader_after_backoff()
             self._execute_effects([])
             return
         machine = self._machine
@@ -198,7 +200,7 @@ class QuorumFetcher:
         try:
             batches = received_batches(fetched)
         except KafkaError:
-            self._retry()
+            self._find_leader_after_backoff()
             return
         effects = machine.on_fetch_response(
             epoch=epoch,
@@ -218,7 +220,7 @@ class QuorumFetcher:
             effects = self._machine.on_leader(*fetched.current_leader, now_ms)
         if not any(isinstance(effect, LeaderFound) for effect in effects):
             self._machine.on_leader_unavailable(now_ms)
-            self._retry()
+            self._find_leader_after_backoff()
         self._execute_effects(effects)
 
     def _reset_fetch_timeout(self, epoch: int) -> None:
@@ -241,7 +243,7 @@ class QuorumFetcher:
             piece = parse_snapshot_chunk(done.result())
         except (ChannelClosed, KafkaError) as error:
             logger.debug("broker %d: quorum snapshot: %s", self._services.node_id, error)
-            self._retry()
+            self._find_leader_after_backoff()
             return
         self._reset_fetch_timeout(self._target[1])
         data += piece.unaligned_records or b""
@@ -258,7 +260,7 @@ class QuorumFetcher:
             machine.on_snapshot(snapshot, data)
         except KafkaError as error:
             logger.info("broker %d: snapshot: %s", self._services.node_id, error)
-            self._retry()
+            self._find_leader_after_backoff()
             return
         self._execute_effects(machine.take_effects())
         if machine.role is Role.FOLLOWER:

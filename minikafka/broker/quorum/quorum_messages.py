@@ -40,7 +40,7 @@ FETCH_SNAPSHOT_VERSION = 1
 _PARTITION = 0
 
 
-def vote_request(cluster_id: str, voter: Voter, request: VoteRequest) -> Any:
+def build_vote_request(cluster_id: str, voter: Voter, request: VoteRequest) -> Any:
     """Return the Vote request for one voter."""
     partition = {
         "partition_index": _PARTITION,
@@ -158,7 +158,7 @@ def parse_snapshot_chunk(response: Any) -> Any:
     return partition
 
 
-def leader_in_response(response: Any) -> tuple[BrokerId, int]:
+def parse_leader_and_epoch(response: Any) -> tuple[BrokerId, int]:
     """Return the leader and epoch in a response to BeginQuorumEpoch or EndQuorumEpoch."""
     partition = _partition_or_raise(response)
     return partition.leader_id, partition.leader_epoch
@@ -193,7 +193,7 @@ def _raise_if_error(response: Any) -> None:
         raise KafkaError(ErrorCode(int(response.error_code.value)))
 
 
-def check_cluster(request: _ClusterRequest, cluster_id: str) -> None:
+def check_cluster_id(request: _ClusterRequest, cluster_id: str) -> None:
     """Raise KafkaError INCONSISTENT_CLUSTER_ID if the request names another cluster."""
     if request.cluster_id not in (None, cluster_id):
         raise KafkaError(

@@ -51,8 +51,8 @@ class QuorumSender:
         own_id = self._services.node_id
         voter = self._voter(effect.target)
         if isinstance(effect, SendVote):
-            request = messages.vote_request(cluster_id, voter, effect.request)
-            answer = self._channel(effect.target).request(
+            request = messages.build_vote_request(cluster_id, voter, effect.request)
+            answer = self._channel_to(effect.target).request(
                 ApiKey.VOTE, messages.VOTE_VERSION, request
             )
             answer.on_done(lambda done: self._on_vote_response(effect, done))
@@ -71,21 +71,21 @@ class QuorumSender:
             key = ApiKey.END_QUORUM_EPOCH
             version = messages.END_EPOCH_VERSION
         self._under_way += 1
-        self._channel(effect.target).request(key, version, request).on_done(
+        self._channel_to(effect.target).request(key, version, request).on_done(
             self._on_epoch_response
         )
 
     @property
-    def idle(self) -> bool:
+    def are_epoch_requests_done(self) -> bool:
         """True if no BeginQuorumEpoch or EndQuorumEpoch waits for a response."""
         return not self._under_way
 
     def _voter(self, voter_id: BrokerId) -> Voter:
         return self._machine.voter_set.get(voter_id) or Voter(voter_id)
 
-    def _channel(self, target: BrokerId) -> Channel:
+    def _channel_to(self, target: BrokerId) -> Channel:
         timeout_ms = self._services.config.controller_quorum_request_timeout_ms
-        return self._services.channels.to(target, "quorum", timeout_ms)
+        return self._services.channels.to_broker(target, "quorum", timeout_ms)
 
     def _on_vote_response(self, effect: SendVote, done: Deferred[Any]) -> None:
         machine = self._machine
@@ -111,9 +111,9 @@ class QuorumSender:
     def _on_epoch_response(self, done: Deferred[Any]) -> None:
         """Pass the leader and epoch of a response to the machine, which handles retries."""
         self._under_way -= 1
-        self.answered.wake()
+        self.answered.notify_watchers()
         try:
-            leader_id, epoch = messages.leader_in_response(done.result())
+            leader_id, epoch = messages.parse_leader_and_epoch(done.result())
         except (ChannelClosed, KafkaError):
             leader_id = -1
             epoch = -1

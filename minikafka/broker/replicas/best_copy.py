@@ -39,7 +39,7 @@ _PARTITIONS_AT_ONCE = 200
 _NAMES_MAX = 3
 
 
-class _Copy(NamedTuple):
+class _ReplicaLogInfo(NamedTuple):
     """The log of one replica. A greater value is a better copy."""
 
     last_epoch: LeaderEpoch
@@ -47,7 +47,7 @@ class _Copy(NamedTuple):
     start_offset: Offset
 
 
-class BestCopies:
+class IncompleteLogRecovery:
     """Compares the doubtful logs of one broker with their other replicas.
 
     Args:
@@ -64,34 +64,42 @@ class BestCopies:
         self._awaited: dict[Partition, Sequence[BrokerId]] = {}
         self._reported: set[tuple[BrokerId, ...]] = set()
 
-    async def run(self) -> None:
+    async def recover_all_logs(self) -> None:
         """Work until no log is doubtful. Cancellation: safe."""
         while doubtful := [partition for partition in self._replicas if partition.is_doubtful]:
             offset = self._services.metadata.image.offset
             self._awaited.clear()
-            elected = [partition for partition in doubtful if self._is_elected(partition)]
+            elected = [
+                partition
+                for partition in doubtful
+                if self._is_elected_with_untrusted_log(partition)
+            ]
             for first in range(0, len(elected), _PARTITIONS_AT_ONCE):
-                await self._try_to_lead(elected[first : first + _PARTITIONS_AT_ONCE])
-            if not self._is_in_grace_period:
+                await self._try_recover_logs_and_lead(
+                    elected[first : first + _PARTITIONS_AT_ONCE]
+                )
+            if not self._should_wait_for_offline_replicas:
                 self._log_awaited_brokers(doubtful)
             await self._wait_for_metadata(offset)
 
     async def _wait_for_metadata(self, offset: Offset) -> None:
         deadline_ms = self._services.clock.monotonic_ms() + _ASK_AGAIN_MS
-        await self._services.metadata.wait(lambda image: image.offset > offset, deadline_ms)
+        await self._services.metadata.wait_until(
+            lambda image: image.offset > offset, deadline_ms
+        )
 
     @property
-    def _is_in_grace_period(self) -> bool:
+    def _should_wait_for_offline_replicas(self) -> bool:
         return self._services.clock.unadvanced_monotonic_ms() < self._patient_until_ms
 
-    def _is_elected(self, partition: Partition) -> bool:
+    def _is_elected_with_untrusted_log(self, partition: Partition) -> bool:
         """Return True if the controller has elected this broker for a log that is still doubtful."""
         image = self._replicas.image
         state = None if image is None else image.partition(partition.topic_partition)
         is_leader = state is not None and state.leader == self._services.node_id
         return is_leader and partition.is_doubtful and not partition.deleted
 
-    async def _try_to_lead(self, partitions: Sequence[Partition]) -> None:
+    async def _try_recover_logs_and_lead(self, partitions: Sequence[Partition]) -> None:
         """Make one attempt to lead these partitions."""
         for partition, copies in (await self._query_replicas(partitions)).items():
             others = other_replicas(self._services, partition)
@@ -99,21 +107,22 @@ class BestCopies:
             allows_loss = partition.log.config.unclean_leader_election_enable
             # A silent replica may have the only copy of committed records.
             if silent and (
-                self._is_in_grace_period or (partition.is_last_resort and not allows_loss)
+                self._should_wait_for_offline_replicas
+                or (partition.is_last_resort and not allows_loss)
             ):
                 self._awaited[partition] = silent
-            elif await self._copy_best_replica_log(partition, copies) and self._is_elected(
-                partition
-            ):
+            elif await self._copy_best_replica_log(
+                partition, copies
+            ) and self._is_elected_with_untrusted_log(partition):
                 self._replicas.mark_log_trusted(partition)
                 self._replicas.on_damaged_records_copied(partition)
         self._on_change()
 
     async def _query_replicas(
         self, partitions: Sequence[Partition]
-    ) -> dict[Partition, dict[BrokerId, _Copy]]:
+    ) -> dict[Partition, dict[BrokerId, _ReplicaLogInfo]]:
         """Return the copies of the replicas that respond, with one request for each broker."""
-        copies: dict[Partition, dict[BrokerId, _Copy]] = {}
+        copies: dict[Partition, dict[BrokerId, _ReplicaLogInfo]] = {}
         hosted: dict[BrokerId, list[Partition]] = {}
         for partition in partitions:
             copies[partition] = {}
@@ -128,12 +137,12 @@ class BestCopies:
                 continue
             for partition, response in responses.items():
                 if response.diverging_epoch is not None:
-                    copy = _Copy(*response.diverging_epoch, response.log_start_offset)
+                    copy = _ReplicaLogInfo(*response.diverging_epoch, response.log_start_offset)
                     copies[partition][broker_id] = copy
         return copies
 
     async def _copy_best_replica_log(
-        self, partition: Partition, copies: Mapping[BrokerId, _Copy]
+        self, partition: Partition, copies: Mapping[BrokerId, _ReplicaLogInfo]
     ) -> bool:
         """Copy the best log, and the next one if that is damaged; return False after a failure."""
         log = partition.log
@@ -152,7 +161,9 @@ class BestCopies:
             logger.warning(message, log.name, log.log_end_offset, source)
         return True
 
-    async def _copy_log(self, partition: Partition, source: BrokerId, copy: _Copy) -> None:
+    async def _copy_log(
+        self, partition: Partition, source: BrokerId, copy: _ReplicaLogInfo
+    ) -> None:
         """Copy another replica's log up to its end, or up to records that it cannot read."""
         log = partition.log
         follower = PartitionFollower(log, leader_id=source, leader_epoch=copy.last_epoch)
@@ -162,7 +173,7 @@ class BestCopies:
                 self._services, partition, source, *before
             )
             # The controller may have elected another leader during the fetch.
-            if not self._is_elected(partition):
+            if not self._is_elected_with_untrusted_log(partition):
                 raise KafkaError(ErrorCode.OPERATION_NOT_ATTEMPTED)
             if fetched.diverging_epoch is not None:
                 follower.on_divergence(*fetched.diverging_epoch)

@@ -92,7 +92,7 @@ async def fetch_partitions_from_replica(
         )
         partitions_by_id[partition.topic_id, index] = partition
     request = FetchRequest(replica_id=services.node_id, topics=list(topics.values()))
-    channel = services.channels.to(broker_id, "repair", config.broker_session_timeout_ms)
+    channel = services.channels.to_broker(broker_id, "repair", config.broker_session_timeout_ms)
     response = await wait_for(channel.request(ApiKey.FETCH, FETCH_VERSION, request))
     return {
         partitions_by_id[topic.topic_id, fetched.index]: fetched
@@ -101,7 +101,7 @@ async def fetch_partitions_from_replica(
     }
 
 
-class HoleCopy:
+class DamagedRangeCopier:
     """One attempt to fill a hole. The batches wait in a file, because they may be many.
 
     Attributes:
@@ -124,7 +124,7 @@ class HoleCopy:
         self._next = self._first = self.start
         self._gaps_below = 0
 
-    async def run(self, broker_id: BrokerId) -> None:
+    async def copy_from_replica(self, broker_id: BrokerId) -> None:
         """Fill as much of the hole as the other replica has.
 
         Raises:
@@ -143,12 +143,12 @@ class HoleCopy:
             if fetched.log_start_offset > self._next:
                 self.other_start = fetched.log_start_offset
             batches = received_batches(fetched)
-            is_more = bool(batches) and all(map(self._add_batch, batches))
+            is_more = bool(batches) and all(map(self._stage_batch_and_check_for_more, batches))
         if self.end > self.start:
-            self._fill_hole_in_log()
+            self._write_staged_batches_to_log()
         self._storage.delete(self._file)
 
-    def _add_batch(self, batch: Batch) -> bool:
+    def _stage_batch_and_check_for_more(self, batch: Batch) -> bool:
         """Add the next batch of the other replica; return True if the copy needs more."""
         hole = self._hole
         log = self._log
@@ -184,7 +184,7 @@ class HoleCopy:
         start = b"".join(self._storage.read(*location, ATTRIBUTES_POSITION))
         return start == batch.view[:ATTRIBUTES_POSITION]
 
-    def _fill_hole_in_log(self) -> None:
+    def _write_staged_batches_to_log(self) -> None:
         log = self._log
         end = self.end
         if self._gaps_below:

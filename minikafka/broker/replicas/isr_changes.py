@@ -51,7 +51,7 @@ _AWAIT_RECORD = frozenset(
 """The controller has newer metadata than this broker; its record will follow."""
 
 
-class _Change(NamedTuple):
+class _RequestedIsrChange(NamedTuple):
     """The ISR that the leader of one partition has requested."""
 
     partition: Partition
@@ -73,7 +73,7 @@ class _Change(NamedTuple):
         )
 
 
-class IsrChanges:
+class AlterPartitionManager:
     """Sends AlterPartition for the partitions that this broker leads.
 
     Args:
@@ -100,7 +100,7 @@ class IsrChanges:
         self._broker_epoch = broker_epoch
         self._call_later = call_later
         self._on_considered = on_considered
-        self._unsent: dict[Partition, _Change] = {}
+        self._unsent: dict[Partition, _RequestedIsrChange] = {}
         self._is_in_flight = False
         self._retry: Timer | None = None
         self._closed = False
@@ -124,14 +124,14 @@ class IsrChanges:
             return
         # Set this first: the controller may elect a new member before this broker knows.
         leader.pending_isr = change.isr
-        self._unsent[partition] = _Change(partition, leader, change)
-        self._send_next()
+        self._unsent[partition] = _RequestedIsrChange(partition, leader, change)
+        self._send_next_alter_partition()
 
-    def _send_next(self) -> None:
+    def _send_next_alter_partition(self) -> None:
         """Send the oldest unsent changes, unless a response or a retry is awaited."""
         if self._is_in_flight or self._retry is not None or self._closed:
             return
-        batch: list[_Change] = []
+        batch: list[_RequestedIsrChange] = []
         while self._unsent and not batch:
             oldest = list(islice(self._unsent, PARTITIONS_MAX))
             batch = [change for change in map(self._unsent.pop, oldest) if change.is_pending]
@@ -145,7 +145,7 @@ class IsrChanges:
             response.set_exception(error)
         response.on_done(lambda done: self._on_response(batch, done))
 
-    def _build_request(self, batch: list[_Change]) -> object:
+    def _build_request(self, batch: list[_RequestedIsrChange]) -> object:
         partitions = (
             (change.partition.topic_id, self._partition_fields(change)) for change in batch
         )
@@ -159,7 +159,7 @@ class IsrChanges:
             },
         )
 
-    def _partition_fields(self, change: _Change) -> Shape:
+    def _partition_fields(self, change: _RequestedIsrChange) -> Shape:
         request = change.request
         members = [
             {
@@ -176,14 +176,14 @@ class IsrChanges:
             "partition_epoch": request.partition_epoch,
         }
 
-    def _on_response(self, batch: list[_Change], done: Deferred[Any]) -> None:
+    def _on_response(self, batch: list[_RequestedIsrChange], done: Deferred[Any]) -> None:
         self._is_in_flight = False
         for change, code in zip(batch, _error_codes(batch, done), strict=True):
             if code not in _AWAIT_RECORD and change.is_pending:
                 self._on_failure(change, code)
-        self._send_next()
+        self._send_next_alter_partition()
 
-    def _on_failure(self, change: _Change, code: ErrorCode) -> None:
+    def _on_failure(self, change: _RequestedIsrChange, code: ErrorCode) -> None:
         """Drop a change that was refused; send any other again after a pause."""
         logger.debug("%s: the ISR change failed: %s", change.leader.log.partition, code.name)
         if code in _NOT_GRANTED:
@@ -196,10 +196,10 @@ class IsrChanges:
 
     def _on_backoff_elapsed(self) -> None:
         self._retry = None
-        self._send_next()
+        self._send_next_alter_partition()
 
 
-def _error_codes(batch: list[_Change], done: Deferred[Any]) -> list[ErrorCode]:
+def _error_codes(batch: list[_RequestedIsrChange], done: Deferred[Any]) -> list[ErrorCode]:
     """Return the error code of each change in a request."""
     try:
         response = done.result()

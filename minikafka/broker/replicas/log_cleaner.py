@@ -49,7 +49,7 @@ class LogCleaner:
     def run_retention(self) -> None:
         """Apply retention.ms and retention.bytes to the partitions that this broker leads.
 
-        `clean` does so for topics with the cleanup policy `compact,delete`, unless
+        `compact_due_logs` does so for topics with the cleanup policy `compact,delete`, unless
         log.cleaner.enable is false.
         """
         cleans = self._metadata.image.broker_config().log_cleaner_enable
@@ -66,12 +66,12 @@ class LogCleaner:
             is_known = not partition.log.awaits_copy and not partition.log.unverified_below
             if partition.leader is not None and is_known:
                 before = partition.log.log_start_offset
-                lead_ms = partial(self._clock_advance_ms, partition.log)
+                lead_ms = partial(self._clock_lead_ms_when_written, partition.log)
                 if apply_retention(partition.log, now_timestamp_ms, lead_ms) > before:
                     # Followers need the new log start to delete these records, too.
-                    partition.wake_all()
+                    partition.wake_waiting_requests()
 
-    def before_clock_advance(self) -> None:
+    def record_log_ends_before_clock_advance(self) -> None:
         """Remember which records are older than the advance of the clock that begins now.
 
         The clocks of producers do not change. So their new records would look as old as all
@@ -83,7 +83,7 @@ class LogCleaner:
             for replica in self._replicas
         }
 
-    def _clock_advance_ms(self, log: PartitionLog, offset: Offset) -> int:
+    def _clock_lead_ms_when_written(self, log: PartitionLog, offset: Offset) -> int:
         """Return how far the clock was advanced when the record at `offset` was written."""
         if log.config.uses_log_append_time:
             return 0
@@ -97,7 +97,7 @@ class LogCleaner:
         for partition in self._replicas:
             partition.log.producers.remove_expired(now_timestamp_ms, expiration_ms)
 
-    def watch(self, delta: MetadataDelta) -> None:
+    def start_compaction_if_needed(self, delta: MetadataDelta) -> None:
         """Start the compaction task when the broker hosts its first compacted topic."""
         if self._running or not self._metadata.image.broker_config().log_cleaner_enable:
             return
@@ -106,19 +106,19 @@ class LogCleaner:
                 replica.log.config.has_compact_policy for replica in self._replicas
             )
             if self._running:
-                self._work.run_until_stopped("log cleaner", self._run())
+                self._work.run_until_stopped("log cleaner", self._compact_periodically())
 
-    async def _run(self) -> None:
+    async def _compact_periodically(self) -> None:
         while True:
-            await self._work.pause(
+            await self._work.sleep(
                 self._metadata.image.broker_config().log_cleaner_backoff_ms / 1000
             )
-            await self.clean()
+            await self.compact_due_logs()
 
-    async def clean(self) -> None:
+    async def compact_due_logs(self) -> None:
         """Compact the logs that are due, the dirtiest first; then apply their retention."""
         if self._running:
-            while (chosen := self._find_dirtiest()) is not None and await self._compact(
+            while (chosen := self._find_dirtiest()) is not None and await self._try_compact_log(
                 *chosen
             ):
                 continue
@@ -134,7 +134,9 @@ class LogCleaner:
             log.roll()
         done = False
         while not done and not log.holes:
-            done = await self._compact(log, _compaction_backlog(log, self._clock.wall_ms()))
+            done = await self._try_compact_log(
+                log, _compaction_backlog(log, self._clock.wall_ms())
+            )
 
     def _find_dirtiest(self) -> tuple[PartitionLog, Backlog] | None:
         """Return the log with the highest dirty ratio, or None if no log is due."""
@@ -156,7 +158,7 @@ class LogCleaner:
         partition = self._replicas.partition(log.partition)
         return partition is not None and partition.log is log
 
-    async def _compact(self, log: PartitionLog, pending: Backlog) -> bool:
+    async def _try_compact_log(self, log: PartitionLog, pending: Backlog) -> bool:
         """Compact a log; return False if a truncation or retention interfered."""
         from minikafka.core.log.compaction import Compaction
 
@@ -172,7 +174,7 @@ class LogCleaner:
                 if looked_at >= TURN_BYTES:
                     pause_s = round(looked_at / max(rate, _RATE_MIN), 6)
                     looked_at = 0
-                    await (self._work.pause(pause_s) if pause_s else asyncio.sleep(0))
+                    await (self._work.sleep(pause_s) if pause_s else asyncio.sleep(0))
                     if not self._is_hosted(log):
                         return True  # the log's files are deleted and must not be written again
         except DamagedRecords:

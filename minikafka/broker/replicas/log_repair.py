@@ -15,8 +15,12 @@ from functools import partial
 
 from minikafka.broker.net.channel import ChannelClosed
 from minikafka.broker.partition import Partition
-from minikafka.broker.replicas.best_copy import BestCopies
-from minikafka.broker.replicas.hole_copy import HoleCopy, other_replicas, staging_file_name
+from minikafka.broker.replicas.best_copy import IncompleteLogRecovery
+from minikafka.broker.replicas.hole_copy import (
+    DamagedRangeCopier,
+    other_replicas,
+    staging_file_name,
+)
 from minikafka.broker.replicas.replica_manager import ReplicaManager
 from minikafka.broker.services import BrokerServices
 from minikafka.core.base.errors import ErrorCode, KafkaError
@@ -63,7 +67,7 @@ class LogRepair:
         self._healing: dict[Partition, None] = {}
         self._is_comparing = False
 
-    def watch(self, partition: Partition) -> None:
+    def start_repair_if_needed(self, partition: Partition) -> None:
         """Start to verify and to repair a log, if it needs that."""
         if partition.deleted:
             return
@@ -73,10 +77,10 @@ class LogRepair:
                 self._start_task("log verification", self._verify_all_logs)
         if partition.log.holes and partition not in self._healing:
             self._healing[partition] = None
-            self._start_task("log repair", partial(self._fill_holes, partition))
+            self._start_task("log repair", partial(self._restore_damaged_ranges, partition))
         if partition.is_doubtful and not self._is_comparing:
             self._is_comparing = True
-            self._start_task("comparison of replicas", self._choose_best_copies)
+            self._start_task("comparison of replicas", self._recover_incomplete_logs)
 
     def on_damage(self, damage: DamagedRecords) -> None:
         """Repair the file in which a reader has found damage, after the reader has finished."""
@@ -109,12 +113,12 @@ class LogRepair:
 
     def _on_repaired(self, partition: Partition) -> None:
         if partition.log.holes:
-            self.watch(partition)
+            self.start_repair_if_needed(partition)
         else:
             self._replicas.on_damaged_records_copied(partition)  # only an index was wrong
 
     async def _verify_all_logs(self) -> None:
-        await self._services.purgatory.pause(VERIFY_AFTER_MS)
+        await self._services.purgatory.sleep(VERIFY_AFTER_MS)
         while self._unverified:
             partition = next(iter(self._unverified))
             if not partition.deleted:
@@ -127,13 +131,13 @@ class LogRepair:
             cost += size + _BATCH_BYTES
             if cost >= _STEP_BYTES:
                 cost = 0
-                self.watch(partition)
-                await self._services.purgatory.pause(_STEP_PAUSE_MS)
+                self.start_repair_if_needed(partition)
+                await self._services.purgatory.sleep(_STEP_PAUSE_MS)
                 if partition.deleted:
                     return
         self._on_repaired(partition)
 
-    async def _fill_holes(self, partition: Partition) -> None:
+    async def _restore_damaged_ranges(self, partition: Partition) -> None:
         """Ask the other replicas again and again, until the log has no hole."""
         log = partition.log
         clock = self._services.clock
@@ -141,15 +145,19 @@ class LogRepair:
         reported: dict[tuple[Hole, bool], None] = {}
         while log.holes and not partition.deleted:
             holes = log.holes
-            silent_brokers = [await self._copy_from_replicas(partition, hole) for hole in holes]
+            unresponsive_brokers = [
+                await self._copy_from_replicas(partition, hole) for hole in holes
+            ]
             if partition.deleted or log.holes != holes:
                 continue
             # The records count as lost only after every other replica has responded.
-            log.awaits_copy = any(silent_brokers)
-            if partition.is_held and self._has_leader_responded(partition, silent_brokers):
+            log.awaits_copy = any(unresponsive_brokers)
+            if partition.is_held and self._has_leader_responded(
+                partition, unresponsive_brokers
+            ):
                 self._replicas.on_damaged_records_copied(partition)
-            has_leader = self._leader(partition) != NO_LEADER
-            for hole, brokers in zip(holes, silent_brokers, strict=True):
+            has_leader = self._leader_id_of(partition) != NO_LEADER
+            for hole, brokers in zip(holes, unresponsive_brokers, strict=True):
                 is_due = (
                     has_leader and not brokers
                 ) or clock.unadvanced_monotonic_ms() >= patient_until_ms
@@ -157,34 +165,40 @@ class LogRepair:
                     reported[hole, not brokers] = None
                     _log_unrepaired_hole(log.name, hole, brokers)
             pause_ms = (
-                _LOST_ASK_AGAIN_MS if has_leader and not any(silent_brokers) else _ASK_AGAIN_MS
+                _LOST_ASK_AGAIN_MS
+                if has_leader and not any(unresponsive_brokers)
+                else _ASK_AGAIN_MS
             )
-            await self._services.purgatory.pause(pause_ms)
+            await self._services.purgatory.sleep(pause_ms)
         del self._healing[partition]
         if not partition.deleted:
             self._storage.delete(staging_file_name(log.name))
             self._replicas.on_damaged_records_copied(partition)
             self._on_change()
 
-    async def _choose_best_copies(self) -> None:
-        await BestCopies(self._services, self._replicas, self._on_change).run()
+    async def _recover_incomplete_logs(self) -> None:
+        await IncompleteLogRecovery(
+            self._services, self._replicas, self._on_change
+        ).recover_all_logs()
         self._is_comparing = False
 
     def _has_leader_responded(
-        self, partition: Partition, silent_brokers: list[list[BrokerId]]
+        self, partition: Partition, unresponsive_brokers: list[list[BrokerId]]
     ) -> bool:
-        leader = self._leader(partition)
-        return leader != NO_LEADER and all(leader not in brokers for brokers in silent_brokers)
+        leader = self._leader_id_of(partition)
+        return leader != NO_LEADER and all(
+            leader not in brokers for brokers in unresponsive_brokers
+        )
 
-    def _leader(self, partition: Partition) -> BrokerId:
+    def _leader_id_of(self, partition: Partition) -> BrokerId:
         state = self._services.metadata.image.partition(partition.topic_partition)
         return NO_LEADER if state is None else state.leader
 
     async def _copy_from_replicas(self, partition: Partition, hole: Hole) -> list[BrokerId]:
         """Ask each replica for a hole's records; return the brokers that have not responded."""
-        leader = self._leader(partition)
+        leader = self._leader_id_of(partition)
         others = other_replicas(self._services, partition)
-        silent_brokers = []
+        unresponsive_brokers = []
         starts = []
         # Ask the leader first, because this log has to agree with the leader's.
         for broker_id in sorted(others, key=lambda replica: replica != leader):
@@ -192,23 +206,23 @@ class LogRepair:
                 return others
             copy = await self._copy_from_replica(partition, hole, broker_id)
             if copy is None:
-                silent_brokers.append(broker_id)
+                unresponsive_brokers.append(broker_id)
             elif copy.other_start is not None and copy.end == copy.start:
                 starts.append(copy.other_start)
                 if broker_id == leader:  # the leader has deleted these records
                     self._advance_log_start_past_hole(partition, hole, copy.other_start)
         is_missing = not any(map(self._storage.size, hole.files))
-        if is_missing and not silent_brokers and partition.leader is not None:
+        if is_missing and not unresponsive_brokers and partition.leader is not None:
             self._advance_log_start_past_hole(partition, hole, min(starts, default=hole.end))
-        return silent_brokers
+        return unresponsive_brokers
 
     async def _copy_from_replica(
         self, partition: Partition, hole: Hole, broker_id: BrokerId
-    ) -> HoleCopy | None:
+    ) -> DamagedRangeCopier | None:
         """Copy what one replica has of a hole; return None if it has not responded."""
-        copy = HoleCopy(self._services, self._storage, partition, hole)
+        copy = DamagedRangeCopier(self._services, self._storage, partition, hole)
         try:
-            await copy.run(broker_id)
+            await copy.copy_from_replica(broker_id)
         except (ChannelClosed, KafkaError) as error:
             logger.debug("%s: no copy from broker %d: %s", hole.files[0], broker_id, error)
             if isinstance(error, DamagedRecords):
@@ -239,11 +253,13 @@ class LogRepair:
                 log.log_start_offset,
             )
             log.skip_hole(offset)
-            partition.wake_all()
+            partition.wake_waiting_requests()
 
 
-def _log_unrepaired_hole(log_name: str, hole: Hole, silent_brokers: list[BrokerId]) -> None:
-    brokers = ", ".join(map(str, silent_brokers))
+def _log_unrepaired_hole(
+    log_name: str, hole: Hole, unresponsive_brokers: list[BrokerId]
+) -> None:
+    brokers = ", ".join(map(str, unresponsive_brokers))
     logger.warning(
         "%s lacks the %s, and %s. Consumers, followers and coordinators stop there. To go on "
         "without these records, stop this broker, and delete their damaged bytes in its data "
@@ -251,7 +267,7 @@ def _log_unrepaired_hole(log_name: str, hole: Hole, silent_brokers: list[BrokerI
         log_name,
         hole,
         f"waits for a copy from broker {brokers}"
-        if silent_brokers
+        if unresponsive_brokers
         else "no replica has a copy",
         shell_command_to_delete(hole.files),
     )

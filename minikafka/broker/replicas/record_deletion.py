@@ -32,15 +32,15 @@ def delete_records(
         raise KafkaError(ErrorCode.OFFSET_OUT_OF_RANGE)
     if target > log.log_start_offset:
         log.advance_log_start(target)
-        partition.wake_all()
+        partition.wake_waiting_requests()
     answer: Deferred[Offset] = Deferred()
-    waited = replicas.purgatory.wait(
+    waited = replicas.purgatory.wait_until(
         lambda: partition.leader is None or _low_watermark(replicas, partition) >= target,
         [partition.high_watermark_moved],
         deadline_ms,
     )
 
-    def finish(done: Deferred[bool]) -> None:
+    def resolve_with_low_watermark(done: Deferred[bool]) -> None:
         if not done.result():
             answer.set_exception(KafkaError(ErrorCode.REQUEST_TIMED_OUT))
         elif partition.leader is None:
@@ -48,7 +48,7 @@ def delete_records(
         else:
             answer.set_result(_low_watermark(replicas, partition))
 
-    waited.on_done(finish)
+    waited.on_done(resolve_with_low_watermark)
     return answer
 
 

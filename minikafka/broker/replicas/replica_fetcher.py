@@ -18,7 +18,7 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import Any
 
 from minikafka.broker.net.channel import Channel, ChannelClosed
-from minikafka.broker.net.turns import Turns
+from minikafka.broker.net.turns import CallbackQueue
 from minikafka.broker.partition import Partition
 from minikafka.broker.replicas.received_batches import received_batches
 from minikafka.core.base.clock import Timer, TimerSource
@@ -62,7 +62,7 @@ class FetcherManager:
         self._fetchers: dict[BrokerId, ReplicaFetcher] = {}
         self._following: dict[TopicPartition, PartitionFollower] = {}
 
-    def on_role(self, partition: Partition) -> None:
+    def on_partition_role_change(self, partition: Partition) -> None:
         """Start, move or stop following a partition after a change of its role."""
         name = partition.topic_partition
         before = self._following.get(name)
@@ -176,7 +176,7 @@ class ReplicaFetcher:
         channel: Channel,
         config: BrokerConfig,
         timers: TimerSource,
-        turns: Turns,
+        turns: CallbackQueue,
         *,
         broker_epoch: Callable[[], int],
         on_change: Callable[[], None],
@@ -261,7 +261,7 @@ class ReplicaFetcher:
         """Send one request for all partitions that one metadata change adds."""
         if not self._send_scheduled and not self._closed:
             self._send_scheduled = True
-            self._turns.soon(self._send_scheduled_fetch)
+            self._turns.call_soon(self._send_scheduled_fetch)
 
     def _send_scheduled_fetch(self) -> None:
         self._send_scheduled = False
@@ -384,7 +384,7 @@ class ReplicaFetcher:
             self._back_off(partition)
             return False
         follower.on_records(batches, fetched.high_watermark, fetched.log_start_offset)
-        if self._quota.active and self._record_and_check_quota(
+        if self._quota.active and self._record_bytes_and_check_throttled(
             partition, batches, fetched.high_watermark
         ):
             self._back_off(partition)
@@ -397,10 +397,10 @@ class ReplicaFetcher:
         moved = log.high_watermark != watermark
         if moved and partition.high_watermark_moved.watchers:
             # Consumers of this follower wait for the high watermark, too (KIP-392).
-            partition.high_watermark_moved.wake()
+            partition.high_watermark_moved.notify_watchers()
         return moved or log.log_end_offset != end
 
-    def _record_and_check_quota(
+    def _record_bytes_and_check_throttled(
         self, partition: Partition, batches: Sequence[Batch], high_watermark: int
     ) -> bool:
         """Count the received bytes; return whether the partition must pause (KIP-73)."""
@@ -434,10 +434,12 @@ class ReplicaFetcher:
             return
         logger.debug("broker %d: %s: error %d", self._node_id, follower.log, fetched.error_code)
         if fetched.error_code in _UNREADABLE:
-            self._log_unreadable_leader(follower, ErrorCode(fetched.error_code))
+            self._warn_that_leader_cannot_read(follower, ErrorCode(fetched.error_code))
         self._back_off(followed.partition)
 
-    def _log_unreadable_leader(self, follower: PartitionFollower, code: ErrorCode) -> None:
+    def _warn_that_leader_cannot_read(
+        self, follower: PartitionFollower, code: ErrorCode
+    ) -> None:
         """Log once that the leader cannot read the records that this follower needs."""
         name = follower.log.partition
         stop = (follower.log.log_end_offset, code)
@@ -461,7 +463,9 @@ class ReplicaFetcher:
         self._changed.pop(name, None)
         self._cancel_retry(name)
         self._retries[name] = self._timers.call_later(
-            self._config.replica_fetch_backoff_ms / 1000, self._retry, name
+            self._config.replica_fetch_backoff_ms / 1000,
+            self._resume_partition_after_backoff,
+            name,
         )
 
     def _refetch_from_log_end(self, followed: FollowedPartition) -> None:
@@ -480,7 +484,7 @@ class ReplicaFetcher:
             self._remove_from_session(followed.partition)
             self._changed[name] = None
 
-    def _retry(self, topic_partition: TopicPartition) -> None:
+    def _resume_partition_after_backoff(self, topic_partition: TopicPartition) -> None:
         self._retries.pop(topic_partition, None)
         followed = self._followed.get(topic_partition)
         if followed is not None:

@@ -7,7 +7,7 @@ Rules of this file
     followers-unknown-at-start: A new leader treats the offsets of its followers as unknown.
     files-belong-to-topic-id: A log is served only under the topic id that it was written for.
 
-`Throttles` limits the replication traffic of one broker according to its dynamic configs.
+`ReplicationThrottles` limits the replication traffic of one broker according to its dynamic configs.
 
 The rates are configs of brokers, and the throttled replicas are configs of topics. Both can
 change at any time. Counterpart: TopicConfigHandler and BrokerConfigHandler, for the leader and
@@ -57,10 +57,10 @@ LEADER_RATE = "leader.replication.throttled.rate"
 FOLLOWER_RATE = "follower.replication.throttled.rate"
 """Dynamic broker configs, in bytes per second. There are no static configs of these names."""
 _CHECKED_AT_ONCE = 200
-"""The number of partitions in one step of `check_isr`, which takes about a millisecond."""
+"""The number of partitions in one step of `shrink_lagging_isrs`, which takes about a millisecond."""
 
 
-class Throttles:
+class ReplicationThrottles:
     """The quotas of this broker as a leader and as a follower of throttled partitions."""
 
     def __init__(self, config: BrokerConfig) -> None:
@@ -72,7 +72,7 @@ class Throttles:
         self.leader = ReplicationQuota(count, seconds * 1000)
         self.follower = ReplicationQuota(count, seconds * 1000)
 
-    def apply(self, image: MetadataImage, delta: MetadataDelta) -> None:
+    def apply_config_changes(self, image: MetadataImage, delta: MetadataDelta) -> None:
         """Apply changed configs, and forget deleted topics."""
         topics = [name for kind, name in delta.configs_changed if kind == TOPIC_RESOURCE]
         topics += [name for name, _ in delta.topics_removed]
@@ -146,7 +146,7 @@ class ReplicaManager:
         self.roles_changed = Condition(self)
         selector_class = config.get_parsed("replica.selector.class")
         self.selector = selector_of(None if selector_class is None else str(selector_class))
-        self.throttles = Throttles(config)
+        self.throttles = ReplicationThrottles(config)
         self._config = config
         self._storage = storage
         self._on_role = on_role
@@ -165,7 +165,7 @@ class ReplicaManager:
         """Return the name of a topic id, or None if the applied metadata does not have it."""
         return None if self._image is None else self._image.topic_names.get(topic_id)
 
-    def host(self, partition: Partition) -> None:
+    def add_partition(self, partition: Partition) -> None:
         """Add a partition whose role comes from elsewhere: the metadata log."""
         self._partitions[partition.topic_partition] = partition
 
@@ -224,7 +224,7 @@ class ReplicaManager:
         racks = {broker.broker_id: broker.rack for broker in image.alive_brokers()}
         return preferred_replica(leader, rack, fetch_offset, racks)
 
-    def leader(
+    def get_leader_state(
         self, topic_partition: TopicPartition, current_leader_epoch: int = -1
     ) -> PartitionLeader:
         """Return the leader state of a partition; raise the errors of `get_leader_partition`."""
@@ -262,11 +262,11 @@ class ReplicaManager:
         assert leader is not None
         if self._on_produced is not None:
             self._on_produced(partition, acks)
-        partition.log_end_moved.wake()
+        partition.log_end_moved.notify_watchers()
         if len(leader.isr) == 1 and leader.maybe_advance_high_watermark(
             self.clock.unadvanced_monotonic_ms()
         ):
-            partition.high_watermark_moved.wake()
+            partition.high_watermark_moved.notify_watchers()
 
     def on_follower_fetch(
         self,
@@ -289,7 +289,7 @@ class ReplicaManager:
             self._on_isr_wanted(partition)
         return moved or old_start != log_start_offset
 
-    def check_isr(self) -> Steps[None]:
+    def shrink_lagging_isrs(self) -> Steps[None]:
         """Find followers that have fallen behind; runs twice in each replica.lag.time.max.ms."""
         for count, partition in enumerate(self, 1):
             if partition.leader is not None:
@@ -301,21 +301,21 @@ class ReplicaManager:
         """Request another ISR if needed, and advance the high watermark if possible."""
         self._on_isr_wanted(partition)
         if leader.maybe_advance_high_watermark(self.clock.unadvanced_monotonic_ms()):
-            partition.high_watermark_moved.wake()
+            partition.high_watermark_moved.notify_watchers()
 
-    def flush(self) -> None:
+    def flush_all_logs(self) -> None:
         """Make every log durable; raise KafkaError KAFKA_STORAGE_ERROR if that fails."""
         for partition in tuple(self._partitions.values()):
             if partition.log.durable_end_offset < partition.log.log_end_offset:
                 partition.log.flush()
             partition.log.save_recovery_point()
 
-    def release(self) -> None:
+    def free_log_memory(self) -> None:
         """Free the records in memory, after the broker has ended."""
         for partition in self:
             partition.log.release()
 
-    def store_watermarks(self) -> None:
+    def checkpoint_high_watermarks(self) -> None:
         """Store the high watermarks of all logs, unless none has changed."""
         if self._image is None:
             return  # the logs are not open yet
@@ -337,7 +337,7 @@ class ReplicaManager:
         if state is not None and partition.leader is None:
             self._apply_role(partition, state)
         self._on_role(partition)
-        partition.wake_all()
+        partition.wake_waiting_requests()
 
     def mark_log_trusted(self, partition: Partition) -> None:
         """Let a doubtful log lead and serve consumers."""
@@ -359,24 +359,24 @@ class ReplicaManager:
 
     # changes of the metadata
 
-    def apply(self, image: MetadataImage, delta: MetadataDelta) -> None:
+    def apply_metadata_delta(self, image: MetadataImage, delta: MetadataDelta) -> None:
         """Apply changed roles, ISRs and configs, then wake waiting requests."""
         first = self._image is None
         self.apply_roles(image, delta)
         if first:
             self._delete_stray_logs()
-        self.throttles.apply(image, delta)
+        self.throttles.apply_config_changes(image, delta)
         if delta.configs_changed:
             self._apply_configs(delta, image)
         if delta.brokers_changed:
             self._recompute_isrs_after_broker_change()
         if delta.partitions_changed or delta.topics_removed:
-            self.roles_changed.wake()
+            self.roles_changed.notify_watchers()
 
     def apply_roles(self, image: MetadataImage, delta: MetadataDelta) -> None:
         """Delete the partitions of removed topics, and apply changed roles and ISRs.
 
-        This method handles a part of a large change. `apply` completes the change and wakes the
+        This method handles a part of a large change. `apply_config_changes` completes the change and wakes the
         waiting requests.
         """
         self._image = image
@@ -395,12 +395,12 @@ class ReplicaManager:
                 gone[partition.topic_id].append(partition)
         for partitions in gone.values():
             for partition in partitions:
-                self._delete(partition)
+                self._delete_replica(partition)
 
     def _delete_stray_logs(self) -> None:
         assert self._image is not None
         hosted = {partition.log.name for partition in self}
-        strays = delete_strays(
+        strays = set_aside_stray_logs(
             self._storage, hosted, self._image.topic_names, self.clock.wall_ms()
         )
         # The remaining stored logs are strays whose files are deleted. Drop them, because their
@@ -435,7 +435,7 @@ class ReplicaManager:
             topic = partition.topic_partition.topic
             if everywhere or topic in topics:
                 partition.log.configure(image.topic_config(topic))
-                partition.wake_all()
+                partition.wake_waiting_requests()
 
     def _apply_partition(
         self,
@@ -448,13 +448,13 @@ class ReplicaManager:
         if self.node_id not in state.replicas:
             if partition is not None:
                 partition.moved = True
-                self._delete(partition)
+                self._delete_replica(partition)
             return
         if partition is None:
             partition = self._open_partition(topic_partition, topic_id, state, image)
         self._apply_role(partition, state)
         self._on_role(partition)
-        partition.wake_all()
+        partition.wake_waiting_requests()
 
     def _open_partition(
         self,
@@ -496,17 +496,15 @@ class ReplicaManager:
 
     def _apply_role(self, partition: Partition, state: PartitionImage) -> None:
         if partition.is_doubtful:
-            self._review_possibly_incomplete_log(partition, state)
+            self._decide_whether_to_trust_log(partition, state)
         if state.leader != self.node_id:
             self._become_follower(partition, state)
         elif partition.is_doubtful:
-            partition.follower = None  # `BestCopies` comes first
+            partition.follower = None  # `IncompleteLogRecovery` comes first
         else:
             self._become_leader(partition, state)
 
-    def _review_possibly_incomplete_log(
-        self, partition: Partition, state: PartitionImage
-    ) -> None:
+    def _decide_whether_to_trust_log(self, partition: Partition, state: PartitionImage) -> None:
         assert self._image is not None
         if state.leader not in (NO_LEADER, self.node_id):
             partition.is_last_resort = False
@@ -560,25 +558,25 @@ class ReplicaManager:
                 partition.log, leader_id=state.leader, leader_epoch=state.leader_epoch
             )
 
-    def drop(self, topic_partition: TopicPartition) -> PartitionLog:
+    def stop_hosting_partition(self, topic_partition: TopicPartition) -> PartitionLog:
         """Stop hosting a replica until its metadata changes again; return its log."""
         partition = self._partitions.pop(topic_partition)
         self._lost_and_deleted += partition.records_lost
         partition.leader = partition.follower = None
         partition.deleted = True
         self._on_role(partition)
-        partition.wake_all()
+        partition.wake_waiting_requests()
         # Without these cycles, the partition is freed with its last reference.
         partition.log_end_moved.owner = partition.high_watermark_moved.owner = None
         return partition.log
 
-    def _delete(self, partition: Partition) -> None:
-        self.drop(partition.topic_partition).delete()
+    def _delete_replica(self, partition: Partition) -> None:
+        self.stop_hosting_partition(partition.topic_partition).delete()
         if self._log_observer is not None:
             self._log_observer.deleted(partition.log)
 
 
-def delete_strays(
+def set_aside_stray_logs(
     storage: Storage,
     hosted: Container[str],
     topic_names: Mapping[TopicId, str],

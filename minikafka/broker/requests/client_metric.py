@@ -106,10 +106,10 @@ def _decode_data_points(
                 yield ClientMetric(name, value, {**labels, **_decode_labels(point, _LABELS)})
 
 
-def _decode_labels(message: memoryview, number: int) -> dict[str, str]:
-    """Return the key-value pairs in field `number`, with values as text."""
+def _decode_labels(message: memoryview, field_number: int) -> dict[str, str]:
+    """Return the key-value pairs in field `field_number`, with values as text."""
     labels = {}
-    for pair in _length_delimited_fields(message, number):
+    for pair in _length_delimited_fields(message, field_number):
         key = "".join(str(text, "utf-8") for text in _length_delimited_fields(pair, 1))
         labels[key] = "".join(
             str(value, "utf-8") if isinstance(value, memoryview) else str(value)
@@ -119,10 +119,12 @@ def _decode_labels(message: memoryview, number: int) -> dict[str, str]:
     return labels
 
 
-def _length_delimited_fields(message: memoryview, number: int) -> Iterator[memoryview]:
-    """Return the fields `number` that have a length: messages, texts and bytes."""
+def _length_delimited_fields(
+    message: memoryview, wanted_field_number: int
+) -> Iterator[memoryview]:
+    """Return the fields `wanted_field_number` that have a length: messages, texts and bytes."""
     for field_number, field in _decode_fields(message):
-        if field_number == number and isinstance(field, memoryview):
+        if field_number == wanted_field_number and isinstance(field, memoryview):
             yield field
 
 

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Callable
 from dataclasses import KW_ONLY, dataclass, field
 
-from minikafka.broker.requests.protocol_names import api_named, error_named
-from minikafka.broker.requests.request_parts import Part
+from minikafka.broker.requests.protocol_names import parse_api_key, parse_error_code
+from minikafka.broker.requests.request_parts import ResourceRef
 from minikafka.core.base.arguments import with_argument_type_checks
 from minikafka.core.base.errors import ErrorCode
 from minikafka.core.wire.versions import ApiKey
@@ -75,7 +75,7 @@ class FaultRule:
 
     def __post_init__(self) -> None:
         """Check the arguments, and look up the API and the error."""
-        given = [name for name in _ACTIONS if _is_given(getattr(self, name))]
+        given = [name for name in _ACTIONS if _is_option_set(getattr(self, name))]
         if len(given) != 1:
             actions = " and ".join(given) or "none"
             raise ValueError(f"a rule needs one of {', '.join(_ACTIONS)}, not {actions}")
@@ -89,9 +89,9 @@ class FaultRule:
         if self.throttle is not None and self.after:
             raise ValueError("a throttled request always takes effect: leave out `after`")
         if self.api is not None:
-            object.__setattr__(self, "key", api_named(self.api))
+            object.__setattr__(self, "key", parse_api_key(self.api))
         if self.error is not None:
-            object.__setattr__(self, "code", error_named(self.error))
+            object.__setattr__(self, "code", parse_error_code(self.error))
 
     @property
     def names_place(self) -> bool:
@@ -103,7 +103,7 @@ class FaultRule:
         """True if the rule is limited to a topic, partition, group or transactional id."""
         return self.names_place or self.group is not None or self.transactional_id is not None
 
-    def wants(self, part: Part) -> bool:
+    def wants(self, part: ResourceRef) -> bool:
         """Return True if the rule applies to this part of a request."""
         return (
             self.topic in (None, part.topic)
@@ -119,12 +119,12 @@ class FaultRule:
             shown.append(f"error={self.code.name!r}")
         for name in self.__dataclass_fields__:
             value = getattr(self, name)
-            if name not in ("api", "error", "key", "code") and _is_given(value):
+            if name not in ("api", "error", "key", "code") and _is_option_set(value):
                 shown.append(f"{name}={value!r}")
         return f"FaultRule({', '.join(shown)})"
 
 
-def _is_given(value: object) -> bool:
+def _is_option_set(value: object) -> bool:
     return value is not None and value is not False
 
 

@@ -12,7 +12,7 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
 
 from minikafka.broker.requests.fault_rule import FaultRule
-from minikafka.broker.requests.request_parts import Part
+from minikafka.broker.requests.request_parts import ResourceRef
 from minikafka.core.base.errors import ErrorCode
 from minikafka.core.wire.versions import ApiKey
 
@@ -64,24 +64,24 @@ class ActiveFault:
             times = 1
         return times is not None and self.fired >= times
 
-    def fires(self, *, free: bool) -> bool:
+    def count_match_and_try_fire(self, *, may_fire: bool) -> bool:
         """Count a matching request, and return True if the rule applies to it.
 
         Args:
-            free: False if another rule has decided the answer already.
+            may_fire: False if another rule has decided the answer already.
         """
         rule = self.rule
         if self.exhausted or (rule.when is not None and not rule.when()):
             return False
         self._matched += 1
-        if not free or (rule.nth is not None and self._matched < rule.nth):
+        if not may_fire or (rule.nth is not None and self._matched < rule.nth):
             return False
         if rule.chance is not None and self._draw() >= rule.chance:
             return False
         self.fired += 1
         return True
 
-    def let_go(self) -> None:
+    def release_held_requests(self) -> None:
         """Release the requests that this rule holds, and hold no further requests."""
         self.released = True
         waiting = self.on_release
@@ -91,7 +91,7 @@ class ActiveFault:
 
 
 @dataclass(frozen=True, slots=True)
-class PartError:
+class InjectedError:
     """An error for some parts of a request.
 
     Attributes:
@@ -101,27 +101,31 @@ class PartError:
 
     rule: FaultRule
     code: ErrorCode
-    parts: tuple[Part, ...] | None
+    parts: tuple[ResourceRef, ...] | None
     open_ended: bool = False
 
 
 @dataclass(slots=True)
-class Injection:
+class InjectedFaults:
     """The faults that are injected into one request."""
 
     faults: list[ActiveFault] = field(default_factory=list)
-    errors: list[PartError] = field(default_factory=list)
+    errors: list[InjectedError] = field(default_factory=list)
     dropped: FaultRule | None = None
     throttle_s: float = 0.0
 
-    def delay_s(self, *, after: bool) -> float:
+    def delay_s(self, *, after_handler: bool) -> float:
         """Return the seconds to wait before or after the effect."""
         rules = (fault.rule for fault in self.faults)
-        return sum(rule.delay or 0.0 for rule in rules if rule.after is after)
+        return sum(rule.delay or 0.0 for rule in rules if rule.after is after_handler)
 
-    def faults_holding_request(self, *, after: bool) -> list[ActiveFault]:
+    def faults_holding_request(self, *, after_handler: bool) -> list[ActiveFault]:
         """Return the rules that hold the request before or after its effect."""
-        return [fault for fault in self.faults if fault.rule.hold and fault.rule.after is after]
+        return [
+            fault
+            for fault in self.faults
+            if fault.rule.hold and fault.rule.after is after_handler
+        ]
 
 
 class FaultRules:
@@ -156,28 +160,28 @@ class FaultRules:
     def remove(self, fault: ActiveFault) -> None:
         """Remove a rule, and release the requests that it holds."""
         self.active = tuple(other for other in self.active if other is not fault)
-        fault.let_go()
+        fault.release_held_requests()
 
     def clear(self) -> None:
         """Remove all rules."""
         for fault in self.active:
             self.remove(fault)
 
-    def decide(
+    def choose_faults(
         self,
         api: ApiKey,
         broker: int,
         client_id: str | None,
-        find_parts: Callable[[], Sequence[Part]],
-    ) -> Injection | None:
+        find_parts: Callable[[], Sequence[ResourceRef]],
+    ) -> InjectedFaults | None:
         """Return the faults to inject into a request, or None if no rule fires.
 
         Args:
             find_parts: returns the parts of the request; called only if a rule can match.
         """
         injection = None
-        parts: Sequence[Part] | None = None
-        free: list[Part] = []
+        parts: Sequence[ResourceRef] | None = None
+        free: list[ResourceRef] = []
         taken = False
         for fault in self.active:
             rule = fault.rule
@@ -190,15 +194,22 @@ class FaultRules:
             if parts is None:
                 parts = find_parts()
                 free = list(parts)
-            matching = _match_parts(rule, api, parts, len(parts))
+            matching = _error_for_matching_resources(rule, api, parts, len(parts))
             if matching is None:
                 continue
             if rule.code is not None or rule.drop:
-                matching = None if taken else _match_parts(rule, api, free, len(parts))
-            if not fault.fires(free=matching is not None) or matching is None:
+                matching = (
+                    None
+                    if taken
+                    else _error_for_matching_resources(rule, api, free, len(parts))
+                )
+            if (
+                not fault.count_match_and_try_fire(may_fire=matching is not None)
+                or matching is None
+            ):
                 continue
             if injection is None:
-                injection = Injection()
+                injection = InjectedFaults()
             injection.faults.append(fault)
             injection.throttle_s += rule.throttle or 0.0
             if rule.drop:
@@ -214,32 +225,32 @@ class FaultRules:
         return injection
 
 
-def _match_parts(
-    rule: FaultRule, api: ApiKey, parts: Sequence[Part], count: int
-) -> PartError | None:
+def _error_for_matching_resources(
+    rule: FaultRule, api: ApiKey, parts: Sequence[ResourceRef], total_count: int
+) -> InjectedError | None:
     """Return the parts that a rule is for, or None if it is not for this request.
 
     Args:
         parts: those that no other rule has taken.
-        count: number of all parts of the request.
+        total_count: number of all parts of the request.
     """
     code = rule.code or ErrorCode.NONE
-    if not rule.names_part and len(parts) == count:
-        return PartError(rule, code, None)
+    if not rule.names_part and len(parts) == total_count:
+        return InjectedError(rule, code, None)
     matching = tuple(part for part in parts if rule.wants(part))
     if matching:
-        whole = len(matching) == count and not rule.names_place
-        return PartError(rule, code, None if whole else matching)
+        whole = len(matching) == total_count and not rule.names_place
+        return InjectedError(rule, code, None if whole else matching)
     if api not in _OPEN_ENDED or not rule.names_place:
         return None
     # Partitions of a topic that the request names, or topics of a request for all topics.
     coarse = tuple(part for part in parts if _could_match(rule, part))
-    if coarse or (api == ApiKey.METADATA and count == 0):
-        return PartError(rule, code, coarse, open_ended=True)
+    if coarse or (api == ApiKey.METADATA and total_count == 0):
+        return InjectedError(rule, code, coarse, open_ended=True)
     return None
 
 
-def _could_match(rule: FaultRule, part: Part) -> bool:
+def _could_match(rule: FaultRule, part: ResourceRef) -> bool:
     filled = part._replace(
         topic=part.topic or rule.topic,
         partition=rule.partition if part.partition is None else part.partition,

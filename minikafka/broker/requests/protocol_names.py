@@ -16,7 +16,7 @@ _FORMER_NAMES = {
 }
 
 
-def api_named(api: str | int) -> ApiKey:
+def parse_api_key(api: str | int) -> ApiKey:
     """Return an API that clients use: `"ListOffsets"`, `"list_offsets"`, `"LIST_OFFSETS"` or 2.
 
     Raises:
@@ -39,7 +39,7 @@ def api_named(api: str | int) -> ApiKey:
     return api_key
 
 
-def error_named(error: str | int) -> ErrorCode:
+def parse_error_code(error: str | int) -> ErrorCode:
     """Return an error code by its name, in any letter case, or by its number.
 
     Raises:

@@ -46,7 +46,7 @@ class RequestJournal:
         self.exchanges: deque[tuple[Any, ...]] = deque()
         self._size = 0
 
-    def add_frame(
+    def add_socket_request(
         self,
         broker: int,
         header: RequestHeader,
@@ -78,9 +78,9 @@ class RequestJournal:
         exchanges.append((broker, header, kept, answer, faults, size))
         self._size += size
         if self._size > BYTES_MAX or len(exchanges) > ENTRIES_MAX:
-            self._trim()
+            self._evict_oldest_over_limit()
 
-    def add_call(
+    def add_in_process_request(
         self,
         broker: int,
         header: RequestHeader,
@@ -90,12 +90,12 @@ class RequestJournal:
     ) -> None:
         """Record a request from this process, which came as an object."""
         if type(request) is ProduceRequest:
-            request = _without_records(request, RECORDS_BYTES_MAX)
+            request = _without_large_records(request, RECORDS_BYTES_MAX)
         if type(response) is FetchResponse:
-            response = _without_batches(response, RECORDS_BYTES_MAX)
+            response = _without_large_batches(response, RECORDS_BYTES_MAX)
         self.exchanges.append((broker, header, request, response, faults, 2 * _OBJECT_BYTES))
         self._size += 2 * _OBJECT_BYTES
-        self._trim()
+        self._evict_oldest_over_limit()
 
     def add_connection_close(self, broker: int, header: RequestHeader, reason: str) -> None:
         """Record why a connection closes; in the entry of the request, if that was just added."""
@@ -106,12 +106,12 @@ class RequestJournal:
             return
         exchanges.append((broker, header, None, reason, (), _OBJECT_BYTES))
         self._size += _OBJECT_BYTES
-        self._trim()
+        self._evict_oldest_over_limit()
 
     def add_unsupported_request(self, problem: str, release: str) -> None:
         """Hook for subclasses, called for a request that only another release of Kafka serves."""
 
-    def _trim(self) -> None:
+    def _evict_oldest_over_limit(self) -> None:
         """Remove the oldest requests until the journal is within its limits."""
         exchanges = self.exchanges
         while len(exchanges) > ENTRIES_MAX or (self._size > BYTES_MAX and len(exchanges) > 1):
@@ -155,22 +155,22 @@ def _strip_record_data(
     """Return a large request and its response without records, and the size that is left."""
     kept: Any = frame
     if type(request) is ProduceRequest:
-        kept = _without_records(request, 0)
+        kept = _without_large_records(request, 0)
         size -= len(frame) - _OBJECT_BYTES
     if type(response) is FetchResponse:
-        answer = _without_batches(response, 0)
+        answer = _without_large_batches(response, 0)
         size = len(frame) + _OBJECT_BYTES
     return kept, answer, size
 
 
-def _without_records(request: ProduceRequest, bytes_max: int) -> Any:
+def _without_large_records(request: ProduceRequest, bytes_max: int) -> Any:
     """Return the request with null in place of larger records."""
     return _strip_large_partitions(
         request, lambda partition: len(partition.records or b"") > bytes_max, records=None
     )
 
 
-def _without_batches(response: FetchResponse, bytes_max: int) -> Any:
+def _without_large_batches(response: FetchResponse, bytes_max: int) -> Any:
     """Return the response without larger records; `size` still has their length."""
     return _strip_large_partitions(
         response, lambda partition: partition.size > bytes_max, batches=(), records=None
@@ -182,11 +182,13 @@ def _strip_large_partitions(
 ) -> Any:
     """Return the message with these values in its large partitions."""
 
-    def partitions(topic: Any) -> list[Any]:
+    def stripped_partitions(topic: Any) -> list[Any]:
         return [
             replace_fields(partition, **fields) if is_large(partition) else partition
             for partition in topic.partitions
         ]
 
-    topics = [replace_fields(topic, partitions=partitions(topic)) for topic in message.topics]
+    topics = [
+        replace_fields(topic, partitions=stripped_partitions(topic)) for topic in message.topics
+    ]
     return replace_fields(message, topics=topics)

@@ -14,9 +14,9 @@ from uuid import UUID
 
 from minikafka.broker.requests.fault_rule import FaultRule
 from minikafka.broker.requests.fault_rules import ActiveFault
-from minikafka.broker.requests.protocol_names import api_named
+from minikafka.broker.requests.protocol_names import parse_api_key
 from minikafka.broker.requests.request_journal import NO_REQUEST, RequestJournal
-from minikafka.broker.requests.request_parts import parts_of
+from minikafka.broker.requests.request_parts import resources_named_in
 from minikafka.core.base.arguments import with_argument_type_checks
 from minikafka.core.base.config import BROKER_KEYS
 from minikafka.core.base.config_brokers import DYNAMIC_KEYS
@@ -167,7 +167,7 @@ class RecordedRequest:
     def topics(self) -> tuple[str, ...]:
         """Collect the names of the topics in the request."""
         names: dict[str, None] = {}
-        for part in parts_of(self.request):
+        for part in resources_named_in(self.request):
             if part.topic is not None:
                 names[part.topic] = None
             elif part.topic_id is not None:
@@ -234,15 +234,15 @@ class RequestLog(Sequence[RecordedRequest]):
     def __getitem__(self, index: slice) -> list[RecordedRequest]: ...
 
     def __getitem__(self, index: int | slice) -> RecordedRequest | list[RecordedRequest]:
-        selected = self._exchanges()[index]
+        selected = self._request_response_pairs()[index]
         if isinstance(selected, Exchange):
             return self._to_recorded_request(selected)
         return [self._to_recorded_request(exchange) for exchange in selected]
 
     def __iter__(self) -> Iterator[RecordedRequest]:
-        return map(self._to_recorded_request, self._exchanges())
+        return map(self._to_recorded_request, self._request_response_pairs())
 
-    def _exchanges(self) -> list[Exchange]:
+    def _request_response_pairs(self) -> list[Exchange]:
         return [Exchange(*fields) for fields in tuple(self._journal.exchanges)]
 
     def _to_recorded_request(self, exchange: Exchange) -> RecordedRequest:
@@ -261,10 +261,10 @@ class RequestLog(Sequence[RecordedRequest]):
         Raises:
             ValueError: there is no such API.
         """
-        key = None if api is None else api_named(api)
+        key = None if api is None else parse_api_key(api)
         return [
             request
-            for exchange in self._exchanges()
+            for exchange in self._request_response_pairs()
             if key in (None, exchange.header.api_key)
             and client_id in (None, exchange.header.client_id)
             and broker in (None, exchange.broker)

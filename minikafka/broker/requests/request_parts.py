@@ -30,7 +30,7 @@ ID_FIELDS = {
     "partition_id": _PARTITION,
     "index": _PARTITION,
 }
-"""The index in `Part` of the value that a field has."""
+"""The index in `ResourceRef` of the value that a field has."""
 
 # Arrays of plain values.
 _ID_ARRAYS = {
@@ -65,7 +65,7 @@ _TOPIC_RESOURCE = 2
 _GROUP_KEY = 0
 
 
-class Part(NamedTuple):
+class ResourceRef(NamedTuple):
     """A partition, topic, group or transactional id in a message; other fields are None."""
 
     group: str | None = None
@@ -75,14 +75,16 @@ class Part(NamedTuple):
     partition: int | None = None
 
 
-def parts_of(message: Any) -> Iterator[Part]:
+def resources_named_in(message: Any) -> Iterator[ResourceRef]:
     """Return the smallest parts that a message names: partitions, else topics, else groups."""
-    return _walk_parts(message, Part())
+    return _walk_resources(message, ResourceRef())
 
 
-def remove_parts(message: M, should_remove: Callable[[Part], bool]) -> tuple[M, bool]:
+def remove_resources(
+    message: M, should_remove: Callable[[ResourceRef], bool]
+) -> tuple[M, bool]:
     """Return the message without the parts for which `should_remove` is true, and whether any is left."""
-    return _remove_from_struct(message, Part(), should_remove)
+    return _remove_from_struct(message, ResourceRef(), should_remove)
 
 
 class _Fields(NamedTuple):
@@ -93,22 +95,22 @@ class _Fields(NamedTuple):
 
 
 @lru_cache(maxsize=2048)
-def _fields_of(struct: Any) -> _Fields:
+def _id_and_array_fields(struct: Any) -> _Fields:
     names = list(field_names(struct))
     ids = tuple((name, ID_FIELDS[name]) for name in names if name in ID_FIELDS)
     arrays = tuple(name for name in names if name not in ID_FIELDS and name not in _OTHERS)
     return _Fields(ids, arrays)
 
 
-def _part_of_struct(message: Any, outer_part: Part) -> Part:
+def _resource_named_by_struct(message: Any, outer_part: ResourceRef) -> ResourceRef:
     """Return the ids of a struct and of those around it."""
     values: list[Any] = list(outer_part)
     struct: Any = type(message)
-    for name, index in _fields_of(struct).ids:
+    for name, index in _id_and_array_fields(struct).ids:
         value = getattr(message, name)
         if value is not None and value != ZERO_ID:
             values[index] = value
-    current_part = Part(*values)
+    current_part = ResourceRef(*values)
     resource = getattr(message, "resource_type", None)
     if resource == _TOPIC_RESOURCE:
         return current_part._replace(topic=message.resource_name)
@@ -117,7 +119,7 @@ def _part_of_struct(message: Any, outer_part: Part) -> Part:
     return current_part
 
 
-def _with_coordinator_key(current_part: Part, message: Any, key: str) -> Part:
+def _with_coordinator_key(current_part: ResourceRef, message: Any, key: str) -> ResourceRef:
     """Add the key of a FindCoordinator request: a group or a transactional id."""
     if getattr(message, "key_type", _GROUP_KEY) == _GROUP_KEY:
         return current_part._replace(group=key)
@@ -125,11 +127,11 @@ def _with_coordinator_key(current_part: Part, message: Any, key: str) -> Part:
 
 
 def _nested_arrays(
-    message: Any, current_part: Part
-) -> Iterator[tuple[str, list[tuple[Any, Part | None]]]]:
+    message: Any, current_part: ResourceRef
+) -> Iterator[tuple[str, list[tuple[Any, ResourceRef | None]]]]:
     """Return each array of a struct: its values, with their parts if they are no structs."""
     struct: Any = type(message)
-    for name in _fields_of(struct).arrays:
+    for name in _id_and_array_fields(struct).arrays:
         values = getattr(message, name)
         if not isinstance(values, (tuple, list)) or not values:
             continue
@@ -139,27 +141,32 @@ def _nested_arrays(
                 [(key, _with_coordinator_key(current_part, message, key)) for key in values],
             )
         elif field_names(type(values[0])):
-            if any(next(_walk_parts(value, current_part), None) for value in values):
+            if any(next(_walk_resources(value, current_part), None) for value in values):
                 yield name, [(value, None) for value in values]
         elif (index := _ID_ARRAYS.get(name)) is not None:
             yield (
                 name,
-                [(value, _replace_part_field(current_part, index, value)) for value in values],
+                [
+                    (value, _replace_resource_field(current_part, index, value))
+                    for value in values
+                ],
             )
 
 
-def _replace_part_field(part: Part, index: int, value: Any) -> Part:
+def _replace_resource_field(part: ResourceRef, index: int, value: Any) -> ResourceRef:
     values: list[Any] = list(part)
     values[index] = value
-    return Part(*values)
+    return ResourceRef(*values)
 
 
-def _walk_parts(message: Any, outer_part: Part) -> Iterator[Part]:
-    current_part = _part_of_struct(message, outer_part)
+def _walk_resources(message: Any, outer_part: ResourceRef) -> Iterator[ResourceRef]:
+    current_part = _resource_named_by_struct(message, outer_part)
     has_inner_parts = False
     for _, values in _nested_arrays(message, current_part):
         for value, part in values:
-            for inner_part in (part,) if part is not None else _walk_parts(value, current_part):
+            for inner_part in (
+                (part,) if part is not None else _walk_resources(value, current_part)
+            ):
                 has_inner_parts = True
                 yield inner_part
     if not has_inner_parts and current_part != outer_part:
@@ -167,10 +174,10 @@ def _walk_parts(message: Any, outer_part: Part) -> Iterator[Part]:
 
 
 def _remove_from_struct(
-    message: Any, outer_part: Part, should_remove: Callable[[Part], bool]
+    message: Any, outer_part: ResourceRef, should_remove: Callable[[ResourceRef], bool]
 ) -> tuple[Any, bool]:
     """Return a struct without the `should_remove` parts, and whether anything is left of it."""
-    current_part = _part_of_struct(message, outer_part)
+    current_part = _resource_named_by_struct(message, outer_part)
     kept_arrays: dict[str, Any] = {}
     for name, values in _nested_arrays(message, current_part):
         kept = []

@@ -10,7 +10,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from functools import lru_cache
 from typing import Any, NamedTuple
 
-from minikafka.broker.requests.request_parts import ID_FIELDS, Part
+from minikafka.broker.requests.request_parts import ID_FIELDS, ResourceRef
 from minikafka.core.base.errors import ErrorCode
 from minikafka.core.base.ids import ZERO_ID
 from minikafka.core.wire.fetch import FetchPartitionResponse, FetchResponse, FetchTopicResponse
@@ -41,18 +41,18 @@ _NO_VALUES: Mapping[str, object] = {
 }
 
 
-class _Level(NamedTuple):
+class _ResultArraySchema(NamedTuple):
     """An array of a response whose structs have an error each."""
 
     array: str
     ids: tuple[tuple[str, int], ...]
     code: str | None
-    inner: tuple[_Level, ...]
+    inner: tuple[_ResultArraySchema, ...]
     extra: Mapping[str, object]
 
 
 @lru_cache(maxsize=512)
-def _arrays_with_error_fields(struct: EntityClass) -> tuple[_Level, ...]:
+def _arrays_with_error_fields(struct: EntityClass) -> tuple[_ResultArraySchema, ...]:
     """Return the arrays of a struct that have error fields, by partition, topic or group."""
     levels = []
     for item in schema_fields(struct):
@@ -73,11 +73,11 @@ def _arrays_with_error_fields(struct: EntityClass) -> tuple[_Level, ...]:
         inner = _arrays_with_error_fields(item.struct)
         if ids and (codes or inner):
             code = codes[0] if codes else None
-            levels.append(_Level(item.name, ids, code, inner, extra))
+            levels.append(_ResultArraySchema(item.name, ids, code, inner, extra))
     return tuple(levels)
 
 
-def has_error_field_for(api_key: int, version: int, parts: Iterable[Part]) -> bool:
+def has_error_field_for(api_key: int, version: int, parts: Iterable[ResourceRef]) -> bool:
     """Return True if responses of this version have an error for each of these parts."""
     if api_key in _OWN:  # Produce names a transactional id, but has errors only for partitions
         return all(part.topic is not None or part.topic_id is not None for part in parts)
@@ -88,11 +88,11 @@ def has_error_field_for(api_key: int, version: int, parts: Iterable[Part]) -> bo
 
 
 def build_error_response(
-    api_key: int, version: int, parts: Sequence[Part], code: ErrorCode
+    api_key: int, version: int, parts: Sequence[ResourceRef], code: ErrorCode
 ) -> Any:
     """Return a response that has only these parts, each with the error."""
     if api_key in _OWN:
-        return _produce_or_fetch_errors(api_key, parts, code)
+        return _build_produce_or_fetch_error_response(api_key, parts, code)
     shape = _build_error_arrays(
         _arrays_with_error_fields(response_class(api_key, version)), parts, code
     )
@@ -100,12 +100,12 @@ def build_error_response(
 
 
 def _build_error_arrays(
-    levels: tuple[_Level, ...], parts: Sequence[Part], code: ErrorCode
+    levels: tuple[_ResultArraySchema, ...], parts: Sequence[ResourceRef], code: ErrorCode
 ) -> dict[str, object]:
     """Return the arrays with one struct for each id that the parts have at this level."""
     arrays: dict[str, object] = {}
     for level in levels:
-        groups: dict[tuple[object, ...], list[Part]] = {}
+        groups: dict[tuple[object, ...], list[ResourceRef]] = {}
         for part in parts:
             key = tuple(part[index] for _, index in level.ids)
             if any(value is not None for value in key):
@@ -119,7 +119,10 @@ def _build_error_arrays(
 
 
 def _build_error_struct(
-    level: _Level, key: tuple[object, ...], parts: Sequence[Part], code: ErrorCode
+    level: _ResultArraySchema,
+    key: tuple[object, ...],
+    parts: Sequence[ResourceRef],
+    code: ErrorCode,
 ) -> dict[str, object]:
     ids = {name: value for (name, _), value in zip(level.ids, key, strict=True)}
     deeper = _build_error_arrays(level.inner, parts, code)
@@ -135,7 +138,9 @@ _OWN: Mapping[int, tuple[Any, Any, Any]] = {
 """The classes of responses that do not come from the schemas: whole, topic and partition."""
 
 
-def _produce_or_fetch_errors(api_key: int, parts: Sequence[Part], code: ErrorCode) -> Any:
+def _build_produce_or_fetch_error_response(
+    api_key: int, parts: Sequence[ResourceRef], code: ErrorCode
+) -> Any:
     whole, of_topic, of_partition = _OWN[api_key]
     topics: dict[object, Any] = {}
     for part in parts:

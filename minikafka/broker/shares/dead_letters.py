@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 from typing import Any
 
-from minikafka.broker.forwarding import forward
+from minikafka.broker.forwarding import forward_to_controller
 from minikafka.broker.net.channel import ChannelClosed
 from minikafka.broker.partition import Partition
 from minikafka.broker.purgatory import wait_for
@@ -98,7 +98,7 @@ class DeadLetters:
 
     # --- the topic -------------------------------------------------------------------------
 
-    def _check_topic(self, group_id: str) -> tuple[str, TopicImage | None]:
+    def _look_up_and_validate_topic(self, group_id: str) -> tuple[str, TopicImage | None]:
         """Return the name and the state of the dead-letter topic.
 
         Raises:
@@ -120,12 +120,12 @@ class DeadLetters:
 
     async def _find_or_create_topic(self, group_id: str) -> str:
         """Return the name of the dead-letter topic; create the topic if it does not exist."""
-        name, topic = self._check_topic(group_id)
+        name, topic = self._look_up_and_validate_topic(group_id)
         if topic is None:
             await self._create_topic(name)
             services = self._services
             deadline_ms = services.clock.monotonic_ms() + services.config.request_timeout_ms
-            await services.metadata.wait(lambda image: name in image.topics, deadline_ms)
+            await services.metadata.wait_until(lambda image: name in image.topics, deadline_ms)
         return name
 
     async def _create_topic(self, name: str) -> None:
@@ -137,7 +137,9 @@ class DeadLetters:
         }
         version = ApiKey.CREATE_TOPICS.max
         request = build_request(ApiKey.CREATE_TOPICS, version, shape)
-        answer = await forward(self._services, ApiKey.CREATE_TOPICS, version, request)
+        answer = await forward_to_controller(
+            self._services, ApiKey.CREATE_TOPICS, version, request
+        )
         code = ErrorCode(int(answer.topics[0].error_code))
         if code not in (ErrorCode.NONE, ErrorCode.TOPIC_ALREADY_EXISTS):
             raise KafkaError(code)
@@ -150,7 +152,7 @@ class DeadLetters:
         for attempt in range(_ATTEMPTS):
             if attempt:
                 await back_off(self._services, attempt)
-            name, topic = self._check_topic(key.group_id)
+            name, topic = self._look_up_and_validate_topic(key.group_id)
             if topic is None:
                 raise KafkaError(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
             index = key.partition % len(topic.partitions)
@@ -161,7 +163,7 @@ class DeadLetters:
                 name, topic.topic_id, [ProducePartition(index, memoryview(batch.view))]
             )
             request = ProduceRequest(None, -1, _PRODUCE_TIMEOUT_MS, [part])
-            channel = self._services.channels.to(state.leader, _CHANNEL)
+            channel = self._services.channels.to_broker(state.leader, _CHANNEL)
             try:
                 version = ApiKey.PRODUCE.max
                 answer: Any = await wait_for(channel.request(ApiKey.PRODUCE, version, request))

@@ -49,7 +49,7 @@ class ShareSummary(NamedTuple):
 
 async def back_off(services: BrokerServices, attempt: int) -> None:
     """Wait before a retry, twice as long for each further attempt."""
-    await services.purgatory.pause(min(_BACKOFF_MS << (attempt - 1), _BACKOFF_MAX_MS))
+    await services.purgatory.sleep(min(_BACKOFF_MS << (attempt - 1), _BACKOFF_MAX_MS))
 
 
 def parse_state_batches(partition: Any) -> tuple[StateBatch, ...]:
@@ -71,7 +71,7 @@ class Persister:
         self._coordinators = coordinators
         self._services = services
 
-    async def initialize(
+    async def initialize_state(
         self, key: ShareKey, state_epoch: int, start_offset: Offset = -1
     ) -> None:
         """Create or reset the state of a share-partition.
@@ -83,7 +83,7 @@ class Persister:
         fields = {"state_epoch": state_epoch, "start_offset": start_offset}
         await self._send_with_retries(ApiKey.INITIALIZE_SHARE_GROUP_STATE, key, fields)
 
-    async def read(self, key: ShareKey, leader_epoch: LeaderEpoch) -> StoredShare:
+    async def read_state(self, key: ShareKey, leader_epoch: LeaderEpoch) -> StoredShare:
         """Return the state of a share-partition; this fences leaders with an older epoch."""
         fields = {"leader_epoch": leader_epoch}
         state = await self._send_with_retries(ApiKey.READ_SHARE_GROUP_STATE, key, fields)
@@ -92,7 +92,7 @@ class Persister:
             0, state.state_epoch, leader_epoch, state.start_offset, -1, -1, batches
         )
 
-    async def write(
+    async def write_state(
         self,
         key: ShareKey,
         state_epoch: int,
@@ -100,13 +100,13 @@ class Persister:
         start_offset: Offset,
         complete_count: int,
         batches: Sequence[StateBatch],
-        is_wanted: Callable[[], bool] = lambda: True,
+        should_retry: Callable[[], bool] = lambda: True,
     ) -> None:
         """Store the delivery states of records.
 
         Args:
             complete_count: the number of finished records from the start offset on.
-            is_wanted: called before each further attempt; returns False after the leader has
+            should_retry: called before each further attempt; returns False after the leader has
                 lost its role.
         """
         fields = {
@@ -116,16 +116,16 @@ class Persister:
             "delivery_complete_count": complete_count,
             "state_batches": state_batch_fields(batches),
         }
-        await self._send_with_retries(ApiKey.WRITE_SHARE_GROUP_STATE, key, fields, is_wanted)
+        await self._send_with_retries(ApiKey.WRITE_SHARE_GROUP_STATE, key, fields, should_retry)
 
-    async def summary(self, key: ShareKey) -> ShareSummary:
+    async def read_summary(self, key: ShareKey) -> ShareSummary:
         """Return the progress of a share-partition, without a check of the leader epoch."""
         summary = await self._send_with_retries(ApiKey.READ_SHARE_GROUP_STATE_SUMMARY, key, {})
         return ShareSummary(
             summary.start_offset, summary.leader_epoch, summary.delivery_complete_count
         )
 
-    async def delete(self, key: ShareKey) -> None:
+    async def delete_state(self, key: ShareKey) -> None:
         """Delete the state of a share-partition."""
         await self._send_with_retries(ApiKey.DELETE_SHARE_GROUP_STATE, key, {})
 
@@ -134,7 +134,7 @@ class Persister:
         api_key: ApiKey,
         key: ShareKey,
         fields: Mapping[str, Any],
-        is_wanted: Callable[[], bool] = lambda: True,
+        should_retry: Callable[[], bool] = lambda: True,
     ) -> Any:
         partition = {"partition": key.partition, **fields}
         shape = {
@@ -146,7 +146,7 @@ class Persister:
         for attempt in range(_ATTEMPTS):
             if attempt:
                 await back_off(self._services, attempt)
-                if not is_wanted():
+                if not should_retry():
                     break
             try:
                 return await self._send_to_coordinator(api_key, key, request)
@@ -165,7 +165,7 @@ class Persister:
         if self._coordinators.topic not in services.metadata.image.topics:
             await self._create_share_state_topic(key)
             deadline_ms = services.clock.monotonic_ms() + _TOPIC_WAIT_MS
-            await services.metadata.wait(
+            await services.metadata.wait_until(
                 lambda image: self._coordinators.coordinator_of(str(key)) is not None,
                 deadline_ms,
             )
@@ -192,5 +192,5 @@ class Persister:
     async def _send(
         self, broker_id: BrokerId, api_key: ApiKey, version: int, request: object
     ) -> Any:
-        channel = self._services.channels.to(broker_id, "share-state")
+        channel = self._services.channels.to_broker(broker_id, "share-state")
         return await wait_for(channel.request(api_key, version, request))

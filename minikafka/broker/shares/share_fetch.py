@@ -10,8 +10,12 @@ from collections.abc import Iterable, Sequence
 
 from msgspec import Struct
 
-from minikafka.broker.fetch.fetch_targets import FetchTarget, accumulated_bytes, read_target
-from minikafka.broker.purgatory import Condition, Delayed
+from minikafka.broker.fetch.fetch_targets import (
+    FetchTarget,
+    bytes_toward_fetch_min_bytes,
+    read_fetch_partition,
+)
+from minikafka.broker.purgatory import Condition, DelayedOperation
 from minikafka.broker.replicas.replica_manager import ReplicaManager
 from minikafka.broker.shares.share_partition_runner import SharePartitionRunner
 from minikafka.core.base.deferred import Deferred
@@ -67,7 +71,7 @@ class ShareFetchTarget:
     def acquirable_share_partition(self) -> SharePartition | None:
         """Return the share-partition if it may have records for the member now."""
         runner = self.runner
-        share = None if runner is None else runner.refresh()
+        share = None if runner is None else runner.share_partition_with_current_limits()
         if share is None:
             return None
         assert runner is not None
@@ -84,7 +88,7 @@ class ShareFetchResult(Struct):
     batches: Sequence[Batch] = ()
 
 
-class ShareFetch(Delayed):
+class ShareFetch(DelayedOperation):
     """One ShareFetch request, from its first read to its response."""
 
     __slots__ = ("_limits", "_member_id", "_replicas", "_targets", "answer")
@@ -124,16 +128,16 @@ class ShareFetch(Delayed):
         self._acquire_and_respond()
 
     def _available_bytes(self, target: ShareFetchTarget) -> float:
-        """Return how many bytes a partition contributes to min_bytes; see `accumulated_bytes`."""
+        """Return how many bytes a partition contributes to min_bytes; see `bytes_toward_fetch_min_bytes`."""
         share = target.acquirable_share_partition()
         if share is None:
             return 0
         assert target.runner is not None
         fetch_target = self._build_fetch_target(target, share)
-        size = self._read(target, fetch_target).size
+        size = self._read_partition(target, fetch_target).size
         committed_only = target.runner.reads_committed
         return (
-            max(size, accumulated_bytes(fetch_target, committed_only=committed_only))
+            max(size, bytes_toward_fetch_min_bytes(fetch_target, committed_only=committed_only))
             if size
             else 0
         )
@@ -152,11 +156,11 @@ class ShareFetch(Delayed):
         )
         return FetchTarget(target.topic, target.topic_id, partition)
 
-    def _read(
+    def _read_partition(
         self, target: ShareFetchTarget, fetch_target: FetchTarget
     ) -> FetchPartitionResponse:
         assert target.runner is not None
-        return read_target(
+        return read_fetch_partition(
             self._replicas,
             fetch_target,
             from_replica=False,
@@ -176,17 +180,17 @@ class ShareFetch(Delayed):
             share = target.acquirable_share_partition()
             if share is None:
                 continue
-            gathered = self._acquire(target, share, left)
+            gathered = self._acquire_records(target, share, left)
             left -= sum(last - first + 1 for first, last, _ in gathered.acquired)
             results.append(gathered)
         self.answer.set_result(results)
 
-    def _acquire(
+    def _acquire_records(
         self, target: ShareFetchTarget, share: SharePartition, records_left: int
     ) -> ShareFetchResult:
         assert target.runner is not None
         fetch_offset = share.next_fetch_offset()
-        response = self._read(target, self._build_fetch_target(target, share))
+        response = self._read_partition(target, self._build_fetch_target(target, share))
         if response.error_code == ErrorCode.OFFSET_OUT_OF_RANGE:
             # The log start has moved. The share-partition follows it before the next fetch.
             return ShareFetchResult(target)

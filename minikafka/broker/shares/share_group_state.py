@@ -53,10 +53,10 @@ class ShareGroupState:
         self._groups = groups
         self._persister = persister
 
-    def heartbeat(self, command: ShareHeartbeat) -> Deferred[ShareHeartbeatAnswer]:
+    def handle_heartbeat(self, command: ShareHeartbeat) -> Deferred[ShareHeartbeatAnswer]:
         """Handle a member's heartbeat; missing share state is created after the response."""
         check_share_heartbeat(command)
-        answer = self._groups.write(
+        answer = self._groups.run_write_operation(
             command.group_id, lambda coordinator, now: coordinator.share_heartbeat(command, now)
         )
 
@@ -67,23 +67,27 @@ class ShareGroupState:
 
         return map_deferred(answer, initialize_if_needed)
 
-    async def _write(self, group_id: str, decide: Callable[[GroupTable], Decision[T]]) -> T:
+    async def _run_group_write_operation(
+        self, group_id: str, decide: Callable[[GroupTable], Decision[T]]
+    ) -> T:
         return await wait_for(
-            self._groups.write(group_id, lambda coordinator, _: decide(coordinator.table))
+            self._groups.run_write_operation(
+                group_id, lambda coordinator, _: decide(coordinator.table)
+            )
         )
 
     async def _initialize_state(self, group_id: str, result: ShareHeartbeatAnswer) -> None:
         """Create share state, and record the partitions that have it in the group."""
         initializations = {
             partition_key: self._work.spawn(
-                self._persister.initialize(
+                self._persister.initialize_state(
                     ShareKey(group_id, *partition_key), result.group_epoch
                 )
             )
             for partition_key in partition_pairs(result.initialize)
         }
         results = {
-            partition_key: await self._await_error(wait_for(pending))
+            partition_key: await self._await_and_catch_error(wait_for(pending))
             for partition_key, pending in initializations.items()
         }
         await self._record_initialization(group_id, results)
@@ -100,7 +104,7 @@ class ShareGroupState:
             if done:
                 # After an error, the next coordinator or a later heartbeat tries again.
                 with suppress(KafkaError):
-                    await self._write(group_id, begun)
+                    await self._run_group_write_operation(group_id, begun)
 
     async def reset_offsets(
         self, group_id: str, offsets: Mapping[PartitionKey, Offset]
@@ -109,22 +113,22 @@ class ShareGroupState:
 
         Raises:
             KafkaError: GROUP_ID_NOT_FOUND, NON_EMPTY_GROUP; and as
-                `GroupCoordinatorRunner.write`.
+                `CoordinatorRunner.run_write_operation`.
         """
         partition_keys = partitions_from_pairs(offsets)
-        epoch = await self._write(
+        epoch = await self._run_group_write_operation(
             group_id, lambda table: begin_alter_offsets(table, group_id, partition_keys)
         )
         results: dict[PartitionKey, KafkaError | None] = {}
         for partition_key, offset in offsets.items():
             key = ShareKey(group_id, *partition_key)
-            results[partition_key] = await self._await_error(
-                self._persister.initialize(key, epoch, offset)
+            results[partition_key] = await self._await_and_catch_error(
+                self._persister.initialize_state(key, epoch, offset)
             )
         await self._record_initialization(group_id, results)
         return results
 
-    async def delete_topics(
+    async def delete_state_of_topics(
         self, group_id: str, topic_ids: Sequence[TopicId]
     ) -> dict[TopicId, KafkaError | None]:
         """Delete the share state of topics of a group without members.
@@ -135,7 +139,7 @@ class ShareGroupState:
         Returns:
             The topics that had share state, each with its error or None.
         """
-        partitions = await self._write(
+        partitions = await self._run_group_write_operation(
             group_id, lambda table: begin_state_deletion(table, group_id, topic_ids)
         )
         results: dict[TopicId, KafkaError | None] = {}
@@ -143,41 +147,43 @@ class ShareGroupState:
             results[topic_id] = None
             for number in numbers:
                 key = ShareKey(group_id, topic_id, number)
-                refused = await self._await_error(self._persister.delete(key))
+                refused = await self._await_and_catch_error(self._persister.delete_state(key))
                 results[topic_id] = results[topic_id] or refused
         gone = [topic_id for topic_id, error in results.items() if error is None]
         if gone:
-            await self._write(group_id, lambda table: end_state_deletion(table, group_id, gone))
+            await self._run_group_write_operation(
+                group_id, lambda table: end_state_deletion(table, group_id, gone)
+            )
         return results
 
-    async def _await_error(self, operation: Awaitable[None]) -> KafkaError | None:
+    async def _await_and_catch_error(self, operation: Awaitable[None]) -> KafkaError | None:
         try:
             await operation
         except KafkaError as error:
             return error
         return None
 
-    def initialized(self, group_id: str) -> Partitions:
+    def initialized_partitions(self, group_id: str) -> Partitions:
         """Return the partitions for which a group has share state; raise NOT_COORDINATOR."""
 
-        def query(coordinator: GroupCoordinator) -> Partitions:
+        def read_initialized_partitions(coordinator: GroupCoordinator) -> Partitions:
             group = coordinator.table.shares.get(group_id)
             return NO_PARTITIONS if group is None else group.state.initialized
 
-        return self._groups.runner_for(group_id).read(query)
+        return self._groups.runner_for(group_id).run_read_operation(read_initialized_partitions)
 
     async def delete_state(self, group_id: str) -> None:
         """Delete all share state of a group without members, before the group is deleted.
 
         Raises:
-            KafkaError: as `Persister.delete`, and NOT_COORDINATOR.
+            KafkaError: as `Persister.delete_state`, and NOT_COORDINATOR.
         """
-        partitions = self._groups.runner_for(group_id).read(
+        partitions = self._groups.runner_for(group_id).run_read_operation(
             lambda coordinator: state_to_delete(coordinator.table, group_id)
         )
         for partition_key in partition_pairs(partitions):
-            error = await self._await_error(
-                self._persister.delete(ShareKey(group_id, *partition_key))
+            error = await self._await_and_catch_error(
+                self._persister.delete_state(ShareKey(group_id, *partition_key))
             )
             if error is not None and error.code is not ErrorCode.UNKNOWN_TOPIC_OR_PARTITION:
                 raise error

@@ -39,7 +39,7 @@ class SharePartitionRegistry:
         """Return a share-partition, or None if no member reads it here."""
         return self._runners.get(key)
 
-    def open(self, key: ShareKey, topic: str) -> SharePartitionRunner:
+    def get_or_load(self, key: ShareKey, topic: str) -> SharePartitionRunner:
         """Return a share-partition; start to load it on first use.
 
         Raises:
@@ -59,7 +59,7 @@ class SharePartitionRegistry:
                 former,
             )
             self._runners[key] = runner
-            self._services.work.spawn(runner.load())
+            self._services.work.spawn(runner.load_state())
         return runner
 
     def _on_runner_dropped(self, runner: SharePartitionRunner) -> None:
@@ -109,7 +109,7 @@ class SharePartitionRegistry:
                     if runner.key.group_id == group_id
                 ]
                 for runner in runners:
-                    runner.retire()
+                    runner.stop_after_pending_writes()
 
     def _release_records(self, session: ShareSession) -> None:
         group_id, member_id = session.key
@@ -117,17 +117,17 @@ class SharePartitionRegistry:
             runner = self._runners.get(ShareKey(group_id, topic_id, index))
             if runner is not None:
                 # If the write fails, the locks expire.
-                runner.release(member_id)
+                runner.release_acquired_records(member_id)
 
     # --- changes of role ---------------------------------------------------------------------
 
-    def on_role(self, partition: Partition) -> None:
+    def on_partition_role_change(self, partition: Partition) -> None:
         """Drop the share-partitions of a partition whose leader epoch has changed."""
         leader = partition.leader
         runners = [runner for runner in self._runners.values() if runner.partition is partition]
         for runner in runners:
             if leader is None or leader.leader_epoch != runner.leader_epoch:
-                runner.drop()
+                runner.stop_and_fail_pending_writes()
 
 
 _NOT_HERE = "This server does not host this topic-partition."

@@ -124,7 +124,7 @@ class SharePartitionRunner:
         self._former = previous_runner
         self._lock: Alarm | None = None
 
-    async def load(self) -> None:
+    async def load_state(self) -> None:
         """Read the state from the share coordinator, then start delivery."""
         previous_runner = self._former
         while previous_runner is not None and previous_runner.is_writing:
@@ -132,7 +132,7 @@ class SharePartitionRunner:
             deadline_ms = services.clock.monotonic_ms() + services.config.request_timeout_ms
             is_over = partial(_has_finished_writing, previous_runner)
             await wait_for(
-                services.purgatory.wait(is_over, [previous_runner.changed], deadline_ms)
+                services.purgatory.wait_until(is_over, [previous_runner.changed], deadline_ms)
             )
         self._former = None
         if self.dropped:
@@ -142,31 +142,31 @@ class SharePartitionRunner:
 
     async def _read_state(self) -> None:
         try:
-            stored = await self._persister.read(self.key, self.leader_epoch)
+            stored = await self._persister.read_state(self.key, self.leader_epoch)
         except KafkaError as error:
             self.error = _error_for_member(error)
-            self.drop()
+            self.stop_and_fail_pending_writes()
             return
         if self.dropped:
             return
         self._state_epoch = stored.state_epoch
         start_offset = self._start_offset(stored)
-        self.share = SharePartition(start_offset, stored.batches, self._limits())
+        self.share = SharePartition(start_offset, stored.batches, self._current_limits())
         self._send_to_dead_letter_topic(self.share.take_dead_letters())
-        self.changed.wake()
+        self.changed.notify_watchers()
 
-    def _limits(self) -> ShareLimits:
+    def _current_limits(self) -> ShareLimits:
         """Return the present limits, which are resolved once for each image."""
         image = self._services.metadata.image
         if self._known_limits is None or self._known_limits[0] is not image:
             self._known_limits = image, share_limits(image, self.key.group_id)
         return self._known_limits[1]
 
-    def refresh(self) -> SharePartition | None:
+    def share_partition_with_current_limits(self) -> SharePartition | None:
         """Return the share-partition with the present configs; None if it is not loaded or has ended."""
         if self.share is None or self.dropped or self._retired:
             return None
-        self.share.limits = self._limits()
+        self.share.limits = self._current_limits()
         return self.share
 
     def _start_offset(self, stored: StoredShare) -> Offset:
@@ -186,39 +186,39 @@ class SharePartitionRunner:
         timestamp_offset = offset_for_timestamp(log, since_ms, log.high_watermark)
         return log.high_watermark if timestamp_offset is None else timestamp_offset.offset
 
-    def retire(self) -> None:
+    def stop_after_pending_writes(self) -> None:
         """Stop delivery but store earlier decisions; the group has no sessions here."""
         if self.dropped or not self._writing:
-            self.drop()
+            self.stop_and_fail_pending_writes()
             return
         self._retired = True
         self._on_dropped(self)
         if self._lock is not None:
-            self._lock.finish()
+            self._lock.mark_done()
 
-    def drop(self) -> None:
+    def stop_and_fail_pending_writes(self) -> None:
         """Stop delivery; answer requests that wait for a write with NOT_LEADER_OR_FOLLOWER."""
         if self.dropped:
             return
         self.dropped = True
         self._on_dropped(self)
         if self._lock is not None:
-            self._lock.finish()
+            self._lock.mark_done()
         waiting = self._waiting
         self._waiting = deque()
         for write in waiting:
             write.answer.set_exception(KafkaError(ErrorCode.NOT_LEADER_OR_FOLLOWER))
-        self.changed.wake()
+        self.changed.notify_watchers()
 
     @property
     def is_writing(self) -> bool:
-        """True if a write of this runner or of the former one is in flight, even after `drop`."""
+        """True if a write of this runner or of the former one is in flight, even after `stop_and_fail_pending_writes`."""
         return self._writing or (self._former is not None and self._former.is_writing)
 
     def _let_next_runner_start(self) -> None:
         """Let the next runner start, because this runner sends nothing more."""
         self._on_dropped(self)
-        self.changed.wake()
+        self.changed.notify_watchers()
 
     @property
     def reads_committed(self) -> bool:
@@ -237,7 +237,7 @@ class SharePartitionRunner:
             KafkaError: as `SharePartition.acknowledge`; INVALID_RECORD_STATE before it is
                 loaded. The value fails with the error of the share coordinator.
         """
-        share = self.refresh()
+        share = self.share_partition_with_current_limits()
         if share is None:
             raise KafkaError(ErrorCode.INVALID_RECORD_STATE)
         now_ms = self._services.clock.monotonic_ms()
@@ -245,9 +245,9 @@ class SharePartitionRunner:
         self.schedule_lock_expiry()
         return self._persist_transition(transition)
 
-    def release(self, member_id: str) -> Deferred[None]:
+    def release_acquired_records(self, member_id: str) -> Deferred[None]:
         """Release the records of a member whose session ends."""
-        share = self.refresh()
+        share = self.share_partition_with_current_limits()
         return self._persist_transition(
             Transition() if share is None else share.release(member_id)
         )
@@ -255,14 +255,14 @@ class SharePartitionRunner:
     def _persist_transition(self, transition: Transition) -> Deferred[None]:
         write = _Write(transition.batches, transition)
         if transition.batches:
-            self._enqueue(write)
+            self._enqueue_state_write(write)
         else:
             write.answer.set_result(None)
         return write.answer
 
     # --- writes ----------------------------------------------------------------------------
 
-    def _enqueue(self, write: _Write) -> None:
+    def _enqueue_state_write(self, write: _Write) -> None:
         self._waiting.append(write)
         if not self._writing:
             self._writing = True
@@ -277,7 +277,7 @@ class SharePartitionRunner:
             batches = [batch for write in writes for batch in write.batches]
             error: KafkaError | None = None
             try:
-                await self._persister.write(
+                await self._persister.write_state(
                     self.key,
                     self._state_epoch,
                     self.leader_epoch,
@@ -293,7 +293,7 @@ class SharePartitionRunner:
         if self.dropped:
             self._let_next_runner_start()
         elif self._retired:
-            self.drop()
+            self.stop_and_fail_pending_writes()
 
     def _on_written(self, writes: Sequence[_Write], error: KafkaError | None) -> None:
         assert self.share is not None
@@ -309,11 +309,11 @@ class SharePartitionRunner:
             else:
                 write.answer.set_exception(_error_for_member(error))
         if error is not None and (error.code in _FENCED or error.code in _AS_THEY_ARE):
-            self.drop()
+            self.stop_and_fail_pending_writes()
             return
         if not (self.dropped or self._retired):
             self.schedule_lock_expiry()
-        self.changed.wake()
+        self.changed.notify_watchers()
 
     # --- the dead-letter topic --------------------------------------------------------------
 
@@ -328,21 +328,23 @@ class SharePartitionRunner:
     async def _write_dead_letters_and_archive(self, dead_records: DeadRecords) -> None:
         await self._dead_letters.write(self.key, self.partition, dead_records)
         if self.share is not None and not self.dropped:
-            self._enqueue(_Write(self.share.archive_dead_letters(dead_records)))
+            self._enqueue_state_write(_Write(self.share.archive_dead_letters(dead_records)))
 
     # --- time ------------------------------------------------------------------------------
 
     def schedule_lock_expiry(self) -> None:
         """Set the alarm for the next lock that ends."""
         deadline_ms = None if self.share is None else self.share.next_deadline_ms()
-        self._lock = self._services.purgatory.rearm(self._lock, deadline_ms, self._expire_locks)
+        self._lock = self._services.purgatory.ensure_alarm_by_deadline(
+            self._lock, deadline_ms, self._expire_locks
+        )
 
     def _expire_locks(self) -> None:
-        share = self.refresh()
+        share = self.share_partition_with_current_limits()
         if share is None:
             return
         batches = share.expire(self._services.clock.monotonic_ms())
         if batches:
-            self._enqueue(_Write(batches, dead_records=share.take_dead_letters()))
-            self.changed.wake()
+            self._enqueue_state_write(_Write(batches, dead_records=share.take_dead_letters()))
+            self.changed.notify_watchers()
         self.schedule_lock_expiry()

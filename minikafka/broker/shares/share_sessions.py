@@ -48,7 +48,7 @@ class ShareSession:
         for partition_key in forgotten:
             self.partition_keys.pop(partition_key, None)
 
-    def should_include(
+    def update_and_check_must_respond(
         self, partition_key: PartitionKey, *, has_records: bool, has_error: bool
     ) -> bool:
         """Return whether a response names a partition, and update the session."""
@@ -76,7 +76,7 @@ class ShareSessions:
     def __len__(self) -> int:
         return len(self._sessions)
 
-    def begin(
+    def create_session(
         self, key: SessionKey, partition_keys: Iterable[PartitionKey], connection_id: int
     ) -> ShareSession:
         """Return a new session, which replaces the member's former one.
@@ -97,7 +97,7 @@ class ShareSessions:
         self._connections.setdefault(connection_id, {})[key] = None
         return session
 
-    def find(self, key: SessionKey, epoch: int) -> ShareSession:
+    def get_and_advance_epoch(self, key: SessionKey, epoch: int) -> ShareSession:
         """Return the session of a request, and increment the session's epoch.
 
         Raises:

@@ -147,16 +147,17 @@ class ClientRequestObserver(RequestJournal):
         """Note that the program is still at work."""
         self.active_s = self._recorder.now()
 
-    def add_call(self, *_: object, **__: object) -> None:
+    def add_in_process_request(self, *_: object, **__: object) -> None:
         """Ignore the requests of this process, which writes the input records."""
 
-    add_connection_close = add_call  # no step depends on the reason for a closed connection
+    # No step depends on the reason for a closed connection.
+    add_connection_close = add_in_process_request
 
     def add_unsupported_request(self, problem: str, release: str) -> None:
         """Note a request whose version the brokers do not serve."""
         self.unserved = f"{problem}; upgrade its client, or add --config {RELEASE}={release}"
 
-    def add_frame(
+    def add_socket_request(
         self,
         broker: int,
         header: RequestHeader,

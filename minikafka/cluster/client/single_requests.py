@@ -324,9 +324,9 @@ class Client:
             ValueError: there is no such API or version.
         """
         if not isinstance(key, ApiKey):
-            from minikafka.broker.requests.protocol_names import api_named
+            from minikafka.broker.requests.protocol_names import parse_api_key
 
-            key = api_named(key)
+            key = parse_api_key(key)
         if not key.min <= version <= key.max:
             raise ValueError(
                 f"{key.pascal_case_name} has the versions {key.min} to {key.max}, not {version}"

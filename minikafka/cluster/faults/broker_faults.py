@@ -158,7 +158,7 @@ class BrokerFaults:
             RuntimeError: the broker is not running or does not exist.
         """
         view = self._brokers.running_node(broker).broker.metadata
-        view.frozen = view.shown
+        view.frozen = view.image_for_clients
         self._brokers.hosting.notify_fault_callbacks(faults.FreezeMetadata(broker))
 
     def thaw_metadata(self, broker: int) -> None:

@@ -61,7 +61,9 @@ class ConnectionGate:
             elif admission.delay_ms:
                 self._schedule_close_or_admission_retry(now_ms + admission.delay_ms, connection)
             else:
-                connection.refuse("its address has reached max.connections.per.ip")
+                connection.close_for_client_error(
+                    "its address has reached max.connections.per.ip"
+                )
         if next_ms is not None and (self._wake_ms is None or next_ms < self._wake_ms):
             self._wake_ms = next_ms
             self._schedule_close_or_admission_retry(next_ms)
@@ -73,7 +75,7 @@ class ConnectionGate:
 
         def close_or_retry() -> None:
             if connection_to_close is not None:
-                connection_to_close.refuse(
+                connection_to_close.close_for_client_error(
                     "its address exceeds the quota connection_creation_rate"
                 )
             else:

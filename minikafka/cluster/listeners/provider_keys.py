@@ -82,7 +82,7 @@ class OauthProviderKeys:
     async def refresh_periodically(self) -> None:
         """Read a URL again after each period of the broker's clock, until the broker stops."""
         while not self._is_file:
-            await self._broker().purgatory.pause(max(self._period_ms, _PAUSE_MS_MIN))
+            await self._broker().purgatory.sleep(max(self._period_ms, _PAUSE_MS_MIN))
             await self._reload()
 
     def verify_signature(

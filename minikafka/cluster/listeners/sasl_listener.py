@@ -13,7 +13,7 @@ from functools import partial
 from types import MappingProxyType
 
 from minikafka.broker.broker import Broker
-from minikafka.broker.net.connection import LENGTH, Connection, FrameHandler, Slot
+from minikafka.broker.net.connection import LENGTH, Connection, FrameHandler, ResponseSlot
 from minikafka.cluster.listeners.provider_keys import KEY_SET, OauthProviderKeys
 from minikafka.core.base.config import BrokerConfig, ConfigError
 from minikafka.core.base.ids import java_hash
@@ -190,7 +190,7 @@ class SaslListener:
 
     # the frames
 
-    def on_frame(self, frame: memoryview, connection: Connection, slot: Slot) -> None:
+    def on_frame(self, frame: memoryview, connection: Connection, slot: ResponseSlot) -> None:
         """Pass on a frame, unless the client must authenticate first."""
         session = connection.session
         broker = self._broker()
@@ -212,14 +212,16 @@ class SaslListener:
             self._handler.on_frame(frame, connection, slot)
         elif session.has_expired(now_ms):
             # As in Kafka, clients that do not authenticate again in time just lose the connection.
-            slot.refuse("its SASL session has expired; see connections.max.reauth.ms", frame)
+            slot.close_for_client_error(
+                "its SASL session has expired; see connections.max.reauth.ms", frame
+            )
         else:
             name = SERVED[key].name if key in SERVED else str(key)
             reason = f"Unexpected Kafka request of type {name} during SASL handshake."
             self._close_after_delay(slot, reason, frame)
 
     def _authenticate_with_raw_token(
-        self, token: bytes, session: SaslSession, slot: Slot
+        self, token: bytes, session: SaslSession, slot: ResponseSlot
     ) -> None:
         clock = self._broker().clock
         try:
@@ -227,16 +229,16 @@ class SaslListener:
         except AuthenticationRefused as error:
             self._close_after_delay(slot, str(error))
         else:
-            slot.answer([LENGTH.pack(len(response)) + response])
+            slot.set_response([LENGTH.pack(len(response)) + response])
 
     def _close_after_delay(
-        self, slot: Slot, reason: str, frame: memoryview | None = None
+        self, slot: ResponseSlot, reason: str, frame: memoryview | None = None
     ) -> None:
         """Close a connection after the delay that slows down guessing."""
 
         async def close() -> None:
-            await broker.purgatory.pause(delay_ms)
-            slot.refuse(reason, frame)
+            await broker.purgatory.sleep(delay_ms)
+            slot.close_for_client_error(reason, frame)
 
         broker = self._broker()
         delay_ms = self._configs().get_int("connection.failed.authentication.delay.ms")

@@ -11,7 +11,7 @@ from functools import partial
 from typing import TYPE_CHECKING
 
 from minikafka.broker.broker import Broker
-from minikafka.broker.net.connection import Connection, FrameHandler, Slot
+from minikafka.broker.net.connection import Connection, FrameHandler, ResponseSlot
 from minikafka.core.base.addresses import ClientListener
 from minikafka.core.base.config import BrokerConfig, ConfigError
 from minikafka.core.base.principal import Principal
@@ -53,7 +53,7 @@ class _ClusterActionFilter:
         self._broker = broker
         self._handler = handler
 
-    def on_frame(self, frame: memoryview, connection: Connection, slot: Slot) -> None:
+    def on_frame(self, frame: memoryview, connection: Connection, slot: ResponseSlot) -> None:
         session = connection.session
         authorizer = self._broker().authorizer
         logs_in = isinstance(session, SaslSession) and not session.is_complete
@@ -65,7 +65,9 @@ class _ClusterActionFilter:
         ):
             self._handler.on_frame(frame, connection, slot)
         else:
-            slot.refuse(f"{user} lacks ClusterAction; add the users of brokers to super.users")
+            slot.close_for_client_error(
+                f"{user} lacks ClusterAction; add the users of brokers to super.users"
+            )
 
 
 class SecureListener:
@@ -153,11 +155,12 @@ class SecureListener:
     def add_tls_and_sasl(self, connection: Connection) -> asyncio.BaseProtocol:
         """Return the protocol for the socket of a new connection."""
         if self.certificate_has_expired:
-            connection.refuse("it does not accept a certificate that has ended")
+            connection.close_for_client_error("it does not accept a certificate that has ended")
             return connection
         if self._sasl is not None:
             connection.session = SaslSession(
-                self._sasl, partial(connection.end, "its login failed")
+                self._sasl,
+                partial(connection.close_after_pending_responses, "its login failed"),
             )
         if not self._has_tls:
             return connection
@@ -191,14 +194,21 @@ class SecureListener:
 
     def _on_tls_handshake(self, connection: Connection, tls: ssl.SSLObject) -> None:
         """Check the result of a handshake, and set the user if the client has a certificate."""
-        from minikafka.broker.net.tls.server_context import has_expired, suite_is_enabled
+        from minikafka.broker.net.tls.server_context import (
+            has_client_certificate_expired,
+            suite_is_enabled,
+        )
 
         suite = (tls.cipher() or ("",))[0]
         if not suite_is_enabled(suite, self._configs):
-            connection.refuse(f"TLS failed: ssl.cipher.suites does not have {suite}")
+            connection.close_for_client_error(
+                f"TLS failed: ssl.cipher.suites does not have {suite}"
+            )
             return
-        if has_expired(tls, self._broker().clock.wall_ms()):
-            connection.refuse("TLS failed: its certificate has expired by the cluster's clock")
+        if has_client_certificate_expired(tls, self._broker().clock.wall_ms()):
+            connection.close_for_client_error(
+                "TLS failed: its certificate has expired by the cluster's clock"
+            )
             return
         certificate = tls.getpeercert(binary_form=True)
         if certificate is None or self._listener.protocol != "SSL":
@@ -213,7 +223,7 @@ class SecureListener:
         try:
             name = apply_principal_mapping_rules(distinguished_name(certificate), rules)
         except NoMatchingRule as error:
-            connection.refuse(str(error))
+            connection.close_for_client_error(str(error))
         else:
             connection.session = Session(Principal(name))
 

@@ -57,7 +57,11 @@ if TYPE_CHECKING:
     from minikafka.broker.net.balanced_port import BalancedPort
     from minikafka.cluster.nodes.file_storage import FileStorage
 
-_ENDINGS = {"close": Connection.close, "reset": Connection.abort, "silent": Connection.silence}
+_ENDINGS = {
+    "close": Connection.close,
+    "reset": Connection.abort,
+    "silent": Connection.blackhole,
+}
 
 
 class Disks(Struct, frozen=True):
@@ -139,7 +143,7 @@ class LocalHosting:
             self._unpowered[broker] = node
             await node.lose_power()
             self.storage(broker).lose_unflushed()
-        node.broker.replicas.release()
+        node.broker.replicas.free_log_memory()
 
     async def stop(self, broker: int) -> None:
         """Shut a running broker down cleanly."""
@@ -148,7 +152,7 @@ class LocalHosting:
         await node.resume_and_shut_down()
         if self._nodes.get(broker) is node:
             del self._nodes[broker]
-            node.broker.replicas.release()
+            node.broker.replicas.free_log_memory()
 
     async def restart(self, broker: int, fault: Restart) -> None:
         """Start a broker that is down."""
@@ -180,10 +184,10 @@ class LocalHosting:
         links = self.network.links
         match fault:
             case NetworkPartition(a, b, oneway):
-                links.partition(a, b, oneway=oneway)
+                links.cut_links(a, b, oneway=oneway)
             case SetLink(loss=None):
                 links.chance = self._link_random_source
-                links.set_link(fault)
+                links.apply_link_fault(fault)
             case Disconnect():
                 self._disconnect(fault)
             case DropIdle(after):
@@ -192,7 +196,7 @@ class LocalHosting:
                 self._nodes[broker].drop_connects()
             case Heal():
                 self._set_idle_drop_timeout(inf)
-                links.heal()
+                links.clear_link_faults()
                 for node in self._nodes.values():
                     node.stop_dropping_connects()
             case _:
@@ -207,7 +211,7 @@ class LocalHosting:
     def _set_idle_drop_timeout(self, seconds: float) -> None:
         """Change the rule; the connections that the former one has dropped do not return."""
         for connection in self._connections():
-            connection.silence_if_idle_too_long()
+            connection.blackhole_if_idle_too_long()
         self.network.links.drop_idle_s = seconds
 
     def _disconnect(self, fault: Disconnect) -> None:
@@ -223,7 +227,7 @@ class LocalHosting:
 
     def severed_links(self) -> Sequence[tuple[Endpoint, ...]]:
         """Return sender and receiver of each link that is cut."""
-        return self.network.links.cuts()
+        return self.network.links.list_cut_links()
 
     def are_connected(self, a: Endpoint, b: Endpoint) -> bool:
         """Return True if neither end is paused, and neither direction is cut."""

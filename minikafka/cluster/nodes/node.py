@@ -15,7 +15,7 @@ from minikafka.broker.apis.dispatch import Dispatcher
 from minikafka.broker.broker import Broker
 from minikafka.broker.fetch.fetch_sessions import ParkedFetch
 from minikafka.broker.net.channel import ChannelClosed
-from minikafka.broker.net.connection import Connection, FrameHandler, Slot
+from minikafka.broker.net.connection import Connection, FrameHandler, ResponseSlot
 from minikafka.broker.net.connection_log import ConnectionLog
 from minikafka.broker.net.idle_watch import IdleWatch
 from minikafka.broker.net.socket_server import Server
@@ -69,7 +69,7 @@ class _Listener:
         self._name = name or ""
         self._from_broker = name is None
 
-    def on_frame(self, frame: memoryview, connection: Connection, slot: Slot) -> None:
+    def on_frame(self, frame: memoryview, connection: Connection, slot: ResponseSlot) -> None:
         """Pass a frame to the dispatcher, or close the connection if the broker is starting."""
         dispatcher = self._find()
         if dispatcher is None:
@@ -179,7 +179,11 @@ class Node:
         idle_max_ms = self.config.connections_max_idle_ms
         # DIVERGENCE(idle-connections): connections of other brokers are not watched.
         connection.idle = IdleWatch(
-            network.time, idle_max_ms, network.links, connection.expire, connection.silence
+            network.time,
+            idle_max_ms,
+            network.links,
+            connection.try_close_as_idle,
+            connection.blackhole,
         )
         if self._gate is None and _has_connection_limits(self.broker.image):
             from minikafka.cluster.listeners.connection_gate import ConnectionGate
@@ -258,7 +262,7 @@ class Node:
     async def handle_local_request(
         self, api_key: int, version: int, request: object, client_id: str
     ) -> Any:
-        """Send a request to this broker's dispatcher; see `Dispatcher.call`.
+        """Send a request to this broker's dispatcher; see `Dispatcher.handle_request`.
 
         Cancellation: the request may still take effect.
 
@@ -267,7 +271,7 @@ class Node:
         """
         await self._wait_until_resumed()
         answer: Deferred[Any] = self._environment.context().run(
-            self.dispatcher.call, api_key, version, request, client_id=client_id
+            self.dispatcher.handle_request, api_key, version, request, client_id=client_id
         )
         if not answer.done:
             waiter: asyncio.Future[None] = asyncio.get_running_loop().create_future()
@@ -286,7 +290,7 @@ class Node:
 
     def _record_connections_closed(self, reason: str) -> None:
         if self._connections is not None:
-            self._connections.end_all(self.node_id, reason)
+            self._connections.mark_all_closed(self.node_id, reason)
 
     def fail_pending_calls(self) -> None:
         """Fail all pending calls to this broker with ChannelClosed."""
@@ -395,7 +399,7 @@ class Node:
 
     async def _accept_clients_when_unfenced(self) -> None:
         broker = self.broker
-        while not await broker.metadata.wait(
+        while not await broker.metadata.wait_until(
             lambda _: broker.lifecycle.is_unfenced,
             self._environment.clock.monotonic_ms() + _RECHECK_MS,
         ):
@@ -411,7 +415,7 @@ class Node:
         if self.refuses_clients:
             return
         for server in self.client_servers:
-            await server.open()
+            await server.start_accepting()
 
     def _report_accept_failure(self, done: Deferred[None]) -> None:
         """Report it to the loop if a listener for clients could not be opened."""
@@ -436,7 +440,7 @@ class Node:
         """
         broker = self.broker
         left_ms = int((deadline - self._environment.network.time.time()) * 1000)
-        unfenced = await broker.metadata.wait(
+        unfenced = await broker.metadata.wait_until(
             lambda _: broker.lifecycle.is_unfenced,
             self._environment.clock.monotonic_ms() + left_ms,
         )
@@ -475,9 +479,9 @@ class Node:
         """
         if self._resumed is None:
             self._resumed = asyncio.Event()
-            self._environment.network.links.freeze(self.node_id)
+            self._environment.network.links.pause_traffic(self.node_id)
             for server in self._servers():
-                server.hold()
+                server.pause_io()
 
     def resume(self) -> None:
         """Continue with the requests that arrived during the pause."""
@@ -485,8 +489,8 @@ class Node:
             self._resumed.set()
             self._resumed = None
             for server in self._servers():
-                server.release()
-            self._environment.network.links.thaw(self.node_id)
+                server.resume_io()
+            self._environment.network.links.resume_traffic(self.node_id)
 
     def drop_connects(self) -> None:
         """Ignore new client connections until `stop_dropping_connects`."""
@@ -513,7 +517,7 @@ class Node:
         """End the broker as `kill` does, but keep the listeners for `restart_on_kept_listeners`.
 
         Hold `client_servers` first. With `keep_clients`, their connections stay open and wait for
-        `Server.release`, unless a request cannot be answered any more.
+        `Server.resume_io`, unless a request cannot be answered any more.
         """
         if not keep_clients:
             self._record_connections_closed("the broker was killed")
@@ -565,7 +569,7 @@ class Node:
                 useless if the whole cluster stops.
         """
         if self._broker is not None and controlled_shutdown:
-            await self._broker.leave()
+            await self._broker.request_controlled_shutdown()
         self._record_connections_closed("the broker shut down")
         self._environment.network.unregister(self.node_id)
         self.fail_pending_calls()

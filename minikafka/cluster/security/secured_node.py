@@ -30,7 +30,7 @@ class SecuredNode(Node):
             protection = SecureListener(
                 self._link, lambda: self.broker, server.handler, chance, self._link_users
             )
-            server.protect(protection.handler, protection)
+            server.set_handler_and_security(protection.handler, protection)
             self._secure_listeners.append(protection)
         return server
 

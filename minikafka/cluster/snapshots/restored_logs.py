@@ -45,7 +45,9 @@ class LogsAfterSnapshot:
     ) -> None:
         self.image = image
         self._fetched = {
-            partition for client in clients for _, partition, _ in client.fetches(image)
+            partition
+            for client in clients
+            for _, partition, _ in client.last_fetch_times(image)
         }
         # A call within this process has the connection number 0, which never closes.
         ids = {name for client in clients for n, name in client.transactional_ids.items() if n}

@@ -231,10 +231,10 @@ class Snapshots:
         nodes = list(brokers.nodes.values())
         servers = [server for node in nodes for server in node.client_servers]
         for server in servers:
-            server.hold()
+            server.pause_io()
         try:
             for broker in () if keep_clients else brokers.nodes:
-                brokers.connections.end_all(broker, "the cluster was restored")
+                brokers.connections.mark_all_closed(broker, "the cluster was restored")
             offset = await rewind_logs_to_snapshot(
                 brokers, snapshot, continued_logs, keep_clients
             )
@@ -246,7 +246,7 @@ class Snapshots:
             brokers.connections.forget_closed()
         finally:
             for server in servers:
-                server.release()
+                server.resume_io()
 
     async def _restore_by_restart(
         self,
@@ -275,7 +275,7 @@ class Snapshots:
         }
         servers = [server for node in reused.values() for server in node.client_servers]
         for server in servers:
-            server.hold()
+            server.pause_io()
         try:
             for broker in sorted(brokers.nodes):
                 node = brokers.nodes.pop(broker)
@@ -287,7 +287,7 @@ class Snapshots:
             brokers.rotated_keys.clear()
             self._restore_disks_and_metadata(snapshot, machines, continued_logs)
             for replicas in former:
-                replicas.release()
+                replicas.free_log_memory()
             for broker in snapshot.running:
                 await brokers.start_node(broker, reused.pop(broker, None))
             brokers.traffic.journal.clear()
@@ -298,7 +298,7 @@ class Snapshots:
             for node in reused.values():
                 await node.reset_connections()
             for server in servers:
-                server.release()
+                server.resume_io()
 
     async def _end_faults(self, hosting: LocalHosting) -> None:
         self._faults.clear()
@@ -420,7 +420,7 @@ class Snapshots:
     async def _wait_until_ready(self, snapshot: SavedCluster) -> None:
         """Elect a controller and wait until the brokers are registered."""
         voters = [broker for broker in snapshot.running if broker in snapshot.voters.ids]
-        self._brokers.nodes[voters[0]].broker.quorum.campaign()
+        self._brokers.nodes[voters[0]].broker.quorum.start_election_if_leaderless()
         deadline = self._local_hosting().time.time() + RESTORE_TIMEOUT_S
         for broker in snapshot.running:
             node = self._brokers.nodes[broker]
@@ -446,7 +446,7 @@ class Snapshots:
         return [
             runner
             for node in self._brokers.nodes.values()
-            for runner in node.broker.groups.all()
+            for runner in node.broker.groups.all_runners()
         ]
 
 

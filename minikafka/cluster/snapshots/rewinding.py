@@ -124,7 +124,9 @@ async def rewind_logs_to_snapshot(
     for partition in partitions:
         name = str(partition)
         for broker in brokers.view.partition_image(*partition).replicas:
-            dropped.append(brokers.nodes[broker].broker.replicas.drop(partition))
+            dropped.append(
+                brokers.nodes[broker].broker.replicas.stop_hosting_partition(partition)
+            )
             source = saved.disks.storages[broker]
             saved.hosting.memory_storage(broker).replace_log(
                 name, source, source.logs.get(name)
@@ -134,7 +136,7 @@ async def rewind_logs_to_snapshot(
         log.release()
     records = tuple(_metadata_records_for_rewind(image, kept, partitions))
     controller = brokers.nodes[brokers.view.controller()].broker
-    await controller.quorum.decide(lambda *_: Decision(records, None))
+    await controller.quorum.run_controller_operation(lambda *_: Decision(records, None))
     return controller.image.offset
 
 
@@ -147,7 +149,7 @@ def _end_client_requests_and_sessions(node: Node, keep_clients: bool) -> None:
         for connection in server.connections:
             if not (keep_clients and connection.is_open_and_idle):
                 connection.abort("the cluster was restored")
-    broker.fetch_sessions.close_consumers()
+    broker.fetch_sessions.close_consumer_sessions()
     broker.groups.internal_topics.refused.clear()
     # Otherwise retention would delete records with old timestamps during an arbitrary test.
     broker.work.restart_periodic_timers()
@@ -156,7 +158,7 @@ def _end_client_requests_and_sessions(node: Node, keep_clients: bool) -> None:
 def _classic_group_partitions(brokers: Brokers) -> Iterator[TopicPartition]:
     """Yield the partitions of classic groups, which write no record until a rebalance ends."""
     for node in brokers.nodes.values():
-        for runner in node.broker.groups.all():
+        for runner in node.broker.groups.all_runners():
             if runner.coordinator.groups():
                 yield runner.partition.topic_partition
 

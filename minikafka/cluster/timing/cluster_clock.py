@@ -119,7 +119,7 @@ class ClusterClock:
             # expire.
             await self._wait_until_idle()
             for node in self._nodes.values():
-                node.broker.cleaner.before_clock_advance()
+                node.broker.cleaner.record_log_ends_before_clock_advance()
             skipped_ms = 0
             for step in range(1, STEPS_MAX + 1):
                 for node in self._nodes.values():
@@ -147,7 +147,7 @@ class ClusterClock:
         deadlines_ms = [
             deadline_ms
             for node in self._nodes.values()
-            for runner in node.broker.groups.all()
+            for runner in node.broker.groups.all_runners()
             if (deadline_ms := runner.coordinator.next_deadline_ms()) is not None
         ]
         if not deadlines_ms:
@@ -169,8 +169,8 @@ class ClusterClock:
 
 
 def _coordinators(broker: Broker) -> Iterator[CoordinatorRunner[Any]]:
-    yield from broker.groups.all()
-    yield from broker.transactions.all()
+    yield from broker.groups.all_runners()
+    yield from broker.transactions.all_runners()
 
 
 async def run_periodic_checks(broker: Broker) -> None:
@@ -179,7 +179,7 @@ async def run_periodic_checks(broker: Broker) -> None:
     broker.cleaner.expire_producers()
     for runner in _coordinators(broker):
         runner.run_periodic_checks_now()
-    await broker.cleaner.clean()
+    await broker.cleaner.compact_due_logs()
 
 
 def are_idle(brokers: Collection[Broker]) -> bool:
@@ -196,9 +196,13 @@ def _is_idle(broker: Broker) -> bool:
     machine = broker.quorum.machine
     if machine.is_leader and machine.log.log_end_offset != broker.image.offset:
         return False
-    if any(runner.loading or runner.waiting_count for runner in _coordinators(broker)):
+    if any(
+        runner.loading or runner.uncommitted_write_count for runner in _coordinators(broker)
+    ):
         return False
-    if any(runner.coordinator.is_writing_markers for runner in broker.transactions.all()):
+    if any(
+        runner.coordinator.is_writing_markers for runner in broker.transactions.all_runners()
+    ):
         return False
     for partition in broker.replicas:
         leader = partition.leader

@@ -99,7 +99,7 @@ class LoopWatch:
 
     def _mark_loop_responsive(self) -> None:
         self._is_answered = True
-        self.time.catch_up()
+        self.time.run_overdue_timers()
 
     def _record_blocking_call(self, seconds: float, line: str) -> None:
         before_s = 0.0 if self._longest is None else self._longest[0]

@@ -90,7 +90,7 @@ class ObservedCluster:
         image = self._view.image()
         times = defaultdict(list)
         for node in nodes.values():
-            for client_id, partition, at_ms in node.broker.clients.fetches(image):
+            for client_id, partition, at_ms in node.broker.clients.last_fetch_times(image):
                 times[client_id, partition].append(at_ms)
         source = LocalGroups(self._view)
         readers = Counter(

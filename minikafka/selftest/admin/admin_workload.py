@@ -114,7 +114,7 @@ class AdminWorkload:
             for broker in self._simulation.invariants.model.brokers.values():
                 for partition in broker.replicas:
                     (partition.leader or partition.log).check_invariants()
-                for runner in broker.groups.all():
+                for runner in broker.groups.all_runners():
                     runner.coordinator.check_invariants()
         except (BrokerBug, AssertionError) as error:
             self._simulation.violated(

@@ -177,7 +177,7 @@ async def mute_leader(simulation: Simulation, draws: Random) -> None:
 def _find_nonempty_group(simulation: Simulation) -> ClassicGroup | None:
     """Return the coordinator's state of the group `g0`, or None if it has no members."""
     for broker in simulation.invariants.model.brokers.values():
-        for groups in broker.groups.all():
+        for groups in broker.groups.all_runners():
             group = groups.coordinator.group("g0")
             if group is not None and not groups.closed and group.members:
                 return group

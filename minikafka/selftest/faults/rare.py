@@ -281,7 +281,9 @@ async def late_marker(simulation: Simulation, draws: Random) -> None:
         sender = others[draws.randrange(len(others))]
         simulation.note(f"{sender.host.name} repeats a marker of {topic_partition}")
         channels = simulation.invariants.model.brokers[sender.id].services.channels
-        ask = partial(channels.to(leader, "markers").request, ApiKey.WRITE_TXN_MARKERS, 2)
+        ask = partial(
+            channels.to_broker(leader, "markers").request, ApiKey.WRITE_TXN_MARKERS, 2
+        )
         simulation.loop.call_soon(ask, captured[0].request, context=sender.host.context())
 
 

@@ -125,7 +125,7 @@ async def offset_reader(simulation: Simulation, draws: Random) -> None:
     while simulation.now < until_s:
         await asyncio.sleep(draws.uniform(0.0, 0.1))
         for broker, node in simulation.invariants.model.brokers.items():
-            for groups in node.groups.all():
+            for groups in node.groups.all_runners():
                 index = groups.partition.topic_partition.partition
                 known = () if groups.closed else groups.coordinator.groups()
                 names = [group.group_id for group in known]

@@ -100,7 +100,7 @@ async def stubborn_member(simulation: Simulation, draws: Random) -> None:
 def _find_nonempty_group(simulation: Simulation) -> str | None:
     """Return a group of the consumer protocol that has members, or None."""
     for broker in simulation.invariants.model.brokers.values():
-        for groups in broker.groups.all():
+        for groups in broker.groups.all_runners():
             consumer_groups: dict[str, ConsumerGroup] = (
                 {} if groups.closed else groups.coordinator.table.consumers
             )

@@ -120,7 +120,7 @@ async def _restart_broker(simulation: Simulation, broker: BrokerHost) -> None:
     """Begin a controlled shutdown of a broker, then kill its process and start it again."""
     node = simulation.invariants.model.brokers[broker.id]
     incarnation = broker.host.incarnation
-    leaving = broker.host.spawn(node.leave(), name="leave")
+    leaving = broker.host.spawn(node.request_controlled_shutdown(), name="leave")
     try:
         await asyncio.wait([leaving], timeout=_LEFT_WITHIN_S)  # noqa: TID251 - a single task
     finally:

@@ -11,7 +11,7 @@ from collections.abc import Iterator
 from typing import Any
 from unittest.mock import patch
 
-from minikafka.broker.net.connection import Connection, Slot
+from minikafka.broker.net.connection import Connection, ResponseSlot
 from minikafka.selftest.mutations import follower as follower_mutations
 from minikafka.selftest.mutations import leader as leader_mutations
 from minikafka.selftest.mutations import log as log_mutations
@@ -49,7 +49,10 @@ def _respond_immediately(self: Any, buffers: Any) -> None:
 
 
 def _bug_that_responds_out_of_order() -> list[Patch]:
-    return [(Slot, "answer", _respond_immediately), (Connection, "mute", lambda self: None)]
+    return [
+        (ResponseSlot, "set_response", _respond_immediately),
+        (Connection, "mute", lambda self: None),
+    ]
 
 
 MUTATIONS: dict[str, Mutation] = {

@@ -37,7 +37,7 @@ def _bug_that_deletes_whole_directories() -> list[Patch]:
         for name in storage.list(f"{log_name}/"):
             storage.delete(name)
 
-    original = replica_manager.delete_strays
+    original = replica_manager.set_aside_stray_logs
 
     def delete_stray_logs_ignoring_topic_names(
         storage: Any, hosted: Any, topic_names: Any, now_ms: int
@@ -48,7 +48,7 @@ def _bug_that_deletes_whole_directories() -> list[Patch]:
         (replica_manager, "log_names", list_all_directories_as_logs),
         (replica_manager, "set_directory_aside", delete_all_files_in_log_directory),
         (replica_manager, "belongs_to_other_partition", lambda *arguments: False),
-        (replica_manager, "delete_strays", delete_stray_logs_ignoring_topic_names),
+        (replica_manager, "set_aside_stray_logs", delete_stray_logs_ignoring_topic_names),
     ]
 
 

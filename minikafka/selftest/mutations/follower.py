@@ -80,7 +80,7 @@ def _on_records_that_skips_a_batch(
     original(self, batches, watermark, log_start)
 
 
-@patch_by_wrapping(fetch_operation, "read_target")
+@patch_by_wrapping(fetch_operation, "read_fetch_partition")
 def _read_target_that_reads_past_watermark(
     original: Any, *args: Any, from_replica: bool, **kw: Any
 ) -> Any:

@@ -59,7 +59,7 @@ def _commit_offsets_that_lets_any_generation_commit(
     return original(table, wanted, now)
 
 
-@patch_by_wrapping(GroupCoordinatorRunner, "_load")
+@patch_by_wrapping(GroupCoordinatorRunner, "_load_state_from_log")
 def _load_that_replays_log_backwards(original: Any, self: Any) -> None:
     forwards = PartitionLog.batches
     with patch.object(PartitionLog, "batches", lambda log: reversed(list(forwards(log)))):
@@ -138,7 +138,7 @@ def _build_join_answer_that_sends_leader_partial_member_list(
     return replace(answer, members=answer.members[:1])
 
 
-@patch_by_wrapping(GroupCoordinatorRunner, "_append_or_wait")
+@patch_by_wrapping(GroupCoordinatorRunner, "_append_and_answer_on_commit")
 def _append_or_wait_that_applies_records_before_append(
     original: Any, self: Any, decision: Any, answer: Any
 ) -> None:
@@ -158,7 +158,7 @@ def wait_for_commit_that_answers_before_committing(
     original(self, decision, end_offset, answer)
 
 
-@patch_by_wrapping(GroupCoordinatorRunner, "_append_or_wait")
+@patch_by_wrapping(GroupCoordinatorRunner, "_append_and_answer_on_commit")
 def _append_or_wait_that_serves_reads_from_uncommitted_state(
     original: Any, self: Any, decision: Any, answer: Any
 ) -> None:

@@ -19,7 +19,7 @@ _FETCHES_PER_ERROR = 20
 
 
 def _bug_that_fails_some_fetches() -> list[Patch]:
-    original = k01_fetch._resolve_targets
+    original = k01_fetch._resolve_partitions_to_fetch
     count = 0
 
     def resolve_fetch_targets_or_raise_periodically(request: Any, *more: Any) -> Any:
@@ -29,7 +29,9 @@ def _bug_that_fails_some_fetches() -> list[Patch]:
             raise KeyError(request.session_id)
         return original(request, *more)
 
-    return [(k01_fetch, "_resolve_targets", resolve_fetch_targets_or_raise_periodically)]
+    return [
+        (k01_fetch, "_resolve_partitions_to_fetch", resolve_fetch_targets_or_raise_periodically)
+    ]
 
 
 @patch_by_wrapping(ClassicGroup, "check_member")
@@ -45,7 +47,7 @@ def _bug_that_raises_for_group_without_offsets() -> list[Patch]:
     return [(OffsetTable, "of_group", lambda self, group_id: self._groups[group_id])]
 
 
-@patch_by_wrapping(k27_write_txn_markers, "_reject_late_marker")
+@patch_by_wrapping(k27_write_txn_markers, "_reject_marker_of_earlier_transaction")
 def _reject_late_marker_that_raises_for_unknown_producer(
     original: Any, broker: Any, topic_partition: Any, producer: tuple[int, int]
 ) -> None:

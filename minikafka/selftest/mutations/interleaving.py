@@ -7,7 +7,7 @@ from typing import Any
 
 from minikafka.broker.apis import k27_write_txn_markers
 from minikafka.broker.coordinators.coordinator_runner import CoordinatorRunner
-from minikafka.broker.coordinators.transaction_registry import ProducerIds
+from minikafka.broker.coordinators.transaction_registry import ProducerIdManager
 from minikafka.broker.coordinators.transaction_verification import UnverifiedTransaction
 from minikafka.core.log.partition_log import PartitionLog
 from minikafka.core.log.producer_state import ProducerStates
@@ -22,7 +22,7 @@ from minikafka.selftest.mutations.mutation import (
 )
 
 
-@patch_by_wrapping(CoordinatorRunner, "read_stable")
+@patch_by_wrapping(CoordinatorRunner, "read_after_pending_writes")
 def _read_stable_that_reads_offsets_before_pending_commits(
     original: Any, self: Any, query: Any
 ) -> Any:
@@ -31,7 +31,7 @@ def _read_stable_that_reads_offsets_before_pending_commits(
     return original(self, lambda coordinator: result)
 
 
-@patch_by_wrapping(ProducerIds, "next")
+@patch_by_wrapping(ProducerIdManager, "generate_producer_id")
 async def _bug_that_races_on_next_producer_id(original: Any, self: Any) -> Any:
     producer_id = await original(self)
     self._next = producer_id
@@ -81,7 +81,7 @@ INTERLEAVING_MUTATIONS: dict[str, Mutation] = {
     "late-marker-ends-next": transactional(
         "a marker that arrives late ends the next transaction of its producer",
         ("T2", "T3", "T5", "read-committed", "atomicity"),
-        patch_to_return(k27_write_txn_markers, "_reject_late_marker", None),
+        patch_to_return(k27_write_txn_markers, "_reject_marker_of_earlier_transaction", None),
         ("late_marker",),
         ancestor="KIP-890",
     ),

@@ -6,7 +6,7 @@ from typing import Any
 
 from minikafka.broker.apis import k00_produce, k02_list_offsets
 from minikafka.broker.quorum.metadata_leader import MetadataLeader
-from minikafka.broker.replicas.isr_changes import IsrChanges
+from minikafka.broker.replicas.isr_changes import AlterPartitionManager
 from minikafka.broker.replicas.replica_manager import ReplicaManager
 from minikafka.core.replication import leader
 from minikafka.core.replication.leader import PartitionLeader
@@ -76,7 +76,7 @@ def _append_that_writes_under_min_isr(
     return original(self, batch, 1, now_timestamp_ms, *origin)
 
 
-@patch_by_wrapping(IsrChanges, "maybe_request_change")
+@patch_by_wrapping(AlterPartitionManager, "maybe_request_change")
 def _maybe_request_change_that_shrinks_isr_without_controller(
     original: Any, self: Any, partition: Any
 ) -> None:
@@ -94,7 +94,7 @@ def _become_follower_that_keeps_leading_when_deposed(
         original(self, partition, state)
 
 
-@patch_by_replacing(IsrChanges, "_on_failure")
+@patch_by_replacing(AlterPartitionManager, "_on_failure")
 def _on_failure_that_never_retries_alter_partition(self: Any, change: Any, code: Any) -> None:
     """Leave the ISR change pending, regardless of the controller's response."""
 

@@ -120,7 +120,7 @@ def _bug_that_changes_voters_too_early() -> list[Patch]:
     ]
 
 
-@patch_by_wrapping(SnapshotKeeper, "_write")
+@patch_by_wrapping(SnapshotKeeper, "_write_snapshot")
 def _write_that_overstates_snapshot_offset(
     original: Any, self: Any, image: Any, timestamp_ms: int
 ) -> None:

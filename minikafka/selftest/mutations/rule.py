@@ -96,7 +96,7 @@ def _end_offset_for_that_ends_every_epoch_at_the_log_end(
     return known, (log_end_offset if known >= 0 else end)
 
 
-@patch_by_replacing(isr_changes.IsrChanges, "_on_failure")
+@patch_by_replacing(isr_changes.AlterPartitionManager, "_on_failure")
 def _on_failure_that_drops_pending_isr_on_failure(self: Any, change: Any, code: Any) -> None:
     change.leader.pending_isr = None
 

@@ -63,14 +63,14 @@ def _bug_that_lets_start_offset_regress() -> list[Patch]:
 
 
 def _bug_that_ignores_in_flight_state_writes() -> list[Patch]:
-    original = Persister.write
+    original = Persister.write_state
 
     async def write_state_even_after_losing_leadership(self: Any, *arguments: Any) -> None:
         await original(self, *arguments[:6])
 
     return [
         (SharePartitionRunner, "is_writing", False),
-        (Persister, "write", write_state_even_after_losing_leadership),
+        (Persister, "write_state", write_state_even_after_losing_leadership),
     ]
 
 

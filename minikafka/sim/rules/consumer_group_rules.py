@@ -312,7 +312,7 @@ def _check_revocations_end_in_time(event: GroupEvent) -> str | None:
 
     The rule does not apply while the log accepts no writes, because a removal needs a record.
     """
-    if not event.latest or event.groups.waiting_count:
+    if not event.latest or event.groups.uncommitted_write_count:
         return None
     if event.now_ms - event.offsets.refused_ms < LATE_MS:
         return None
@@ -333,7 +333,7 @@ def _check_revocations_end_in_time(event: GroupEvent) -> str | None:
 @register_check("L7", "coordinated")
 def _check_expired_members_are_removed(event: GroupEvent) -> str | None:
     """A member is removed soon after its session expires, if the log accepts writes."""
-    if not event.latest or event.groups.waiting_count:
+    if not event.latest or event.groups.uncommitted_write_count:
         return None
     if event.now_ms - event.offsets.refused_ms < LATE_MS:
         return None

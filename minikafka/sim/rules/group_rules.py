@@ -276,7 +276,7 @@ def _check_offsets_stay_for_their_retention(event: GroupEvent) -> str | None:
 @register_check("L7", "coordinated")
 def _check_assignments_arrive_in_time(event: GroupEvent) -> str | None:
     """A generation gets its assignment within the rebalance timeout (KAFKA-12890)."""
-    if not event.latest or event.groups.waiting_count:
+    if not event.latest or event.groups.uncommitted_write_count:
         return None
     for before, group in _groups_before_and_after(event):
         if not (group.state is before.state is GroupState.COMPLETING_REBALANCE):

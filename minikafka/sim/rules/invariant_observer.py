@@ -79,7 +79,7 @@ class InvariantObserver:
         self._id = broker_id
         self._broker: Broker | None = None
 
-    def started(self, broker: Broker) -> None:
+    def on_broker_created(self, broker: Broker) -> None:
         """Store the broker, and whether its previous process ended uncleanly."""
         self._broker = broker
         self._model.brokers[self._id] = broker
@@ -88,7 +88,7 @@ class InvariantObserver:
         self._run_checks("started", StartEvent(broker, self._model))
         self._model.damaged.pop(self._id, None)
 
-    def stopped(self) -> None:
+    def on_broker_stopped(self) -> None:
         """Store a clean shutdown."""
         self._model.record_clean_shutdown(self._id)
 
@@ -317,7 +317,7 @@ class InvariantObserver:
             known.pop(self._id, None)
         partition_model.deleted_below.pop(self._id, None)
 
-    def snapshotted(self, snapshot: SnapshotId, image: MetadataImage) -> None:
+    def on_snapshot_written(self, snapshot: SnapshotId, image: MetadataImage) -> None:
         """Check a metadata snapshot."""
         assert self._broker is not None, "only a running broker writes snapshots"
         event = SnapshotEvent(
@@ -325,7 +325,7 @@ class InvariantObserver:
         )
         self._run_checks("snapshot", event)
 
-    def led(self, partition: Partition) -> None:
+    def on_leadership_gained(self, partition: Partition) -> None:
         """Check a new leader."""
         log = partition.log
         partition_model = self._model.get_or_create_partition(log)
@@ -341,7 +341,7 @@ class InvariantObserver:
                 may_have_lost=partition_model.may_have_lost
             )
 
-    def applied(self, image: MetadataImage, delta: MetadataDelta) -> None:
+    def on_metadata_applied(self, image: MetadataImage, delta: MetadataDelta) -> None:
         """Store the newest committed metadata and check it."""
         assert self._broker is not None, "only a running broker applies metadata"
         self._model.applied_ms[self._id] = self._broker.clock.monotonic_ms()
@@ -368,12 +368,12 @@ class InvariantObserver:
             ApplyEvent(self._id, image, delta, model, newest, known if newest else None),
         )
 
-    def produced(self, partition: Partition, acks: int) -> None:
+    def on_batch_produced(self, partition: Partition, acks: int) -> None:
         """Check the ISR of a leader that has appended a producer's batch."""
         assert partition.leader is not None
         self._run_checks("produced", ProduceEvent(self._id, partition.leader, acks))
 
-    def isr_considered(
+    def on_isr_evaluated(
         self,
         partition: Partition,
         leader: PartitionLeader,
@@ -385,13 +385,13 @@ class InvariantObserver:
         event = IsrProposalEvent(self._id, partition_model, leader, change, now_ms, self._model)
         self._run_checks("isr", event)
 
-    def end_asked(self, command: EndTransaction) -> None:
+    def on_end_txn_requested(self, command: EndTransaction) -> None:
         """Store a requested commit or abort. T2 and T11 allow no other one."""
         producer = command.producer
         asked = producer.producer_id, producer.epoch, command.committed
         self._model.transactions.asked[asked] = None
 
-    def commanded(
+    def on_group_command_accepted(
         self,
         groups: CoordinatorRunner[GroupCoordinator],
         command: MemberCommand,
@@ -405,7 +405,7 @@ class InvariantObserver:
         if latest:
             offsets.record_command(command, groups.coordinator.groups(), now.ms)
 
-    def coordinated(
+    def on_group_state_changed(
         self,
         groups: CoordinatorRunner[GroupCoordinator],
         decision: Decision[Any] | None,
@@ -452,7 +452,7 @@ class InvariantObserver:
         )
         return offsets, latest and not offsets.may_have_lost, offsets.tenure is not before
 
-    def answered(
+    def on_response_ready(
         self,
         api_key: int,
         version: int,
@@ -480,7 +480,7 @@ class InvariantObserver:
         for callback in self._invariants.on_answer:
             callback(answer)
 
-    def failed(self, api_key: int, error: Exception) -> None:
+    def on_handler_failed(self, api_key: int, error: Exception) -> None:
         """Report an exception of a request handler."""
         self._run_checks("failed", FailureEvent(self._id, api_key, error))
 

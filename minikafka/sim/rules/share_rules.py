@@ -91,7 +91,7 @@ def _current_share_partition(
 def _find_session(answer: ResponseEvent, member_id: str) -> ShareSession | None:
     key = SessionKey(answer.request.group_id, member_id)
     try:
-        return answer.broker.shares.sessions.find(key, FINAL_EPOCH)
+        return answer.broker.shares.sessions.get_and_advance_epoch(key, FINAL_EPOCH)
     except KafkaError:
         return None
 

@@ -78,7 +78,7 @@ async def test_controller_operation_returns_only_after_the_metadata_image_is_upd
     async with AsyncCluster(brokers=1, config=SHORT) as cluster:
         controller = broker(cluster, 1)
         offset = controller.image.offset
-        assert await controller.quorum.decide(renamed("1234")) == "1234"
+        assert await controller.quorum.run_controller_operation(renamed("1234")) == "1234"
         assert controller.image.offset > offset
         assert controller.image.configs[4, ""]["log.retention.ms"] == "1234"
 
@@ -87,7 +87,7 @@ async def test_controller_operation_on_another_broker_gets_not_controller() -> N
     async with AsyncCluster(brokers=2, config=SHORT) as cluster:
         offset = broker(cluster, 1).image.offset
         with pytest.raises(KafkaError) as refused:
-            await broker(cluster, 2).quorum.decide(renamed("1234"))
+            await broker(cluster, 2).quorum.run_controller_operation(renamed("1234"))
         assert refused.value.code == ErrorCode.NOT_CONTROLLER
         assert broker(cluster, 1).image.offset == offset
 
@@ -97,12 +97,12 @@ async def test_metadata_wait_returns_true_on_a_match_and_false_on_timeout() -> N
         follower = broker(cluster, 2)
         deadline_ms = follower.clock.monotonic_ms() + 5_000
         waiting = asyncio.create_task(
-            follower.metadata.wait(lambda image: "orders" in image.topics, deadline_ms)
+            follower.metadata.wait_until(lambda image: "orders" in image.topics, deadline_ms)
         )
         await cluster.create_topic("orders")
         assert await waiting is True
         soon_ms = follower.clock.monotonic_ms() + 10
-        assert await follower.metadata.wait(lambda image: False, soon_ms) is False
+        assert await follower.metadata.wait_until(lambda image: False, soon_ms) is False
 
 
 @both
@@ -112,7 +112,7 @@ async def test_broker_catches_up_on_metadata_after_a_network_partition(
     async with AsyncCluster(brokers=3, config=SHORT, transport=transport) as cluster:
         cluster.network.partition([3], [1])
         for value in ("1", "2", "3"):
-            await broker(cluster, 1).quorum.decide(renamed(value))
+            await broker(cluster, 1).quorum.run_controller_operation(renamed(value))
         assert broker(cluster, 3).image.offset < broker(cluster, 1).image.offset
         cluster.network.heal()
         await cluster.wait_until(same_metadata(cluster))
@@ -171,7 +171,7 @@ async def test_leader_that_is_fenced_is_replaced_and_follows_when_it_is_back() -
 async def test_producer_ids_are_unique_across_brokers(transport: Transport) -> None:
     async with AsyncCluster(brokers=3, config=SHORT, transport=transport) as cluster:
         given = [
-            await broker(cluster, each).producer_ids.next()
+            await broker(cluster, each).producer_ids.generate_producer_id()
             for _ in range(3)
             for each in cluster.brokers
         ]
@@ -183,7 +183,9 @@ async def test_concurrent_producer_id_requests_share_one_block() -> None:
     async with AsyncCluster(brokers=2, config=SHORT) as cluster:
         follower = broker(cluster, 2)
         before = broker(cluster, 1).image.next_producer_id
-        given = await asyncio.gather(*(follower.producer_ids.next() for _ in range(20)))
+        given = await asyncio.gather(
+            *(follower.producer_ids.generate_producer_id() for _ in range(20))
+        )
         assert sorted(given) == list(range(before, before + 20))
         assert broker(cluster, 1).image.next_producer_id == before + 1_000
 
@@ -234,7 +236,7 @@ async def test_clean_shutdown_flushes_logs_and_records_the_broker_epoch() -> Non
         log = node.broker.replicas.partition(("orders", 0))
         assert log is not None
         assert log.log.durable_end_offset == log.log.log_end_offset == 1
-        assert len(hosting.listeners[2].of("stopped")) == 1
+        assert len(hosting.listeners[2].of("on_broker_stopped")) == 1
         record = read_clean_shutdown(storage)
         assert record is not None
         assert record.broker_epoch == epoch
@@ -249,7 +251,7 @@ async def test_failed_flush_writes_no_clean_shutdown_file() -> None:
         def flush() -> None:
             raise KafkaError(ErrorCode.KAFKA_STORAGE_ERROR)
 
-        broker(cluster, 2).replicas.flush = flush  # type: ignore[method-assign]
+        broker(cluster, 2).replicas.flush_all_logs = flush  # type: ignore[method-assign]
         await cluster.stop(2)
         assert (
             read_clean_shutdown(
@@ -257,7 +259,7 @@ async def test_failed_flush_writes_no_clean_shutdown_file() -> None:
             )
             is None
         )
-        assert hosting.listeners[2].of("stopped") == []
+        assert hosting.listeners[2].of("on_broker_stopped") == []
 
 
 async def test_stopped_broker_rejects_a_second_stop_and_rejoins_the_isr_on_boot() -> None:

@@ -40,7 +40,7 @@ class Listener:
 
     def answers(self, key: ApiKey) -> list[tuple[Any, bool]]:
         """Return responses and whether a broker asked, of one API."""
-        return [(told[3], told[4]) for told in self.of("answered") if told[0] == key]
+        return [(told[3], told[4]) for told in self.of("on_response_ready") if told[0] == key]
 
 
 class Watched(LocalHosting):
@@ -67,9 +67,9 @@ async def test_observer_sees_log_opening_start_and_metadata_in_order() -> None:
         await cluster.create_topic("orders")
         broker = cluster._nodes[1].broker
     listener = hosting.listeners[1]
-    assert [kind for kind, _ in listener.heard[:2]] == ["opened", "started"]
-    assert listener.of("started") == [(broker,)]
-    offsets = [image.offset for image, _ in listener.of("applied")]
+    assert [kind for kind, _ in listener.heard[:2]] == ["opened", "on_broker_created"]
+    assert listener.of("on_broker_created") == [(broker,)]
+    offsets = [image.offset for image, _ in listener.of("on_metadata_applied")]
     assert offsets == sorted(set(offsets))
     assert offsets[-1] == broker.image.offset
 
@@ -80,7 +80,9 @@ async def test_observer_is_notified_once_when_its_broker_becomes_a_partition_lea
         await cluster.create_topic("orders", partitions=4)
         led: dict[int, list[str]] = {}
         for number, listener in hosting.listeners.items():
-            led[number] = [str(told[0].topic_partition) for told in listener.of("led")]
+            led[number] = [
+                str(told[0].topic_partition) for told in listener.of("on_leadership_gained")
+            ]
         leaders = [cluster.leader("orders", index) for index in range(4)]
         for number in (1, 2):
             own = {f"orders-{index}" for index in range(4) if leaders[index] == number}

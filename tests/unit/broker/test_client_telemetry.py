@@ -23,7 +23,7 @@ CLIENT = ClientIdentity(1, "app-1", "java", "4.4.0", "127.0.0.1", 5000)
 def telemetry(**configs: dict[str, str]) -> ClientTelemetry:
     """Return the state of a broker with these subscriptions."""
     made = ClientTelemetry(1, 100, random.Random(1))
-    made.apply(configs)
+    made.set_subscription_configs(configs)
     return made
 
 
@@ -41,7 +41,7 @@ def push(
     metrics = PushedMetrics(1, "app-1", to.instance_id, now_ms, terminating, payload)
     number = to.subscription_id if subscription_id is None else subscription_id
     try:
-        state.push(metrics, codec, number, CLIENT, now_ms)
+        state.accept_pushed_metrics(metrics, codec, number, CLIENT, now_ms)
     except KafkaError as error:
         return error.code
     return ErrorCode.NONE
@@ -54,31 +54,31 @@ def test_matching_metrics_subscriptions_are_merged() -> None:
         b={"metrics": "c.", "match": "client_id=app-.*,client_source_port=5.*"},
         c={"metrics": "d.", "match": "client_software_name=other"},
     )
-    found = state.subscribe(None, CLIENT, 0)
+    found = state.get_subscription(None, CLIENT, 0)
     assert (found.metrics, found.interval_ms) == (("a.", "b.", "c."), 500)
-    state.apply({"a": {"metrics": "a.,*"}})
-    assert state.subscribe(found.instance_id, CLIENT, 1).metrics == ("*",)
+    state.set_subscription_configs({"a": {"metrics": "a.,*"}})
+    assert state.get_subscription(found.instance_id, CLIENT, 1).metrics == ("*",)
 
 
 def test_telemetry_requests_within_the_push_interval_are_throttled() -> None:
     """After an unknown subscription id it may ask at once, and so after a reconnection."""
     state = telemetry(a={"interval.ms": "500"})
-    found = state.subscribe(None, CLIENT, 0)
+    found = state.get_subscription(None, CLIENT, 0)
     with pytest.raises(KafkaError) as raised:
-        state.subscribe(found.instance_id, CLIENT, 499)
+        state.get_subscription(found.instance_id, CLIENT, 499)
     assert raised.value.code is ErrorCode.THROTTLING_QUOTA_EXCEEDED
     assert push(state, found, 500, subscription_id=5) is ErrorCode.UNKNOWN_SUBSCRIPTION_ID
-    assert state.subscribe(found.instance_id, CLIENT, 501) is found
+    assert state.get_subscription(found.instance_id, CLIENT, 501) is found
     assert push(state, found, 600) is ErrorCode.THROTTLING_QUOTA_EXCEEDED
     assert push(state, found, 1000) is ErrorCode.NONE
     state.on_disconnect(CLIENT.connection_id)
-    again = state.subscribe(found.instance_id, ClientIdentity(2, "app-1"), 1001)
+    again = state.get_subscription(found.instance_id, ClientIdentity(2, "app-1"), 1001)
     assert (again.instance_id, again.last_get_ms) == (found.instance_id, 1001)
 
 
 def test_invalid_telemetry_pushes_get_specific_errors() -> None:
     state = telemetry(a={"interval.ms": "100"})
-    found = state.subscribe(None, CLIENT, 0)
+    found = state.get_subscription(None, CLIENT, 0)
     assert push(state, found, 100, codec=9) is ErrorCode.UNSUPPORTED_COMPRESSION_TYPE
     assert push(state, found, 200, payload=b"x" * 101) is ErrorCode.TELEMETRY_TOO_LARGE
     assert push(state, found, 300, payload=b"xyz", codec=1) is ErrorCode.INVALID_RECORD
@@ -95,8 +95,8 @@ def test_telemetry_pushes_are_stored_decompressed_up_to_a_limit() -> None:
     """The oldest push is dropped first."""
     size = client_telemetry.PUSHED_BYTES_MAX // 2
     state = ClientTelemetry(1, size, random.Random(1))
-    state.apply({"a": {"interval.ms": "100"}})
-    subscription = state.subscribe(None, CLIENT, 0)
+    state.set_subscription_configs({"a": {"interval.ms": "100"}})
+    subscription = state.get_subscription(None, CLIENT, 0)
     for number in range(3):
         data = compress(Codec.ZSTD, bytes([number]) * size)
         assert push(state, subscription, number * 100, payload=data, codec=4) is ErrorCode.NONE

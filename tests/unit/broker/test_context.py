@@ -55,18 +55,18 @@ def context_of(authorizer: Any) -> RequestContext:
 def test_without_an_authorizer_everything_is_allowed() -> None:
     """The operations are those that have a meaning for the type."""
     context = context_of(None)
-    assert context.may(Operation.ALTER, ResourceType.CLUSTER, "kafka-cluster")
-    assert context.may_on_any_resource(Operation.WRITE, ResourceType.TOPIC)
-    context.require(Operation.READ, ResourceType.GROUP, "g")
+    assert context.is_authorized(Operation.ALTER, ResourceType.CLUSTER, "kafka-cluster")
+    assert context.is_authorized_for_any_resource(Operation.WRITE, ResourceType.TOPIC)
+    context.require_permission(Operation.READ, ResourceType.GROUP, "g")
     assert context.authorized_operations(ResourceType.GROUP, "g") == 0b1101_0100_1000
 
 
 def test_request_context_delegates_permissions_to_the_authorizer() -> None:
     """It gets the user and the address of the client."""
     context = context_of(ReadsOnly())
-    context.require(Operation.READ, ResourceType.TOPIC, "t")
-    assert context.may_on_any_resource(Operation.READ, ResourceType.TOPIC)
-    assert not context.may_on_any_resource(Operation.WRITE, ResourceType.TOPIC)
+    context.require_permission(Operation.READ, ResourceType.TOPIC, "t")
+    assert context.is_authorized_for_any_resource(Operation.READ, ResourceType.TOPIC)
+    assert not context.is_authorized_for_any_resource(Operation.WRITE, ResourceType.TOPIC)
     assert context.authorized_operations(ResourceType.TOPIC, "t") == 1 << Operation.READ
 
 
@@ -85,5 +85,5 @@ def test_authorization_error_code_matches_the_resource_type(
 ) -> None:
     """Clients raise an exception of their own for each."""
     with pytest.raises(KafkaError) as raised:
-        context_of(ReadsOnly()).require(Operation.WRITE, kind, "x")
+        context_of(ReadsOnly()).require_permission(Operation.WRITE, kind, "x")
     assert raised.value.code == code

@@ -61,10 +61,14 @@ class Host(BrokerStub):
             **more,
         )
 
-    async def wait(self, predicate: Callable[[MetadataImage], bool], deadline_ms: int) -> bool:
+    async def wait_until(
+        self, predicate: Callable[[MetadataImage], bool], deadline_ms: int
+    ) -> bool:
         """Wait as a broker does."""
         return await wait_for(
-            self.purgatory.wait(lambda: predicate(self.image), [self.changed], deadline_ms)
+            self.purgatory.wait_until(
+                lambda: predicate(self.image), [self.changed], deadline_ms
+            )
         )
 
     def to_controller(self, purpose: str, timeout_ms: int | None = None) -> Any:
@@ -82,7 +86,7 @@ class Host(BrokerStub):
                 answer.set_exception(ChannelClosed("cut"))
                 return
             value = await self.answer(api_key, version, request, from_broker=True)
-            self.changed.wake()
+            self.changed.notify_watchers()
             answer.set_result(value)
 
         self.tasks.append(asyncio.get_running_loop().create_task(run()))
@@ -107,7 +111,7 @@ async def until(condition: Callable[[], bool]) -> None:
 async def running(host: Host, *conditions: Callable[[], bool]) -> None:
     """Run the lifecycle until each condition has come true, one after the other."""
     host.tasks = []
-    life = asyncio.create_task(host.lifecycle.run())
+    life = asyncio.create_task(host.lifecycle.register_and_send_heartbeats())
     try:
         for condition in conditions:
             await until(condition)
@@ -146,7 +150,7 @@ async def test_lifecycle_remembers_the_last_broker_registration_error() -> None:
 async def test_unregistered_broker_shuts_down_without_contacting_the_controller() -> None:
     host = Host()
     assert not host.lifecycle.is_unfenced
-    await host.lifecycle.leave()
+    await host.lifecycle.request_controlled_shutdown()
     assert (host.lifecycle.broker_epoch, host.sent) == (-1, [])
     host.close()
 
@@ -217,7 +221,7 @@ async def test_shutdown_sends_a_heartbeat_with_want_shut_down() -> None:
     host = Host()
     await running(host, lambda: host.lifecycle.is_unfenced)
     host.tasks = []
-    await host.lifecycle.leave()
+    await host.lifecycle.request_controlled_shutdown()
     key, last = host.sent[-1]
     assert (key, last.want_shut_down) == (ApiKey.BROKER_HEARTBEAT, True)
     assert last.broker_epoch == host.lifecycle.broker_epoch
@@ -229,7 +233,7 @@ async def test_lost_controlled_shutdown_request_is_retried() -> None:
     await running(host, lambda: host.lifecycle.is_unfenced)
     host.tasks = []
     host.refused = 2
-    await host.lifecycle.leave()
+    await host.lifecycle.request_controlled_shutdown()
     assert host.image.brokers[NEWCOMER].fenced
 
 
@@ -240,7 +244,7 @@ async def test_controlled_shutdown_waits_until_all_brokers_know_the_new_leaders(
     host.tasks = []
     await host.create("t", [[NEWCOMER, 1]])
     asked = host.count(ApiKey.BROKER_HEARTBEAT)
-    leaving = asyncio.create_task(host.lifecycle.leave())
+    leaving = asyncio.create_task(host.lifecycle.request_controlled_shutdown())
     await until(lambda: host.count(ApiKey.BROKER_HEARTBEAT) >= asked + 3)
     assert host.image.topics["t"].partitions[0].leader == 1
     assert host.image.brokers[NEWCOMER].in_controlled_shutdown
@@ -259,7 +263,7 @@ async def test_disabled_controlled_shutdown_sends_no_heartbeat() -> None:
     host.tasks = []
     await host.create("t", [[NEWCOMER, 1]])
     before = host.count(ApiKey.BROKER_HEARTBEAT)
-    await host.lifecycle.leave()
+    await host.lifecycle.request_controlled_shutdown()
     assert host.count(ApiKey.BROKER_HEARTBEAT) == before
 
 
@@ -269,7 +273,7 @@ async def test_controlled_shutdown_gives_up_after_a_session_without_responses() 
     await running(host, lambda: host.lifecycle.is_unfenced)
     host.tasks = []
     host.refused = 1_000
-    await host.lifecycle.leave()
+    await host.lifecycle.request_controlled_shutdown()
     assert host.refused > 900
 
 
@@ -280,7 +284,7 @@ async def test_controlled_shutdown_has_a_time_limit() -> None:
     await running(host, lambda: host.lifecycle.is_unfenced)
     host.tasks = []
     host.refused = 1_000_000
-    leaving = asyncio.create_task(host.lifecycle.leave())
+    leaving = asyncio.create_task(host.lifecycle.request_controlled_shutdown())
     await until(lambda: host.refused < 999_998)
     assert not leaving.done()
     host.skipped_s += limit_ms / 1000
@@ -291,9 +295,9 @@ async def test_controlled_shutdown_has_a_time_limit() -> None:
 async def test_heartbeats_stop_at_shutdown_so_the_broker_stays_fenced() -> None:
     host = Host()
     host.tasks = []
-    life = asyncio.create_task(host.lifecycle.run())
+    life = asyncio.create_task(host.lifecycle.register_and_send_heartbeats())
     await until(lambda: host.lifecycle.is_unfenced)
-    await host.lifecycle.leave()
+    await host.lifecycle.request_controlled_shutdown()
     await life
     assert host.image.brokers[NEWCOMER].fenced
     await asyncio.gather(*host.tasks)

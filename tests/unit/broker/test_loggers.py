@@ -7,7 +7,7 @@ from collections.abc import Iterator
 
 import pytest
 
-from minikafka.broker.loggers import change_levels, levels
+from minikafka.broker.loggers import change_levels, levels_by_logger
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.metadata.controller_commands import ConfigOp, OpType
 
@@ -30,12 +30,12 @@ def _change(op: ConfigOp, name: str = "1", *, validate_only: bool = False) -> No
 def test_logger_levels_are_set_and_inherited_from_root() -> None:
     _change(ConfigOp("root", OpType.SET, "ERROR"))
     _change(ConfigOp(NAME, OpType.SET, "DEBUG"))
-    assert (levels()["root"], levels()[NAME]) == ("ERROR", "DEBUG")
+    assert (levels_by_logger()["root"], levels_by_logger()[NAME]) == ("ERROR", "DEBUG")
     assert logging.getLogger(NAME).isEnabledFor(logging.DEBUG)
     _change(ConfigOp(NAME, OpType.SET, "TRACE"), validate_only=True)
-    assert levels()[NAME] == "DEBUG"
+    assert levels_by_logger()[NAME] == "DEBUG"
     _change(ConfigOp(NAME, OpType.DELETE, None))
-    assert levels()[NAME] == "ERROR"
+    assert levels_by_logger()[NAME] == "ERROR"
 
 
 @pytest.mark.parametrize(

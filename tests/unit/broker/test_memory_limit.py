@@ -19,15 +19,15 @@ def test_memory_limit_warns_once_and_then_rejects_writes(
     storage = MemoryStorage()
     limit = MemoryLimit(1, storage, 10 << 20)
     for _ in range(10):
-        limit.check()
+        limit.raise_if_exceeded()
         storage.append("t-0/0.log", bytes(1 << 20))
     assert [record.levelno for record in caplog.records] == [logging.WARNING]
     assert "8 MiB of records in memory, and refuses more at 10 MiB" in caplog.text
     with pytest.raises(KafkaError, match=r"log\.memory\.max\.bytes") as raised:
-        limit.check()
+        limit.raise_if_exceeded()
     assert raised.value.code == ErrorCode.POLICY_VIOLATION
     storage.truncate("t-0/0.log", 5 << 20)
-    limit.check()
+    limit.raise_if_exceeded()
 
 
 def test_memory_storage_tracks_its_size_through_all_file_operations() -> None:
@@ -51,10 +51,10 @@ def test_memory_limit_counts_per_batch_overhead() -> None:
     storage = MemoryStorage()
     limit = MemoryLimit(1, storage, 1000 * (100 + BATCH_BYTES))
     for _ in range(1000):
-        limit.check()
+        limit.raise_if_exceeded()
         storage.append("t-0/0.log", bytes(100))
     with pytest.raises(KafkaError):
-        limit.check()
+        limit.raise_if_exceeded()
     storage.truncate("t-0/0.log", 150)
     assert storage.piece_count == 2
     storage.lose_unflushed()

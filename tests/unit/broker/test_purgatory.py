@@ -6,12 +6,12 @@ import asyncio
 
 import pytest
 
-from minikafka.broker.purgatory import Condition, Delayed, Purgatory, Watcher, wait_for
+from minikafka.broker.purgatory import Condition, DelayedOperation, Purgatory, Watcher, wait_for
 from minikafka.core.base.deferred import Deferred
 from tests.support.manual_loop import ManualLoop
 
 
-class Waiting(Delayed):
+class Waiting(DelayedOperation):
     """Done once `ready`; writes its name, and how it ended."""
 
     def __init__(self, name: str, ended: list[str]) -> None:
@@ -51,10 +51,10 @@ def test_request_completed_before_its_deadline_responds_once() -> None:
     room = Room()
     waiting = room.enter("a", 100)
     waiting.ready = True
-    room.condition.wake()
+    room.condition.notify_watchers()
     assert room.ended == ["a done"]
     assert room.condition.watchers == {}
-    room.condition.wake()
+    room.condition.notify_watchers()
     room.loop.advance(1_000)
     assert room.ended == ["a done"]
 
@@ -63,7 +63,7 @@ def test_spurious_wakeup_leaves_a_delayed_request_waiting_until_it_expires() -> 
     """A condition says that something may have changed, not that it is enough."""
     room = Room()
     room.enter("a", 100)
-    room.condition.wake()
+    room.condition.notify_watchers()
     room.loop.advance(99)
     assert room.ended == []
     room.loop.advance(1)
@@ -90,7 +90,7 @@ class Sending(Waiting):
     def expire(self) -> None:
         loop, ended = self._room.loop, self._room.ended
         loop.call_soon(lambda: ended.append("next turn"))
-        loop.turns.soon(lambda: ended.append("sent"))
+        loop.turns.call_soon(lambda: ended.append("sent"))
 
 
 def test_expired_request_responds_in_the_same_event_loop_turn() -> None:
@@ -116,7 +116,7 @@ def test_completion_wins_over_a_simultaneous_timeout() -> None:
 
     def make_it() -> None:
         waiting.ready = True
-        room.condition.wake()
+        room.condition.notify_watchers()
 
     room.loop.clock.advance(100)
     room.loop.call_soon(make_it)
@@ -129,7 +129,7 @@ def test_finished_request_is_removed_from_all_watch_lists() -> None:
     conditions = [Condition(), Condition(), Condition()]
     room.enter("woken", 100, *conditions).ready = True
     room.enter("late", 100, *conditions)
-    conditions[1].wake()
+    conditions[1].notify_watchers()
     assert [list(c.watchers) == [] for c in conditions] == [False] * 3
     room.loop.advance(100)
     assert room.ended == ["woken done", "late expired"]
@@ -151,7 +151,7 @@ def test_closing_the_purgatory_drops_its_timer_and_delayed_requests() -> None:
     room.enter("a", 100).ready = True
     room.purgatory.close()
     assert room.loop.timers == 0
-    room.condition.wake()
+    room.condition.notify_watchers()
     room.loop.advance(1_000)
     assert room.ended == []
 
@@ -161,7 +161,7 @@ def test_completed_requests_are_purged_before_their_deadline() -> None:
     largest = 0
     for _ in range(10_000):
         room.enter("x", 30_000).ready = True
-        room.condition.wake()
+        room.condition.notify_watchers()
         largest = max(largest, len(room.purgatory._heap))
     assert len(room.ended) == 10_000
     assert largest < 1_000
@@ -173,7 +173,7 @@ def test_purge_keeps_pending_requests() -> None:
     other = Condition()
     for _ in range(1_000):
         room.enter("x", 30_000, other).ready = True
-        other.wake()
+        other.notify_watchers()
     room.ended.clear()
     room.loop.advance(5_002)
     assert room.ended == ["p0 expired", "p1 expired", "p2 expired"]
@@ -186,12 +186,12 @@ def test_watcher_added_during_a_wakeup_waits_for_the_next_one() -> None:
     class Again(Watcher):
         heard = 0
 
-        def on_wake(self, condition: Condition) -> None:
+        def on_condition_changed(self, condition: Condition) -> None:
             Again.heard += 1
             condition.watchers[Again()] = None
 
     room.condition.watchers[Again()] = None
-    room.condition.wake()
+    room.condition.notify_watchers()
     assert Again.heard == 1
 
 
@@ -215,13 +215,13 @@ def test_wait_returns_true_when_the_predicate_holds_and_false_on_timeout() -> No
     room = Room()
     value = [1]
     now_ms = room.loop.clock.monotonic_ms()
-    at_once = room.purgatory.wait(lambda: value[0] == 1, [room.condition], now_ms)
+    at_once = room.purgatory.wait_until(lambda: value[0] == 1, [room.condition], now_ms)
     assert at_once.result() is True
     assert room.condition.watchers == {}
-    woken = room.purgatory.wait(lambda: value[0] == 2, [room.condition], now_ms + 100)
-    late = room.purgatory.wait(lambda: value[0] == 3, [room.condition], now_ms + 100)
+    woken = room.purgatory.wait_until(lambda: value[0] == 2, [room.condition], now_ms + 100)
+    late = room.purgatory.wait_until(lambda: value[0] == 3, [room.condition], now_ms + 100)
     value[0] = 2
-    room.condition.wake()
+    room.condition.notify_watchers()
     assert woken.result() is True
     room.loop.advance(100)
     assert late.result() is False

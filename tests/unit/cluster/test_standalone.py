@@ -93,10 +93,10 @@ async def test_damaged_file_fails_the_start_and_is_left_untouched(
     broker = StandaloneBroker(options)
     await broker.start()
     await broker.ready()
-    await broker.node.broker.quorum.decide(
+    await broker.node.broker.quorum.run_controller_operation(
         lambda controller, now_ms: controller.create_topics(CreateTopics((NewTopic("orders"),)))
     )
-    await broker.node.broker.metadata.wait(lambda image: "orders" in image.topics, 10**9)
+    await broker.node.broker.metadata.wait_until(lambda image: "orders" in image.topics, 10**9)
     await broker.stop()
     (tmp_path / name).write_bytes(b"garbage\xff" * 20)
     for _ in range(2):

@@ -11,7 +11,7 @@ import pytest
 from multidict import CIMultiDict
 from yarl import URL
 
-from minikafka.broker.net.http.guard import Admission, Limits
+from minikafka.broker.net.http.guard import AccessPolicy, Limits
 from minikafka.http.app import PAGE_HEADERS, App, web_console_files_by_path
 from minikafka.http.media import decode
 from tests.house.tree import ROOT
@@ -24,11 +24,11 @@ LOAD_BYTES_MAX = 150_000
 
 
 async def ask(
-    path: str, *, method: str = "GET", admission: Admission | None = None, **headers: str
+    path: str, *, method: str = "GET", admission: AccessPolicy | None = None, **headers: str
 ) -> Any:
     """Return the response of a server that has the console but no routes."""
     desk: Any = SimpleNamespace(routes=(), answered={})
-    app = App(desk, admission or Admission(), Limits())
+    app = App(desk, admission or AccessPolicy(), Limits())
     given = CIMultiDict({"Host": "127.0.0.1:8080", **headers})
     request: Any = SimpleNamespace(
         method=method, headers=given, rel_url=URL(path, encoded=True)
@@ -80,7 +80,7 @@ async def test_console_pages_allow_only_get() -> None:
 
 
 async def test_console_needs_no_token_but_checks_host_and_origin() -> None:
-    admission = Admission(token="s3cret")
+    admission = AccessPolicy(token="s3cret")
     assert (await ask("/", admission=admission)).status == 200
     assert (await ask("/v1/cluster", admission=admission)).status == 401
     assert (await ask("/", admission=admission, Host="evil.example")).status == 403

@@ -66,7 +66,7 @@ def test_delegation_tokens_expire_in_virtual_time() -> None:
     async def scenario(simulation: Simulation) -> None:
         broker = simulation.cluster._view.nodes[1].broker
         wanted = NewToken(Principal("app"), Principal("app"), (), -1)
-        await broker.quorum.decide(
+        await broker.quorum.run_controller_operation(
             lambda controller, _: create_token(
                 controller.image, wanted, "id", broker.clock.wall_ms()
             )

@@ -52,7 +52,7 @@ class ConnectionFactory(web.Server):
         logger = logging.Logger("minikafka.http")
         logger.addHandler(logging.NullHandler())
         super().__init__(
-            self._handle,
+            self._handle_request,
             keepalive_timeout=limits.idle_seconds,
             lingering_time=1.0,
             access_log=None,
@@ -67,7 +67,7 @@ class ConnectionFactory(web.Server):
         self._open: dict[object, asyncio.WriteTransport] = {}
         self._all_gone: asyncio.Future[None] | None = None
 
-    def protocol(self) -> asyncio.BaseProtocol:
+    def create_protocol(self) -> asyncio.BaseProtocol:
         """Return the protocol object of a new connection."""
         if len(self.connections) >= self._limits.connections:
             message = "too many open connections; close one or retry"
@@ -77,8 +77,8 @@ class ConnectionFactory(web.Server):
             return _ServerFullProtocol(body)
         return _Connection(self, loop=self._loop, **self._kwargs)
 
-    async def _handle(self, request: web.BaseRequest) -> web.StreamResponse:
-        self._stop_timer(request.protocol)
+    async def _handle_request(self, request: web.BaseRequest) -> web.StreamResponse:
+        self._cancel_first_request_timeout(request.protocol)
         if request.method != "GET" and not request.path.startswith(self._read_only_paths):
             return await self._answer(request)
         self._reading[request.protocol] = request.task
@@ -104,7 +104,7 @@ class ConnectionFactory(web.Server):
         """Cancel the read-only request of a client that has disconnected."""
         super().connection_lost(handler, exc)
         self._open.pop(handler, None)
-        self._stop_timer(handler)
+        self._cancel_first_request_timeout(handler)
         reading = self._reading.get(handler)
         if reading is not None:
             reading.cancel()
@@ -129,7 +129,7 @@ class ConnectionFactory(web.Server):
         finally:
             late.cancel()
 
-    def _stop_timer(self, handler: object) -> None:
+    def _cancel_first_request_timeout(self, handler: object) -> None:
         if (timer := self._silent.pop(handler, None)) is not None:
             timer.cancel()
 
@@ -188,7 +188,7 @@ async def read_body(request: web.BaseRequest, limits: Limits) -> bytes:
     return bytes(data)
 
 
-def report_error(name: str, error: Exception) -> HttpError:
+def report_internal_error(name: str, error: Exception) -> HttpError:
     """Report an error that no client has caused; return its response."""
     context = {"message": f"{name} failed", "exception": error}
     asyncio.get_running_loop().call_exception_handler(context)

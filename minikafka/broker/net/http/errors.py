@@ -72,10 +72,13 @@ _STATUS: Mapping[ErrorCode, int] = {
 }
 
 
-def status_of(code: ErrorCode) -> int:
+def http_status_of(code: ErrorCode) -> int:
     """Return the HTTP status of a Kafka error.
 
-    >>> status_of(ErrorCode.NOT_ENOUGH_REPLICAS), status_of(ErrorCode.OFFSET_OUT_OF_RANGE)
+    >>> (
+    ...     http_status_of(ErrorCode.NOT_ENOUGH_REPLICAS),
+    ...     http_status_of(ErrorCode.OFFSET_OUT_OF_RANGE),
+    ... )
     (503, 400)
     """
     retriable = KafkaError(code).retriable
@@ -85,7 +88,7 @@ def status_of(code: ErrorCode) -> int:
 def http_error_of(error: KafkaError) -> HttpError:
     """Return the HTTP error for a broker's error."""
     message = error.message or f"the broker returned {error.code.name}"
-    return HttpError(status_of(error.code), error.code, message)
+    return HttpError(http_status_of(error.code), error.code, message)
 
 
 def bad_request(message: str) -> HttpError:
@@ -93,7 +96,7 @@ def bad_request(message: str) -> HttpError:
     return HttpError(BAD_REQUEST, ErrorCode.INVALID_REQUEST, message)
 
 
-def unknown_broker(broker: int, known_brokers: Iterable[int]) -> HttpError:
+def unknown_broker_error(broker: int, known_brokers: Iterable[int]) -> HttpError:
     """Return the 404 for a broker id that the cluster does not have."""
     message = (
         f"there is no broker {broker}; the cluster has {', '.join(map(str, known_brokers))}"

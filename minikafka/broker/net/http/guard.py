@@ -54,7 +54,7 @@ def is_loopback(host: str) -> bool:
     return address is not None and address.is_loopback
 
 
-class Admission(Struct, frozen=True):
+class AccessPolicy(Struct, frozen=True):
     """The rules on headers of one server.
 
     Args:
@@ -65,7 +65,7 @@ class Admission(Struct, frozen=True):
     token: str | None = None
     hosts: tuple[str, ...] = ()
 
-    def check(
+    def check_request_allowed(
         self, method: str, headers: Mapping[str, str], *, open_to_all: bool = False
     ) -> None:
         """Raise an error if the request is not allowed.
@@ -148,7 +148,7 @@ def _is_cross_origin(method: str, headers: Mapping[str, str], host: str) -> bool
     return site in ("cross-site", "same-site") and not followed
 
 
-def negotiate_type(accept: str | None, offered: Sequence[str]) -> str | None:
+def negotiate_media_type(accept: str | None, offered: Sequence[str]) -> str | None:
     """Return the content type that an Accept header prefers, or None if it allows none.
 
     Of equal ones, the header's first wins, and then the first that is offered.

@@ -57,7 +57,7 @@ def server_context(configs: ListenerConfigs, protocol: str) -> ssl.SSLContext:
     return context
 
 
-def has_expired(tls: ssl.SSLObject, wall_ms: int) -> bool:
+def has_client_certificate_expired(tls: ssl.SSLObject, wall_ms: int) -> bool:
     """Return True if the client's certificate has expired. OpenSSL checks the real time only."""
     end = (tls.getpeercert() or {}).get("notAfter")
     return isinstance(end, str) and wall_ms // 1000 > ssl.cert_time_to_seconds(end)
@@ -178,14 +178,14 @@ def load_trusted_certificates(
         context.load_default_certs(purpose)
         return
     try:
-        anchors = "".join(map(_trust_anchor, _CERTIFICATE.findall(certificates)))
+        anchors = "".join(map(_mark_trusted_for_any_use, _CERTIFICATE.findall(certificates)))
         with _temporary_file(anchors.encode()) as name:
             context.load_verify_locations(name)
     except (ssl.SSLError, ValueError) as error:
         raise ConfigError(f"the truststore cannot be used: {error}") from error
 
 
-def _trust_anchor(certificate: str) -> str:
+def _mark_trusted_for_any_use(certificate: str) -> str:
     """Mark a certificate as trusted for any use: Java ignores an anchor's extended key usage."""
     der = ssl.PEM_cert_to_DER_cert(certificate) + _TRUSTED_FOR_ANY_USE
     return ssl.DER_cert_to_PEM_cert(der).replace(" CERTIFICATE", " TRUSTED CERTIFICATE")

@@ -73,23 +73,23 @@ class TlsTransport(asyncio.Transport, asyncio.Protocol):
 
     def _process_incoming(self) -> None:
         """Continue with the data that has arrived."""
-        if not self._closing and (self._open or self._shake_hands()):
+        if not self._closing and (self._open or self._try_complete_handshake()):
             self._deliver_plaintext()
-            self._flush()
+            self._send_encrypted_bytes()
 
-    def _shake_hands(self) -> bool:
+    def _try_complete_handshake(self) -> bool:
         """Continue the handshake; return True if it is complete."""
         try:
             self._tls.do_handshake()
         except ssl.SSLWantReadError:
-            self._flush()
+            self._send_encrypted_bytes()
             return False
         except ssl.SSLError as error:
-            self._flush()
-            self._connection.refuse(_describe_tls_error(error))
+            self._send_encrypted_bytes()
+            self._connection.close_for_client_error(_describe_tls_error(error))
             return False
         self._open = True
-        self._flush()
+        self._send_encrypted_bytes()
         self._on_open(self._tls)
         return not self._closing
 
@@ -105,7 +105,7 @@ class TlsTransport(asyncio.Transport, asyncio.Protocol):
                 except ssl.SSLWantReadError:
                     more = False
                 except ssl.SSLError as error:
-                    self._connection.refuse(_describe_tls_error(error))
+                    self._connection.close_for_client_error(_describe_tls_error(error))
                     return
                 else:
                     filled += count
@@ -121,7 +121,7 @@ class TlsTransport(asyncio.Transport, asyncio.Protocol):
         count: Any = self._tls.read(len(buffer), buffer)  # type: ignore[arg-type, unused-ignore]
         return int(count)
 
-    def _flush(self) -> None:
+    def _send_encrypted_bytes(self) -> None:
         data = self._outgoing.read()
         if data and self._socket is not None:
             self._socket.write(data)
@@ -141,7 +141,7 @@ class TlsTransport(asyncio.Transport, asyncio.Protocol):
         while rest:
             # Each call encrypts one record of at most 16 KiB.
             rest = rest[self._tls.write(rest) :]
-        self._flush()
+        self._send_encrypted_bytes()
 
     def writelines(self, list_of_data: Iterable[Buffer]) -> None:
         self.write(b"".join(list_of_data))
@@ -165,7 +165,7 @@ class TlsTransport(asyncio.Transport, asyncio.Protocol):
         if self._open:
             with suppress(ssl.SSLError):
                 self._tls.unwrap()  # sends close_notify, which marks an orderly end
-        self._flush()
+        self._send_encrypted_bytes()
         self._socket.close()
 
     def abort(self) -> None:

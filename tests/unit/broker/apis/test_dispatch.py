@@ -9,7 +9,7 @@ import pytest
 
 from minikafka.broker.apis.dispatch import Dispatcher
 from minikafka.broker.apis.registry import CloseConnection
-from minikafka.broker.net.connection import Connection, Slot
+from minikafka.broker.net.connection import Connection, ResponseSlot
 from minikafka.core.security.session import OPEN_SESSION
 from minikafka.core.wire.codec import encode_request
 from minikafka.core.wire.shapes import build_request
@@ -36,7 +36,7 @@ class OneSlot:
         """Record that the request got a response."""
         self.outcome = "answered"
 
-    def refuse(self, reason: str, frame: memoryview | None) -> None:
+    def close_for_client_error(self, reason: str, frame: memoryview | None) -> None:
         """Record that the connection was closed."""
         self.outcome = "closed"
 
@@ -52,7 +52,7 @@ async def test_inter_broker_request_from_a_client_closes_the_connection(
     frame = memoryview(bytearray(b"".join(buffers)[4:]))
     connection = cast("Connection", OneSlot())
     dispatcher = Dispatcher(cast("Broker", stub))
-    dispatcher.on_frame(frame, connection, Slot(connection), from_broker=from_broker)
+    dispatcher.on_frame(frame, connection, ResponseSlot(connection), from_broker=from_broker)
     stub.close()
     assert (cast("OneSlot", connection).outcome == "closed") is closed
 
@@ -62,10 +62,10 @@ async def test_inter_broker_request_from_an_in_process_client_is_rejected(api_ke
     stub = BrokerStub()
     request = build_request(api_key, SERVED[api_key].max, {})
     dispatcher = Dispatcher(cast("Broker", stub))
-    refused = dispatcher.call(api_key, SERVED[api_key].max, request, client_id="c")
+    refused = dispatcher.handle_request(api_key, SERVED[api_key].max, request, client_id="c")
     with pytest.raises(CloseConnection):
         refused.result()
-    asked = dispatcher.call(
+    asked = dispatcher.handle_request(
         api_key, SERVED[api_key].max, request, client_id="broker-2", from_broker=True
     )
     stub.close()
@@ -79,7 +79,7 @@ async def test_response_on_a_closed_connection_is_not_reported_to_the_observer(
 ) -> None:
     stub = BrokerStub()
     heard: list[int] = []
-    observer = SimpleNamespace(answered=lambda key, *rest: heard.append(key))
+    observer = SimpleNamespace(on_response_ready=lambda key, *rest: heard.append(key))
     setattr(stub, "observer", observer)  # noqa: B010 - the stub has none
     version = SERVED[ApiKey.API_VERSIONS].max
     request = build_request(ApiKey.API_VERSIONS, version, {})
@@ -89,7 +89,7 @@ async def test_response_on_a_closed_connection_is_not_reported_to_the_observer(
     end.closed = closed
     connection = cast("Connection", end)
     dispatcher = Dispatcher(cast("Broker", stub))
-    dispatcher.on_frame(frame, connection, Slot(connection), from_broker=False)
+    dispatcher.on_frame(frame, connection, ResponseSlot(connection), from_broker=False)
     stub.close()
     outcome = "waiting" if closed else "answered"
     assert (heard, end.outcome) == ([] if closed else [ApiKey.API_VERSIONS], outcome)

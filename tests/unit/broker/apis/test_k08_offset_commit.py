@@ -32,9 +32,9 @@ async def test_offset_commit_is_stored_in_every_version(version: int) -> None:
     topic = topic_label(stub, "t", version, 10)
     wanted = [{**topic, "partitions": [offset(0, 5, committed_metadata="note", **epoch)]}]
     assert await commit(stub, version, wanted) == [ErrorCode.NONE]
-    found = stub.groups.runner_for("g").read(lambda groups: groups.committed_offsets_of("g"))[
-        "t", 0
-    ]
+    found = stub.groups.runner_for("g").run_read_operation(
+        lambda groups: groups.committed_offsets_of("g")
+    )["t", 0]
     stub.close()
     assert (found.offset, found.metadata) == (5, "note")
     assert found.leader_epoch == (7 if version >= 6 else -1)
@@ -103,9 +103,9 @@ async def test_request_retention_time_sets_the_offset_expiry() -> None:
     stub = await coordinating()
     wanted = [{"name": "t", "partitions": [offset(0, 2)]}]
     await commit(stub, 2, wanted, retention_time=1_000)
-    found = stub.groups.runner_for("g").read(lambda groups: groups.committed_offsets_of("g"))[
-        "t", 0
-    ]
+    found = stub.groups.runner_for("g").run_read_operation(
+        lambda groups: groups.committed_offsets_of("g")
+    )["t", 0]
     stub.close()
     assert found.expire_timestamp_ms == stub.clock.wall_ms() + 1_000
 

@@ -122,7 +122,9 @@ async def test_fetch_by_topic_id_ignores_offsets_of_an_older_topic_with_that_nam
     stub = await coordinating()
     old = OffsetToCommit("t", 0, 5, topic_id=UUID(int=9))
     command = CommitOffsets("g", -1, "", None, (old,))
-    stub.groups.write("g", lambda groups, now: groups.commit_offsets(command, now))
+    stub.groups.run_write_operation(
+        "g", lambda groups, now: groups.commit_offsets(command, now)
+    )
     topics = [{"name": "t", "partition_indexes": [0]}]
     _, by_name = await fetch(stub, 9, topics)
     _, by_id = await fetch(stub, 10, topics)

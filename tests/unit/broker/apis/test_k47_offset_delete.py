@@ -20,7 +20,9 @@ async def test_offset_delete_removes_requested_offsets_and_reports_unknown_parti
         group_id="g",
         topics=[{"name": "t", "partitions": [{"partition_index": 9}, {"partition_index": 1}]}],
     )
-    left = stub.groups.runner_for("g").read(lambda groups: groups.committed_offsets_of("g"))
+    left = stub.groups.runner_for("g").run_read_operation(
+        lambda groups: groups.committed_offsets_of("g")
+    )
     stub.close()
     assert code(answer) == ErrorCode.NONE
     assert [code(each) for each in answer.topics[0].partitions] == [

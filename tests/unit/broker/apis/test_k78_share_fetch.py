@@ -242,7 +242,7 @@ async def test_new_leader_redelivers_only_unacknowledged_records() -> None:
     await fetch(stub, 1)
     await acknowledge(stub, 2, (0, 0, ACCEPT))
     for live in tuple(stub.shares._runners.values()):
-        live.drop()
+        live.stop_and_fail_pending_writes()
     await fetch(stub, 0, OTHER)
     answer = await fetch(stub, 1, OTHER)
     stub.close()

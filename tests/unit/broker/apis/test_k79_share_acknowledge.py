@@ -27,7 +27,7 @@ async def test_accepted_or_rejected_records_are_not_redelivered_after_a_reload(
     [topic] = answer.responses
     assert [each.error_code for each in topic.partitions] == [0]
     for live in tuple(stub.shares._runners.values()):
-        live.drop()
+        live.stop_and_fail_pending_writes()
     await fetch(stub, 0, OTHER)
     again = await fetch(stub, 1, OTHER, max_wait=0)
     assert again.responses == ()
@@ -66,7 +66,7 @@ async def test_acknowledging_an_unloaded_share_partition_is_rejected() -> None:
     await join(stub)
     await fetch(stub, 0)
     for live in tuple(stub.shares._runners.values()):
-        live.drop()
+        live.stop_and_fail_pending_writes()
     answer = await acknowledge(stub, 1, (0, 0, ACCEPT))
     [found] = answer.responses[0].partitions
     stub.close()

@@ -54,5 +54,7 @@ def test_unsupported_compression_takes_precedence_over_not_leader(
     cell.create(replicas=(2, 3))
     records = memoryview(bytearray(batch(b"a", codec=4)))
     asked = [ProduceTopic("t", None, [ProducePartition(0, records)])]
-    answer = cell[1].call(ApiKey.PRODUCE, version, ProduceRequest(None, -1, 30_000, asked))
+    answer = cell[1].handle_request(
+        ApiKey.PRODUCE, version, ProduceRequest(None, -1, 30_000, asked)
+    )
     assert answer.result().topics[0].partitions[0].error_code == expected

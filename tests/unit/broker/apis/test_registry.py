@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from minikafka.broker.apis.registry import REGISTERED, api
+from minikafka.broker.apis.registry import REGISTERED, api_handler
 from minikafka.core.base.errors import BrokerBug
 from minikafka.core.wire.versions import ApiKey
 
@@ -12,5 +12,5 @@ from minikafka.core.wire.versions import ApiKey
 def test_registering_a_second_handler_for_an_api_raises() -> None:
     first = REGISTERED[ApiKey.METADATA]
     with pytest.raises(BrokerBug):
-        api(ApiKey.METADATA)(lambda request, context: {})
+        api_handler(ApiKey.METADATA)(lambda request, context: {})
     assert REGISTERED[ApiKey.METADATA] is first

@@ -46,13 +46,15 @@ async def test_offsets_of_a_deleted_topic_are_deleted() -> None:
         ApiKey.OFFSET_COMMIT, 9, group_id="g", topics=[{"name": "t", "partitions": [partition]}]
     )
     stub.commit(stub.controller.delete_topics(DeleteTopics((TopicRef("t"),))))
-    assert not stub.groups.runner_for("g").read(lambda groups: groups.committed_offsets_of("g"))
+    assert not stub.groups.runner_for("g").run_read_operation(
+        lambda groups: groups.committed_offsets_of("g")
+    )
     stub.close()
 
 
 async def test_deleted_offsets_topic_has_no_coordinators() -> None:
     stub = await coordinating()
-    assert len(stub.groups.all()) == 1
+    assert len(stub.groups.all_runners()) == 1
     stub.commit(stub.controller.delete_topics(DeleteTopics((TopicRef(OFFSETS_TOPIC),))))
-    assert stub.groups.all() == []
+    assert stub.groups.all_runners() == []
     stub.close()

@@ -7,10 +7,10 @@ from minikafka.broker.coordinators.group_registry import MEMBERS_MAX, ConnectedM
 
 def test_disconnect_forgets_the_members_last_seen_on_that_connection() -> None:
     members = ConnectedMembers()
-    members.track("g", "first", 1)
-    members.track("g", "second", 1)
-    members.track("h", "first", 1)
-    members.track("g", "second", 2)
+    members.record_connection("g", "first", 1)
+    members.record_connection("g", "second", 1)
+    members.record_connection("h", "first", 1)
+    members.record_connection("g", "second", 2)
     members.on_disconnect(1)
     assert [("g", "first") in members, ("h", "first") in members] == [False, False]
     assert ("g", "second") in members
@@ -19,7 +19,7 @@ def test_disconnect_forgets_the_members_last_seen_on_that_connection() -> None:
 def test_in_process_member_is_not_tracked_as_connected() -> None:
     """A member without a connection is not tracked, so a clock advance expires its session."""
     members = ConnectedMembers()
-    members.track("g", "m", 0)
+    members.record_connection("g", "m", 0)
     assert ("g", "m") not in members
 
 
@@ -27,6 +27,6 @@ def test_tracked_members_per_connection_are_bounded() -> None:
     """The oldest entry is dropped first."""
     members = ConnectedMembers()
     for number in range(MEMBERS_MAX + 1):
-        members.track("g", str(number), 1)
+        members.record_connection("g", str(number), 1)
     assert ("g", "0") not in members
     assert ("g", "1") in members

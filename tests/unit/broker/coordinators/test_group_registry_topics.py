@@ -13,15 +13,15 @@ async def test_group_topic_view_reports_created_and_deleted_topics() -> None:
     topics = GroupTopics()
     before = stub.image
     await stub.create("t", [[1], [2]])
-    assert topics.update(stub.image, stub.image.full_delta()) == ("t",)
+    assert topics.update_and_list_changed_topics(stub.image, stub.image.full_delta()) == ("t",)
     seen = topics.topics.by_name["t"]
     assert (seen.partition_count, topics.topics.new_at) == (2, stub.image.offset)
     await stub.create("u", [[1]])
     delta = MetadataDelta(topics_created=("u",), partitions_changed=())
-    assert topics.update(stub.image, delta) == ("u",)
+    assert topics.update_and_list_changed_topics(stub.image, delta) == ("u",)
     assert topics.topics.by_name["t"] is seen
     stub.commit(stub.controller.delete_topics(DeleteTopics((TopicRef("t"),))))
-    assert topics.update(stub.image, MetadataDelta()) == ("t",)
+    assert topics.update_and_list_changed_topics(stub.image, MetadataDelta()) == ("t",)
     assert list(topics.topics.by_name) == ["u"]
     assert before.topics == {}
     stub.close()
@@ -32,10 +32,10 @@ async def test_fencing_a_broker_does_not_change_the_group_topic_view() -> None:
     stub = BrokerStub()
     topics = GroupTopics()
     await stub.create("t", [[1, 2]])
-    topics.update(stub.image, stub.image.full_delta())
+    topics.update_and_list_changed_topics(stub.image, stub.image.full_delta())
     seen = topics.topics.by_name["t"]
     stub.fence(2)
-    assert topics.update(stub.image, stub.image.full_delta()) == ()
+    assert topics.update_and_list_changed_topics(stub.image, stub.image.full_delta()) == ()
     assert topics.topics.by_name["t"] is seen
     assert topics.topics.offset == stub.image.offset
     stub.close()

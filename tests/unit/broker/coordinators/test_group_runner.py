@@ -6,7 +6,7 @@ import asyncio
 
 import pytest
 
-from minikafka.broker.coordinators.coordinator_runner import coordinator_error
+from minikafka.broker.coordinators.coordinator_runner import append_error_to_coordinator_error
 from minikafka.broker.coordinators.group_registry import OFFSETS_TOPIC
 from minikafka.broker.coordinators.group_runner import GroupCoordinatorRunner
 from minikafka.broker.partition import Partition
@@ -25,14 +25,16 @@ def commit(
 ) -> Deferred[tuple[PartitionResult, ...]]:
     """Commit an offset of t-0 for a group."""
     command = CommitOffsets(group_id, -1, "", None, (OffsetToCommit("t", 0, offset),))
-    return stub.groups.write("g", lambda groups, now: groups.commit_offsets(command, now))
+    return stub.groups.run_write_operation(
+        "g", lambda groups, now: groups.commit_offsets(command, now)
+    )
 
 
 def committed(stub: BrokerStub) -> int | None:
     """Return what OffsetFetch would show."""
     found = (
         stub.groups.runner_for("g")
-        .read(lambda groups: groups.committed_offsets_of("g"))
+        .run_read_operation(lambda groups: groups.committed_offsets_of("g"))
         .get(("t", 0))
     )
     return None if found is None else found.offset
@@ -66,7 +68,9 @@ async def test_offsets_of_one_commit_are_written_in_one_batch() -> None:
     stub = await coordinating()
     offsets = tuple(OffsetToCommit("t", index, 1) for index in (0, 1))
     command = CommitOffsets("g", -1, "", None, offsets)
-    stub.groups.write("g", lambda groups, now: groups.commit_offsets(command, now))
+    stub.groups.run_write_operation(
+        "g", lambda groups, now: groups.commit_offsets(command, now)
+    )
     [batch] = hosted(stub).log.batches()
     records = decode_records(batch)
     stub.close()
@@ -79,7 +83,7 @@ async def test_coordinator_answers_commits_and_reads_in_offsets_log_order() -> N
     stub = await coordinating(replicas=(1, 2))
     order: list[str] = []
     commit(stub, 5).on_done(lambda done: order.append("first"))
-    stub.groups.runner_for("g").read_stable(lambda groups: None).on_done(
+    stub.groups.runner_for("g").read_after_pending_writes(lambda groups: None).on_done(
         lambda done: order.append("reader")
     )
     commit(stub, 6).on_done(lambda done: order.append("second"))
@@ -93,7 +97,7 @@ async def test_require_stable_offset_read_waits_until_pending_commits_are_replic
     """This implements `require_stable` (KIP-447)."""
     stub = await coordinating(replicas=(1, 2))
     commit(stub, 5)
-    stable = stub.groups.runner_for("g").read_stable(
+    stable = stub.groups.runner_for("g").read_after_pending_writes(
         lambda groups: groups.committed_offsets_of("g")["t", 0].offset
     )
     assert (stable.done, committed(stub)) == (False, None)
@@ -107,7 +111,9 @@ async def test_commit_under_min_isr_gets_coordinator_not_available() -> None:
     stub.fence(2)
     assert error_of(commit(stub, 5)) == ErrorCode.COORDINATOR_NOT_AVAILABLE
     assert hosted(stub).log.log_end_offset == 0
-    assert stub.groups.runner_for("g").read(lambda groups: groups.group("g")) is None
+    assert (
+        stub.groups.runner_for("g").run_read_operation(lambda groups: groups.group("g")) is None
+    )
     stub.close()
 
 
@@ -145,7 +151,7 @@ def again(stub: BrokerStub) -> GroupCoordinatorRunner:
     partition = hosted(stub)
     assert partition.leader is not None
     partition.leader.tenure = object()
-    stub.groups.on_role(partition)
+    stub.groups.on_partition_role_change(partition)
     return stub.groups.runner_for("g")
 
 
@@ -206,7 +212,7 @@ async def test_group_timers_fire_without_further_requests() -> None:
 )
 def test_log_errors_are_mapped_to_coordinator_errors(code: ErrorCode, want: ErrorCode) -> None:
     """A consumer knows nothing of the partition behind its group."""
-    assert coordinator_error(code) == want
+    assert append_error_to_coordinator_error(code) == want
 
 
 class Looking:
@@ -215,11 +221,11 @@ class Looking:
     def __init__(self) -> None:
         self.heard: list[object] = []
 
-    def commanded(self, groups: object, command: object, now: object) -> None:
+    def on_group_command_accepted(self, groups: object, command: object, now: object) -> None:
         """Record a command."""
         self.heard.append(command)
 
-    def coordinated(self, groups: object, decision: object, answer: object) -> None:
+    def on_group_state_changed(self, groups: object, decision: object, answer: object) -> None:
         """Record a decision, or progress of the log."""
         self.heard.append("decided" if decision is not None else "heard from the log")
 
@@ -236,10 +242,10 @@ async def test_observer_is_notified_of_group_commands_their_results_and_log_comm
         observer=looking,  # type: ignore[arg-type]
     )
     command = CommitOffsets("g", -1, "", None, (OffsetToCommit("t", 0, 5),))
-    watched.write(lambda groups, now: groups.commit_offsets(command, now))
+    watched.run_write_operation(lambda groups, now: groups.commit_offsets(command, now))
     late = CommitOffsets("g", 3, "a", None, (OffsetToCommit("t", 0, 5),))
     with pytest.raises(KafkaError):
-        watched.write(lambda groups, now: groups.commit_offsets(late, now))
+        watched.run_write_operation(lambda groups, now: groups.commit_offsets(late, now))
     stub.followed(OFFSETS_TOPIC)
     watched.close()
     stub.close()

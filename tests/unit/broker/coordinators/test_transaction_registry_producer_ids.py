@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Any, cast
 
 import pytest
 
-from minikafka.broker.coordinators.transaction_registry import ProducerIds
+from minikafka.broker.coordinators.transaction_registry import ProducerIdManager
 from minikafka.broker.purgatory import Purgatory
 from minikafka.core.base.config import BrokerConfig
 from minikafka.core.base.deferred import Deferred
@@ -42,7 +42,9 @@ class Source:
             metadata=self,
             channels=self,
         )
-        self.ids = ProducerIds(cast("BrokerServices", self.services), lambda: BROKER_EPOCH)
+        self.ids = ProducerIdManager(
+            cast("BrokerServices", self.services), lambda: BROKER_EPOCH
+        )
 
     def spawn(self, coroutine: Coroutine[Any, Any, Any]) -> Deferred[Any]:
         """Run a coroutine as the broker does."""
@@ -87,14 +89,16 @@ class Source:
 
 async def test_producer_id_block_is_exhausted_before_the_next_is_requested() -> None:
     source = Source()
-    given = [await source.ids.next() for _ in range(BLOCK + 1)]
+    given = [await source.ids.generate_producer_id() for _ in range(BLOCK + 1)]
     assert given == [1_000, 1_001, 1_002, 2_000]
     assert source.asked == [(2, BROKER_EPOCH)] * 2
 
 
 async def test_concurrent_callers_share_producer_id_blocks() -> None:
     source = Source()
-    given = await asyncio.gather(*(source.ids.next() for _ in range(2 * BLOCK + 1)))
+    given = await asyncio.gather(
+        *(source.ids.generate_producer_id() for _ in range(2 * BLOCK + 1))
+    )
     assert sorted(given) == [1_000, 1_001, 1_002, 2_000, 2_001, 2_002, 3_000]
     assert len(source.asked) == 3
 
@@ -110,8 +114,8 @@ async def test_failed_block_request_fails_its_waiters_but_not_later_callers(
     source = Source()
     source.failures.append(failure)
     results = await asyncio.gather(
-        *(source.ids.next() for _ in range(3)), return_exceptions=True
+        *(source.ids.generate_producer_id() for _ in range(3)), return_exceptions=True
     )
     code = failure.code if isinstance(failure, KafkaError) else failure
     assert [getattr(result, "code", None) for result in results] == [code] * 3
-    assert await source.ids.next() == 2_000
+    assert await source.ids.generate_producer_id() == 2_000

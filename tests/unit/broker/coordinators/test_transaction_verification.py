@@ -32,7 +32,7 @@ async def outcome(
     """Return the verification result of partition 0 for a Produce of this version."""
     asked = transaction_to_verify(stub.hosted("t"), *producer)
     assert asked is not None
-    refusals = await stub.verifier.verify(name, [asked], version)
+    refusals = await stub.transaction_verifier.verify_with_coordinator(name, [asked], version)
     found = refusals.get(T0)
     return ErrorCode.NONE if found is None else found.code
 
@@ -286,5 +286,5 @@ async def test_batches_keep_their_order_during_verification() -> None:
     held.set()
     await running
     found = [each.base_sequence for each in stub.hosted("t").log.batches()]
-    assert (found, stub.verifier.has_pending_batch("x")) == ([0, 1, 2], False)
+    assert (found, stub.transaction_verifier.has_pending_batch("x")) == ([0, 1, 2], False)
     stub.close()

@@ -114,7 +114,7 @@ def test_log_start_offset_change_appears_in_the_incremental_response(cell: Cell)
     cell.loop.advance(500)
     partition = cell[1].partition(index=2)
     partition.log.advance_log_start(1)
-    partition.wake_all()
+    partition.wake_waiting_requests()
     answer = fetcher.go_on()
     cell.loop.advance(500)
     assert list(told(answer.result())) == [2]
@@ -160,7 +160,7 @@ def test_incremental_fetch_reads_only_changed_partitions(
 ) -> None:
     fetcher = Fetcher(cell)
     reads: list[int] = []
-    monkeypatch.setattr(fetch_operation, "read_target", watch_reads(reads.append))
+    monkeypatch.setattr(fetch_operation, "read_fetch_partition", watch_reads(reads.append))
     fetcher.go_on()
     cell.loop.advance(500)
     reads.clear()
@@ -181,7 +181,7 @@ def test_idle_fetch_session_reads_no_partition_log(
     fetcher.go_on()
     cell.loop.advance(500)
     reads: list[int] = []
-    monkeypatch.setattr(fetch_operation, "read_target", watch_reads(reads.append))
+    monkeypatch.setattr(fetch_operation, "read_fetch_partition", watch_reads(reads.append))
     for _ in range(20):
         fetcher.go_on()
         cell.loop.advance(500)

@@ -15,7 +15,7 @@ from minikafka.broker.fetch.fetch_targets import (
     is_caught_up,
     is_stale_metadata_error,
     is_unknown_partition_error,
-    read_target,
+    read_fetch_partition,
     was_watermark_sent,
 )
 from minikafka.core.base.errors import ErrorCode, KafkaError
@@ -43,7 +43,9 @@ def target(offset: int = 0, *, name: str | None = "t", replica: int = -1, **more
 def read(cell: Cell, made: FetchTarget, **more: Any) -> FetchPartitionResponse:
     """Read it at broker 1, as a consumer unless `from_replica`."""
     options = {"from_replica": False, "committed_only": False, "max_bytes": 1 << 20}
-    return read_target(cell[1].replicas, made, **{**options, "at_least_one": True, **more})
+    return read_fetch_partition(
+        cell[1].replicas, made, **{**options, "at_least_one": True, **more}
+    )
 
 
 def written(cell: Cell, count: int = 1) -> None:

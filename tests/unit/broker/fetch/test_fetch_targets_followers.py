@@ -55,7 +55,7 @@ def test_follower_serves_consumers_from_fetch_version_11(
 
 def test_follower_serves_up_to_the_watermark_it_knows(cell: Cell) -> None:
     """A follower returns nothing above its high watermark, and an error beyond its log end."""
-    cell.links.partition([1], [3])
+    cell.links.cut_links([1], [3])
     cell[1].produce(b"w", acks=1)
     cell.loop.run()
     assert cell[2].partition().log.log_end_offset == 2

@@ -23,7 +23,7 @@ WAIT_MS = 100
 
 def fetch(cell: Cell, request: FetchRequest, connection_id: int = 1) -> Deferred[Any]:
     """Send a fetch to broker 1, which keeps nothing for the connection id 0."""
-    return cell[1].call(ApiKey.FETCH, 17, request, connection_id=connection_id)
+    return cell[1].handle_request(ApiKey.FETCH, 17, request, connection_id=connection_id)
 
 
 def test_fetch_reads_only_the_partition_that_has_new_records(
@@ -31,7 +31,7 @@ def test_fetch_reads_only_the_partition_that_has_new_records(
 ) -> None:
     """The response still lists all partitions, and `clear` leaves no watcher."""
     reads: list[int] = []
-    monkeypatch.setattr(fetch_operation, "read_target", watch_reads(reads.append))
+    monkeypatch.setattr(fetch_operation, "read_fetch_partition", watch_reads(reads.append))
     with closing(Cell()) as cell:
         cell.create(replicas=(1,), partitions=50)
         topics = by_id(*(asked(0, index=index) for index in range(50)))

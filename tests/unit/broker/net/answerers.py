@@ -8,7 +8,7 @@ from contextlib import asynccontextmanager
 from typing import Any
 
 from minikafka.broker.net.channel import Channel
-from minikafka.broker.net.connection import Connection, Slot
+from minikafka.broker.net.connection import Connection, ResponseSlot
 from minikafka.broker.net.network import Network, Transport
 from minikafka.broker.net.socket_server import Server
 from minikafka.core.base.deferred import Deferred
@@ -32,7 +32,7 @@ class Answerer:
         self.held: dict[int, Deferred[Any]] = {}
         self.closes_at = -1
 
-    def call(
+    def handle_request(
         self,
         api_key: int,
         version: int,
@@ -53,11 +53,11 @@ class Answerer:
             answer.set_result(FetchResponse(session_id=request.max_wait_ms))
         return answer
 
-    def on_frame(self, frame: memoryview, connection: Connection, slot: Slot) -> None:
+    def on_frame(self, frame: memoryview, connection: Connection, slot: ResponseSlot) -> None:
         """Take a request as bytes."""
         header = decode_header(frame)
         request = decode_request(ApiKey.FETCH, VERSION, frame, header.body_position)
-        answer = self.call(ApiKey.FETCH, VERSION, request, client_id=header.client_id)
+        answer = self.handle_request(ApiKey.FETCH, VERSION, request, client_id=header.client_id)
 
         def send(done: Deferred[Any]) -> None:
             try:
@@ -65,7 +65,9 @@ class Answerer:
             except RuntimeError:
                 slot.close()
                 return
-            slot.answer(encode_response(ApiKey.FETCH, VERSION, header.correlation_id, response))
+            slot.set_response(
+                encode_response(ApiKey.FETCH, VERSION, header.correlation_id, response)
+            )
 
         answer.on_done(send)
 
@@ -133,7 +135,7 @@ async def ends(
     await server.start("127.0.0.1", 0)
     if registered:
         network.register(2, answerer, "127.0.0.1", server.port)
-    channel = network.channel(1, 2, timeout_ms)
+    channel = network.create_channel(1, 2, timeout_ms)
     pair = Ends(network, channel, answerer, server)
     try:
         yield pair

@@ -92,7 +92,7 @@ async def test_response_from_before_a_channel_reset_is_discarded(
         pair.answerer.holding = True
         pair.ask(1)
         await pair.asked(1)
-        pair.channel.reset("for the test")
+        pair.channel.reset_connection("for the test")
         pair.ask(2)
         await pair.asked(2)
         pair.answerer.release(1)
@@ -114,7 +114,7 @@ async def test_requests_to_an_unregistered_broker_fail_until_it_registers(
         pair.ask(3)
         await pair.until("ChannelClosed", "ChannelClosed", 3)
         pair.network.unregister(2)
-        pair.channel.reset("for the test")
+        pair.channel.reset_connection("for the test")
         pair.ask(4)
         await pair.until("ChannelClosed", "ChannelClosed", 3, "ChannelClosed")
 
@@ -138,24 +138,24 @@ async def test_network_partition_holds_requests_and_healing_delivers_them_in_ord
     async with ends(transport) as pair:
         pair.ask(1)
         await pair.until(1)
-        pair.network.links.partition([1], [2])
+        pair.network.links.cut_links([1], [2])
         pair.ask(2)
         pair.ask(3)
         await pair.turns()
         assert pair.answerer.asked == [1]
-        pair.network.links.heal()
+        pair.network.links.clear_link_faults()
         await pair.until(1, 2, 3)
 
 
 @both
 async def test_one_way_partition_holds_responses_until_healed(transport: Transport) -> None:
     async with ends(transport) as pair:
-        pair.network.links.partition([2], [1], oneway=True)
+        pair.network.links.cut_links([2], [1], oneway=True)
         pair.ask(1)
         await pair.asked(1)
         await pair.turns()
         assert pair.answers == []
-        pair.network.links.heal()
+        pair.network.links.clear_link_faults()
         await pair.until(1)
 
 
@@ -166,12 +166,12 @@ async def test_request_abandoned_during_a_partition_is_not_sent_after_healing(
     async with ends(transport, timeout_ms=300) as pair:
         pair.ask(1)
         await pair.until(1)
-        pair.network.links.partition([1], [2])
+        pair.network.links.cut_links([1], [2])
         pair.ask(2)
-        pair.channel.reset("for the test")
+        pair.channel.reset_connection("for the test")
         await pair.until(1, "ChannelClosed")
         pair.ask(3)
-        pair.network.links.heal()
+        pair.network.links.clear_link_faults()
         await pair.until(1, "ChannelClosed", 3)
         assert pair.answerer.asked == [1, 3]
 
@@ -179,7 +179,7 @@ async def test_request_abandoned_during_a_partition_is_not_sent_after_healing(
 @both
 async def test_round_trip_takes_twice_the_link_latency(transport: Transport) -> None:
     async with ends(transport) as pair:
-        pair.network.links.set_link(SetLink((1,), (2,), latency=0.02))
+        pair.network.links.apply_link_fault(SetLink((1,), (2,), latency=0.02))
         loop = asyncio.get_running_loop()
         start = loop.time()
         pair.ask(1)
@@ -202,7 +202,7 @@ async def test_request_can_be_retried_from_its_failure_callback(transport: Trans
         first.on_done(again)
         await pair.asked(1)
         pair.answerer.holding = False
-        pair.channel.reset("for the test")
+        pair.channel.reset_connection("for the test")
         await pair.until(2)
 
 
@@ -229,7 +229,7 @@ async def test_retrying_from_a_timeout_callback_does_not_multiply_timers(
 
         def counting(when: float, callback: Any, *args: Any, **kwargs: Any) -> Any:
             handle = call_at(when, callback, *args, **kwargs)
-            if callback == pair.channel._on_watchdog:
+            if callback == pair.channel._check_request_timeout:
                 armed.append(handle)
             return handle
 
@@ -280,7 +280,7 @@ async def test_broker_reaches_itself_without_a_socket(transport: Transport) -> N
     network = Network(asyncio.get_running_loop(), transport)
     answerer = Answerer()
     network.register(1, answerer, "nowhere.invalid", 1)
-    channel = network.channel(1, 1, 5_000)
+    channel = network.create_channel(1, 1, 5_000)
     answer = channel.request(ApiKey.FETCH, VERSION, FetchRequest(max_wait_ms=7))
     for _ in range(10):
         await asyncio.sleep(0)
@@ -376,7 +376,7 @@ async def test_malformed_response_closes_the_connection(answer: bytes) -> None:
     server = await asyncio.start_server(talk, "127.0.0.1", 0)
     network = Network(asyncio.get_running_loop(), "tcp")
     network.register(2, Answerer(), "127.0.0.1", server.sockets[0].getsockname()[1])
-    channel = network.channel(1, 2, 60_000)
+    channel = network.create_channel(1, 2, 60_000)
     asked = channel.request(ApiKey.FETCH, VERSION, FetchRequest())
     for _ in range(2_000):
         if asked.done:

@@ -15,7 +15,7 @@ from minikafka.broker.net.connection import (
     SCRATCH_BYTES,
     WRITE_BYTES,
     Connection,
-    Slot,
+    ResponseSlot,
 )
 from tests.support.manual_loop import ManualLoop
 
@@ -58,7 +58,7 @@ class Peer:
     def __init__(self, *, answer_at_once: bool = False) -> None:
         self.loop = ManualLoop()
         self.frames: list[memoryview] = []
-        self.slots: list[Slot] = []
+        self.slots: list[ResponseSlot] = []
         self.lost: list[Connection] = []
         self.answer_at_once = answer_at_once
         self.transport = RecordedTransport()
@@ -67,13 +67,13 @@ class Peer:
         )
         self.connection.connection_made(self.transport)
 
-    def on_frame(self, frame: memoryview, connection: Connection, slot: Slot) -> None:
+    def on_frame(self, frame: memoryview, connection: Connection, slot: ResponseSlot) -> None:
         """Keep a frame and its slot."""
         assert connection is self.connection
         self.frames.append(frame)
         self.slots.append(slot)
         if self.answer_at_once:
-            slot.answer([bytes(frame)])
+            slot.set_response([bytes(frame)])
 
     def send(self, data: bytes) -> None:
         """Let bytes arrive, as one read for each buffer they fill."""
@@ -156,7 +156,7 @@ def test_invalid_frame_length_closes_the_connection(length: int) -> None:
 def test_frames_after_a_handler_closes_the_connection_are_ignored() -> None:
     peer = Peer()
 
-    def refuse(frame: memoryview, connection: Connection, slot: Slot) -> None:
+    def refuse(frame: memoryview, connection: Connection, slot: ResponseSlot) -> None:
         peer.frames.append(frame)
         slot.close()
 
@@ -174,7 +174,7 @@ def test_responses_are_sent_in_request_order(order: list[int]) -> None:
     peer = Peer()
     peer.send(framed(*(b"%d" % n for n in range(6))))
     for number in order:
-        peer.slots[number].answer([b"answer", b"%d;" % number])
+        peer.slots[number].set_response([b"answer", b"%d;" % number])
         peer.loop.run()
     assert b"".join(peer.transport.writes) == b"".join(b"answer%d;" % n for n in range(6))
 
@@ -189,7 +189,7 @@ def test_responses_completed_in_one_loop_turn_share_one_write() -> None:
     peer = Peer()
     peer.send(framed(b"a", b"b", b"c"))
     for slot in reversed(peer.slots):
-        slot.answer([b"x"])
+        slot.set_response([b"x"])
     assert peer.transport.writes == []
     peer.loop.run()
     assert peer.transport.writes == [b"xxx"]
@@ -198,10 +198,10 @@ def test_responses_completed_in_one_loop_turn_share_one_write() -> None:
 def test_later_response_waits_for_the_earlier_one() -> None:
     peer = Peer()
     peer.send(framed(b"a", b"b"))
-    peer.slots[1].answer([b"second"])
+    peer.slots[1].set_response([b"second"])
     peer.loop.run()
     assert peer.transport.writes == []
-    peer.slots[0].answer([b"first"])
+    peer.slots[0].set_response([b"first"])
     peer.loop.run()
     assert peer.transport.writes == [b"firstsecond"]
 
@@ -210,12 +210,12 @@ def test_request_without_a_response_does_not_block_later_responses() -> None:
     """A Produce with acks=0 has no response."""
     peer = Peer()
     peer.send(framed(b"silent", b"loud"))
-    peer.slots[1].answer([b"answer"])
-    peer.slots[0].answer(())
+    peer.slots[1].set_response([b"answer"])
+    peer.slots[0].set_response(())
     peer.loop.run()
     assert peer.transport.writes == [b"answer"]
     peer.send(framed(b"silent"))
-    peer.slots[2].answer(())
+    peer.slots[2].set_response(())
     peer.loop.run()
     assert len(peer.transport.writes) == 1
 
@@ -223,9 +223,9 @@ def test_request_without_a_response_does_not_block_later_responses() -> None:
 def test_response_on_a_closed_connection_is_dropped() -> None:
     peer = Peer()
     peer.send(framed(b"a", b"b"))
-    peer.slots[0].answer([b"x"])
+    peer.slots[0].set_response([b"x"])
     peer.connection.connection_lost(None)
-    peer.slots[1].answer([b"y"])
+    peer.slots[1].set_response([b"y"])
     peer.loop.run()
     assert peer.transport.writes == []
     assert peer.lost == [peer.connection]
@@ -251,7 +251,7 @@ def test_reading_pauses_while_too_many_responses_are_pending() -> None:
     peer.send(framed(b"x") * 5)
     assert peer.transport.calls == ["pause"]
     for slot in peer.slots[:5]:
-        slot.answer([b"y"])
+        slot.set_response([b"y"])
     peer.loop.run()
     assert peer.transport.calls == ["pause", "resume"]
 
@@ -261,7 +261,7 @@ def test_reading_resumes_only_after_pending_responses_and_write_buffer_drain() -
     peer.connection.pause_writing()
     peer.send(framed(b"x") * PENDING_MAX)
     for slot in peer.slots:
-        slot.answer([b"y"])
+        slot.set_response([b"y"])
     peer.loop.run()
     assert peer.transport.calls == ["pause"]
     peer.connection.resume_writing()
@@ -281,7 +281,7 @@ def test_responses_are_held_back_while_the_peer_does_not_read() -> None:
 
     transport.writelines = write  # type: ignore[method-assign]
     for slot in peer.slots:
-        slot.answer([answer[:4], answer[4:]])
+        slot.set_response([answer[:4], answer[4:]])
     peer.loop.run()
     assert [len(each) for each in transport.writes] == [2 * full]
     peer.connection.resume_writing()
@@ -299,7 +299,7 @@ def test_responses_on_a_closing_connection_are_dropped() -> None:
     peer.send(framed(b"a", b"b"))
     peer.transport.closing = True
     for slot in peer.slots:
-        slot.answer([b"head", b"body"])
+        slot.set_response([b"head", b"body"])
     peer.loop.run()
     assert peer.transport.writes == []
     peer.connection.connection_lost(None)
@@ -354,10 +354,10 @@ def test_dropped_response_closes_the_connection_after_earlier_responses() -> Non
     peer = Peer()
     peer.send(framed(b"a", b"b", b"c"))
     first, lost, last = peer.slots
-    last.answer([b"3"])
-    lost.hang_up()
+    last.set_response([b"3"])
+    lost.close_instead_of_responding()
     assert not peer.connection.closed
-    first.answer([b"1"])
+    first.set_response([b"1"])
     peer.loop.run()
     assert (peer.transport.writes, peer.transport.calls) == ([b"1"], ["close"])
 
@@ -365,12 +365,12 @@ def test_dropped_response_closes_the_connection_after_earlier_responses() -> Non
 class SerialPeer(Peer):
     """Mutes the connection for each request, and responds in the next step."""
 
-    def on_frame(self, frame: memoryview, connection: Connection, slot: Slot) -> None:
+    def on_frame(self, frame: memoryview, connection: Connection, slot: ResponseSlot) -> None:
         assert all(earlier.done for earlier in self.slots[-1:])
         super().on_frame(frame, connection, slot)
         connection.mute()
-        self.loop.turns.soon(slot.answer, [bytes(frame)])
-        self.loop.turns.soon(connection.unmute)
+        self.loop.turns.call_soon(slot.set_response, [bytes(frame)])
+        self.loop.turns.call_soon(connection.unmute)
 
 
 def test_responses_to_pipelined_requests_share_socket_writes() -> None:
@@ -404,10 +404,10 @@ def test_pipelined_requests_wait_while_the_broker_is_paused() -> None:
     peer = Peer()
     peer.connection.mute()
     peer.send(framed(b"next"))
-    peer.connection.hold()
+    peer.connection.pause_io()
     peer.connection.unmute()
     peer.loop.run()
     assert peer.got() == []
-    peer.connection.release()
+    peer.connection.resume_io()
     peer.loop.run()
     assert peer.got() == [b"next"]

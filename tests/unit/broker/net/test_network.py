@@ -28,7 +28,7 @@ async def test_channel_uses_the_configured_transport_except_to_the_broker_itself
     transport: str, target: int, kind: type
 ) -> None:
     network = Network(asyncio.get_running_loop(), transport)  # type: ignore[arg-type]
-    channel = network.channel(1, target, 100)
+    channel = network.create_channel(1, target, 100)
     assert type(channel) is kind
     assert (channel.source, channel.target) == (1, target)
     channel.close()
@@ -43,7 +43,7 @@ async def test_unregistered_broker_is_unreachable_until_it_registers_again(
         pair.ask(1)
         await pair.until(1)
         pair.network.unregister(2)
-        unknown = pair.network.channel(1, 2, 1_000)
+        unknown = pair.network.create_channel(1, 2, 1_000)
         unknown.request(ApiKey.FETCH, VERSION, FetchRequest()).on_done(pair._note)
         await pair.until(1, ChannelClosed.__name__)
         unknown.close()
@@ -60,10 +60,10 @@ async def test_unregistering_an_unknown_broker_is_harmless() -> None:
 async def test_network_links_can_be_partitioned_and_healed() -> None:
     network = Network(asyncio.get_running_loop())
     cut = network.links.is_cut
-    network.links.partition([1], [2], oneway=True)
-    network.links.partition([2], [3])
+    network.links.cut_links([1], [2], oneway=True)
+    network.links.cut_links([2], [3])
     assert [cut(1, 2), cut(2, 1), cut(2, 3), cut(3, 2)] == [True, False, True, True]
-    network.links.heal()
+    network.links.clear_link_faults()
     assert not any((cut(1, 2), cut(2, 3), cut(3, 2)))
 
 
@@ -72,12 +72,12 @@ async def test_link_latency_delays_request_and_response_until_healed() -> None:
     """A request takes the link twice; healed, it takes no time."""
     async with ends("memory") as pair:
         loop = asyncio.get_running_loop()
-        pair.network.links.set_link(SetLink((1,), (2,), latency=0.02))
+        pair.network.links.apply_link_fault(SetLink((1,), (2,), latency=0.02))
         started = loop.time()
         pair.ask(1)
         await pair.until(1)
         assert loop.time() - started >= 0.039
-        pair.network.links.heal()
+        pair.network.links.clear_link_faults()
         pair.ask(2)
         await pair.turns()
         assert pair.answers == [1, 2]

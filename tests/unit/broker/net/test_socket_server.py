@@ -12,10 +12,10 @@ from unittest.mock import Mock
 import pytest
 
 from minikafka.broker.net import descriptors
-from minikafka.broker.net.connection import Connection, Slot
+from minikafka.broker.net.connection import Connection, ResponseSlot
 from minikafka.broker.net.descriptors import report_lack_of_descriptors
 from minikafka.broker.net.socket_server import _ACCEPT_TURNS, Server
-from minikafka.broker.net.turns import Turns
+from minikafka.broker.net.turns import CallbackQueue
 
 pytestmark = pytest.mark.realtime
 
@@ -28,14 +28,14 @@ class Echo:
     def __init__(self) -> None:
         self.numbers: list[int] = []
 
-    def on_frame(self, frame: memoryview, connection: Connection, slot: Slot) -> None:
+    def on_frame(self, frame: memoryview, connection: Connection, slot: ResponseSlot) -> None:
         self.numbers.append(connection.number)
-        slot.answer([len(frame).to_bytes(4), frame])
+        slot.set_response([len(frame).to_bytes(4), frame])
 
 
 async def listening(echo: Echo, frame_bytes_max: int = 100) -> Server:
     """Return a started server."""
-    server = Server(echo, frame_bytes_max, Turns(asyncio.get_running_loop()))
+    server = Server(echo, frame_bytes_max, CallbackQueue(asyncio.get_running_loop()))
     await server.start(HOST, 0)
     return server
 
@@ -55,17 +55,17 @@ async def test_frames_are_answered_over_a_socket() -> None:
 
 
 async def test_bound_listener_accepts_connections_only_after_it_is_opened() -> None:
-    turns = Turns(asyncio.get_running_loop())
+    turns = CallbackQueue(asyncio.get_running_loop())
     first, second = Server(Echo(), 100, turns), Server(Echo(), 100, turns)
     await first.start(HOST, 0, accept_now=False)
     await second.start(HOST, first.port, accept_now=False)
     with pytest.raises(ConnectionRefusedError):
         await asyncio.open_connection(HOST, first.port)
-    await first.open()
-    await first.open()
+    await first.start_accepting()
+    await first.start_accepting()
     for _ in range(2):
         with pytest.raises(OSError, match="in use"):
-            await second.open()
+            await second.start_accepting()
     _, writer = await asyncio.open_connection(HOST, first.port)
     writer.close()
     await writer.wait_closed()
@@ -151,7 +151,7 @@ async def test_oversized_frame_closes_its_connection_only() -> None:
 async def test_stop_is_safe_after_binding_to_a_taken_port_fails() -> None:
     """A server that never started has nothing to stop."""
     server = await listening(Echo())
-    second = Server(Echo(), 100, Turns(asyncio.get_running_loop()))
+    second = Server(Echo(), 100, CallbackQueue(asyncio.get_running_loop()))
     with pytest.raises(OSError, match="in use"):
         await second.start(HOST, server.port)
     await second.stop()
@@ -163,7 +163,7 @@ async def test_paused_server_accepts_connections_but_responds_only_after_resumin
     reader, writer = await asyncio.open_connection(HOST, server.port)
     writer.write(b"\0\0\0\x01a")
     assert await reader.readexactly(5) == b"\0\0\0\x01a"
-    server.hold()
+    server.pause_io()
     other, another = await asyncio.open_connection(HOST, server.port)
     for each in (writer, another):
         each.write(b"\0\0\0\x01b\0\0\0\x01c")
@@ -172,7 +172,7 @@ async def test_paused_server_accepts_connections_but_responds_only_after_resumin
     for _ in range(20):
         await asyncio.sleep(0)
     assert [each.done() for each in answers] == [False, False]
-    server.release()
+    server.resume_io()
     assert await asyncio.gather(*answers) == [b"\0\0\0\x01b\0\0\0\x01c"] * 2
     for each in (writer, another):
         each.close()
@@ -187,7 +187,7 @@ async def test_stop_with_reset_gives_clients_a_connection_reset(held: bool) -> N
     writer.write(b"\0\0\0\x01a")
     await reader.readexactly(5)
     if held:
-        server.hold()
+        server.pause_io()
     await server.stop(reset=True)
     with pytest.raises(ConnectionResetError):
         await reader.read(1)
@@ -241,14 +241,16 @@ async def test_repeated_client_protocol_error_is_logged_once(
 @pytest.mark.long
 async def test_stop_does_not_wait_for_a_client_that_does_not_read() -> None:
     """Its responses are dropped."""
-    slots: list[Slot] = []
+    slots: list[ResponseSlot] = []
 
     class Large:
-        def on_frame(self, frame: memoryview, connection: Connection, slot: Slot) -> None:
+        def on_frame(
+            self, frame: memoryview, connection: Connection, slot: ResponseSlot
+        ) -> None:
             slots.append(slot)
-            slot.answer([bytes(50_000_000)])
+            slot.set_response([bytes(50_000_000)])
 
-    server = Server(Large(), 100, Turns(asyncio.get_running_loop()))
+    server = Server(Large(), 100, CallbackQueue(asyncio.get_running_loop()))
     await server.start(HOST, 0)
     reader, writer = await asyncio.open_connection(HOST, server.port, limit=1000)
     writer.write(b"\0\0\0\x01a")

@@ -6,9 +6,9 @@ import asyncio
 
 import pytest
 
-from minikafka.broker.net.connection import Connection, Slot
+from minikafka.broker.net.connection import Connection, ResponseSlot
 from minikafka.broker.net.socket_server import Server
-from minikafka.broker.net.turns import Turns
+from minikafka.broker.net.turns import CallbackQueue
 
 pytestmark = pytest.mark.realtime
 
@@ -23,17 +23,17 @@ class Batches:
     def __init__(self) -> None:
         self.connections: list[Connection] = []
 
-    def on_frame(self, frame: memoryview, connection: Connection, slot: Slot) -> None:
+    def on_frame(self, frame: memoryview, connection: Connection, slot: ResponseSlot) -> None:
         if self.connections:
-            slot.answer([b"!"])
+            slot.set_response([b"!"])
             return
         self.connections.append(connection)
-        slot.answer([b"head", *[memoryview(BATCH)] * BATCHES, b"", b"tail"])
+        slot.set_response([b"head", *[memoryview(BATCH)] * BATCHES, b"", b"tail"])
 
 
 async def test_large_response_to_a_slow_client_is_not_copied_into_the_write_buffer() -> None:
     batches = Batches()
-    server = Server(batches, 100, Turns(asyncio.get_running_loop()))
+    server = Server(batches, 100, CallbackQueue(asyncio.get_running_loop()))
     await server.start(HOST, 0)
     reader, writer = await asyncio.open_connection(HOST, server.port, limit=1024)
     writer.write(b"\0\0\0\x01a" * 2)
@@ -53,7 +53,7 @@ async def test_large_response_to_a_slow_client_is_not_copied_into_the_write_buff
 async def test_closing_a_connection_finishes_the_current_response() -> None:
     """A broker that stops does not cut a response that the client is reading."""
     batches = Batches()
-    server = Server(batches, 100, Turns(asyncio.get_running_loop()))
+    server = Server(batches, 100, CallbackQueue(asyncio.get_running_loop()))
     await server.start(HOST, 0)
     reader, writer = await asyncio.open_connection(HOST, server.port, limit=1024)
     writer.write(b"\0\0\0\x01a")

@@ -13,11 +13,11 @@ def test_scheduled_callbacks_run_in_fifo_order() -> None:
     loop, seen = ManualLoop(), []
 
     def first() -> None:
-        loop.turns.soon(seen.append, "third")
+        loop.turns.call_soon(seen.append, "third")
         seen.append("first")
 
-    loop.turns.soon(first)
-    loop.turns.soon(seen.append, "second")
+    loop.turns.call_soon(first)
+    loop.turns.call_soon(seen.append, "second")
     assert seen == []
     loop.run()
     assert seen == ["first", "second", "third"]
@@ -27,7 +27,7 @@ def test_run_and_drain_runs_newly_scheduled_callbacks_before_returning() -> None
     loop, seen = ManualLoop(), []
 
     def step() -> None:
-        loop.turns.soon(seen.append, "caused")
+        loop.turns.call_soon(seen.append, "caused")
         seen.append("read")
 
     loop.turns.run_and_drain(step)
@@ -38,7 +38,7 @@ def test_nested_run_and_drain_leaves_queued_callbacks_to_the_outer_call() -> Non
     loop, seen = ManualLoop(), []
 
     def outer() -> None:
-        loop.turns.soon(seen.append, "due")
+        loop.turns.call_soon(seen.append, "due")
         loop.turns.run_and_drain(seen.append, "inner")
         seen.append("outer")
 
@@ -54,7 +54,7 @@ def test_callback_queue_yields_to_the_event_loop_after_a_bounded_number_of_calls
         nonlocal ran
         ran += 1
         if ran < 3 * STEPS_MAX:
-            loop.turns.soon(again)
+            loop.turns.call_soon(again)
 
     loop.turns.run_and_drain(again)
     assert STEPS_MAX <= ran <= STEPS_MAX + 1
@@ -69,8 +69,8 @@ def test_exception_in_a_scheduled_callback_does_not_stop_later_callbacks() -> No
     def fail() -> None:
         raise ValueError("this step")
 
-    loop.turns.soon(fail)
-    loop.turns.soon(seen.append, "next")
+    loop.turns.call_soon(fail)
+    loop.turns.call_soon(seen.append, "next")
     with pytest.raises(ValueError, match="this step"):
         loop.run()
     assert seen == ["next"]
@@ -80,7 +80,7 @@ def test_run_and_drain_propagates_an_exception_and_queued_callbacks_still_run() 
     loop, seen = ManualLoop(), []
 
     def fail() -> None:
-        loop.turns.soon(seen.append, "due")
+        loop.turns.call_soon(seen.append, "due")
         raise ValueError("read")
 
     with pytest.raises(ValueError, match="read"):

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Any, cast
 import pytest
 
 from minikafka.broker.background_work import BackgroundWork
-from minikafka.broker.net.turns import Turns
+from minikafka.broker.net.turns import CallbackQueue
 from minikafka.broker.partition import Partition
 from minikafka.broker.purgatory import Purgatory, wait_for
 from minikafka.broker.quorum.applied_metadata import LARGE_CHANGE, PARTITIONS_AT_ONCE
@@ -80,7 +80,7 @@ class Host:
             self.config,
             self.clock,
             seeds,
-            Turns(loop),
+            CallbackQueue(loop),
             self.purgatory,
             BackgroundWork(loop, "host"),
             self.metadata,
@@ -104,9 +104,9 @@ class Host:
     def _publish(self, image: MetadataImage, delta: object, rest: MetadataDelta) -> None:
         self.published.append(image)
         self.rest = rest
-        self.metadata.changed.wake()
+        self.metadata.changed.notify_watchers()
 
-    def to(self, target: int, purpose: str, timeout_ms: int | None = None) -> Any:
+    def to_broker(self, target: int, purpose: str, timeout_ms: int | None = None) -> Any:
         """Return something that notes what it is to send, and never answers."""
         host = self
 
@@ -147,7 +147,7 @@ async def test_single_voter_becomes_controller_on_start() -> None:
 
 async def test_metadata_change_is_published_before_the_response() -> None:
     host = Host()
-    assert await host.driver.decide(writing("1234")) == "1234"
+    assert await host.driver.run_controller_operation(writing("1234")) == "1234"
     assert host.published[-1] is host.metadata.image
     assert host.metadata.image.configs[4, ""]["log.retention.ms"] == "1234"
     assert host.driver.controller is not None
@@ -167,10 +167,10 @@ def creating_wide_topic(controller: object, now_ms: int) -> Decision[None]:
 async def test_metadata_records_of_a_large_topic_are_applied_in_several_steps() -> None:
     """Its image comes with the last part; heartbeats are answered between the parts."""
     host = Host(request_timeout_ms=60_000)
-    creation = asyncio.ensure_future(host.driver.decide(creating_wide_topic))
+    creation = asyncio.ensure_future(host.driver.run_controller_operation(creating_wide_topic))
     await asyncio.sleep(0)
     assert host.prepared
-    await host.driver.decide(lambda controller, now_ms: Decision((), None))
+    await host.driver.run_controller_operation(lambda controller, now_ms: Decision((), None))
     assert "wide" not in host.metadata.image.topics
     await creation
     changed = [delta.partitions_changed for delta in (*host.prepared, host.rest)]
@@ -186,7 +186,7 @@ async def test_unregistered_broker_applies_all_metadata_records_of_a_large_topic
     """It gets all roles together, when the image has its registration."""
     host = Host(request_timeout_ms=60_000)
     host.takes_roles = False
-    await host.driver.decide(creating_wide_topic)
+    await host.driver.run_controller_operation(creating_wide_topic)
     assert len(host.rest.partitions_changed) == LARGE_CHANGE
     host.close()
 
@@ -195,7 +195,10 @@ async def test_controller_operation_without_records_publishes_no_metadata() -> N
     """A heartbeat that changes nothing costs no image."""
     host = Host()
     before = len(host.published)
-    assert await host.driver.decide(lambda controller, now_ms: Decision((), 7)) == 7
+    assert (
+        await host.driver.run_controller_operation(lambda controller, now_ms: Decision((), 7))
+        == 7
+    )
     assert len(host.published) == before
     host.close()
 
@@ -208,7 +211,7 @@ async def test_rejected_controller_operation_writes_no_records() -> None:
         raise KafkaError(ErrorCode.INVALID_REQUEST)
 
     with pytest.raises(KafkaError, match="INVALID_REQUEST"):
-        await host.driver.decide(refuse)
+        await host.driver.run_controller_operation(refuse)
     assert host.partition.log.log_end_offset == end
     host.close()
 
@@ -219,7 +222,7 @@ async def test_uncommitted_controller_operation_times_out() -> None:
     host = Host()
     host.driver._applied.apply_committed = lambda: None  # type: ignore[method-assign]
     with pytest.raises(KafkaError) as late:
-        await host.driver.decide(writing("1"))
+        await host.driver.run_controller_operation(writing("1"))
     assert late.value.code == ErrorCode.REQUEST_TIMED_OUT
     host.close()
 
@@ -238,7 +241,7 @@ async def test_observer_discovers_the_leader_by_fetch_and_rejects_controller_ope
     assert (target, api_key) == (1, ApiKey.FETCH)
     assert (host.metadata.controller_id, host.driver.controller) == (None, None)
     with pytest.raises(KafkaError) as refused:
-        await host.driver.decide(writing("1"))
+        await host.driver.run_controller_operation(writing("1"))
     assert refused.value.code == ErrorCode.NOT_CONTROLLER
     answer.set_result(fetched(error_code=ErrorCode.FENCED_LEADER_EPOCH, current_leader=(1, 4)))
     assert host.metadata.controller_id == 1
@@ -257,9 +260,9 @@ async def test_metadata_fetch_times_out_after_the_quorum_request_timeout_plus_ma
 
 async def test_metadata_fetch_response_from_before_a_leader_change_is_ignored() -> None:
     voter, host = Host(), Host(node_id=2)
-    await voter.driver.decide(writing("1"))
+    await voter.driver.run_controller_operation(writing("1"))
     late = host.sent[0][3]
-    host.driver.on_leader(1, 4)
+    host.driver.on_leader_announced(1, 4)
     late.set_result(fetched(high_watermark=9, batches=list(voter.partition.log.batches())))
     assert host.partition.log.log_end_offset == 0
     voter.close()
@@ -273,9 +276,9 @@ async def test_deposed_controller_fails_pending_operations_with_not_controller()
         asked = [sent for sent in host.sent if sent[:2] == (2, ApiKey.VOTE)]
         asked[-1][3].set_result(vote_granted(epoch))
     assert host.driver.controller is not None
-    waiting = asyncio.ensure_future(host.driver.decide(writing("1")))
+    waiting = asyncio.ensure_future(host.driver.run_controller_operation(writing("1")))
     await asyncio.sleep(0)
-    host.driver.on_leader(3, 9)
+    host.driver.on_leader_announced(3, 9)
     with pytest.raises(KafkaError) as refused:
         await waiting
     assert refused.value.code == ErrorCode.NOT_CONTROLLER
@@ -290,9 +293,9 @@ def vote_granted(epoch: int) -> Any:
 
 async def test_observer_applies_only_committed_metadata() -> None:
     voter, observer = Host(), Host(node_id=2)
-    await voter.driver.decide(writing("1"))
+    await voter.driver.run_controller_operation(writing("1"))
     committed = voter.partition.log.log_end_offset
-    await voter.driver.decide(writing("2"))
+    await voter.driver.run_controller_operation(writing("2"))
     observer.partition.log.append_as_follower(list(voter.partition.log.batches()))
     observer.partition.log.advance_high_watermark(committed)
     observer.driver.execute_effects([HighWatermarkAdvanced(committed)])
@@ -306,7 +309,7 @@ async def test_observer_applies_only_committed_metadata() -> None:
 
 async def test_restarted_controller_replays_the_metadata_log_in_a_new_epoch() -> None:
     host = Host()
-    await host.driver.decide(writing("1234"))
+    await host.driver.run_controller_operation(writing("1234"))
     epoch = host.partition.log.last_epoch
     host.close()
     again = Host(storage=host.storage)
@@ -320,12 +323,16 @@ async def test_broker_without_heartbeats_is_fenced_at_its_session_timeout() -> N
     host = Host()
     command = RegisterBroker(5, uuid.UUID(int=5), "host5", 9_005)
     epoch = (
-        await host.driver.decide(lambda each, now_ms: each.register_broker(command, now_ms))
+        await host.driver.run_controller_operation(
+            lambda each, now_ms: each.register_broker(command, now_ms)
+        )
     ).broker_epoch
     beat = BrokerHeartbeat(5, epoch, epoch)
-    await host.driver.decide(lambda each, now_ms: each.heartbeat(beat, now_ms))
+    await host.driver.run_controller_operation(
+        lambda each, now_ms: each.heartbeat(beat, now_ms)
+    )
     assert not host.metadata.image.brokers[5].fenced
-    fenced = host.purgatory.wait(
+    fenced = host.purgatory.wait_until(
         lambda: host.metadata.image.brokers[5].fenced,
         [host.metadata.changed],
         host.clock.monotonic_ms() + 5_000,

@@ -10,7 +10,7 @@ from minikafka import AsyncCluster, ErrorCode, KafkaError
 from minikafka.broker.net.channel import ChannelClosed
 from minikafka.broker.net.network import Transport
 from minikafka.broker.replicas import isr_changes
-from minikafka.broker.replicas.isr_changes import IsrChanges
+from minikafka.broker.replicas.isr_changes import AlterPartitionManager
 from minikafka.core.base.deferred import Deferred
 from minikafka.core.metadata import alter_partition
 from minikafka.core.wire.shapes import build_response
@@ -151,7 +151,7 @@ class Controller:
         self.reachable = True
         self.broker_epoch = BROKER_EPOCH + 1
         self.partition = self.cell[1].partition()
-        self.changes = IsrChanges(
+        self.changes = AlterPartitionManager(
             1,
             self.cell.loop.clock,
             send=self._send,

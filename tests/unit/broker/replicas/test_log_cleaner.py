@@ -29,7 +29,7 @@ def _cleaner(
     services = SimpleNamespace(
         clock=cell.loop.clock,
         metadata=cell[1],
-        work=SimpleNamespace(run_until_stopped=lambda _, each: found.append(each), pause=pause),
+        work=SimpleNamespace(run_until_stopped=lambda _, each: found.append(each), sleep=pause),
     )
     return LogCleaner(cast("BrokerServices", services), cell[1].replicas)
 
@@ -58,12 +58,12 @@ async def test_retention_of_a_compact_and_delete_topic_is_applied_by_the_log_cle
     started: list[Coroutine[Any, Any, None]] = []
     cleaner = _cleaner(cell, started)
     changed = MetadataDelta(partitions_changed={cell[1].partition().topic_partition: None})
-    cleaner.watch(changed)
+    cleaner.start_compaction_if_needed(changed)
     started[0].close()
     log = cell[1].partition().log
     cleaner.run_retention()
     assert log.log_start_offset == 0
-    await cleaner.clean()
+    await cleaner.compact_due_logs()
     assert log.log_start_offset == 1
     cell.close()
 
@@ -152,11 +152,11 @@ def test_log_cleaner_starts_only_once_a_topic_has_the_compact_policy() -> None:
     started: list[Coroutine[Any, Any, None]] = []
     cleaner = _cleaner(cell, started)
     changed = MetadataDelta(partitions_changed={cell[1].partition().topic_partition: None})
-    cleaner.watch(changed)
+    cleaner.start_compaction_if_needed(changed)
     assert not started
     cell.write(ConfigChanged(TOPIC, "t", "cleanup.policy", "compact"))
-    cleaner.watch(changed)
-    cleaner.watch(changed)
+    cleaner.start_compaction_if_needed(changed)
+    cleaner.start_compaction_if_needed(changed)
     assert len(started) == 1
     started[0].close()
     cell.close()

@@ -166,14 +166,14 @@ def test_followers_fetch_from_a_new_leader_without_delay(cell: Cell) -> None:
 def test_follower_truncates_what_the_new_leader_does_not_have(cell: Cell) -> None:
     """Records that only the old leader has are replaced by the new leader's (KIP-101)."""
     cell.create()
-    cell.links.partition([1], [2, 3])
+    cell.links.cut_links([1], [2, 3])
     cell[1].produce(b"lost", acks=1)
     cell.change(leader=2, leader_epoch=1, isr=(1, 2, 3), partition_epoch=1, run=False)
     cell.apply(2, 3)
     cell[2].produce(b"kept", acks=1)
     cell.loop.run()
     cell.apply(1)
-    cell.links.heal()
+    cell.links.clear_link_faults()
     cell.loop.advance(2 * BACKOFF_MS)
     logs = [cell[each].partition().log.all_bytes() for each in (1, 2, 3)]
     assert logs[0] == logs[1] == logs[2]
@@ -220,13 +220,13 @@ def test_recreated_topic_is_replicated_immediately(
 
 def test_follower_adopts_a_log_start_offset_inside_a_batch(cell: Cell) -> None:
     cell.create(replicas=(1, 2))
-    cell.links.partition([1], [2])
+    cell.links.cut_links([1], [2])
     for _ in range(2):
         cell[1].produce(b"a", b"b", b"c", acks=1)
     log = cell[1].partition().log
     log.advance_high_watermark(6)
     log.advance_log_start(4)
-    cell.links.heal()
+    cell.links.clear_link_faults()
     cell.loop.advance(2 * WAIT_MS)
     copy = cell[2].partition().log
     assert (copy.log_start_offset, copy.log_end_offset) == (4, 6)

@@ -39,7 +39,7 @@ class Replication(RuleBasedStateMachine):
 
     def teardown(self) -> None:
         cell = self.cell
-        cell.links.heal()
+        cell.links.clear_link_faults()
         cell.apply()
         for _ in range(10):  # until the ISR is complete again
             cell.loop.advance(LAG_MS)
@@ -105,7 +105,7 @@ class Replication(RuleBasedStateMachine):
     def depose(self, choice: int) -> None:
         """A leader that nobody reaches goes on writing next to the new one."""
         old = self.decided().leader
-        self.cell.links.partition([old], BROKERS)
+        self.cell.links.cut_links([old], BROKERS)
         self.elect(choice)
         others = [each for each in BROKERS if each != old]
         self.cell.apply(*others)
@@ -118,7 +118,7 @@ class Replication(RuleBasedStateMachine):
         leader = self.decided().leader
         if at == leader:
             return
-        self.cell.links.partition([at], BROKERS)
+        self.cell.links.cut_links([at], BROKERS)
         self.cell.apply()
         for _ in range(3):
             self.write(leader, 1)
@@ -139,17 +139,17 @@ class Replication(RuleBasedStateMachine):
     @rule(a=broker, b=broker, oneway=st.booleans())
     def cut(self, a: int, b: int, oneway: bool) -> None:
         """Two brokers lose each other, or one the other."""
-        self.cell.links.partition([a], [b], oneway=oneway)
+        self.cell.links.cut_links([a], [b], oneway=oneway)
 
     @rule(a=broker, b=broker, latency_ms=st.integers(0, 300))
     def delay(self, a: int, b: int, latency_ms: int) -> None:
         """A link becomes slow."""
-        self.cell.links.set_link(SetLink((a,), (b,), latency=latency_ms / 1000))
+        self.cell.links.apply_link_fault(SetLink((a,), (b,), latency=latency_ms / 1000))
 
     @rule()
     def heal(self) -> None:
         """All links are perfect again."""
-        self.cell.links.heal()
+        self.cell.links.clear_link_faults()
 
     @rule(ms=st.sampled_from([0, 1, 100, 600, LAG_MS + 1]))
     def wait(self, ms: int) -> None:

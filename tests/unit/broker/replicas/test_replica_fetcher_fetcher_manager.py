@@ -48,7 +48,7 @@ class Manager:
     def news(self) -> list[str]:
         """Tell the manager of the role as it is; return what that leads to."""
         self.told.clear()
-        self.manager.on_role(self.partition)
+        self.manager.on_partition_role_change(self.partition)
         return list(self.told)
 
 

@@ -124,10 +124,10 @@ def test_older_leader_epoch_is_fenced_and_newer_is_unknown(cell: Cell) -> None:
 
 
 def test_topic_deletion_fails_delayed_produces_and_fetches(cell: Cell) -> None:
-    cell.links.partition([1], [2, 3])
+    cell.links.cut_links([1], [2, 3])
     produce = cell[1].produce(b"a")
-    old_client = cell[2].call(ApiKey.FETCH, 10, long_poll())
-    parked = [cell[node_id].call(ApiKey.FETCH, 12, long_poll()) for node_id in (1, 2)]
+    old_client = cell[2].handle_request(ApiKey.FETCH, 10, long_poll())
+    parked = [cell[node_id].handle_request(ApiKey.FETCH, 12, long_poll()) for node_id in (1, 2)]
     assert not produce.done
     assert not any(each.done for each in parked)
     assert old_client.done, "a follower refuses at once who knows only leaders"
@@ -147,7 +147,7 @@ def long_poll() -> FetchRequest:
 
 
 def test_leadership_loss_fails_a_delayed_produce(cell: Cell) -> None:
-    cell.links.partition([1], [2, 3])
+    cell.links.cut_links([1], [2, 3])
     produce = cell[1].produce(b"a")
     cell.change(leader=2, leader_epoch=1, isr=(1, 2, 3), partition_epoch=1)
     assert produced(produce.result()) == ErrorCode.NOT_LEADER_OR_FOLLOWER
@@ -170,7 +170,7 @@ def test_fenced_follower_outside_the_isr_does_not_hold_back_the_high_watermark(
     cell: Cell,
 ) -> None:
     """Out of the ISR and fenced, it need not be waited for until it lags (KIP-841)."""
-    cell.links.partition([3], [1, 2])
+    cell.links.cut_links([3], [1, 2])
     answer = cell[1].produce(b"a")
     cell.loop.run()
     assert not answer.done
@@ -199,22 +199,22 @@ def test_unfencing_a_follower_triggers_isr_expansion(cell: Cell) -> None:
 def test_periodic_isr_check_covers_only_leader_partitions(cell: Cell) -> None:
     cell[1].wishes.clear()
     cell[2].wishes.clear()
-    run_to_completion(cell[1].replicas.check_isr())
-    run_to_completion(cell[2].replicas.check_isr())
+    run_to_completion(cell[1].replicas.shrink_lagging_isrs())
+    run_to_completion(cell[2].replicas.shrink_lagging_isrs())
     assert (cell[1].wishes, cell[2].wishes) == ([cell[1].partition()], [])
 
 
 def test_delete_records_waits_for_live_followers(cell: Cell) -> None:
     cell[1].produce(b"a", b"b", b"c")
     cell.loop.run()
-    cell.links.partition([1], [2])
+    cell.links.cut_links([1], [2])
     deadline_ms = cell.loop.clock.monotonic_ms() + 60_000
     topic_partition = cell[1].partition().topic_partition
     answer = delete_records(cell[1].replicas, topic_partition, 2, deadline_ms)
     cell.loop.advance(2_000)
     assert not answer.done
     assert cell[3].partition().log.log_start_offset == 2
-    cell.links.heal()
+    cell.links.clear_link_faults()
     cell.loop.advance(2_000)
     assert answer.result() == 2
     assert cell[2].partition().log.log_start_offset == 2
@@ -224,7 +224,7 @@ def test_delete_records_times_out_if_followers_are_unreachable(cell: Cell) -> No
     """REQUEST_TIMED_OUT, though the records are gone on the leader."""
     cell[1].produce(b"a")
     cell.loop.run()
-    cell.links.partition([1], [2, 3])
+    cell.links.cut_links([1], [2, 3])
     deadline_ms = cell.loop.clock.monotonic_ms() + 100
     answer = delete_records(
         cell[1].replicas, cell[1].partition().topic_partition, -1, deadline_ms

@@ -114,5 +114,5 @@ def test_log_reassigned_while_the_broker_was_down_is_deleted_on_restart(cell: Ce
         on_isr_wanted=lambda partition: None,
     )
     image = cell[1].image
-    again.apply(image, image.full_delta())
+    again.apply_metadata_delta(image, image.full_delta())
     assert down.storage.list("t-0/") == []

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import uuid
 
-from minikafka.broker.replicas.replica_manager import delete_strays
+from minikafka.broker.replicas.replica_manager import set_aside_stray_logs
 from minikafka.core.log.directory import claim_directory
 from minikafka.core.log.storage import MemoryStorage
 from minikafka.sim.scenario import run
@@ -28,7 +28,7 @@ def test_stray_cleanup_deletes_only_log_files_of_unassigned_partitions() -> None
     for name in others:
         storage.append(name, b"x")
     before = set(storage.list(""))
-    assert delete_strays(storage, ["t-1"], {topic_id: "t"}) == ["t-0"]
+    assert set_aside_stray_logs(storage, ["t-1"], {topic_id: "t"}) == ["t-0"]
     assert before - set(storage.list("")) == {f"t-0/{SEGMENT}", "t-0/partition.metadata"}
 
 

@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 
 from minikafka.broker.requests.fault_rule import FaultRule
-from minikafka.broker.requests.protocol_names import api_named, error_named
+from minikafka.broker.requests.protocol_names import parse_api_key, parse_error_code
 from minikafka.core.base.errors import ErrorCode
 from minikafka.core.wire.versions import ApiKey
 
@@ -17,7 +17,7 @@ from minikafka.core.wire.versions import ApiKey
 )
 def test_fault_rule_accepts_every_spelling_of_an_api_name(api: str | int) -> None:
     """Letter case and underscores do not matter, and the number is a name, too."""
-    assert api_named(api) is ApiKey.LIST_OFFSETS
+    assert parse_api_key(api) is ApiKey.LIST_OFFSETS
 
 
 @pytest.mark.parametrize(
@@ -25,7 +25,7 @@ def test_fault_rule_accepts_every_spelling_of_an_api_name(api: str | int) -> Non
 )
 def test_fault_rule_accepts_every_spelling_of_an_error_name(error: str | int) -> None:
     """The name that librdkafka uses is one of them."""
-    assert error_named(error) is ErrorCode.NOT_LEADER_OR_FOLLOWER
+    assert parse_error_code(error) is ErrorCode.NOT_LEADER_OR_FOLLOWER
 
 
 @pytest.mark.parametrize(

@@ -9,10 +9,10 @@ import pytest
 
 from minikafka.broker.requests.fault_rule import FaultRule
 from minikafka.broker.requests.fault_rules import FaultRules
-from minikafka.broker.requests.request_parts import Part
+from minikafka.broker.requests.request_parts import ResourceRef
 from minikafka.core.wire.versions import ApiKey
 
-ORDERS = (Part(topic="orders", partition=0), Part(topic="orders", partition=1))
+ORDERS = (ResourceRef(topic="orders", partition=0), ResourceRef(topic="orders", partition=1))
 
 
 def rules() -> FaultRules:
@@ -24,7 +24,7 @@ def met(table: FaultRules, count: int, **request: Any) -> str:
     """Send the same request some times; return `x` for each that met a fault, else `-`."""
     api = request.get("api", ApiKey.PRODUCE)
     broker, client = request.get("broker", 1), request.get("client_id", "app")
-    decided = [table.decide(api, broker, client, lambda: ORDERS) for _ in range(count)]
+    decided = [table.choose_faults(api, broker, client, lambda: ORDERS) for _ in range(count)]
     return "".join("-" if injection is None else "x" for injection in decided)
 
 
@@ -111,7 +111,7 @@ def test_rules_for_different_partitions_apply_to_the_same_request() -> None:
     table = rules()
     for partition in (0, 1):
         table.add(FaultRule(error=6 + partition, partition=partition, times=1))
-    injection = table.decide(ApiKey.PRODUCE, 1, None, lambda: ORDERS)
+    injection = table.choose_faults(ApiKey.PRODUCE, 1, None, lambda: ORDERS)
     assert injection is not None
     assert [(error.code, error.parts) for error in injection.errors] == [
         (6, ORDERS[:1]),

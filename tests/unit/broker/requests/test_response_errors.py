@@ -7,7 +7,11 @@ from uuid import UUID
 
 import pytest
 
-from minikafka.broker.requests.request_parts import Part, parts_of, remove_parts
+from minikafka.broker.requests.request_parts import (
+    ResourceRef,
+    remove_resources,
+    resources_named_in,
+)
 from minikafka.broker.requests.response_errors import (
     build_error_response,
     has_error_field_for,
@@ -102,7 +106,7 @@ def sent(key: ApiKey, version: int) -> Any:
 
 @pytest.mark.parametrize(("key", "version"), VERSIONS)
 def test_injected_error_affects_only_its_own_response_entry(key: ApiKey, version: int) -> None:
-    parts = list(parts_of(sent(key, version)))
+    parts = list(resources_named_in(sent(key, version)))
     assert len(parts) >= 2
     wrong, code = parts[1], ErrorCode.NOT_LEADER_OR_FOLLOWER
     assert has_error_field_for(key, version, [wrong])
@@ -133,16 +137,16 @@ def codes_in(value: Any) -> list[int]:
 def test_removing_one_request_entry_keeps_the_others(key: ApiKey, version: int) -> None:
     """A part that fails is removed from the request before the request runs."""
     request = sent(key, version)
-    parts = list(parts_of(request))
-    rest, left = remove_parts(request, lambda part: part == parts[0])
+    parts = list(resources_named_in(request))
+    rest, left = remove_resources(request, lambda part: part == parts[0])
     assert left
-    assert list(parts_of(rest)) == parts[1:]
-    assert remove_parts(request, lambda part: True)[1] is False
+    assert list(resources_named_in(rest)) == parts[1:]
+    assert remove_resources(request, lambda part: True)[1] is False
     assert encode_request(key, version, 1, "c", rest)
 
 
 def test_produce_response_has_no_transaction_level_error_field() -> None:
     """Produce has errors only for partitions, so a rule without a topic fails each of them."""
-    partition = Part(transactional_id="t", topic="a", partition=0)
+    partition = ResourceRef(transactional_id="t", topic="a", partition=0)
     assert has_error_field_for(ApiKey.PRODUCE, 9, [partition])
-    assert not has_error_field_for(ApiKey.PRODUCE, 9, [Part(transactional_id="t")])
+    assert not has_error_field_for(ApiKey.PRODUCE, 9, [ResourceRef(transactional_id="t")])

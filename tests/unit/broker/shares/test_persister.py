@@ -19,7 +19,7 @@ class Refused(Persister):
     """A persister whose requests always fail with NOT_COORDINATOR."""
 
     def __init__(self) -> None:
-        services = SimpleNamespace(purgatory=SimpleNamespace(pause=self._go_on))
+        services = SimpleNamespace(purgatory=SimpleNamespace(sleep=self._go_on))
         super().__init__(cast("Any", services), cast("Any", None))
         self.attempts = 0
 
@@ -38,5 +38,7 @@ async def test_share_state_write_is_retried_only_while_it_is_still_needed(
     """Otherwise a former leader would write stale state."""
     persister = Refused()
     with pytest.raises(KafkaError):
-        await persister.write(KEY, 1, 0, 0, 0, (), lambda: persister.attempts <= wanted_for)
+        await persister.write_state(
+            KEY, 1, 0, 0, 0, (), lambda: persister.attempts <= wanted_for
+        )
     assert persister.attempts == attempts

@@ -25,21 +25,21 @@ class SlowPersister:
     def __init__(self, stub: BrokerStub) -> None:
         self.began, self.may_go_on = asyncio.Event(), asyncio.Event()
         self.wanted: bool | None = None
-        self._real: Any = stub.persister
+        self._real: Any = stub.share_state_persister
         stub.shares._persister = self  # type: ignore[assignment]  # stands for it
         for live in stub.shares._runners.values():
             live._persister = self  # type: ignore[assignment]
 
-    async def read(self, *arguments: Any) -> Any:
+    async def read_state(self, *arguments: Any) -> Any:
         """Return what is known."""
-        return await self._real.read(*arguments)
+        return await self._real.read_state(*arguments)
 
-    async def write(self, *arguments: Any) -> None:
+    async def write_state(self, *arguments: Any) -> None:
         """Write when it may."""
         self.began.set()
         await self.may_go_on.wait()
         self.wanted = arguments[-1]()
-        await self._real.write(*arguments)
+        await self._real.write_state(*arguments)
 
 
 async def holding() -> tuple[BrokerStub, SlowPersister, ShareKey]:
@@ -60,8 +60,8 @@ async def test_reopened_share_partition_sees_an_acknowledgement_that_was_in_flig
     await persister.began.wait()
     former = stub.shares.find(key)
     assert former is not None
-    former.drop()
-    live = stub.shares.open(key, "t")
+    former.stop_and_fail_pending_writes()
+    live = stub.shares.get_or_load(key, "t")
     loading = asyncio.get_running_loop().create_task(stub.run_spawned())
     for _ in range(9):
         await asyncio.sleep(0)
@@ -86,8 +86,8 @@ async def test_share_partition_reopened_twice_still_waits_for_the_pending_write(
     for _ in range(2):
         live = stub.shares.find(key)
         assert live is not None
-        live.drop()
-        live = stub.shares.open(key, "t")
+        live.stop_and_fail_pending_writes()
+        live = stub.shares.get_or_load(key, "t")
         running.append(asyncio.get_running_loop().create_task(stub.run_spawned()))
     for _ in range(9):
         await asyncio.sleep(0)
@@ -105,8 +105,8 @@ async def test_share_partition_without_pending_writes_reopens_immediately() -> N
     stub, _, key = await holding()
     former = stub.shares.find(key)
     assert former is not None
-    former.drop()
-    live = stub.shares.open(key, "t")
+    former.stop_and_fail_pending_writes()
+    live = stub.shares.get_or_load(key, "t")
     await stub.run_spawned()
     stub.close()
     assert live.share is not None

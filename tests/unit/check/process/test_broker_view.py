@@ -38,7 +38,7 @@ def answer(
 ) -> None:
     """Show the view a request to broker 1, and its response."""
     header: Any = SimpleNamespace(api_key=api, client_id="worker")
-    view.add_frame(1, header, memoryview(b""), request, None, response, faults)
+    view.add_socket_request(1, header, memoryview(b""), request, None, response, faults)
 
 
 def produce(*values: bytes) -> ProduceRequest:

@@ -45,7 +45,7 @@ class GroupCell:
         self.offsets = OffsetsModel()
         self.wrong: list[str] = []
         self.log = SimpleNamespace(high_watermark=0, log_end_offset=0, partition="o-0")
-        self.waiting_count = 0
+        self.uncommitted_write_count = 0
         self.model = ClusterModel()
         self.model.groups.partitions[0] = self.offsets
         self.model.image = cast("Any", SimpleNamespace(partition=lambda name: "it is there"))
@@ -117,7 +117,7 @@ class GroupCell:
     def _groups(self) -> Any:
         return SimpleNamespace(
             coordinator=self.desk.coordinator,
-            waiting_count=self.waiting_count,
+            uncommitted_write_count=self.uncommitted_write_count,
             partition=SimpleNamespace(log=self.log),
         )
 

@@ -161,7 +161,7 @@ class ShareCell:
             clock=SimpleNamespace(monotonic_ms=lambda: self.now_ms),
             config=SimpleNamespace(get_int=lambda name: LIMIT),
             shares=SimpleNamespace(
-                find=lambda key: self.live, sessions=SimpleNamespace(find=find)
+                find=lambda key: self.live, sessions=SimpleNamespace(get_and_advance_epoch=find)
             ),
         )
 

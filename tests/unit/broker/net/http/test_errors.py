@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from minikafka.broker.net.http.errors import error_body, http_error_of, status_of
+from minikafka.broker.net.http.errors import error_body, http_error_of, http_status_of
 from minikafka.core.base.errors import RETRIABLE, ErrorCode, KafkaError
 
 
@@ -24,13 +24,13 @@ from minikafka.core.base.errors import RETRIABLE, ErrorCode, KafkaError
 )
 def test_kafka_errors_map_to_http_statuses(code: ErrorCode, status: int) -> None:
     """The status tells a client whether it can retry."""
-    assert status_of(code) == status
+    assert http_status_of(code) == status
 
 
 def test_only_unknown_server_error_is_500_and_only_retriable_errors_are_503() -> None:
     for code in ErrorCode:
-        assert (status_of(code) == 500) == (code == ErrorCode.UNKNOWN_SERVER_ERROR)
-        if status_of(code) == 503:
+        assert (http_status_of(code) == 500) == (code == ErrorCode.UNKNOWN_SERVER_ERROR)
+        if http_status_of(code) == 503:
             assert code in RETRIABLE or code == ErrorCode.BROKER_NOT_AVAILABLE
 
 

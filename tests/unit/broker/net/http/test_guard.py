@@ -6,17 +6,17 @@ import pytest
 from multidict import CIMultiDict
 
 from minikafka.broker.net.http.errors import HttpError
-from minikafka.broker.net.http.guard import Admission, is_loopback
+from minikafka.broker.net.http.guard import AccessPolicy, is_loopback
 
 OURS = "127.0.0.1:8080"
 
 
 def status(
-    headers: dict[str, str], *, method: str = "GET", admission: Admission | None = None
+    headers: dict[str, str], *, method: str = "GET", admission: AccessPolicy | None = None
 ) -> int:
     """Return the status of the error, or 200 if there is none."""
     try:
-        (admission or Admission()).check(method, CIMultiDict(headers))
+        (admission or AccessPolicy()).check_request_allowed(method, CIMultiDict(headers))
     except HttpError as refusal:
         return refusal.status
     return 200
@@ -41,7 +41,9 @@ def test_unknown_host_header_is_rejected_to_prevent_dns_rebinding(host: str) -> 
 
 
 def test_configured_host_name_is_accepted() -> None:
-    assert status({"Host": "kafka.test:80"}, admission=Admission(hosts=("Kafka.test",))) == 200
+    assert (
+        status({"Host": "kafka.test:80"}, admission=AccessPolicy(hosts=("Kafka.test",))) == 200
+    )
 
 
 @pytest.mark.parametrize(
@@ -92,7 +94,7 @@ def test_cross_site_requests_are_rejected_except_get_navigation(
 def test_configured_bearer_token_is_required(given: str, want: int) -> None:
     """The whole token must match, and the scheme must be Bearer."""
     headers = {"Host": OURS, "Authorization": given}
-    assert status(headers, admission=Admission("s3cret")) == want
+    assert status(headers, admission=AccessPolicy("s3cret")) == want
 
 
 @pytest.mark.parametrize(

@@ -10,10 +10,10 @@ from pathlib import Path
 
 import pytest
 
-from minikafka.broker.net.connection import Connection, Slot
+from minikafka.broker.net.connection import Connection, ResponseSlot
 from minikafka.broker.net.socket_server import Server
 from minikafka.broker.net.tls.tls_transport import TlsTransport
-from minikafka.broker.net.turns import Turns
+from minikafka.broker.net.turns import CallbackQueue
 from tests.support.tls_files import TlsFiles
 
 pytestmark = pytest.mark.realtime
@@ -36,13 +36,13 @@ class Echo:
             lambda tls: self.certificates.append(tls.getpeercert(binary_form=True)),
         )
 
-    def on_frame(self, frame: memoryview, connection: Connection, slot: Slot) -> None:
-        slot.answer([len(frame).to_bytes(4), frame])
+    def on_frame(self, frame: memoryview, connection: Connection, slot: ResponseSlot) -> None:
+        slot.set_response([len(frame).to_bytes(4), frame])
 
 
 async def listening(echo: Echo) -> Server:
     """Return a started server."""
-    turns = Turns(asyncio.get_running_loop())
+    turns = CallbackQueue(asyncio.get_running_loop())
     server = Server(echo, 2 * len(LARGE), turns, protection=echo)
     await server.start(HOST, 0)
     return server
