@@ -49,7 +49,7 @@ from minikafka.core.log.storage import MemoryStorage, Storage
 from minikafka.core.log.stored_logs import StoredLogs
 from minikafka.core.metadata.image import MetadataImage
 from minikafka.core.metadata.image_parts import MetadataDelta
-from minikafka.core.quorum.log_survey import LogSurvey
+from minikafka.core.quorum.log_survey import VoterLogEnds
 from minikafka.core.quorum.machine import QuorumMachine
 from minikafka.core.quorum.snapshots import SnapshotId
 from minikafka.core.quorum.voters import VoterSet
@@ -244,7 +244,7 @@ class Broker:
         self._create_replica_components(compares_logs)
         self._make_coordinators()
         if compares_logs and not machine.log_end.offset:
-            machine.survey = LogSurvey(may_be_new=True)
+            machine.survey = VoterLogEnds(may_be_new=True)
             machine.survey.ends[self.node_id] = machine.log_end
         self.quorum = QuorumDriver(
             self.services,

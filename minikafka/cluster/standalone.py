@@ -407,7 +407,7 @@ class StandaloneBroker:
         """The last reason why the broker could not register, after a colon, or an empty string."""
         machine = self._node.broker.quorum.machine
         if machine.survey is not None and (
-            awaited := machine.survey.awaited_voters(machine.voters)
+            awaited := machine.survey.voters_yet_to_report(machine.voters)
         ):
             return (
                 f": this voter has no metadata, so it waits for {named(tuple(awaited))}. Start each "

@@ -68,7 +68,7 @@ def describe_expired_data(brokers: Collection[Broker]) -> Iterator[str]:
                 topics.add(partition.topic_partition.topic)
         oldest_ms = now_ms - broker.config.offsets_retention_minutes * 60_000
         for runner in broker.groups.all_runners():
-            for (group, _), offset in runner.coordinator.offsets().items():
+            for (group, _), offset in runner.coordinator.all_offsets().items():
                 if offset.commit_timestamp_ms <= oldest_ms:
                     groups.add(group)
     if topics:
@@ -89,7 +89,9 @@ def _has_expired(log: PartitionLog, now_ms: int) -> bool:
     """Return True if the next check of retention leaves no record."""
     if not log.size_bytes or not log.config.has_delete_policy:
         return False
-    age_ms = now_ms - max(segment.latest_ms for segment in log.segments if segment.size)
+    age_ms = now_ms - max(
+        segment.largest_timestamp_ms for segment in log.segments if segment.size
+    )
     return 0 <= log.config.retention_ms < age_ms
 
 

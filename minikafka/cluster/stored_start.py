@@ -13,7 +13,7 @@ from minikafka.cluster.nodes.node import Node
 from minikafka.cluster.stored_notes import describe_expired_data, describe_overridden_configs
 from minikafka.cluster.waits.waits import Waits
 from minikafka.core.quorum.election import LogEnd
-from minikafka.core.quorum.log_survey import LogSurvey
+from minikafka.core.quorum.log_survey import VoterLogEnds
 from minikafka.faults import named
 
 logger = logging.getLogger(__name__)
@@ -42,7 +42,7 @@ async def start_nodes_from_stored_data(brokers: Brokers) -> list[Node]:
     Raises:
         DataDirectoryRefused: no voter has the metadata.
     """
-    survey = LogSurvey(may_be_new=False)
+    survey = VoterLogEnds(may_be_new=False)
     for broker in reversed(brokers.ids):
         node = await brokers.start_node(broker)
         machine = node.broker.quorum.machine

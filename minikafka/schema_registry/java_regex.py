@@ -78,11 +78,11 @@ class JavaPattern:
 
 
 def _program_matches(program: Program, text: str, begin: int, *, anywhere: bool) -> bool:
-    threads = program.first_threads
+    threads = program.initial_states
     for position in range(begin, len(text) + 1):
         count_toward_work_limit(3 + len(program) // 4)
-        threads, ends = program.advance(threads, text, position)
-        threads += program.first_threads if anywhere else ()
+        threads, ends = program.advance_one_char(threads, text, position)
+        threads += program.initial_states if anywhere else ()
         if ends or not threads:
             return ends
     return False
@@ -136,7 +136,7 @@ class _Parser:
         try:
             if self._unsupported:
                 raise RegexError(f"this registry does not match {self._unsupported}")
-            program = self._build.program(part)
+            program = self._build.build_program(part)
         except RegexError as error:
             raise UnsupportedPattern(
                 f"the pattern {self._shown!r} cannot be compared with a text: {error}"
@@ -175,7 +175,9 @@ class _Parser:
                 self._at = len(self._text) if end < 0 else end + 1
             elif (atom := self._parse_atom(depth)) is not None:
                 sequences[-1].append(self._parse_quantifier(atom))
-        return self._build.alternation([self._build.sequence(parts) for parts in sequences])
+        return self._build.alternation_fragment(
+            [self._build.sequence_fragment(parts) for parts in sequences]
+        )
 
     def _parse_quantifier(self, part: RegexFragment) -> RegexFragment:
         counts = self._consume_match(_COUNTS)
@@ -188,31 +190,33 @@ class _Parser:
         else:
             self._skip_if_next("?")
         if counts[1] is None:
-            return self._build.repeat(part, counts[0] == "+", 1 if counts[0] == "?" else None)
+            return self._build.repetition_fragment(
+                part, counts[0] == "+", 1 if counts[0] == "?" else None
+            )
         low = int(counts[1])
         high = low if counts[2] is None else int(counts[3]) if counts[3] else None
         if not low <= (low if high is None else high) < 2**31:
             self._raise_syntax_error("illegal repetition range")
-        return self._build.repeat(part, low, high)
+        return self._build.repetition_fragment(part, low, high)
 
     def _parse_atom(self, depth: int) -> RegexFragment | None:
         """Read an atom, or return None if it only sets flags."""
         char = self._peek()
         if char == "{":
-            return self._build.sequence([])  # Java repeats an empty text
+            return self._build.sequence_fragment([])  # Java repeats an empty text
         if char in "*+?":
             self._raise_syntax_error(f"dangling meta character {char}")
         if self._skip_if_next("("):
             return self._parse_group(depth)
         for mark in (char, self._text[self._at : self._at + 2]):
             if mark in _CHECKS and self._skip_if_next(mark):
-                return self._build.assertion(_CHECKS[mark])
+                return self._build.assertion_fragment(_CHECKS[mark])
         if self._skip_if_next("."):
             ends = "" if "s" in self._flags else _LINE_ENDS
             return self._build_class_matcher(lambda char: char not in ends)
         if self._skip_unsupported_escape():
             self._unsupported = "back references, \\R and \\X"
-            return self._build.sequence([])
+            return self._build.sequence_fragment([])
         item = self._parse_character_or_class(depth)
         return self._build_class_matcher(
             self._class_from_range(item, item) if isinstance(item, str) else item
@@ -230,10 +234,12 @@ class _Parser:
         )
 
     def _build_class_matcher(self, members: _CharacterClass) -> RegexFragment:
-        lookahead_matches = self._build.assertion(
+        lookahead_matches = self._build.assertion_fragment(
             lambda text, at: at < len(text) and members(text[at])
         )
-        return self._build.sequence([lookahead_matches, self._build.char(_ANY)])
+        return self._build.sequence_fragment(
+            [lookahead_matches, self._build.char_class_fragment(_ANY)]
+        )
 
     def _parse_group(self, depth: int) -> RegexFragment | None:
         outer = self._flags
@@ -269,7 +275,7 @@ class _Parser:
                 programs.append(self.compile(part))
             return _program_matches(programs[0], text, position, anywhere=False) == is_positive
 
-        return self._build.assertion(lookahead_matches)
+        return self._build.assertion_fragment(lookahead_matches)
 
     # --- characters ------------------------------------------------------------------------
 

@@ -175,7 +175,7 @@ def _generation(kafka: Cluster) -> int:
     assert coordinator is not None
     node = kafka._cluster._nodes[coordinator]
     group = node.broker.groups.runner_for("g").run_read_operation(
-        lambda groups: groups.group("g")
+        lambda groups: groups.classic_group("g")
     )
     assert group is not None
     generation: int = group.generation_id

@@ -37,9 +37,9 @@ def test_defaults_kafka_option_overrides_no_broker_config() -> None:
 def test_defaults_kafka_option_enforces_kafkas_minimum_heartbeat_interval() -> None:
     """A heartbeat that only the shorter defaults allow is refused."""
     given = {"group.consumer.heartbeat.interval.ms": 500}
-    GroupLimits.of(AsyncCluster(1, given)._brokers.configs[1])
+    GroupLimits.from_config(AsyncCluster(1, given)._brokers.configs[1])
     with pytest.raises(ConfigError, match="must be greater than or equal to"):
-        GroupLimits.of(AsyncCluster(1, given, defaults="kafka")._brokers.configs[1])
+        GroupLimits.from_config(AsyncCluster(1, given, defaults="kafka")._brokers.configs[1])
     with pytest.raises(ValueError, match="defaults must be 'minikafka' or 'kafka', not 'real'"):
         Cluster(defaults="real")
 
@@ -49,7 +49,7 @@ def test_defaults_kafka_option_enforces_kafkas_minimum_heartbeat_interval() -> N
 def test_each_of_kafkas_default_values_is_accepted() -> None:
     """Alone and together: no shorter default contradicts one of them."""
     for given in (*({name: text} for name, text in KAFKAS.items()), KAFKAS):
-        GroupLimits.of(AsyncCluster(1, given)._brokers.configs[1])
+        GroupLimits.from_config(AsyncCluster(1, given)._brokers.configs[1])
 
 
 @pytest.mark.parametrize("kind", ["consumer", "share", "streams"])

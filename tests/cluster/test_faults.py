@@ -162,7 +162,7 @@ async def test_kill_resets_connections_but_power_loss_leaves_them_hanging() -> N
         await cluster.crash(3, "power")
         second.write(API_VERSIONS)
         read = asyncio.create_task(dark.read(1))
-        await cluster.wait_until(lambda: not cluster._view.image().is_active(3))
+        await cluster.wait_until(lambda: not cluster._view.image().is_broker_active(3))
         assert not read.done()
         await cluster.restart(3)
         with pytest.raises(ConnectionResetError):

@@ -58,7 +58,7 @@ class ReplicationMachine:
         self, broker: int, epoch: int, isr: tuple[int, ...], partition_epoch: int
     ) -> list[str]:
         log = self.logs[broker]
-        log.epochs.assign(epoch, log.log_end_offset)
+        log.epochs.assign_epoch_start(epoch, log.log_end_offset)
         self.leaders[broker] = PartitionLeader(
             log,
             broker,
@@ -96,14 +96,14 @@ class ReplicationMachine:
         if last >= 0:
             epoch, epoch_end = leader.log.epochs.end_offset_for(last, leader.log.log_end_offset)
             if epoch < last or epoch_end < end:
-                cut = machine.on_divergence(epoch, epoch_end)
+                cut = machine.truncate_to_diverging_epoch(epoch, epoch_end)
                 told = f"b{follower} diverges: e{epoch} ends at {epoch_end}"
                 return [told, f"b{follower} leo {end}->{cut}"]
         leader.on_follower_fetch(follower, end, log.log_start_offset, 100, self.now_ms)
         lines = self._moved(source, before)
         found = leader.log.read(end, 1 << 20, leader.log.log_end_offset, at_least_one=True)
         own = log.high_watermark
-        machine.on_records(
+        machine.append_fetched_batches(
             found.batches, leader.log.high_watermark, leader.log.log_start_offset
         )
         if log.log_end_offset != end:
@@ -114,7 +114,7 @@ class ReplicationMachine:
         self.now_ms += int(command.words[0])
         lines = []
         for broker, leader in self.leaders.items():
-            change = leader.isr_change(self.now_ms)
+            change = leader.isr_change_to_request(self.now_ms)
             if change is not None:
                 leader.pending_isr = change.isr
                 now, then = (",".join(map(str, isr)) for isr in (leader.isr, change.isr))

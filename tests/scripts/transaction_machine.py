@@ -123,7 +123,9 @@ class TransactionMachine:
 
     def _complete(self, command: Command) -> list[str]:
         owed = self.owed.pop(command.words[0])
-        return self._carry_out(self.machine.complete(owed, self._now()), holds=False)
+        return self._carry_out(
+            self.machine.complete_transaction(owed, self._now()), holds=False
+        )
 
     def _tick(self, command: Command) -> list[str]:
         self.now_ms += int(command.words[0])
@@ -184,7 +186,7 @@ def _say(record: TransactionRecord) -> str:
         return f"log {record.transactional_id} forgotten"
     where = "".join(f" {each}" for each in known.topic_partitions)
     owner = f"{known.producer_id}/{known.producer_epoch}"
-    return f"log {record.transactional_id} {known.state.text} {owner}{where}"
+    return f"log {record.transactional_id} {known.state.wire_name} {owner}{where}"
 
 
 def _say_answer(result: Any) -> list[str]:

@@ -32,7 +32,7 @@ def group(s: sim.Simulation) -> ClassicGroup | None:
     leader = s.cluster.leader(OFFSETS_TOPIC, 0)
     assert leader is not None
     found = s.invariants.model.brokers[leader].groups.runner_for_partition(0)
-    return found.coordinator.group("g")
+    return found.coordinator.classic_group("g")
 
 
 def members(s: sim.Simulation) -> list[str]:

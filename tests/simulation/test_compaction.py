@@ -79,7 +79,7 @@ def _check(s: sim.Simulation, latest: Latest) -> int:
     compactions = 0
     for broker in s.brokers:
         log: Any = s.cluster._view._replica_log(broker.id, "state", 0)
-        compactions += log.gaps_below > 0
+        compactions += log.compaction_gaps_below > 0
         values = newest_values_by_key(log)
         for key, (offset, value) in latest.acknowledged.items():
             found = values.get(key)

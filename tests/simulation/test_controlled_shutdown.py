@@ -201,7 +201,7 @@ def test_records_truncated_after_an_unclean_election_are_counted_as_lost() -> No
         s.broker(3).restart()
         model = s.invariants.model
         assert model.image is not None
-        await s.until(lambda: model.image is not None and model.image.is_active(3))
+        await s.until(lambda: model.image is not None and model.image.is_broker_active(3))
         model.unclean_asked[model.image.topics["t"].topic_id, 0] = None
         shape = {
             "election_type": int(ElectionType.UNCLEAN),

@@ -12,7 +12,7 @@ from hypothesis import settings
 from hypothesis import strategies as st
 from hypothesis.stateful import RuleBasedStateMachine, invariant, rule
 
-from minikafka.core.log.compaction import Compaction, backlog
+from minikafka.core.log.compaction import Compaction, compaction_backlog
 from minikafka.core.log.partition_log import PartitionLog
 from minikafka.core.log.storage import MemoryStorage
 from minikafka.core.records.batch_builder import build_batch
@@ -33,7 +33,7 @@ CONFIG: dict[str, Any] = {"cleanup_policy": ("compact",), "delete_retention_ms":
 def read_committed(log: PartitionLog, offset: int) -> list[DecodedRecord]:
     """Return what a consumer is handed from an offset on."""
     end_offset = log.last_stable_offset
-    told = log.producers.transactions.aborted_within(offset, end_offset)
+    told = log.producers.transactions.aborted_transactions_between(offset, end_offset)
     waiting = sorted(told, key=lambda each: each[1])
     leaving_out: set[int] = set()
     handed: list[DecodedRecord] = []
@@ -112,8 +112,8 @@ class CompactedTransactions(RuleBasedStateMachine):
     def compact(self, passes: int, passed_ms: int) -> None:
         for _ in range(passes):
             self.now_ms += passed_ms
-            found = backlog(self.log, self.now_ms)
-            for _ in Compaction(self.log, found, self.now_ms, EXPIRY_MS).steps():
+            found = compaction_backlog(self.log, self.now_ms)
+            for _ in Compaction(self.log, found, self.now_ms, EXPIRY_MS).run_in_steps():
                 pass
 
     @rule()

@@ -103,7 +103,7 @@ class Groups(RuleBasedStateMachine):
         if consumer.joined is None:
             return
         self.offset += 1
-        group = self.desk.coordinator.group("g")
+        group = self.desk.coordinator.classic_group("g")
         code = self.desk.commit(self.offset, consumer.joined, instance_id=self.instance(name))
         if code is ErrorCode.NONE:
             assert group is not None
@@ -115,7 +115,7 @@ class Groups(RuleBasedStateMachine):
     def commit_late(self, name: str) -> None:
         """A commit of an older generation comes late: it is refused (G3, M74)."""
         former = self.consumers[name].former
-        group = self.desk.coordinator.group("g")
+        group = self.desk.coordinator.classic_group("g")
         if former is None or group is None or former.generation_id == group.generation_id:
             return
         self.offset += 1
@@ -126,7 +126,7 @@ class Groups(RuleBasedStateMachine):
     def commit_by_nobody(self) -> None:
         """An administrator commits: only while there are no members (G3)."""
         self.offset += 1
-        group = self.desk.coordinator.group("g")
+        group = self.desk.coordinator.classic_group("g")
         empty = group is None or not group.members
         code = self.desk.commit(self.offset)
         if code is ErrorCode.NONE:
@@ -166,7 +166,7 @@ class Groups(RuleBasedStateMachine):
         """Another coordinator goes on from the log."""
         self.desk.fail_over()
         self.hear()
-        group = self.desk.coordinator.group("g")
+        group = self.desk.coordinator.classic_group("g")
         assert group is None or group.generation_id >= self.synced, "a generation came back"
 
     def hear(self) -> None:
@@ -217,7 +217,7 @@ class Groups(RuleBasedStateMachine):
     @invariant()
     def no_assignment_is_held_twice(self) -> None:
         """G2: no two members of the present generation hold the same part of it."""
-        group = self.desk.coordinator.group("g")
+        group = self.desk.coordinator.classic_group("g")
         if group is not None:
             held = [each.assignment for each in group.members.values() if each.assignment]
             assert len(held) == len(dict.fromkeys(held))
@@ -240,7 +240,7 @@ class Groups(RuleBasedStateMachine):
                 else:
                     self._keep_up(name, consumer)
             self.time_passes(200)
-            group = self.desk.coordinator.group("g")
+            group = self.desk.coordinator.classic_group("g")
             if (
                 group is not None
                 and all(consumer.owns for consumer in self.consumers.values())

@@ -139,7 +139,7 @@ class PartitionLogMachine(RuleBasedStateMachine):
     @rule()
     def save(self) -> None:
         model = list(self.entries), self.start, self.watermark, self.end, self.durable
-        state = {self.log.name: self.log.save()}
+        state = {self.log.name: self.log.snapshot_state()}
         self.saved = SavedStorage(self.storage, state), model
 
     @precondition(lambda self: self.saved)

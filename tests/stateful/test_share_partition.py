@@ -126,7 +126,7 @@ class SharePartitionMachine(RuleBasedStateMachine):
     @precondition(lambda self: self.pending is None)
     @rule(member=_members)
     def leave(self, member: str) -> None:
-        transition = self.share.release(member)
+        transition = self.share.release_acquired_records(member)
         mine = [at for at, held in self.held.items() if held.member == member]
         if transition.batches:
             self.pending = (transition, [(at, RELEASE) for at in mine], member)
@@ -165,7 +165,7 @@ class SharePartitionMachine(RuleBasedStateMachine):
     @rule(ms=st.integers(1, 12))
     def wait(self, ms: int) -> None:
         self.now_ms += ms
-        batches = self.share.expire(self.now_ms)
+        batches = self.share.release_expired_locks(self.now_ms)
         being_said = dict(self.pending[1]) if self.pending else {}
         late = [
             at
@@ -192,7 +192,7 @@ class SharePartitionMachine(RuleBasedStateMachine):
     def delete_records(self, size: int) -> None:
         offset = min(self.end, self.share.start_offset + size)
         self.log = [each for each in self.log if each[1] >= offset]
-        self.share.on_log_start(offset)
+        self.share.on_log_start_advanced(offset)
         if self.pending is None:
             self.held = {at: held for at, held in self.held.items() if at >= offset}
 

@@ -105,11 +105,13 @@ class StubQuorum:
 
     def on_leader_announced(self, leader_id: int, epoch: int) -> None:
         """Handle BeginQuorumEpoch."""
-        self.machine.on_leader(leader_id, epoch, self._clock.monotonic_ms())
+        self.machine.on_leader_announced(leader_id, epoch, self._clock.monotonic_ms())
 
     def on_end_epoch(self, leader_id: int, epoch: int, preferred: Sequence[int]) -> None:
         """Handle EndQuorumEpoch."""
-        self.machine.on_end_epoch(leader_id, epoch, preferred, self._clock.monotonic_ms())
+        self.machine.on_end_quorum_epoch(
+            leader_id, epoch, preferred, self._clock.monotonic_ms()
+        )
 
 
 class BrokerStub:

@@ -338,7 +338,7 @@ class QuorumNet:
 
     def _hear(self, node: int, leader: int, epoch: int) -> None:
         machine = self.machines[node]
-        self.carry(node, machine.on_leader(leader, epoch, self.now_ms))
+        self.carry(node, machine.on_leader_announced(leader, epoch, self.now_ms))
 
     def _vote(self, node: int, effect: SendVote) -> Callable[[], None]:
         asker = self.machines[node]
@@ -378,7 +378,7 @@ class QuorumNet:
                 and self.machines[node] is machine
                 and machine.epoch == epoch
             ):
-                machine.on_snapshot(snapshot, data)
+                machine.install_snapshot(snapshot, data)
                 self.carry(node, machine.take_effects())
 
         return arrive
@@ -394,7 +394,7 @@ class QuorumNet:
         snapshot = SnapshotId(end, machine.log.epochs.epoch_of(end - 1))
         voters = voters_record(machine.history.voters_before(end), 0)
         machine.snapshots.write(snapshot, encode_snapshot([b"x"], snapshot, 0, [voters]))
-        machine.clean(0, -1, 0)
+        machine.apply_retention(0, -1, 0)
         self.carry(node, machine.take_effects())
 
     def _begin(self, node: int, effect: SendBeginEpoch) -> Callable[[], None]:
@@ -403,7 +403,9 @@ class QuorumNet:
     def _end(self, node: int, effect: SendEndEpoch) -> Callable[[], None]:
         def arrive() -> None:
             machine = self.machines[effect.target]
-            effects = machine.on_end_epoch(node, effect.epoch, effect.preferred, self.now_ms)
+            effects = machine.on_end_quorum_epoch(
+                node, effect.epoch, effect.preferred, self.now_ms
+            )
             self.carry(effect.target, effects)
 
         return arrive

@@ -113,7 +113,7 @@ class _PendingAck:
             self.leader = leader
         if self.leader.log.high_watermark < self.required_offset:
             return False
-        self.result.error_code = self.leader.acks_error()
+        self.result.error_code = self.leader.acks_all_error_after_append()
         return True
 
 

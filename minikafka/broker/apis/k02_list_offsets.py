@@ -41,7 +41,11 @@ from minikafka.broker.partition import Partition
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import NO_LEADER_EPOCH, NO_OFFSET, NO_TIMESTAMP, Offset
 from minikafka.core.log.partition_log import PartitionLog
-from minikafka.core.log.timestamps import TimestampOffset, max_timestamp, offset_for_timestamp
+from minikafka.core.log.timestamps import (
+    TimestampOffset,
+    offset_for_timestamp,
+    offset_of_max_timestamp,
+)
 from minikafka.core.security.authorization import Operation, ResourceType
 from minikafka.core.wire.shapes import Shape, build_partition_results, field_or_default
 from minikafka.core.wire.versions import ApiKey
@@ -198,5 +202,5 @@ def _find_by_timestamp(log: PartitionLog, timestamp: int) -> TimestampOffset | N
     if timestamp in (_LATEST_TIERED, _EARLIEST_NOT_TIERED):
         return None
     if timestamp == _MAX_TIMESTAMP:
-        return max_timestamp(log, log.log_end_offset)
+        return offset_of_max_timestamp(log, log.log_end_offset)
     return offset_for_timestamp(log, timestamp, log.log_end_offset)

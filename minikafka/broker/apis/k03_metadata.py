@@ -95,7 +95,7 @@ def handle_metadata(request: MetadataRequest, context: RequestContext) -> Any:
         cached = cache.get(key)
         if cached is not None and cached[0] is image:
             return cached[1]
-    topics = _describe_topics(request, image, image.addresses(context.listener), context)
+    topics = _describe_topics(request, image, image.broker_addresses(context.listener), context)
     shape = _build_response(request, context, controller_id, topics)
     if context.authorizer is not None or not _should_cache_response(topics):
         return shape
@@ -142,7 +142,7 @@ def _build_response(
     broker = context.broker
     image = broker.metadata.image_for_clients
     is_requested = field_or_default(request, "include_cluster_authorized_operations", False)
-    addresses = image.addresses(context.listener)
+    addresses = image.broker_addresses(context.listener)
     return {
         "brokers": [
             {

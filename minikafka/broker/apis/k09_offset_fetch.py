@@ -115,7 +115,7 @@ async def _fetch_group_offsets(
     unstable: dict[TopicPartition, None] = {}
 
     def read_offsets(groups: GroupCoordinator) -> dict[TopicPartition, CommittedOffset]:
-        groups.check_fetch(group_id, *member)
+        groups.check_offset_fetch(group_id, *member)
         if require_stable:
             unstable.update(dict.fromkeys(groups.unstable_partitions(group_id)))
         return dict(groups.committed_offsets_of(group_id))

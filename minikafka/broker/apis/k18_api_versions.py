@@ -65,7 +65,7 @@ def handle_api_versions(request: ApiVersionsRequest, context: RequestContext) ->
     # with ZooKeeper has none.
     epoch = image.offset - 1 if levels else 0
     return _cached_response(
-        release, context.api_version, epoch, levels, bool(image.client_metrics)
+        release, context.api_version, epoch, levels, bool(image.client_metrics_configs)
     )
 
 

@@ -174,7 +174,7 @@ def _write_marker(
             return ErrorCode.REQUEST_TIMED_OUT
         if current_leader is None or current_leader.tenure is not tenure:
             return ErrorCode.NOT_LEADER_OR_FOLLOWER
-        return current_leader.acks_error()
+        return current_leader.acks_all_error_after_append()
 
     broker.replicas.on_appended(partition, -1)
     deadline_ms = broker.clock.monotonic_ms() + broker.config.request_timeout_ms

@@ -32,11 +32,11 @@ from minikafka.core.metadata.controller_commands import ConfigEntry
 from minikafka.core.metadata.describe import (
     DEFAULT_SOURCE,
     LOGGER_SOURCE,
-    describe_all_brokers,
-    describe_broker,
-    describe_client_metrics,
-    describe_group,
-    describe_topic,
+    describe_broker_configs,
+    describe_client_metrics_configs,
+    describe_default_broker_configs,
+    describe_group_configs,
+    describe_topic_configs,
 )
 from minikafka.core.metadata.image import MetadataImage
 from minikafka.core.metadata.image_parts import (
@@ -130,18 +130,18 @@ def _config_entries(
         check_topic_name(name)
         if name not in image.topics:
             raise KafkaError(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
-        return describe_topic(image, name)
+        return describe_topic_configs(image, name)
     if resource_type == BROKER_RESOURCE:
         if not name:
-            return describe_all_brokers(image)
+            return describe_default_broker_configs(image)
         _require_own_broker_id(name, image.static_config.node_id, " or empty string,")
-        return describe_broker(image)
+        return describe_broker_configs(image)
     if not name:
         raise KafkaError(ErrorCode.INVALID_REQUEST, _EMPTY_NAME[resource_type])
     if resource_type == GROUP_RESOURCE:
-        return describe_group(image, name)
+        return describe_group_configs(image, name)
     if resource_type == CLIENT_METRICS_RESOURCE:
-        return describe_client_metrics(image, name)
+        return describe_client_metrics_configs(image, name)
     _require_own_broker_id(name, image.static_config.node_id, "")
     return [
         ConfigEntry(logger, level, False, LOGGER_SOURCE, False, (), ConfigType.UNKNOWN, "")

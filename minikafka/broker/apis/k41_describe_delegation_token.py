@@ -26,7 +26,7 @@ from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.principal import Principal
 from minikafka.core.metadata.delegation_tokens import (
     describe_tokens,
-    principal_of,
+    parse_principal,
     tokens_are_enabled,
 )
 from minikafka.core.metadata.image_parts import DelegationToken
@@ -66,7 +66,9 @@ def handle_describe_delegation_token(
 
 def _describe_token(token_id: str, token: DelegationToken, context: RequestContext) -> Shape:
     return {
-        **owner_and_requester_fields(principal_of(token.owner), principal_of(token.requester)),
+        **owner_and_requester_fields(
+            parse_principal(token.owner), parse_principal(token.requester)
+        ),
         **token_fields(token_id, token, context),
-        "renewers": [principal_fields(principal_of(renewer)) for renewer in token.renewers],
+        "renewers": [principal_fields(parse_principal(renewer)) for renewer in token.renewers],
     }

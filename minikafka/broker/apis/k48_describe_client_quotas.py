@@ -19,7 +19,7 @@ from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.metadata.client_quotas import (
     QuotaFilter,
     describe_client_quotas,
-    entity_names,
+    entity_names_by_type,
 )
 from minikafka.core.security.authorization import CLUSTER_NAME, Operation, ResourceType
 from minikafka.core.wire.shapes import Shape
@@ -53,7 +53,7 @@ def handle_describe_client_quotas(
             {
                 "entity": [
                     {"entity_type": kind, "entity_name": name}
-                    for kind, name in entity_names(entity).items()
+                    for kind, name in entity_names_by_type(entity).items()
                 ],
                 "values": [{"key": key, "value": value} for key, value in quotas.items()],
             }

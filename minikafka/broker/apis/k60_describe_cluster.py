@@ -40,7 +40,7 @@ def handle_describe_cluster(request: DescribeClusterRequest, context: RequestCon
     brokers = image.alive_brokers()
     if field_or_default(request, "include_fenced_brokers", False):
         brokers = [broker for _, broker in sorted(image.brokers.items())]
-    addresses = image.addresses(context.listener)
+    addresses = image.broker_addresses(context.listener)
     is_requested = request.include_cluster_authorized_operations
     return {
         **error_fields(None),

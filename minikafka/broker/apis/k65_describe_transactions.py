@@ -74,7 +74,7 @@ async def _describe_transaction(transactional_id: str, context: RequestContext) 
         coordinator = context.broker.transactions.runner_for(transactional_id)
         metadata = await wait_for(
             coordinator.read_after_pending_writes(
-                lambda machine: machine.describe(transactional_id)
+                lambda machine: machine.describe_transaction(transactional_id)
             )
         )
     except KafkaError as error:
@@ -92,7 +92,7 @@ def _transaction_result(
     return {
         "error_code": ErrorCode.NONE,
         "transactional_id": transactional_id,
-        "transaction_state": metadata.state.text,
+        "transaction_state": metadata.state.wire_name,
         "transaction_timeout": metadata.timeout_ms,
         "transaction_start_time": metadata.start_timestamp_ms,
         "producer_id": metadata.producer_id,

@@ -29,7 +29,7 @@ if TYPE_CHECKING:
     from minikafka.core.wire.request_types import ListTransactionsRequest
 
 
-_STATES = {state.text: state for state in TransactionState}
+_STATES = {state.wire_name: state for state in TransactionState}
 
 
 @api_handler(ApiKey.LIST_TRANSACTIONS, on_error=error_code_response)

@@ -32,7 +32,7 @@ from minikafka.broker.apis.registry import api_handler, error_message_response
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.deferred import Deferred, map_deferred
 from minikafka.core.base.ids import ZERO_ID
-from minikafka.core.groups.assignable_topics import Partitions, partitions_of
+from minikafka.core.groups.assignable_topics import Partitions, group_partitions_by_topic
 from minikafka.core.groups.group_commands import ConsumerHeartbeat
 from minikafka.core.security.authorization import Operation, ResourceType
 from minikafka.core.wire.shapes import Shape, field_or_default, to_ms
@@ -84,4 +84,6 @@ def _parse_owned_partitions(
 ) -> Partitions | None:
     if topics is None:
         return None
-    return partitions_of((topic.topic_id or ZERO_ID, topic.partitions) for topic in topics)
+    return group_partitions_by_topic(
+        (topic.topic_id or ZERO_ID, topic.partitions) for topic in topics
+    )

@@ -37,7 +37,7 @@ def handle_get_telemetry_subscriptions(
     """Return the client's metrics subscription."""
     broker = context.broker
     telemetry = broker.telemetry
-    telemetry.set_subscription_configs(broker.image.client_metrics)
+    telemetry.set_subscription_configs(broker.image.client_metrics_configs)
     subscription = telemetry.get_subscription(
         request.client_instance_id, client_identity(context), broker.clock.monotonic_ms()
     )

@@ -30,7 +30,7 @@ def handle_push_telemetry(request: PushTelemetryRequest, context: RequestContext
     """Keep the metrics of a client."""
     broker = context.broker
     telemetry = broker.telemetry
-    telemetry.set_subscription_configs(broker.image.client_metrics)
+    telemetry.set_subscription_configs(broker.image.client_metrics_configs)
     metrics = PushedMetrics(
         broker.node_id,
         context.client_id,

@@ -55,7 +55,7 @@ def handle_describe_topic_partitions(
 ) -> Shape:
     """Return the partitions of the requested topics, up to the limit."""
     image = context.broker.metadata.image_for_clients
-    addresses = image.addresses(context.listener)
+    addresses = image.broker_addresses(context.listener)
     names = _topic_names_from_cursor(request, image)
     refused = unauthorized_topics(context, Operation.DESCRIBE, names)
     hidden = [unauthorized_topic_metadata(name) for name in refused] if request.topics else []

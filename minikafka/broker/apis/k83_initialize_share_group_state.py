@@ -33,7 +33,7 @@ async def handle_initialize_share_group_state(
     return await handle_share_state_request(
         request,
         context,
-        lambda coordinator, key, partition, now: coordinator.initialize(
+        lambda coordinator, key, partition, now: coordinator.initialize_state(
             key, partition.state_epoch, partition.start_offset, now
         ),
     )

@@ -20,7 +20,7 @@ from minikafka.broker.apis.share_state_requests import (
 )
 from minikafka.broker.context import RequestContext
 from minikafka.broker.shares.persister import state_batch_fields
-from minikafka.core.shares.share_state_records import StoredShare
+from minikafka.core.shares.share_state_records import StoredShareState
 from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
 
@@ -39,7 +39,7 @@ async def handle_read_share_group_state(
     return await handle_share_state_request(
         request,
         context,
-        lambda coordinator, key, partition, now: coordinator.read(
+        lambda coordinator, key, partition, now: coordinator.read_state(
             key, partition.leader_epoch, now
         ),
         _state_fields,
@@ -47,7 +47,7 @@ async def handle_read_share_group_state(
     )
 
 
-def _state_fields(state: StoredShare) -> Shape:
+def _state_fields(state: StoredShareState) -> Shape:
     return {
         "state_epoch": state.state_epoch,
         "start_offset": state.start_offset,

@@ -20,7 +20,7 @@ from minikafka.broker.apis.share_state_requests import (
 )
 from minikafka.broker.context import RequestContext
 from minikafka.broker.shares.persister import parse_state_batches
-from minikafka.core.shares.share_coordinator import WriteShare
+from minikafka.core.shares.share_coordinator import WriteShareState
 from minikafka.core.shares.share_state_records import ShareKey
 from minikafka.core.wire.shapes import Shape, field_or_default
 from minikafka.core.wire.versions import ApiKey
@@ -37,7 +37,7 @@ async def handle_write_share_group_state(
     return await handle_share_state_request(
         request,
         context,
-        lambda coordinator, key, partition, now: coordinator.write(
+        lambda coordinator, key, partition, now: coordinator.write_state(
             _parse_write_command(key, partition), now
         ),
     )
@@ -45,8 +45,8 @@ async def handle_write_share_group_state(
 
 def _parse_write_command(
     key: ShareKey, partition: WriteShareGroupStateRequest.PartitionData
-) -> WriteShare:
-    return WriteShare(
+) -> WriteShareState:
+    return WriteShareState(
         key,
         partition.state_epoch,
         partition.leader_epoch,

@@ -31,5 +31,5 @@ async def handle_delete_share_group_state(
 ) -> Shape:
     """Delete the states of share-partitions."""
     return await handle_share_state_request(
-        request, context, lambda coordinator, key, partition, now: coordinator.delete(key)
+        request, context, lambda coordinator, key, partition, now: coordinator.delete_state(key)
     )

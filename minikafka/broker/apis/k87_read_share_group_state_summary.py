@@ -21,7 +21,7 @@ from minikafka.broker.apis.share_state_requests import (
     handle_share_state_request,
 )
 from minikafka.broker.context import RequestContext
-from minikafka.core.shares.share_state_records import StoredShare
+from minikafka.core.shares.share_state_records import StoredShareState
 from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
 
@@ -42,13 +42,13 @@ async def handle_read_share_group_state_summary(
     return await handle_share_state_request(
         request,
         context,
-        lambda coordinator, key, partition, now: coordinator.summary(key),
+        lambda coordinator, key, partition, now: coordinator.read_state_summary(key),
         _summary_fields,
         _BLANK,
     )
 
 
-def _summary_fields(state: StoredShare | None) -> Shape:
+def _summary_fields(state: StoredShareState | None) -> Shape:
     if state is None:
         return {**_BLANK, "start_offset": -1}
     return {

@@ -61,8 +61,8 @@ def collect_unverified_transactions(
         if transaction is None:
             continue
         to_verify.append(transaction)
-        partition.log.producers.begin_verification(
-            batch, context.broker.clock.wall_ms(), has_own_epochs=adds
+        partition.log.producers.begin_transaction_verification(
+            batch, context.broker.clock.wall_ms(), has_epoch_per_transaction=adds
         )
     return to_verify
 

@@ -73,7 +73,7 @@ def build_partition_metadata(
     """Return a partition.
 
     Args:
-        addresses: the brokers that have an address for this client; see `MetadataImage.addresses`.
+        addresses: the brokers that this client can reach; see `MetadataImage.broker_addresses`.
         alive_only: omit offline brokers from replicas and ISR, with REPLICA_NOT_AVAILABLE, as
             Metadata version 0 does.
         no_listener: the error if the leader has no address for this client.

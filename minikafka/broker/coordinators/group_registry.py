@@ -117,7 +117,7 @@ class GroupTopics:
                 changed[name] = None
         new_at = image.offset if delta.topics_created else self.topics.new_at
         if changed:
-            self.topics = Topics.of(by_name.values(), image.offset, new_at)
+            self.topics = Topics.from_topics(by_name.values(), image.offset, new_at)
         else:
             self.topics = Topics(by_name, self.topics.by_id, image.offset, new_at)
         return tuple(changed)
@@ -170,7 +170,7 @@ class GroupCoordinatorRegistry(CoordinatorRegistry["GroupCoordinator"]):
         super().__init__(services, OFFSETS_TOPIC, services.config.offsets_topic_num_partitions)
         self._replicas = replicas
         self._observer = observer
-        self._limits = GroupLimits.of(services.config)
+        self._limits = GroupLimits.from_config(services.config)
         self._topics = GroupTopics()
         self._times: Mapping[str, GroupTimeouts] = {}
         self._default_times: GroupTimeouts | None = None
@@ -207,9 +207,9 @@ class GroupCoordinatorRegistry(CoordinatorRegistry["GroupCoordinator"]):
         return cast("Sequence[GroupCoordinatorRunner]", super().all_runners())
 
     def prepare_clock_advance(self, ms: int, *, first: bool) -> None:
-        """Prepare for an advance of the clock; see `GroupCoordinator.prepare_clock_skip`."""
+        """Prepare for a clock skip; see `GroupCoordinator.postpone_timers_for_clock_skip`."""
         for runner in self.all_runners():
-            runner.coordinator.prepare_clock_skip(ms, self.connected, first=first)
+            runner.coordinator.postpone_timers_for_clock_skip(ms, self.connected, first=first)
 
     def check_heartbeat(self, command: ConsumerHeartbeat) -> None:
         """Refuse a heartbeat that every coordinator would refuse."""
@@ -238,11 +238,11 @@ class GroupCoordinatorRegistry(CoordinatorRegistry["GroupCoordinator"]):
             if kind != GROUP_RESOURCE:
                 continue
             try:
-                times[name] = GroupTimeouts.of(image.broker_config(), overrides)
+                times[name] = GroupTimeouts.from_config(image.broker_config(), overrides)
             except ConfigError:
                 # The controller accepted values outside the bounds of this broker.
                 continue
         self._times = times
-        self._default_times = GroupTimeouts.of(image.broker_config(), {})
+        self._default_times = GroupTimeouts.from_config(image.broker_config(), {})
         for runner in self.all_runners():
             runner.coordinator.set_group_timeouts(self._times, self._default_times)

@@ -100,7 +100,9 @@ class GroupCoordinatorRunner(CoordinatorRunner[GroupCoordinator]):
             KafkaError: COORDINATOR_LOAD_IN_PROGRESS, NOT_COORDINATOR.
         """
         self._check_active()
-        self.coordinator.end_sessions(lambda member: member not in members_to_keep, self._now())
+        self.coordinator.expire_member_sessions(
+            lambda member: member not in members_to_keep, self._now()
+        )
         self.run_due_tasks()
         return self.read_after_pending_writes(lambda coordinator: None)
 
@@ -115,7 +117,7 @@ class GroupCoordinatorRunner(CoordinatorRunner[GroupCoordinator]):
         def evict_if_new_member(command: MemberCommand, now: Moment) -> None:
             group = command.group_id
             if (group, getattr(command, "member_id", "")) not in known_clients:
-                coordinator.end_sessions(
+                coordinator.expire_member_sessions(
                     lambda old: old[0] == group and old in leaving_members, now
                 )
 

@@ -22,7 +22,7 @@ from minikafka.core.transactions.marker_queue import (
     MarkerOutcome,
     PendingMarkers,
     group_by_leader,
-    outcome_of,
+    marker_outcome_for_error,
 )
 from minikafka.core.transactions.transaction_coordinator import TransactionCoordinator
 from minikafka.core.wire.shapes import build_request, group_entries_by_topic
@@ -86,7 +86,7 @@ class MarkerSender:
         try:
             await wait_for(
                 self._runner.run_write_operation(
-                    lambda machine, now: machine.complete(owed, now)
+                    lambda machine, now: machine.complete_transaction(owed, now)
                 )
             )
         except KafkaError as error:
@@ -131,7 +131,7 @@ async def _await_outcomes(
     except (ChannelClosed, KafkaError):
         return dict.fromkeys(partitions, MarkerOutcome.AGAIN)
     return {
-        TopicPartition(topic.name, partition.partition_index): outcome_of(
+        TopicPartition(topic.name, partition.partition_index): marker_outcome_for_error(
             ErrorCode(int(partition.error_code))
         )
         for marker in response.markers

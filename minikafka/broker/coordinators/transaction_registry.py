@@ -117,7 +117,7 @@ class TransactionCoordinatorRegistry(CoordinatorRegistry["TransactionCoordinator
         from minikafka.core.transactions.transaction_coordinator import TransactionCoordinator
 
         services = self._services
-        limits = TransactionLimits.of(services.config)
+        limits = TransactionLimits.from_config(services.config)
         coordinator = TransactionCoordinator(
             limits, lambda: services.metadata.image.feature_level("transaction.version")
         )

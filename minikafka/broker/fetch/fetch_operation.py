@@ -278,7 +278,7 @@ class FetchOperation(ParkedFetch):
             if target.topic is not None and quota.is_throttled(target.topic, target.index)
         )
         if size:
-            quota.record(size, self._now_ms())
+            quota.record_bytes(size, self._now_ms())
 
     def _record_follower_offset(
         self, target: FetchTarget, response: FetchPartitionResponse

@@ -322,7 +322,7 @@ def read_fetch_partition(
             if committed_only and records.batches:
                 # DIVERGENCE(later-aborted): Kafka also lists aborts that begin after `end`.
                 end = records.batches[-1].next_offset
-                aborted = log.producers.transactions.aborted_within(offset, end)
+                aborted = log.producers.transactions.aborted_transactions_between(offset, end)
     response.high_watermark = log.high_watermark
     response.last_stable_offset = log.last_stable_offset
     response.log_start_offset = log.log_start_offset
@@ -362,7 +362,7 @@ def _error_code_for_failed_read(
 def _consumer_end_offset(log: PartitionLog, offset: Offset, committed_only: bool) -> Offset:
     """Return the end offset of a client's read: Kafka sends the records of one segment."""
     committed = log.last_stable_offset if committed_only else log.high_watermark
-    return min(committed, log.end_of_segment(offset)) if offset < committed else committed
+    return min(committed, log.segment_end_offset(offset)) if offset < committed else committed
 
 
 def bytes_toward_fetch_min_bytes(
@@ -383,7 +383,7 @@ def bytes_toward_fetch_min_bytes(
         end_offset = log.last_stable_offset if committed_only else log.high_watermark
     if not log.log_start_offset <= target.fetch_offset < end_offset:
         return 0
-    distance = log.distance(target.fetch_offset, end_offset)
+    distance = log.bytes_between_offsets(target.fetch_offset, end_offset)
     return math.inf if distance is None else min(distance, target.max_bytes)
 
 

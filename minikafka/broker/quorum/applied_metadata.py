@@ -226,12 +226,12 @@ class SnapshotKeeper:
         waited_ms = self._clock.monotonic_ms() - self._since_ms
         if self._bytes >= self._max_bytes or 0 < self._max_interval_ms <= waited_ms:
             self._write_snapshot(image, timestamp_ms)
-            self._machine.clean(
+            self._machine.apply_retention(
                 self._retention_bytes, self._retention_ms, self._clock.wall_ms()
             )
         elif self._is_log_much_larger_than_snapshot(image):
             # The records since the previous snapshot stay, for followers that are a little behind.
-            self._machine.clean(0, -1, self._clock.wall_ms())
+            self._machine.apply_retention(0, -1, self._clock.wall_ms())
             self._write_snapshot(image, timestamp_ms)
 
     def _is_log_much_larger_than_snapshot(self, image: MetadataImage) -> bool:
@@ -311,4 +311,4 @@ class MetadataPublisher:
         """
         if not self.begun and 0 <= self._broker_epoch() < image.offset:
             self.begun = True
-            self._apply(image, image.full_delta())
+            self._apply(image, image.delta_from_empty())

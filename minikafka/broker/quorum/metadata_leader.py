@@ -86,6 +86,6 @@ class MetadataLeader(PartitionLeader):
         """Return False: the machine advances the high watermark, when voters have the records."""
         return False
 
-    def isr_change(self, now_ms: int) -> IsrRequest | None:
+    def isr_change_to_request(self, now_ms: int) -> IsrRequest | None:
         """Return None: the metadata log has no ISR."""
         return None

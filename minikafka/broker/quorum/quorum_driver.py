@@ -127,7 +127,9 @@ class QuorumDriver:
         """Start an election now, if this broker is a voter without a leader."""
         clock = self._services.clock
         self.execute_effects(
-            self.machine.campaign(clock.unadvanced_monotonic_ms(), clock.wall_ms())
+            self.machine.start_election_if_unattached(
+                clock.unadvanced_monotonic_ms(), clock.wall_ms()
+            )
         )
 
     async def resign(self) -> None:
@@ -170,14 +172,16 @@ class QuorumDriver:
     def on_leader_announced(self, leader_id: BrokerId, epoch: int) -> None:
         """Handle a message that names the leader of an epoch."""
         now_ms = self._services.clock.unadvanced_monotonic_ms()
-        self.execute_effects(self.machine.on_leader(leader_id, epoch, now_ms))
+        self.execute_effects(self.machine.on_leader_announced(leader_id, epoch, now_ms))
 
     def on_end_epoch(
         self, leader_id: BrokerId, epoch: int, preferred: Sequence[BrokerId]
     ) -> None:
         """Handle the resignation of a leader."""
         now_ms = self._services.clock.unadvanced_monotonic_ms()
-        self.execute_effects(self.machine.on_end_epoch(leader_id, epoch, preferred, now_ms))
+        self.execute_effects(
+            self.machine.on_end_quorum_epoch(leader_id, epoch, preferred, now_ms)
+        )
 
     # --- decisions ---
 
@@ -444,7 +448,7 @@ def open_quorum_machine(
         observer=observer,
         segments=None
         if stored_logs is None
-        else stored_logs.take(name, CLUSTER_METADATA_TOPIC_ID),
+        else stored_logs.take_loaded_segments(name, CLUSTER_METADATA_TOPIC_ID),
     )
     return QuorumMachine(
         config.node_id,

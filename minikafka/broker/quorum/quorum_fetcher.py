@@ -192,7 +192,7 @@ class QuorumFetcher:
             return
         target, epoch = self._target
         if machine.role is not Role.FOLLOWER:
-            self._execute_effects(machine.on_leader(target, epoch, now_ms))
+            self._execute_effects(machine.on_leader_announced(target, epoch, now_ms))
         if fetched.snapshot_id is not None:
             self._reset_fetch_timeout(epoch)
             self._fetch_snapshot_chunk(SnapshotId(*fetched.snapshot_id), bytearray())
@@ -217,7 +217,7 @@ class QuorumFetcher:
         """Follow the leader that the response names, or look for the leader later (KIP-595)."""
         effects = []
         if fetched.current_leader is not None:
-            effects = self._machine.on_leader(*fetched.current_leader, now_ms)
+            effects = self._machine.on_leader_announced(*fetched.current_leader, now_ms)
         if not any(isinstance(effect, LeaderFound) for effect in effects):
             self._machine.on_leader_unavailable(now_ms)
             self._find_leader_after_backoff()
@@ -257,7 +257,7 @@ class QuorumFetcher:
     def _install_snapshot(self, snapshot: SnapshotId, data: bytes) -> None:
         machine = self._machine
         try:
-            machine.on_snapshot(snapshot, data)
+            machine.install_snapshot(snapshot, data)
         except KafkaError as error:
             logger.info("broker %d: snapshot: %s", self._services.node_id, error)
             self._find_leader_after_backoff()

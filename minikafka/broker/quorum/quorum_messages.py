@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, Any, TypeAlias
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import CLUSTER_METADATA_TOPIC, NO_LEADER, ZERO_ID, BrokerId
 from minikafka.core.quorum.election import LogEnd, VoteAnswer, VoteRequest
-from minikafka.core.quorum.epochs import EpochKeeper
+from minikafka.core.quorum.epochs import QuorumEpochState
 from minikafka.core.quorum.leading import ReplicaKey
 from minikafka.core.quorum.snapshots import SnapshotId
 from minikafka.core.quorum.voters import Voter
@@ -204,13 +204,13 @@ def check_cluster_id(request: _ClusterRequest, cluster_id: str) -> None:
 def is_addressed_to_voter(
     request: wire.VoteRequest | wire.BeginQuorumEpochRequest,
     partition: wire.VoteRequest.PartitionData | wire.BeginQuorumEpochRequest.PartitionData,
-    machine: EpochKeeper,
+    machine: QuorumEpochState,
 ) -> bool:
     """Return True if a request names this voter and its disk, or no voter (KIP-853)."""
     voter_id = field_or_default(request, "voter_id", NO_LEADER)
     directory_id = field_or_default(partition, "voter_directory_id", None) or ZERO_ID
     own = (machine.node_id, machine.directory_id)
-    return voter_id == NO_LEADER or Voter(voter_id, directory_id).is_same(*own)
+    return voter_id == NO_LEADER or Voter(voter_id, directory_id).has_identity(*own)
 
 
 def build_quorum_response(

@@ -118,4 +118,4 @@ class QuorumSender:
             leader_id = -1
             epoch = -1
         now_ms = self._services.clock.unadvanced_monotonic_ms()
-        self._execute_effects(self._machine.on_leader(leader_id, epoch, now_ms))
+        self._execute_effects(self._machine.on_leader_announced(leader_id, epoch, now_ms))

@@ -176,14 +176,16 @@ class IncompleteLogRecovery:
             if not self._is_elected_with_untrusted_log(partition):
                 raise KafkaError(ErrorCode.OPERATION_NOT_ATTEMPTED)
             if fetched.diverging_epoch is not None:
-                follower.on_divergence(*fetched.diverging_epoch)
+                follower.truncate_to_diverging_epoch(*fetched.diverging_epoch)
             elif fetched.error_code == ErrorCode.OFFSET_OUT_OF_RANGE:
-                follower.on_out_of_range(fetched.log_start_offset)
+                follower.maybe_restart_at_leader_log_start(fetched.log_start_offset)
             elif fetched.error_code not in (ErrorCode.NONE, ErrorCode.CORRUPT_MESSAGE):
                 raise KafkaError(ErrorCode(fetched.error_code))
             else:
                 batches = received_batches(fetched)
-                follower.on_records(batches, fetched.high_watermark, fetched.log_start_offset)
+                follower.append_fetched_batches(
+                    batches, fetched.high_watermark, fetched.log_start_offset
+                )
             if (log.log_end_offset, log.last_epoch) == before:
                 return
 
@@ -196,7 +198,9 @@ class IncompleteLogRecovery:
             state = image.partition(partition.topic_partition)
             if state is not None and not state.has_leader:
                 awaited = state.isr or state.elr or state.last_known_elr
-            if down := sorted(broker for broker in awaited if not image.is_active(broker)):
+            if down := sorted(
+                broker for broker in awaited if not image.is_broker_active(broker)
+            ):
                 names.setdefault(tuple(down), []).append(partition.log.name)
         for brokers, logs in names.items():
             if brokers not in self._reported and self._services.node_id not in brokers:

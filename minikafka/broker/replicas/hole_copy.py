@@ -17,7 +17,7 @@ from minikafka.broker.replicas.replica_fetcher import FETCH_VERSION
 from minikafka.broker.services import BrokerServices
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import NO_LEADER_EPOCH, BrokerId, LeaderEpoch, Offset, TopicId
-from minikafka.core.log.damage.holes import Hole, placeholders
+from minikafka.core.log.damage.holes import Hole, placeholder_batches
 from minikafka.core.log.file_batches import read_valid_batches
 from minikafka.core.log.storage import Storage
 from minikafka.core.records.batch import ATTRIBUTES_POSITION, Batch
@@ -193,5 +193,7 @@ class DamagedRangeCopier:
         stored = read_valid_batches(self._storage, self._file)
         batches = takewhile(lambda batch: batch.base_offset < end, stored)
         # If compaction has removed the last batches of the log, an empty one keeps its end.
-        last = placeholders(self._next if end == log.log_end_offset else end, end, log.epochs)
-        log.fill(self._hole, chain(batches, last), self._first, end)
+        last = placeholder_batches(
+            self._next if end == log.log_end_offset else end, end, log.epochs
+        )
+        log.fill_hole(self._hole, chain(batches, last), self._first, end)

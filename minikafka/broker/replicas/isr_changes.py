@@ -117,7 +117,7 @@ class AlterPartitionManager:
         if leader is None or self._broker_epoch() < 0:
             return
         now_ms = self._clock.unadvanced_monotonic_ms()
-        change = leader.isr_change(now_ms)
+        change = leader.isr_change_to_request(now_ms)
         if self._on_considered is not None:
             self._on_considered(partition, leader, change, now_ms)
         if change is None:

@@ -150,7 +150,7 @@ class LogCleaner:
             if log.holes or log.unverified_below:
                 continue
             pending = _compaction_backlog(log, now_timestamp_ms)
-            if pending.is_due(log.config.min_cleanable_dirty_ratio):
+            if pending.is_compaction_due(log.config.min_cleanable_dirty_ratio):
                 due.append((log, pending))
         return max(due, key=lambda candidate: candidate[1].ratio, default=None)
 
@@ -169,7 +169,7 @@ class LogCleaner:
         compaction = Compaction(log, pending, self._clock.wall_ms(), expiry_ms)
         looked_at = 0
         try:
-            for size in compaction.steps():
+            for size in compaction.run_in_steps():
                 looked_at += size
                 if looked_at >= TURN_BYTES:
                     pause_s = round(looked_at / max(rate, _RATE_MIN), 6)
@@ -189,6 +189,8 @@ class LogCleaner:
 
 
 def _compaction_backlog(log: PartitionLog, now_timestamp_ms: int) -> Backlog:
-    from minikafka.core.log.compaction import backlog  # most clusters have no compacted topic
+    from minikafka.core.log.compaction import (
+        compaction_backlog,  # most clusters have no compacted topic
+    )
 
-    return backlog(log, now_timestamp_ms)
+    return compaction_backlog(log, now_timestamp_ms)

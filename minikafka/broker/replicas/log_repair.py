@@ -252,7 +252,7 @@ class LogRepair:
                 offset,
                 log.log_start_offset,
             )
-            log.skip_hole(offset)
+            log.advance_log_start_into_hole(offset)
             partition.wake_waiting_requests()
 
 

@@ -383,7 +383,9 @@ class ReplicaFetcher:
             logger.warning("broker %d: %s: %s", self._node_id, log.partition, error)
             self._back_off(partition)
             return False
-        follower.on_records(batches, fetched.high_watermark, fetched.log_start_offset)
+        follower.append_fetched_batches(
+            batches, fetched.high_watermark, fetched.log_start_offset
+        )
         if self._quota.active and self._record_bytes_and_check_throttled(
             partition, batches, fetched.high_watermark
         ):
@@ -411,7 +413,7 @@ class ReplicaFetcher:
             return False
         size = sum(batch.size for batch in batches)
         if size:
-            quota.record(size, now_ms)
+            quota.record_bytes(size, now_ms)
         return partition.log.log_end_offset < high_watermark and quota.is_exceeded(now_ms)
 
     def _handle_error_or_divergence(
@@ -423,12 +425,13 @@ class ReplicaFetcher:
         """Truncate and fetch again if the logs differ; back off after any other error."""
         if not fetched.error_code and fetched.diverging_epoch is not None:
             committed = follower.log.high_watermark
-            follower.on_divergence(*fetched.diverging_epoch)
+            follower.truncate_to_diverging_epoch(*fetched.diverging_epoch)
             followed.partition.records_lost += max(0, committed - follower.log.high_watermark)
             self._refetch_from_log_end(followed)
             return
-        if fetched.error_code == ErrorCode.OFFSET_OUT_OF_RANGE and follower.on_out_of_range(
-            fetched.log_start_offset
+        if (
+            fetched.error_code == ErrorCode.OFFSET_OUT_OF_RANGE
+            and follower.maybe_restart_at_leader_log_start(fetched.log_start_offset)
         ):
             self._refetch_from_log_end(followed)
             return

@@ -30,7 +30,7 @@ from minikafka.core.log.clean_shutdown import LogExtent
 from minikafka.core.log.damage.own_files import log_names
 from minikafka.core.log.directory import (
     belongs_to_other_partition,
-    claim_directory,
+    claim_directory_for_topic,
     missing_records_marker_name,
     owning_topic_id,
     set_directory_aside,
@@ -51,7 +51,10 @@ from minikafka.core.metadata.leadership import has_all_committed_records
 from minikafka.core.replication.follower import PartitionFollower
 from minikafka.core.replication.leader import PartitionLeader
 from minikafka.core.replication.quota import ReplicationQuota, throttled_partitions
-from minikafka.core.replication.selector import preferred_replica, selector_of
+from minikafka.core.replication.selector import (
+    preferred_read_replica,
+    validate_replica_selector_class,
+)
 
 LEADER_RATE = "leader.replication.throttled.rate"
 FOLLOWER_RATE = "follower.replication.throttled.rate"
@@ -80,8 +83,12 @@ class ReplicationThrottles:
             config = image.topic_config(name)
             leading = config.leader_replication_throttled_replicas
             following = config.follower_replication_throttled_replicas
-            self.leader.throttle(name, throttled_partitions(leading, self._node_id))
-            self.follower.throttle(name, throttled_partitions(following, self._node_id))
+            self.leader.set_throttled_partitions(
+                name, throttled_partitions(leading, self._node_id)
+            )
+            self.follower.set_throttled_partitions(
+                name, throttled_partitions(following, self._node_id)
+            )
         if len(topics) < len(delta.configs_changed):
             values = image.broker_overrides(self._node_id)
             self.leader.bound = _parse_rate(values.get(LEADER_RATE))
@@ -145,7 +152,9 @@ class ReplicaManager:
         self.purgatory = purgatory
         self.roles_changed = Condition(self)
         selector_class = config.get_parsed("replica.selector.class")
-        self.selector = selector_of(None if selector_class is None else str(selector_class))
+        self.selector = validate_replica_selector_class(
+            None if selector_class is None else str(selector_class)
+        )
         self.throttles = ReplicationThrottles(config)
         self._config = config
         self._storage = storage
@@ -222,7 +231,7 @@ class ReplicaManager:
         if leader is None or self.selector is None or image is None:
             return None
         racks = {broker.broker_id: broker.rack for broker in image.alive_brokers()}
-        return preferred_replica(leader, rack, fetch_offset, racks)
+        return preferred_read_replica(leader, rack, fetch_offset, racks)
 
     def get_leader_state(
         self, topic_partition: TopicPartition, current_leader_epoch: int = -1
@@ -313,7 +322,7 @@ class ReplicaManager:
     def free_log_memory(self) -> None:
         """Free the records in memory, after the broker has ended."""
         for partition in self:
-            partition.log.release()
+            partition.log.free_batches_in_memory()
 
     def checkpoint_high_watermarks(self) -> None:
         """Store the high watermarks of all logs, unless none has changed."""
@@ -349,7 +358,8 @@ class ReplicaManager:
         # A broker can stop before it has the metadata with which it opens its logs.
         unopened = {} if self._stored_logs is None else self._stored_logs.unopened
         return unopened | {
-            partition.log.name: partition.log.extent for partition in self._partitions.values()
+            partition.log.name: partition.log.extent_for_clean_shutdown
+            for partition in self._partitions.values()
         }
 
     @property
@@ -407,7 +417,7 @@ class ReplicaManager:
         # partitions can return to this broker.
         self._stored_logs = None
         if self._log_observer is not None:
-            self._log_observer.stray_logs_deleted(strays)
+            self._log_observer.on_stray_logs_deleted(strays)
 
     def _recompute_isrs_after_broker_change(self) -> None:
         """Recompute ISRs after a broker joined or left.
@@ -424,7 +434,9 @@ class ReplicaManager:
         """Return True if the controller would accept the broker into an ISR."""
         broker = None if self._image is None else self._image.brokers.get(broker_id)
         return (
-            broker is not None and broker.active and broker_epoch in (broker.broker_epoch, -1)
+            broker is not None
+            and broker.is_active
+            and broker_epoch in (broker.broker_epoch, -1)
         )
 
     def _apply_configs(self, delta: MetadataDelta, image: MetadataImage) -> None:
@@ -434,7 +446,7 @@ class ReplicaManager:
         for partition in self:
             topic = partition.topic_partition.topic
             if everywhere or topic in topics:
-                partition.log.configure(image.topic_config(topic))
+                partition.log.update_config(image.topic_config(topic))
                 partition.wake_waiting_requests()
 
     def _apply_partition(
@@ -465,8 +477,8 @@ class ReplicaManager:
     ) -> Partition:
         name = str(topic_partition)
         stored = self._stored_logs
-        claim_directory(self._storage, name, topic_id, self.clock.wall_ms())
-        segments = None if stored is None else stored.take(name, topic_id)
+        claim_directory_for_topic(self._storage, name, topic_id, self.clock.wall_ms())
+        segments = None if stored is None else stored.take_loaded_segments(name, topic_id)
         log = PartitionLog(
             topic_partition,
             topic_id,
@@ -487,7 +499,7 @@ class ReplicaManager:
             partition.is_last_resort = (
                 self.node_id in state.isr + state.elr + state.last_known_elr
             )
-            if not has_all_committed_records(state, self.node_id, has_elr=image.has_elr):
+            if not has_all_committed_records(state, self.node_id, has_elr=image.is_elr_enabled):
                 log.remove_last_batch_with_future_epoch(state.leader_epoch)
         return partition
 
@@ -513,7 +525,9 @@ class ReplicaManager:
                 partition.log.truncate_fully(0)
                 self._storage.delete(missing_records_marker_name(partition.log.name))
                 partition.is_held = False
-        is_vouched = has_all_committed_records(state, self.node_id, has_elr=self._image.has_elr)
+        is_vouched = has_all_committed_records(
+            state, self.node_id, has_elr=self._image.is_elr_enabled
+        )
         if is_vouched and not self._has_missing_records_file(partition):
             self.mark_log_trusted(partition)
 
@@ -531,7 +545,9 @@ class ReplicaManager:
             return
         partition.follower = None
         partition.is_held = False
-        partition.log.epochs.assign(state.leader_epoch, partition.log.log_end_offset)
+        partition.log.epochs.assign_epoch_start(
+            state.leader_epoch, partition.log.log_end_offset
+        )
         partition.leader = PartitionLeader(
             partition.log,
             self.node_id,
@@ -573,7 +589,7 @@ class ReplicaManager:
     def _delete_replica(self, partition: Partition) -> None:
         self.stop_hosting_partition(partition.topic_partition).delete()
         if self._log_observer is not None:
-            self._log_observer.deleted(partition.log)
+            self._log_observer.on_log_deleted(partition.log)
 
 
 def set_aside_stray_logs(

@@ -18,7 +18,7 @@ from minikafka.broker.purgatory import wait_for
 from minikafka.broker.services import BrokerServices
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import BrokerId, LeaderEpoch, Offset
-from minikafka.core.shares.share_state_records import ShareKey, StoredShare
+from minikafka.core.shares.share_state_records import ShareKey, StoredShareState
 from minikafka.core.shares.state_batches import StateBatch
 from minikafka.core.wire.shapes import Shape, build_request
 from minikafka.core.wire.versions import ApiKey
@@ -83,12 +83,12 @@ class Persister:
         fields = {"state_epoch": state_epoch, "start_offset": start_offset}
         await self._send_with_retries(ApiKey.INITIALIZE_SHARE_GROUP_STATE, key, fields)
 
-    async def read_state(self, key: ShareKey, leader_epoch: LeaderEpoch) -> StoredShare:
+    async def read_state(self, key: ShareKey, leader_epoch: LeaderEpoch) -> StoredShareState:
         """Return the state of a share-partition; this fences leaders with an older epoch."""
         fields = {"leader_epoch": leader_epoch}
         state = await self._send_with_retries(ApiKey.READ_SHARE_GROUP_STATE, key, fields)
         batches = parse_state_batches(state)
-        return StoredShare(
+        return StoredShareState(
             0, state.state_epoch, leader_epoch, state.start_offset, -1, -1, batches
         )
 

@@ -75,7 +75,7 @@ class ShareFetchTarget:
         if share is None:
             return None
         assert runner is not None
-        share.on_log_start(runner.partition.log.log_start_offset)
+        share.on_log_start_advanced(runner.partition.log.log_start_offset)
         return share if share.can_acquire else None
 
 

@@ -24,7 +24,7 @@ from minikafka.core.base.ids import Offset, TopicId
 from minikafka.core.groups.assignable_topics import (
     NO_PARTITIONS,
     Partitions,
-    partition_pairs,
+    flatten_partitions,
     partitions_from_pairs,
 )
 from minikafka.core.groups.group_commands import ShareHeartbeat, ShareHeartbeatAnswer
@@ -35,7 +35,7 @@ from minikafka.core.groups.share.share_state import (
     begin_state_deletion,
     end_state_deletion,
     end_state_initialization,
-    state_to_delete,
+    partitions_to_delete_with_group,
 )
 from minikafka.core.groups.state.group_table import GroupTable
 from minikafka.core.shares.share_state_records import ShareKey
@@ -84,7 +84,7 @@ class ShareGroupState:
                     ShareKey(group_id, *partition_key), result.group_epoch
                 )
             )
-            for partition_key in partition_pairs(result.initialize)
+            for partition_key in flatten_partitions(result.initialize)
         }
         results = {
             partition_key: await self._await_and_catch_error(wait_for(pending))
@@ -179,9 +179,9 @@ class ShareGroupState:
             KafkaError: as `Persister.delete_state`, and NOT_COORDINATOR.
         """
         partitions = self._groups.runner_for(group_id).run_read_operation(
-            lambda coordinator: state_to_delete(coordinator.table, group_id)
+            lambda coordinator: partitions_to_delete_with_group(coordinator.table, group_id)
         )
-        for partition_key in partition_pairs(partitions):
+        for partition_key in flatten_partitions(partitions):
             error = await self._await_and_catch_error(
                 self._persister.delete_state(ShareKey(group_id, *partition_key))
             )

@@ -31,7 +31,7 @@ from minikafka.core.shares.share_partition import (
     SharePartition,
     Transition,
 )
-from minikafka.core.shares.share_state_records import ShareKey, StoredShare
+from minikafka.core.shares.share_state_records import ShareKey, StoredShareState
 from minikafka.core.shares.state_batches import StateBatch
 
 _FENCED = (ErrorCode.FENCED_LEADER_EPOCH, ErrorCode.FENCED_STATE_EPOCH)
@@ -169,7 +169,7 @@ class SharePartitionRunner:
         self.share.limits = self._current_limits()
         return self.share
 
-    def _start_offset(self, stored: StoredShare) -> Offset:
+    def _start_offset(self, stored: StoredShareState) -> Offset:
         """Return the stored start offset, or the offset that `share.auto.offset.reset` selects."""
         if stored.start_offset >= 0:
             return stored.start_offset
@@ -249,7 +249,7 @@ class SharePartitionRunner:
         """Release the records of a member whose session ends."""
         share = self.share_partition_with_current_limits()
         return self._persist_transition(
-            Transition() if share is None else share.release(member_id)
+            Transition() if share is None else share.release_acquired_records(member_id)
         )
 
     def _persist_transition(self, transition: Transition) -> Deferred[None]:
@@ -282,7 +282,7 @@ class SharePartitionRunner:
                     self._state_epoch,
                     self.leader_epoch,
                     self.share.start_offset,
-                    self.share.complete_count,
+                    self.share.delivery_complete_count,
                     batches,
                     lambda: not self.dropped,
                 )
@@ -343,7 +343,7 @@ class SharePartitionRunner:
         share = self.share_partition_with_current_limits()
         if share is None:
             return
-        batches = share.expire(self._services.clock.monotonic_ms())
+        batches = share.release_expired_locks(self._services.clock.monotonic_ms())
         if batches:
             self._enqueue_state_write(_Write(batches, dead_records=share.take_dead_letters()))
             self.changed.notify_watchers()

@@ -66,7 +66,7 @@ class MetricsAdmin:
             view, ApiKey.ALTER_CONFIGS, 2, shape, lambda response: response.responses
         )
         await wait_for_metadata_change(
-            view, self._waits, lambda image: name in image.client_metrics
+            view, self._waits, lambda image: name in image.client_metrics_configs
         )
 
     def client_metrics(self, client_id: str | None = None) -> list[PushedMetrics]:

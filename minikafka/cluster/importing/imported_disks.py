@@ -148,7 +148,7 @@ def build_broker_storages(
     files: Mapping[TopicPartition, MemoryStorage],
 ) -> dict[BrokerId, SavedStorage]:
     """Return the disk of each broker, with the logs of its replicas. They share the batches."""
-    saved = {partition: log.save() for partition, log in logs.items()}
+    saved = {partition: log.snapshot_state() for partition, log in logs.items()}
     storages = {}
     for broker in image.brokers:
         storage = MemoryStorage()

@@ -97,7 +97,7 @@ def load_log(
         write_log_start(storage, name, directory.log_start_offset)
     segments = open_segments(storage, name, memory, repair=False)
     _refuse_damaged_log(directory, segments, storage)
-    segments.repair()
+    segments.delete_discarded_tails()
     return PartitionLog(
         directory.partition,
         topic.topic_id,

@@ -97,7 +97,7 @@ class DataDirectory:
             self._timer = timers.call_later(
                 _CHECK_INTERVAL_S, check_for_deletion_and_reschedule
             )
-            storage.check(self._check_not_deleted)
+            storage.fail_if_probe_raises(self._check_not_deleted)
 
         self._stop_periodic_deletion_check()
         self._timer = timers.call_later(_CHECK_INTERVAL_S, check_for_deletion_and_reschedule)

@@ -19,8 +19,8 @@ from minikafka.cluster.nodes.local_hosting import Disks
 from minikafka.cluster.views.observe import ClusterView
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.groups.records.group_records import decode_record
-from minikafka.core.log.damage.holes import placeholders
-from minikafka.core.log.directory import claim_directory
+from minikafka.core.log.damage.holes import placeholder_batches
+from minikafka.core.log.directory import claim_directory_for_topic
 from minikafka.core.log.partition_log import PartitionLog
 from minikafka.core.log.saved_log import SavedStorage
 from minikafka.core.log.storage import Storage
@@ -113,7 +113,7 @@ class LogsAfterSnapshot:
                         log, later, self._owners.get(topic, ())
                     )
                 assert isinstance(storage, SavedStorage)
-                storage.logs[log.name] = log.save()
+                storage.logs[log.name] = log.snapshot_state()
 
 
 def _image_with_topic_created_after_snapshot(
@@ -151,7 +151,7 @@ def _open_stored_log(
     """Open a log of a broker that is down; it is empty if the broker has no such replica."""
     topic_id = image.topics[partition.topic].topic_id
     name = str(partition)
-    claim_directory(storage, name, topic_id)
+    claim_directory_for_topic(storage, name, topic_id)
     return PartitionLog(
         partition, topic_id, image.topic_config(partition.topic), storage, name=name
     )
@@ -163,7 +163,7 @@ def _extend_log_to_pre_restore_end_offset(
     def append_placeholders_until(end: int) -> None:
         epoch = max(0, log.epochs.latest_epoch)
         log.append_as_follower(
-            [*placeholders(log.log_end_offset, end, pre_restore_log.epochs, epoch)]
+            [*placeholder_batches(log.log_end_offset, end, pre_restore_log.epochs, epoch)]
         )
 
     for batch in pre_restore_log.batches():

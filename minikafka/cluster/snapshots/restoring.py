@@ -146,7 +146,7 @@ class Snapshots:
         for partition in sorted(changed_partitions(previous.marks, marks)):
             logs = self._brokers.view.logs_by_broker(*partition)
             for broker in nodes:
-                state = logs[broker].save() if broker in logs else None
+                state = logs[broker].snapshot_state() if broker in logs else None
                 storage = previous.disks.storages[broker]
                 storage.replace_log(str(partition), hosting.memory_storage(broker), state)
         return previous.disks
@@ -311,7 +311,7 @@ class Snapshots:
         return {
             member: runner.partition.topic_partition.partition
             for runner in self._group_runners()
-            for member in runner.coordinator.members()
+            for member in runner.coordinator.group_and_member_ids()
         }
 
     def _live_group_members(self, snapshot: SavedCluster) -> set[Member]:
@@ -461,4 +461,4 @@ def _is_registered(node: Node, image: MetadataImage) -> bool:
 def _saved_logs(node: Node) -> dict[str, SavedLog]:
     """Return the state of the logs that have batches; an empty log is quickly read from its files."""
     logs = [partition.log for partition in node.broker.replicas]
-    return {log.name: log.save() for log in logs if log.size_bytes}
+    return {log.name: log.snapshot_state() for log in logs if log.size_bytes}

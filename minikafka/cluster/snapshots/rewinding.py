@@ -133,7 +133,7 @@ async def rewind_logs_to_snapshot(
             )
     continued_logs.extend_restored_logs(saved.hosting.storage, image)
     for log in dropped:
-        log.release()
+        log.free_batches_in_memory()
     records = tuple(_metadata_records_for_rewind(image, kept, partitions))
     controller = brokers.nodes[brokers.view.controller()].broker
     await controller.quorum.run_controller_operation(lambda *_: Decision(records, None))
@@ -159,7 +159,7 @@ def _classic_group_partitions(brokers: Brokers) -> Iterator[TopicPartition]:
     """Yield the partitions of classic groups, which write no record until a rebalance ends."""
     for node in brokers.nodes.values():
         for runner in node.broker.groups.all_runners():
-            if runner.coordinator.groups():
+            if runner.coordinator.classic_groups():
                 yield runner.partition.topic_partition
 
 

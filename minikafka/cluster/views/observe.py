@@ -244,7 +244,7 @@ class ClusterView:
                 ErrorCode.REPLICA_NOT_AVAILABLE,
                 f"broker {broker_id} has no replica of {topic}-{partition}",
             )
-        return log.all_bytes()
+        return log.concatenated_batch_bytes()
 
     def controller(self) -> int | MaybeNone:
         """Return the id of the controller, or None if there is none.

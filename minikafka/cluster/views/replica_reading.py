@@ -57,4 +57,6 @@ def readable_batches(log: PartitionLog, isolation: Isolation) -> Sequence[Batch]
     batches = log.read(start, _EVERYTHING_BYTES, end, at_least_one=True).batches
     if isolation == "read_uncommitted":
         return batches
-    return without_aborted(batches, log.producers.transactions.aborted_within(start, end))
+    return without_aborted(
+        batches, log.producers.transactions.aborted_transactions_between(start, end)
+    )

@@ -147,7 +147,7 @@ class ObservedCluster:
         end = log.last_stable_offset
         batches = log.read(offset, max_bytes, end, at_least_one=True).batches
         next_offset = batches[-1].next_offset if batches else end
-        aborted = log.producers.transactions.aborted_within(offset, next_offset)
+        aborted = log.producers.transactions.aborted_transactions_between(offset, next_offset)
         size_bytes = sum(batch.size for batch in batches)
         return LogChunk(without_aborted(batches, aborted), next_offset, size_bytes)
 

@@ -38,13 +38,13 @@ class Topic:
         self._hash: int | None = None
 
     @property
-    def hash(self) -> int:
+    def metadata_hash(self) -> int:
         """A signed 64-bit number that changes if the topic changes in a way that affects groups."""
         if self._hash is None:
-            self._hash = _signed_hash(self._hash_input())
+            self._hash = _signed_hash(self._encode_for_hashing())
         return self._hash
 
-    def _hash_input(self) -> bytes:
+    def _encode_for_hashing(self) -> bytes:
         number = self.topic_id.int
         parts = [
             _MAGIC,
@@ -73,13 +73,15 @@ class Topics(Struct, frozen=True):
     new_at: Offset = 0
 
     @classmethod
-    def of(cls, topics: Iterable[Topic], offset: Offset = 0, new_at: Offset = 0) -> Topics:
+    def from_topics(
+        cls, topics: Iterable[Topic], offset: Offset = 0, new_at: Offset = 0
+    ) -> Topics:
         """Return a `Topics` of these topics."""
         by_name = {topic.name: topic for topic in topics}
         by_id = {topic.topic_id: topic for topic in by_name.values()}
         return cls(by_name, by_id, offset, new_at)
 
-    def ids(self, names: Iterable[str]) -> tuple[TopicId, ...]:
+    def ids_of_existing(self, names: Iterable[str]) -> tuple[TopicId, ...]:
         """Return the ids of the topics that exist, ascending."""
         topics = (self.by_name.get(name) for name in names)
         return tuple(sorted(topic.topic_id for topic in topics if topic is not None))
@@ -88,7 +90,7 @@ class Topics(Struct, frozen=True):
 NO_TOPICS = Topics()
 
 
-def group_hash(topics: Topics, names: Iterable[str]) -> int:
+def subscribed_topics_hash(topics: Topics, names: Iterable[str]) -> int:
     """Return a signed 64-bit number that changes if one of these topics changes.
 
     It is 0 if none of them exists.
@@ -100,7 +102,7 @@ def group_hash(topics: Topics, names: Iterable[str]) -> int:
     )
     if not existing:
         return 0
-    return _signed_hash(b"".join(_LONG.pack(topic.hash) for _, topic in existing))
+    return _signed_hash(b"".join(_LONG.pack(topic.metadata_hash) for _, topic in existing))
 
 
 def _encode_hash_text(text: str) -> bytes:
@@ -122,7 +124,7 @@ Partitions: TypeAlias = Mapping[TopicId, tuple[int, ...]]
 NO_PARTITIONS: Partitions = {}
 
 
-def partition_pairs(*sets: Partitions) -> Iterator[tuple[TopicId, int]]:
+def flatten_partitions(*sets: Partitions) -> Iterator[tuple[TopicId, int]]:
     """Yield the topic id and the number of each partition."""
     for partitions in sets:
         for topic_id, numbers in partitions.items():
@@ -130,7 +132,7 @@ def partition_pairs(*sets: Partitions) -> Iterator[tuple[TopicId, int]]:
                 yield topic_id, number
 
 
-def partitions_of(pairs: Iterable[tuple[TopicId, Iterable[int]]]) -> Partitions:
+def group_partitions_by_topic(pairs: Iterable[tuple[TopicId, Iterable[int]]]) -> Partitions:
     """Return `Partitions` with its topics in ascending order."""
     by_topic: dict[TopicId, set[int]] = {}
     for topic_id, numbers in pairs:
@@ -143,5 +145,5 @@ def partitions_of(pairs: Iterable[tuple[TopicId, Iterable[int]]]) -> Partitions:
 
 
 def partitions_from_pairs(pairs: Iterable[tuple[TopicId, int]]) -> Partitions:
-    """Return the `Partitions` of topic ids and numbers; the inverse of `partition_pairs`."""
-    return partitions_of((topic_id, (number,)) for topic_id, number in pairs)
+    """Return the `Partitions` of topic ids and numbers; the inverse of `flatten_partitions`."""
+    return group_partitions_by_topic((topic_id, (number,)) for topic_id, number in pairs)

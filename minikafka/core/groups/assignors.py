@@ -18,7 +18,7 @@ from msgspec import Struct
 from minikafka.core.base.ids import TopicId, java_hash
 from minikafka.core.groups.assignable_topics import (
     Partitions,
-    partition_pairs,
+    flatten_partitions,
     partitions_from_pairs,
 )
 
@@ -107,8 +107,8 @@ def assign_heterogeneous(spec: GroupSpec) -> dict[str, Partitions]:
     builder = _HeterogeneousBuilder(spec)
     builder.keep_current_partitions()
     builder.assign_free_partitions()
-    builder.balance()
-    return builder.result()
+    builder.balance_partitions()
+    return builder.build_assignment()
 
 
 class _HeterogeneousBuilder:
@@ -161,7 +161,7 @@ class _HeterogeneousBuilder:
                         topic_id, partition, self._least_loaded_member(topic_id)
                     )
 
-    def balance(self) -> None:
+    def balance_partitions(self) -> None:
         """Move partitions as long as this makes the assignment more even."""
         topics = [topic_id for topic_id in self._topics if len(self._subscribers[topic_id]) > 1]
         for _ in range(_ROUNDS_MAX):
@@ -186,7 +186,7 @@ class _HeterogeneousBuilder:
             self._assign_partition(topic_id, partition, least)
             moved += 1
 
-    def result(self) -> dict[str, Partitions]:
+    def build_assignment(self) -> dict[str, Partitions]:
         """Return the finished assignment."""
         pairs: list[list[tuple[TopicId, int]]] = [[] for _ in self._members]
         for topic_id, owners in self._owners.items():
@@ -207,7 +207,7 @@ def _assign_homogeneous(spec: GroupSpec) -> dict[str, Partitions]:
     topic_ids = next(iter(spec.members.values())).topic_ids
     if not topic_ids:
         return {}
-    taken = set(partition_pairs(*(member.assigned for member in spec.members.values())))
+    taken = set(flatten_partitions(*(member.assigned for member in spec.members.values())))
     free = [
         (topic_id, number)
         for topic_id in topic_ids
@@ -221,7 +221,7 @@ def _assign_homogeneous(spec: GroupSpec) -> dict[str, Partitions]:
     for member_id, member in spec.members.items():
         member_quota = quota + (1 if extra > 0 else 0)
         extra -= 1
-        current = [pair for pair in partition_pairs(member.assigned) if pair[0] in topic_ids]
+        current = [pair for pair in flatten_partitions(member.assigned) if pair[0] in topic_ids]
         # Members keep as much as their quota allows, because a moving partition pauses.
         kept[member_id] = current[:member_quota]
         free += current[member_quota:]
@@ -293,7 +293,7 @@ def _assign_rest_homogeneous(
     owners = {partition: list(by_hash.get(partition, ())) for partition in partitions}
     counts = Counter(member_id for member_ids in by_hash.values() for member_id in member_ids)
     for member_id, member in spec.members.items():
-        for partition in partition_pairs(member.assigned):
+        for partition in flatten_partitions(member.assigned):
             if partition in owners and partition not in by_hash and counts[member_id] < share:
                 owners[partition].append(member_id)
                 counts[member_id] += 1
@@ -320,7 +320,7 @@ def _assign_rest_heterogeneous(
     for member_id, member in spec.members.items():
         for topic_id in member.topic_ids:
             readers.setdefault(topic_id, []).append(member_id)
-        for partition in partition_pairs(member.assigned):
+        for partition in flatten_partitions(member.assigned):
             if partition in candidates[member_id] and partition not in by_hash:
                 kept.setdefault(partition, []).append(member_id)
     owners |= kept

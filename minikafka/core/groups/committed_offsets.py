@@ -31,7 +31,7 @@ from minikafka.core.groups.state.consumer_group import ConsumerGroup
 from minikafka.core.groups.state.group_table import GroupTable
 from minikafka.core.groups.state.streams_group import StreamsGroup
 
-_Committing: TypeAlias = ClassicGroup | ConsumerGroup | StreamsGroup
+_GroupWithOffsets: TypeAlias = ClassicGroup | ConsumerGroup | StreamsGroup
 
 
 class _Pending(NamedTuple):
@@ -59,18 +59,18 @@ class PendingOffsets:
         offsets = self._producers.setdefault(record.producer_id, {})
         offsets[_offset_key(record.offset)] = _Pending(self._last_position, record.offset)
 
-    def supersede(self, offset: OffsetCommitted) -> None:
+    def supersede_by_later_commit(self, offset: OffsetCommitted) -> None:
         """Replace the pending offsets of a partition, because the log has a later committed one."""
-        self._supersede(offset, self._last_position)
+        self._supersede_up_to_position(offset, self._last_position)
 
-    def _supersede(self, offset: OffsetCommitted, position: int) -> None:
+    def _supersede_up_to_position(self, offset: OffsetCommitted, position: int) -> None:
         key = _offset_key(offset)
         for offsets in self._producers.values():
             pending = offsets.get(key)
             if pending is not None and pending.position <= position:
                 offsets[key] = pending._replace(offset=None)
 
-    def delete(self, deleted: OffsetCommitted) -> None:
+    def remove_for_tombstone(self, deleted: OffsetCommitted) -> None:
         """Remove the pending offsets of a partition: the log has a later deletion of its offset."""
         for offsets in self._producers.values():
             offsets.pop(_offset_key(deleted), None)
@@ -83,18 +83,20 @@ class PendingOffsets:
         committed = []
         for position, offset in ended.values():
             if offset is not None:
-                self._supersede(offset, position)
+                self._supersede_up_to_position(offset, position)
                 committed.append(offset)
         return committed
 
-    def values(self) -> Iterator[tuple[tuple[str, TopicPartition], CommittedOffset]]:
+    def unsuperseded_offsets(
+        self,
+    ) -> Iterator[tuple[tuple[str, TopicPartition], CommittedOffset]]:
         """Yield the offsets by group and partition, except those that a later commit replaced."""
         for offsets in self._producers.values():
             for key, (_, offset) in offsets.items():
                 if offset is not None and offset.value is not None:
                     yield key, offset.value
 
-    def of_group(self, group_id: str) -> Collection[TopicPartition]:
+    def partitions_of_group(self, group_id: str) -> Collection[TopicPartition]:
         """Return the partitions for which an open transaction has an offset of the group."""
         keys = (key for offsets in self._producers.values() for key in offsets)
         return {partition: None for name, partition in keys if name == group_id}.keys()
@@ -133,9 +135,9 @@ class OffsetTable:
             return [offset.group_id for offset in committed]
         self._set_or_delete_offset(record)
         if record.value is None:
-            self._pending.delete(record)
+            self._pending.remove_for_tombstone(record)
             return ()
-        self._pending.supersede(record)
+        self._pending.supersede_by_later_commit(record)
         return (record.group_id,)
 
     def _set_or_delete_offset(self, record: OffsetCommitted) -> None:
@@ -151,9 +153,9 @@ class OffsetTable:
 
     def unstable_partitions(self, group_id: str) -> Collection[TopicPartition]:
         """Return the partitions for which an open transaction has an offset (KIP-447)."""
-        return self._pending.of_group(group_id)
+        return self._pending.partitions_of_group(group_id)
 
-    def all(self) -> dict[tuple[str, TopicPartition], CommittedOffset]:
+    def all_offsets(self) -> dict[tuple[str, TopicPartition], CommittedOffset]:
         """Return all offsets by group and partition."""
         return {
             (group_id, partition): value
@@ -170,7 +172,10 @@ class OffsetTable:
         """
         deleted = {
             (group_id, partition): None
-            for (group_id, partition), value in (*self.all().items(), *self._pending.values())
+            for (group_id, partition), value in (
+                *self.all_offsets().items(),
+                *self._pending.unsuperseded_offsets(),
+            )
             if partition.topic in topics
             and (value.topic_id == ZERO_ID or value.topic_id in topic_ids)
         }
@@ -181,16 +186,16 @@ class OffsetTable:
 
     def get(self, group_id: str, topic: str, partition: int) -> CommittedOffset | None:
         """Return the committed offset of a group for a partition."""
-        return self.of_group(group_id).get(TopicPartition(topic, partition))
+        return self.offsets_of_group(group_id).get(TopicPartition(topic, partition))
 
-    def of_group(self, group_id: str) -> Mapping[TopicPartition, CommittedOffset]:
+    def offsets_of_group(self, group_id: str) -> Mapping[TopicPartition, CommittedOffset]:
         """Return all committed offsets of a group, in the order of their first commits."""
         return self._groups.get(group_id, _NO_OFFSETS)
 
-    def partitions(self, group_id: str) -> Collection[TopicPartition]:
+    def partitions_with_offsets(self, group_id: str) -> Collection[TopicPartition]:
         """Return the partitions with an offset of a group, committed or in an open transaction."""
         return dict.fromkeys(
-            (*self.of_group(group_id), *self.unstable_partitions(group_id))
+            (*self.offsets_of_group(group_id), *self.unstable_partitions(group_id))
         ).keys()
 
     def __iter__(self) -> Iterator[str]:
@@ -215,7 +220,7 @@ def commit_offsets(
     replay of the record creates it. A partition with too much metadata gets an error of its own.
 
     Raises:
-        KafkaError: `unknown_group_error`, and as `ClassicGroup.check_commit`.
+        KafkaError: `unknown_group_error`, and as `ClassicGroup.check_offset_commit`.
     """
     _check_may_commit(table, command, now)
     results: list[PartitionResult] = []
@@ -247,7 +252,7 @@ def _check_may_commit(table: GroupTable, command: CommitOffsets, now: Moment) ->
     streams = table.streams.get(command.group_id)
     if consumers is not None or streams is not None:
         try:
-            _check_member(consumers, streams, command)
+            _check_member_may_commit(consumers, streams, command)
         except KafkaError as error:
             # Before TxnOffsetCommit 6, producers support only the errors of the classic protocol.
             if command.supports_member_epochs or error.code is not ErrorCode.STALE_MEMBER_EPOCH:
@@ -259,7 +264,7 @@ def _check_may_commit(table: GroupTable, command: CommitOffsets, now: Moment) ->
     else:
         if group.state is GroupState.DEAD:
             raise KafkaError(ErrorCode.COORDINATOR_NOT_AVAILABLE)
-        group.check_commit(
+        group.check_offset_commit(
             command.member_id,
             command.group_instance_id,
             command.generation_id,
@@ -272,17 +277,19 @@ def _check_may_commit(table: GroupTable, command: CommitOffsets, now: Moment) ->
             schedule_heartbeat_timeout(table, group, group.members[command.member_id], now)
 
 
-def _check_member(
+def _check_member_may_commit(
     consumers: ConsumerGroup | None, streams: StreamsGroup | None, command: CommitOffsets
 ) -> None:
     member_id = command.member_id
     epoch = command.generation_id
     speaks = command.supports_member_epochs or command.producer is not None
     if consumers is not None:
-        consumers.check_commit(member_id, epoch, command.offsets, supports_member_epochs=speaks)
+        consumers.check_offset_commit(
+            member_id, epoch, command.offsets, supports_member_epochs=speaks
+        )
     elif streams is not None:
         partitions = [(offset.topic, offset.partition) for offset in command.offsets]
-        streams.check_commit(member_id, epoch, partitions, supports_member_epochs=speaks)
+        streams.check_offset_commit(member_id, epoch, partitions, supports_member_epochs=speaks)
 
 
 def _is_txn_commit_without_member(command: CommitOffsets) -> bool:
@@ -335,7 +342,7 @@ def delete_offsets(
         raise KafkaError(ErrorCode.NON_EMPTY_GROUP)
     results: list[PartitionResult] = []
     records: list[OffsetCommitted] = []
-    existing = offsets.partitions(group_id)
+    existing = offsets.partitions_with_offsets(group_id)
     for topic, partition in partitions:
         if group.is_subscribed_to(topic):
             error = ErrorCode.GROUP_SUBSCRIBED_TO_TOPIC
@@ -347,16 +354,16 @@ def delete_offsets(
     return Decision(tuple(records), tuple(results))
 
 
-def tombstones(offsets: OffsetTable, group_id: str) -> tuple[OffsetCommitted, ...]:
+def offset_tombstones(offsets: OffsetTable, group_id: str) -> tuple[OffsetCommitted, ...]:
     """Return the records that delete all offsets of a group, pending ones included."""
     return tuple(
         OffsetCommitted(group_id, topic, partition, None)
-        for topic, partition in offsets.partitions(group_id)
+        for topic, partition in offsets.partitions_with_offsets(group_id)
     )
 
 
-def expired_offsets(
-    table: GroupTable, offsets: OffsetTable, group: _Committing, now: Moment
+def expired_offset_tombstones(
+    table: GroupTable, offsets: OffsetTable, group: _GroupWithOffsets, now: Moment
 ) -> tuple[tuple[OffsetCommitted, ...], bool]:
     """Return the records that delete the expired offsets, and whether no offset remains.
 
@@ -367,7 +374,7 @@ def expired_offsets(
     has another one for its partition.
     """
     group_id = group.group_id
-    committed = offsets.of_group(group_id)
+    committed = offsets.offsets_of_group(group_id)
     unstable = offsets.unstable_partitions(group_id)
     if not committed:
         return (), not unstable
@@ -384,7 +391,7 @@ def expired_offsets(
     return expired, len(expired) == len(committed) and not unstable
 
 
-def _may_expire_offsets(group: _Committing) -> bool:
+def _may_expire_offsets(group: _GroupWithOffsets) -> bool:
     if not isinstance(group, ClassicGroup):
         return True
     if group.protocol_type is None or group.state is GroupState.EMPTY:
@@ -397,7 +404,7 @@ def _may_expire_offsets(group: _Committing) -> bool:
 
 
 def _is_offset_expired(
-    group: _Committing, value: CommittedOffset, timestamp_ms: int, retention_ms: int
+    group: _GroupWithOffsets, value: CommittedOffset, timestamp_ms: int, retention_ms: int
 ) -> bool:
     if value.expire_timestamp_ms != NO_TIMESTAMP:
         return timestamp_ms >= value.expire_timestamp_ms

@@ -14,7 +14,7 @@ from minikafka.core.base.errors import ErrorCode
 from minikafka.core.groups.group_migration import (
     downgrade_records,
     may_downgrade,
-    resume_downgraded_group,
+    start_downgraded_group_timers,
 )
 from minikafka.core.groups.state.consumer_group import ConsumerGroup, ConsumerMember
 from minikafka.core.groups.state.group_table import GroupTable, HeartbeatGroup
@@ -43,7 +43,7 @@ def fence_members(
         if error is not ErrorCode.NONE:
             _restart_missing_sessions(table, group_id, member_ids, committed_at)
         elif converted is not None:
-            resume_downgraded_group(table, group_id, committed_at)
+            start_downgraded_group_timers(table, group_id, committed_at)
 
     if converted is not None:
         return Decision(converted, answer, on_commit, replays=True)
@@ -63,7 +63,9 @@ def _restart_missing_sessions(
         return
     for member_id in member_ids:
         member = group.members.get(member_id)
-        if member is not None and not table.timers.is_set(("session", group_id, member_id)):
+        if member is not None and not table.timers.is_scheduled(
+            ("session", group_id, member_id)
+        ):
             schedule_session_timeout(table, group, member, now)
 
 

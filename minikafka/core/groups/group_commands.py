@@ -233,7 +233,7 @@ class ConsumerHeartbeat(Struct, frozen=True):
     may_describe: Callable[[str], bool] | None = None
 
     @property
-    def is_full(self) -> bool:
+    def is_full_request(self) -> bool:
         """Whether the request has all fields. Then the response must have the assignment."""
         return self.member_epoch == 0 or (
             self.rebalance_timeout_ms != -1

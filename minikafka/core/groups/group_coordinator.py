@@ -108,7 +108,7 @@ def _is_group_empty(table: GroupTable, group_id: str) -> bool:
 def _group_tombstones(table: GroupTable, group_id: str) -> tuple[GroupRecord, ...]:
     modern = table.modern_group(group_id)
     if modern is not None:
-        return modern.tombstones()
+        return modern.group_tombstones()
     return (GroupMetadata(group_id, None),)
 
 
@@ -158,7 +158,7 @@ class GroupCoordinator:
         self._table.remove_classic_group(record.group_id)
         if record.value is not None:
             self._table.consumers.pop(record.group_id, None)
-            self._table.groups[record.group_id] = ClassicGroup.load(
+            self._table.groups[record.group_id] = ClassicGroup.from_stored_group(
                 record.group_id, record.value
             )
         elif former is not None:
@@ -245,17 +245,17 @@ class GroupCoordinator:
 
     def tick(self, now: Moment) -> Decision[None] | None:
         """Run the first action that is due, or return None. Call it again until it returns None."""
-        action = self._table.timers.take_due(now.ms)
+        action = self._table.timers.pop_due_action(now.ms)
         return None if action is None else action(now)
 
-    def members(self) -> Iterator[tuple[str, str]]:
+    def group_and_member_ids(self) -> Iterator[tuple[str, str]]:
         """Yield the group id and the member id of all members."""
         table = self._table
         for groups in (table.groups, table.consumers, table.shares, table.streams):
             for group_id, group in groups.items():
                 yield from ((group_id, member_id) for member_id in group.members)
 
-    def end_sessions(
+    def expire_member_sessions(
         self, is_member_gone: Callable[[tuple[str, ...]], bool], now: Moment
     ) -> None:
         """Expire the sessions of some members; `tick` removes them.
@@ -271,7 +271,7 @@ class GroupCoordinator:
         """Make the next `tick` delete expired offsets, even if the check is not due yet."""
         self._table.timers.schedule(_CLEANUP, now.ms, self._expire_offsets_and_groups)
 
-    def prepare_clock_skip(
+    def postpone_timers_for_clock_skip(
         self, skip_ms: int, connected: Container[TimerKey], *, first: bool
     ) -> None:
         """Prepare for a clock that is about to skip `skip_ms`, in several steps.
@@ -293,7 +293,7 @@ class GroupCoordinator:
             return key == _CLEANUP or (not first and key[0] in _REBALANCES)
 
         since = 0 if first else self._skipped
-        self._skipped = self._table.timers.postpone(skip_ms, should_postpone, since)
+        self._skipped = self._table.timers.postpone_matching(skip_ms, should_postpone, since)
 
     # --- members ---------------------------------------------------------------------------
 
@@ -301,7 +301,7 @@ class GroupCoordinator:
         self, command: JoinGroup, answer: Deferred[JoinAnswer], now: Moment
     ) -> Decision[None]:
         """Handle JoinGroup; see `membership.join_group` and `classic_members`."""
-        return self._report_command(command, now, self._join(command, answer, now))
+        return self._notify_command_observer(command, now, self._join(command, answer, now))
 
     def _join(
         self, command: JoinGroup, answer: Deferred[JoinAnswer], now: Moment
@@ -327,7 +327,7 @@ class GroupCoordinator:
         self._table.consumers.pop(group_id, None)
         self._table.streams.pop(group_id, None)
         decision = membership.join_group(self._table, command, answer, now)
-        return replace(decision, records=(*group.tombstones(), *decision.records))
+        return replace(decision, records=(*group.group_tombstones(), *decision.records))
 
     def sync_group(
         self, command: SyncGroup, answer: Deferred[SyncAnswer], now: Moment
@@ -340,18 +340,18 @@ class GroupCoordinator:
             )
         else:
             decision = syncing.sync_group(self._table, command, answer, now)
-        return self._report_command(command, now, decision)
+        return self._notify_command_observer(command, now, decision)
 
     def heartbeat(self, command: Heartbeat, now: Moment) -> Decision[ErrorCode]:
-        """Handle Heartbeat; see `syncing.heartbeat` and `classic_members`."""
+        """Handle Heartbeat; see `syncing.handle_heartbeat` and `classic_members`."""
         group = self._table.consumers.get(command.group_id)
         if group is not None:
             decision = classic_members.heartbeat_classic_member(
                 self._table, group, command, now
             )
         else:
-            decision = syncing.heartbeat(self._table, command, now)
-        return self._report_command(command, now, decision)
+            decision = syncing.handle_heartbeat(self._table, command, now)
+        return self._notify_command_observer(command, now, decision)
 
     def leave_group(self, command: LeaveGroup, now: Moment) -> Decision[tuple[ErrorCode, ...]]:
         """Remove members; see `membership.leave_group` and `classic_members`."""
@@ -360,9 +360,9 @@ class GroupCoordinator:
             decision = classic_members.leave_consumer_group(self._table, group, command, now)
         else:
             decision = membership.leave_group(self._table, command, now)
-        return self._report_command(command, now, decision)
+        return self._notify_command_observer(command, now, decision)
 
-    def _report_command(
+    def _notify_command_observer(
         self, command: MemberCommand, now: Moment, decision: Decision[T]
     ) -> Decision[T]:
         """Report an accepted command to the observer, and pass its decision through."""
@@ -374,7 +374,9 @@ class GroupCoordinator:
         self, command: ConsumerHeartbeat, now: Moment
     ) -> Decision[ConsumerHeartbeatAnswer]:
         """Handle ConsumerGroupHeartbeat; see `consumer_heartbeat`."""
-        return self._report_command(command, now, consumer_heartbeat(self._table, command, now))
+        return self._notify_command_observer(
+            command, now, consumer_heartbeat(self._table, command, now)
+        )
 
     def share_heartbeat(
         self, command: ShareHeartbeat, now: Moment
@@ -389,7 +391,9 @@ class GroupCoordinator:
         # Most clusters have no streams groups.
         from minikafka.core.groups.streams.streams_heartbeat import streams_heartbeat
 
-        return self._report_command(command, now, streams_heartbeat(self._table, command, now))
+        return self._notify_command_observer(
+            command, now, streams_heartbeat(self._table, command, now)
+        )
 
     # --- offsets ---------------------------------------------------------------------------
 
@@ -397,25 +401,27 @@ class GroupCoordinator:
         self, command: CommitOffsets, now: Moment
     ) -> Decision[tuple[PartitionResult, ...]]:
         """Store the offsets of a group; see `committed_offsets.commit_offsets`."""
-        return self._report_command(
+        return self._notify_command_observer(
             command, now, committed_offsets.commit_offsets(self._table, command, now)
         )
 
     def committed_offsets_of(self, group_id: str) -> Mapping[TopicPartition, CommittedOffset]:
         """Return the committed offsets of a group. An unknown group has none."""
-        return self._committed.of_group(group_id)
+        return self._committed.offsets_of_group(group_id)
 
     def unstable_partitions(self, group_id: str) -> Collection[TopicPartition]:
         """Return the partitions for which an open transaction has an offset (KIP-447)."""
         # Uncommitted records count too: a new owner must wait for any offset that may change.
         return self._written.unstable_partitions(group_id)
 
-    def check_fetch(self, group_id: str, member_id: str | None, member_epoch: int) -> None:
-        """Check the epoch of a member that fetches offsets; see `ModernGroup.check_fetch`."""
+    def check_offset_fetch(
+        self, group_id: str, member_id: str | None, member_epoch: int
+    ) -> None:
+        """Check the epoch of a fetching member; see `ModernGroup.check_offset_fetch`."""
         consumers = self._committed_consumers.get(group_id)
         group = consumers or self._committed_streams.get(group_id)
         if group is not None:
-            group.check_fetch(member_id, member_epoch)
+            group.check_offset_fetch(member_id, member_epoch)
 
     def delete_offsets(
         self, group_id: str, partitions: Sequence[TopicPartition]
@@ -448,7 +454,7 @@ class GroupCoordinator:
                 error = ErrorCode.NON_EMPTY_GROUP
             else:
                 error = ErrorCode.NONE
-                records += committed_offsets.tombstones(self._written, group_id)
+                records += committed_offsets.offset_tombstones(self._written, group_id)
                 records += _group_tombstones(self._table, group_id)
             results.append((group_id, error))
         return Decision(tuple(records), tuple(results))
@@ -514,15 +520,15 @@ class GroupCoordinator:
             raise self._table.not_found_error(group_id, "streams")
         return group, self._table.streams.get(group_id, group)
 
-    def groups(self) -> tuple[ClassicGroup, ...]:
+    def classic_groups(self) -> tuple[ClassicGroup, ...]:
         """Return all classic groups. Callers must not change them."""
         return tuple(self._table.groups.values())
 
-    def offsets(self) -> dict[tuple[str, TopicPartition], CommittedOffset]:
+    def all_offsets(self) -> dict[tuple[str, TopicPartition], CommittedOffset]:
         """Return all written offsets, committed or not."""
-        return self._written.all()
+        return self._written.all_offsets()
 
-    def group(self, group_id: str) -> ClassicGroup | None:
+    def classic_group(self, group_id: str) -> ClassicGroup | None:
         """Return a classic group, or None. Callers must not change it."""
         return self._table.groups.get(group_id)
 
@@ -547,7 +553,9 @@ class GroupCoordinator:
             *table.streams.values(),
         )
         for group in groups:
-            gone, empty = committed_offsets.expired_offsets(table, self._written, group, now)
+            gone, empty = committed_offsets.expired_offset_tombstones(
+                table, self._written, group, now
+            )
             records += gone
             if empty and _is_group_empty(table, group.group_id):
                 records += _group_tombstones(table, group.group_id)

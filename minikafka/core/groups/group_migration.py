@@ -17,10 +17,10 @@ from minikafka.core.groups.assignable_topics import (
     NO_PARTITIONS,
     Partitions,
     Topics,
-    group_hash,
-    partition_pairs,
+    flatten_partitions,
+    group_partitions_by_topic,
     partitions_from_pairs,
-    partitions_of,
+    subscribed_topics_hash,
 )
 from minikafka.core.groups.classic.rebalance import (
     prepare_rebalance,
@@ -82,7 +82,7 @@ def upgrade_to_consumer_group(
     epoch = classic.generation_id
     names = [name for member in members for name in member.topic_names]
     written: list[ConsumerRecord] = [member.metadata_record(group_id) for member in members]
-    stored = StoredEpoch(epoch, group_hash(table.topics, dict.fromkeys(names)))
+    stored = StoredEpoch(epoch, subscribed_topics_hash(table.topics, dict.fromkeys(names)))
     written.append(GroupEpoch(group_id, stored))
     written += [
         TargetAssignment(group_id, member.member_id, member.assigned) for member in members
@@ -115,7 +115,7 @@ def _to_consumer_member(
 ) -> ConsumerMember:
     # The first generation chooses the protocol. Until then, any of them has the subscription.
     name = classic.protocol_name or member.protocols[0].name
-    subscription = read_subscription(member.metadata(name))
+    subscription = read_subscription(member.metadata_for_protocol(name))
     assignment = read_assignment(member.assignment)
     if subscription is None or assignment is None:
         raise _upgrade_error(classic, "the embedded consumer protocol is malformed.")
@@ -152,7 +152,7 @@ def partitions_by_topic_id(
     pairs: Sequence[tuple[str, tuple[int, ...]]], topics: Topics
 ) -> Partitions:
     """Return partitions that are given by topic names, without unknown topics."""
-    return partitions_of(
+    return group_partitions_by_topic(
         (topics.by_name[name].topic_id, numbers)
         for name, numbers in pairs
         if name in topics.by_name
@@ -166,7 +166,7 @@ def _drop_duplicate_partitions(
 
     DIVERGENCE(server-errors): Kafka fails on it.
     """
-    unowned = [pair for pair in partition_pairs(partitions) if pair not in owned_partitions]
+    unowned = [pair for pair in flatten_partitions(partitions) if pair not in owned_partitions]
     owned_partitions.update(unowned)
     return partitions_from_pairs(unowned)
 
@@ -229,7 +229,7 @@ def downgrade_records(
     classic = ClassicGroup(group.group_id, now.timestamp_ms)
     classic.generation_id = group.epoch
     for member in members.values():
-        classic.add(_to_classic_member(member), None)
+        classic.add_member(_to_classic_member(member), None)
     classic.protocol_name = classic.select_protocol()
     assignments = {
         member.member_id: _encode_assignment(
@@ -237,7 +237,7 @@ def downgrade_records(
         )
         for member in classic.members.values()
     }
-    return (*group.tombstones(renamed), classic.metadata_record(assignments))
+    return (*group.group_tombstones(renamed), classic.metadata_record(assignments))
 
 
 def _to_classic_member(member: ConsumerMember) -> ClassicGroupMember:
@@ -257,7 +257,7 @@ def _to_classic_member(member: ConsumerMember) -> ClassicGroupMember:
 def _encode_assignment(
     member: ClassicGroupMember, protocol: str, target: Partitions, table: GroupTable
 ) -> bytes:
-    subscription = read_subscription(member.metadata(protocol))
+    subscription = read_subscription(member.metadata_for_protocol(protocol))
     version = 0 if subscription is None else subscription.version
     return encode_assignment(version, partitions_by_topic_name(target, table.topics).items())
 
@@ -273,7 +273,7 @@ def partitions_by_topic_name(
     }
 
 
-def resume_downgraded_group(
+def start_downgraded_group_timers(
     table: GroupTable, group_id: str, now: Moment, *, rebalances: bool = True
 ) -> None:
     """Start the deadlines of a converted group, and a rebalance if it needs one."""

@@ -47,7 +47,7 @@ class Step(Struct):
 Assertion: TypeAlias = Callable[[str, int], bool]
 
 
-_Threads: TypeAlias = tuple[int, ...]
+_States: TypeAlias = tuple[int, ...]
 
 _KEPT_MAX = 100_000
 """The maximum number of steps in a program's transition cache."""
@@ -61,11 +61,11 @@ class Program:
         self._start = start
         self._looks_back = any(step.check is not None for step in steps)
         # Topic names often share a prefix, so the same transitions are needed repeatedly.
-        self._moves: dict[tuple[_Threads, str, str], _Threads] = {}
+        self._moves: dict[tuple[_States, str, str], _States] = {}
         self._kept = 0
 
     @property
-    def first_threads(self) -> _Threads:
+    def initial_states(self) -> _States:
         """The steps before the first character."""
         return (self._start,)
 
@@ -74,31 +74,33 @@ class Program:
 
     def matches(self, text: str) -> bool:
         """Return whether the whole text matches."""
-        threads = self.first_threads
+        states = self.initial_states
         for position, char in enumerate(text):
             # An assertion of RE2 depends on the characters before and after its position.
             before = text[position - 1] if self._looks_back and position else ""
-            move = (threads, before, char)
+            move = (states, before, char)
             following = self._moves.get(move)
             if following is None:
-                following = self.advance(threads, text, position)[0]
+                following = self.advance_one_char(states, text, position)[0]
                 self._cache_transition(move, following)
             if not following:
                 return False
-            threads = following
-        return self.advance(threads, text, len(text))[1]
+            states = following
+        return self.advance_one_char(states, text, len(text))[1]
 
-    def _cache_transition(self, move: tuple[_Threads, str, str], following: _Threads) -> None:
+    def _cache_transition(self, move: tuple[_States, str, str], following: _States) -> None:
         self._kept += len(following) + 1
         if self._kept > _KEPT_MAX:
             self._moves, self._kept = {}, len(following)
         self._moves[move] = following
 
-    def advance(self, threads: _Threads, text: str, position: int) -> tuple[_Threads, bool]:
+    def advance_one_char(
+        self, states: _States, text: str, position: int
+    ) -> tuple[_States, bool]:
         """Return the steps after the character at a position, and whether a match ends before it."""
         bit = 1 << min(ord(text[position]), _SIZE) if position < len(text) else 0
         steps = [
-            self._steps[number] for number in self._epsilon_closure(threads, text, position)
+            self._steps[number] for number in self._epsilon_closure(states, text, position)
         ]
         following = {step.to[0] for step in steps if step.mask & bit}
         return tuple(sorted(following)), any(not step.reads for step in steps)
@@ -310,8 +312,8 @@ class CharacterReader:
 
     # --- classes ---------------------------------------------------------------------------
 
-    def _read_char_class(self, *, folds: bool) -> int:
-        """Read a class after its opening bracket. If `folds`, it ignores case."""
+    def _read_char_class(self, *, ignores_case: bool) -> int:
+        """Read a class after its opening bracket. If `ignores_case`, it ignores case."""
         negated = self._skip_prefix("^")
         mask = 0
         first = True
@@ -321,7 +323,7 @@ class CharacterReader:
                 raise RegexError("missing closing ]")
             mask |= self._read_class_item()
         self._at += 1
-        if folds:
+        if ignores_case:
             mask = fold_case(mask)
         return ALL & ~mask if negated else mask
 
@@ -388,7 +390,7 @@ class ProgramBuilder:
         self._expanded = 0
         self._depth = 0
 
-    def program(self, part: RegexFragment) -> Program:
+    def build_program(self, part: RegexFragment) -> Program:
         """Return the program of a whole expression; raises RegexError if it exceeds a limit."""
         self._steps = []
         start = part(self._add_step(Step()))
@@ -403,15 +405,15 @@ class ProgramBuilder:
         self._steps.append(step)
         return len(self._steps) - 1
 
-    def char(self, mask: int) -> RegexFragment:
+    def char_class_fragment(self, mask: int) -> RegexFragment:
         """Return a part that reads one of some characters."""
         return lambda next_step: self._add_step(Step(reads=True, mask=mask, to=(next_step,)))
 
-    def assertion(self, check: Assertion) -> RegexFragment:
+    def assertion_fragment(self, check: Assertion) -> RegexFragment:
         """Return a part that matches without reading, if an assertion holds."""
         return lambda next_step: self._add_step(Step(check=check, to=(next_step,)))
 
-    def sequence(self, parts: list[RegexFragment]) -> RegexFragment:
+    def sequence_fragment(self, parts: list[RegexFragment]) -> RegexFragment:
         """Return a part that matches one part after the other."""
 
         def emit_steps(next_step: int) -> int:
@@ -421,7 +423,7 @@ class ProgramBuilder:
 
         return emit_steps
 
-    def alternation(self, parts: list[RegexFragment]) -> RegexFragment:
+    def alternation_fragment(self, parts: list[RegexFragment]) -> RegexFragment:
         """Return a part that matches if one of the parts does."""
         if len(parts) == 1:
             return parts[0]
@@ -429,7 +431,9 @@ class ProgramBuilder:
             Step(to=tuple(part(next_step) for part in parts)), len(parts)
         )
 
-    def repeat(self, part: RegexFragment, low: int, high: int | None) -> RegexFragment:
+    def repetition_fragment(
+        self, part: RegexFragment, low: int, high: int | None
+    ) -> RegexFragment:
         """Return a part that matches `low` to `high` times; None is no limit."""
 
         def emit_steps(next_step: int) -> int:
@@ -476,7 +480,7 @@ def compile_regex(regex: str) -> Program:
     if parser.has_more():
         # An unmatched closing parenthesis. The message is re2j's.
         raise RegexError("regexp/syntax: internal error")
-    return builder.program(part)
+    return builder.build_program(part)
 
 
 class _Parser(CharacterReader):
@@ -500,14 +504,14 @@ class _Parser(CharacterReader):
         sequence: list[RegexFragment] = []
         while self.has_more() and self._peek() != ")":
             if self._skip_prefix("|"):
-                parts.append(self._build.sequence(sequence))
+                parts.append(self._build.sequence_fragment(sequence))
                 sequence = []
             else:
                 self._parse_repeated_atom(sequence)
-        parts.append(self._build.sequence(sequence))
+        parts.append(self._build.sequence_fragment(sequence))
         self._flags = outer
         self._depth -= 1
-        return self._build.alternation(parts)
+        return self._build.alternation_fragment(parts)
 
     def _parse_repeated_atom(self, sequence: list[RegexFragment]) -> None:
         """Read an atom and its repetition."""
@@ -516,7 +520,9 @@ class _Parser(CharacterReader):
             if literal is None:
                 literal = self._text[self._at :]
                 self._at = len(self._text)
-            sequence += [self._char_matcher(char_range_mask(ord(char))) for char in literal]
+            sequence += [
+                self._char_class_fragment(char_range_mask(ord(char))) for char in literal
+            ]
             if not literal:
                 return
         else:
@@ -536,7 +542,7 @@ class _Parser(CharacterReader):
             return
         low, high = bounds
         self._skip_prefix("?")
-        sequence[-1] = self._build.repeat(sequence[-1], low, high)
+        sequence[-1] = self._build.repetition_fragment(sequence[-1], low, high)
         if self._is_at_repetition():
             raise RegexError(INVALID_NESTING)
 
@@ -585,22 +591,24 @@ class _Parser(CharacterReader):
         if char == "(":
             return self._parse_group()
         if char == "[":
-            return self._build.char(self._read_char_class(folds=self._flags.fold))
+            return self._build.char_class_fragment(
+                self._read_char_class(ignores_case=self._flags.fold)
+            )
         if char == ".":
             newline = 0 if self._flags.dot_newline else char_range_mask(10)
-            return self._build.char(ALL & ~newline)
+            return self._build.char_class_fragment(ALL & ~newline)
         if char == "^":
-            return self._build.assertion(
-                _is_at_text_start if self._flags.one_line else _at_line_begin
+            return self._build.assertion_fragment(
+                _is_at_text_start if self._flags.one_line else _is_at_line_start
             )
         if char == "$":
-            return self._build.assertion(
-                _is_at_text_end if self._flags.one_line else _at_line_end
+            return self._build.assertion_fragment(
+                _is_at_text_end if self._flags.one_line else _is_at_line_end
             )
         return (
             self._parse_escape()
             if char == "\\"
-            else self._char_matcher(char_range_mask(ord(char)))
+            else self._char_class_fragment(char_range_mask(ord(char)))
         )
 
     def _is_at_repetition(self) -> bool:
@@ -609,8 +617,8 @@ class _Parser(CharacterReader):
         self._at = begin
         return bounds is not None
 
-    def _char_matcher(self, mask: int) -> RegexFragment:
-        return self._build.char(fold_case(mask) if self._flags.fold else mask)
+    def _char_class_fragment(self, mask: int) -> RegexFragment:
+        return self._build.char_class_fragment(fold_case(mask) if self._flags.fold else mask)
 
     def _parse_group(self) -> RegexFragment | None:
         flags = self._flags
@@ -664,14 +672,14 @@ class _Parser(CharacterReader):
         checks = {
             "A": _is_at_text_start,
             "z": _is_at_text_end,
-            "b": _at_word_edge,
-            "B": _not_at_word_edge,
+            "b": _is_at_word_boundary,
+            "B": _is_not_at_word_boundary,
         }
         if char in checks:
             self._at += 1
-            return self._build.assertion(checks[char])
+            return self._build.assertion_fragment(checks[char])
         mask = self._read_escaped_class()
-        return self._char_matcher(
+        return self._char_class_fragment(
             char_range_mask(self._read_escaped_char()) if mask is None else mask
         )
 
@@ -692,11 +700,11 @@ def _is_at_text_end(text: str, position: int) -> bool:
     return position == len(text)
 
 
-def _at_line_begin(text: str, position: int) -> bool:
+def _is_at_line_start(text: str, position: int) -> bool:
     return position == 0 or text[position - 1] == "\n"
 
 
-def _at_line_end(text: str, position: int) -> bool:
+def _is_at_line_end(text: str, position: int) -> bool:
     return position == len(text) or text[position] == "\n"
 
 
@@ -704,9 +712,9 @@ def _is_word_char(text: str, position: int) -> bool:
     return 0 <= position < len(text) and bool(_WORD >> ord(text[position]) & 1)
 
 
-def _at_word_edge(text: str, position: int) -> bool:
+def _is_at_word_boundary(text: str, position: int) -> bool:
     return _is_word_char(text, position - 1) != _is_word_char(text, position)
 
 
-def _not_at_word_edge(text: str, position: int) -> bool:
-    return not _at_word_edge(text, position)
+def _is_not_at_word_boundary(text: str, position: int) -> bool:
+    return not _is_at_word_boundary(text, position)

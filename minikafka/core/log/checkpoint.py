@@ -43,7 +43,7 @@ def write_checkpoint(storage: Storage, name: str, content: str | bytes) -> None:
     storage.rename(temporary, name)
 
 
-def file_content(storage: Storage, name: str) -> bytes:
+def read_whole_file(storage: Storage, name: str) -> bytes:
     """Return all bytes of a file; a missing file has none."""
     return b"".join(storage.read(name, 0, storage.size(name)))
 
@@ -53,5 +53,5 @@ def read_checkpoint(storage: Storage, name: str) -> str | None:
 
     Bytes that are not UTF-8 are replaced, so that the reader can refuse the text.
     """
-    data = file_content(storage, name)
+    data = read_whole_file(storage, name)
     return data.decode(errors="replace") if data else None

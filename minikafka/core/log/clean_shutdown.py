@@ -14,7 +14,7 @@ import msgspec
 from msgspec import Struct
 
 from minikafka.core.base.ids import LeaderEpoch, Offset, TopicId
-from minikafka.core.log.checkpoint import file_content, write_checkpoint
+from minikafka.core.log.checkpoint import read_whole_file, write_checkpoint
 from minikafka.core.log.storage import Storage
 from minikafka.core.records.batch import crc32c
 
@@ -63,7 +63,7 @@ def write_clean_shutdown(
 def read_clean_shutdown(storage: Storage) -> CleanShutdown | None:
     """Return the record of the last shutdown; None if it was not clean or is not readable."""
     try:
-        record = msgspec.json.decode(file_content(storage, _FILE), type=CleanShutdown)
+        record = msgspec.json.decode(read_whole_file(storage, _FILE), type=CleanShutdown)
     except (msgspec.MsgspecError, UnicodeDecodeError):
         return None
     is_whole = record.checksum in (None, _checksum(record.broker_epoch, record.logs))

@@ -1,8 +1,8 @@
 """Log compaction: keeps the newest record of each key.
 
 Pure: reads closed segments below the high watermark, in steps, and passes the compacted batches
-to `PartitionLog.replace`. Offsets do not change, so a compacted log has gaps. Counterparts:
-LogCleanerManager, Cleaner. KIP-354.
+to `PartitionLog.replace_compacted_segments`. Offsets do not change, so a compacted log has gaps.
+Counterparts: LogCleanerManager, Cleaner. KIP-354.
 
 Rules of this file
     newest-record-per-key: Compaction keeps the newest committed record of each key, except a
@@ -48,12 +48,12 @@ class Backlog(NamedTuple):
     ratio: float
     overdue: bool
 
-    def is_due(self, min_cleanable_dirty_ratio: float) -> bool:
+    def is_compaction_due(self, min_cleanable_dirty_ratio: float) -> bool:
         """Return True if the log should be compacted now."""
         return self.ratio > 0 and (self.overdue or self.ratio > min_cleanable_dirty_ratio)
 
 
-def backlog(log: PartitionLog, now_timestamp_ms: int) -> Backlog:
+def compaction_backlog(log: PartitionLog, now_timestamp_ms: int) -> Backlog:
     """Return what could be compacted: closed segments that are committed and old enough.
 
     They contain no open transaction, and all markers that end their transactions are committed.
@@ -64,7 +64,7 @@ def backlog(log: PartitionLog, now_timestamp_ms: int) -> Backlog:
     for segment in segments[:-1]:
         young = (
             config.min_compaction_lag_ms > 0
-            and segment.latest_ms > now_timestamp_ms - config.min_compaction_lag_ms
+            and segment.largest_timestamp_ms > now_timestamp_ms - config.min_compaction_lag_ms
         )
         if young or segment.next_offset > log.last_stable_offset:
             break
@@ -82,7 +82,7 @@ class Compaction:
     """One pass over one log.
 
     Args:
-        pending: the current result of `backlog`.
+        pending: the current result of `compaction_backlog`.
         now_timestamp_ms: wall-clock time, for delete horizons.
         producer_expiry_ms: a producer's last batch may be removed after this idle time.
 
@@ -108,7 +108,7 @@ class Compaction:
         # The producers with records of a transaction left in the log.
         self._unended: dict[ProducerId, None] = {}
 
-    def steps(self) -> Iterator[int]:
+    def run_in_steps(self) -> Iterator[int]:
         """Run the pass; yield the bytes read since the last step, so that the caller can pause.
 
         Stop early if a truncation or retention changed the log in between; the next pass does
@@ -119,7 +119,7 @@ class Compaction:
         for segment in self._segments:
             if segment.base_offset >= self._dirty_from:
                 for batch in segment.all_batches():
-                    self._index_keys(batch)
+                    self._add_keys_to_offset_map(batch)
                     yield batch.size
         yield from self._find_last_producer_batches()
         # Then rewrite the segments. Merging them up to segment.bytes avoids many tiny files.
@@ -136,16 +136,16 @@ class Compaction:
                 sources
                 and _total_bytes(kept) + _total_bytes(left) > self._log.config.segment_bytes
             ):
-                if not self._log.replace(sources, kept):
+                if not self._log.replace_compacted_segments(sources, kept):
                     return
                 sources = []
                 kept = []
             sources.append(segment)
             kept += left
-        if sources and self._log.replace(sources, kept):
+        if sources and self._log.replace_compacted_segments(sources, kept):
             self._log.compacted_to = self.end
 
-    def _index_keys(self, batch: Batch) -> None:
+    def _add_keys_to_offset_map(self, batch: Batch) -> None:
         # An aborted record must not supersede the committed value of its key.
         if batch.is_control or self._is_aborted(batch):
             return

@@ -19,7 +19,7 @@ from minikafka.core.log.files.directory_labels import (
     encode_partition_metadata,
 )
 from minikafka.core.log.files.unreadable_file import UnreadableFile
-from minikafka.core.log.set_aside import set_aside
+from minikafka.core.log.set_aside import set_aside_file_tails
 from minikafka.core.log.storage import Storage
 from minikafka.core.records.batch import crc32c
 
@@ -30,7 +30,7 @@ _RESERVED_BITS = 64  # ids such as that of the metadata log are small numbers
 _OLD_FORMAT = r"version: 0\ntopic_id: ([0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12})"
 
 
-def claim_directory(
+def claim_directory_for_topic(
     storage: Storage, log_name: str, topic_id: TopicId, now_ms: int = 0
 ) -> None:
     """Assign a log directory to `topic_id`; set the files of any other log in it aside.
@@ -42,15 +42,19 @@ def claim_directory(
         return
     if belongs_to_other_partition(storage, log_name, topic_id):
         set_directory_aside(storage, log_name, now_ms)
-    write_checkpoint(storage, f"{log_name}/{_FILE}", _encode_label(log_name, topic_id))
+    write_checkpoint(
+        storage, f"{log_name}/{_FILE}", _encode_directory_label(log_name, topic_id)
+    )
 
 
 def is_labelled_with_topic_id(storage: Storage, log_name: str, topic_id: TopicId) -> bool:
-    """Return True if a directory has exactly the label that `claim_directory` writes."""
-    return read_checkpoint(storage, f"{log_name}/{_FILE}") == _encode_label(log_name, topic_id)
+    """Return True if a directory has exactly the label that `claim_directory_for_topic` writes."""
+    return read_checkpoint(storage, f"{log_name}/{_FILE}") == _encode_directory_label(
+        log_name, topic_id
+    )
 
 
-def _encode_label(log_name: str, topic_id: TopicId) -> str:
+def _encode_directory_label(log_name: str, topic_id: TopicId) -> str:
     return encode_partition_metadata(topic_id) + _format_partition_label_line(log_name)
 
 
@@ -71,7 +75,7 @@ def set_directory_aside(storage: Storage, log_name: str, now_ms: int) -> None:
     owner = read_partition_from_label(storage, log_name) or log_name
     of_topic = f"{owner} with the topic id {format_base64_uuid(owning_topic_id(storage, log_name) or ZERO_ID)}"
     files = [(name, None) for name in files_with_records(storage, log_name)]
-    if where := set_aside(storage, owner, files, now_ms):
+    if where := set_aside_file_tails(storage, owner, files, now_ms):
         logger.warning(
             "%s had records of %s, which do not belong there.%s", log_name, of_topic, where
         )

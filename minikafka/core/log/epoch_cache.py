@@ -32,7 +32,7 @@ class EpochCache:
         self._starts: list[Offset] = []
         self.latest_epoch = NO_LEADER_EPOCH
         for epoch, start_offset in entries:
-            self.assign(epoch, start_offset)
+            self.assign_epoch_start(epoch, start_offset)
 
     @property
     def entries(self) -> list[tuple[LeaderEpoch, Offset]]:
@@ -43,7 +43,7 @@ class EpochCache:
         """Return a cache with the same entries."""
         return EpochCache(self.entries)
 
-    def assign(self, epoch: LeaderEpoch, start_offset: Offset) -> bool:
+    def assign_epoch_start(self, epoch: LeaderEpoch, start_offset: Offset) -> bool:
         """Record that `epoch` starts at `start_offset`; return True if an entry was added.
 
         Remove entries with an equal or later epoch or start offset, which contradict the log

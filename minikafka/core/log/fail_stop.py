@@ -49,41 +49,43 @@ class FailStopStorage:
 
     def read(self, name: str, position: int, size: int) -> list[memoryview]:
         """See `Storage`."""
-        pieces: list[memoryview] = self._call_or_fail(self._storage.read, name, position, size)
+        pieces: list[memoryview] = self._call_and_stop_on_os_error(
+            self._storage.read, name, position, size
+        )
         return pieces
 
     def size(self, name: str) -> int:
         """See `Storage`."""
-        size: int = self._call_or_fail(self._storage.size, name)
+        size: int = self._call_and_stop_on_os_error(self._storage.size, name)
         return size
 
     def fsync(self, name: str) -> None:
         """See `Storage`."""
-        self._call_or_fail(self._storage.fsync, name)
+        self._call_and_stop_on_os_error(self._storage.fsync, name)
 
     def truncate(self, name: str, size: int) -> None:
         """See `Storage`."""
-        self._call_or_fail(self._storage.truncate, name, size)
+        self._call_and_stop_on_os_error(self._storage.truncate, name, size)
 
     def rename(self, old: str, new: str) -> None:
         """See `Storage`."""
-        self._call_or_fail(self._storage.rename, old, new)
+        self._call_and_stop_on_os_error(self._storage.rename, old, new)
 
     def delete(self, name: str) -> None:
         """See `Storage`."""
-        self._call_or_fail(self._storage.delete, name)
+        self._call_and_stop_on_os_error(self._storage.delete, name)
 
     def list(self, prefix: str) -> list[str]:
         """See `Storage`."""
-        names: list[str] = self._call_or_fail(self._storage.list, prefix)
+        names: list[str] = self._call_and_stop_on_os_error(self._storage.list, prefix)
         return names
 
-    def check(self, probe: Callable[[], None]) -> None:
+    def fail_if_probe_raises(self, probe: Callable[[], None]) -> None:
         """Fail as after a failed write if `probe` raises OSError."""
         with suppress(KafkaError):  # `on_failure` reports it
-            self._call_or_fail(probe)
+            self._call_and_stop_on_os_error(probe)
 
-    def _call_or_fail(self, call: Callable[..., Any], *args: Any) -> Any:
+    def _call_and_stop_on_os_error(self, call: Callable[..., Any], *args: Any) -> Any:
         if self._failed:
             raise KafkaError(ErrorCode.KAFKA_STORAGE_ERROR)
         try:

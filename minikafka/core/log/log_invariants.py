@@ -15,7 +15,7 @@ from minikafka.core.log.segment import Segment
 from minikafka.core.records.batch import Batch
 
 
-def check_log(
+def check_log_invariants(
     segments: Sequence[Segment],
     epochs: EpochCache,
     log_start_offset: Offset,
@@ -32,11 +32,11 @@ def check_log(
     )
     first = segments[0].base_offset
     _require(start >= first, f"log start {start} before its first segment {first}")
-    check_segments(segments, end, compacted_end_offset)
-    check_epochs(epochs, segments, start, end, compacted_end_offset)
+    check_segments_are_contiguous(segments, end, compacted_end_offset)
+    check_epochs_match_batches(epochs, segments, start, end, compacted_end_offset)
 
 
-def check_segments(
+def check_segments_are_contiguous(
     segments: Sequence[Segment], log_end_offset: Offset, compacted_end_offset: Offset = 0
 ) -> None:
     """Raise BrokerBug unless the segments have all offsets from `compacted_end_offset` to the log end."""
@@ -62,7 +62,7 @@ def check_segments(
     _require(expected == log_end_offset, f"batches end at {expected}, log at {log_end_offset}")
 
 
-def check_epochs(
+def check_epochs_match_batches(
     epochs: EpochCache,
     segments: Sequence[Segment],
     log_start_offset: Offset,
@@ -98,7 +98,7 @@ def check_epochs(
     _require(entries == expected, f"epochs {epochs.entries}, batches say {expected}")
 
 
-def check_producers(
+def check_producers_match_batches(
     producers: ProducerStates,
     batches: Iterable[Batch],
     log_start_offset: Offset,

@@ -46,7 +46,7 @@ class CachingSegment(Protocol):
         """The batches in memory, oldest first."""
         ...
 
-    def drop(self, count: int) -> None:
+    def evict_oldest_batches(self, count: int) -> None:
         """Drop the `count` oldest batches from memory."""
         ...
 
@@ -95,7 +95,7 @@ class LogMemory:
         self.used_bytes += size + BATCH_BYTES
         self._appended.append(segment)
 
-    def release_batches(self, count: int, size: int) -> None:
+    def subtract_freed_batches(self, count: int, size: int) -> None:
         """Subtract `count` batches of `size` bytes together, which have left memory."""
         self.used_bytes -= size + count * BATCH_BYTES
 
@@ -110,4 +110,4 @@ class LogMemory:
                 dropped[segment] = count + 1
                 left -= segment.batches[count].size + BATCH_BYTES
         for segment, count in dropped.items():
-            segment.drop(count)
+            segment.evict_oldest_batches(count)

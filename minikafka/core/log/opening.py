@@ -43,7 +43,9 @@ def open_segments(
     return StoredSegments(storage, name, memory, repair=repair)
 
 
-def open_log(storage: Storage, name: str, segments: Segments) -> OpenedLog | Offset:
+def load_log_state_or_restart_offset(
+    storage: Storage, name: str, segments: Segments
+) -> OpenedLog | Offset:
     """Return the state of the loaded segments, or the offset at which the log must restart.
 
     It restarts if there are no segments, or if its readable part is lost: used offsets are not
@@ -67,21 +69,21 @@ def open_log(storage: Storage, name: str, segments: Segments) -> OpenedLog | Off
     # DIVERGENCE(producer-state): Kafka's snapshots also have producers whose batches are gone.
     batches = _apply_to_producers(batches_from(segments, read_from), producers, segments.holes)
     epochs = recover_epochs(batches, start, end, known_epochs)
-    segments.allow_compaction_gaps(min(segments.gaps_below, end), epochs)
+    segments.allow_compaction_gaps(min(segments.compaction_gaps_below, end), epochs)
     # Compacted records were committed, so they are readable at once.
-    watermark = max(start, segments.gaps_below, min(segments.committed_below, end))
+    watermark = max(start, segments.compaction_gaps_below, min(segments.committed_below, end))
     if segments.stored_watermark is not None:
         watermark = max(
             watermark, segments.stored_watermark.high_watermark_for_log(epochs, end)
         )
-    producers.transactions.on_log_start(start)
-    producers.transactions.on_high_watermark(watermark)
+    producers.transactions.on_log_start_advanced(start)
+    producers.transactions.on_high_watermark_advanced(watermark)
     return OpenedLog(start, end, watermark, epochs, producers)
 
 
 def batches_from(segments: Segments, offset: Offset) -> Iterator[Batch]:
     """Yield the batches from the one that contains `offset` on."""
-    for segment in segments.items[segments.index_of(offset) :]:
+    for segment in segments.items[segments.segment_index_of(offset) :]:
         for batch in segment.batches_from(offset):
             if batch.last_offset >= offset:
                 yield batch

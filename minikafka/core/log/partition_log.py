@@ -39,7 +39,7 @@ from minikafka.core.log.opening import OpenedLog, batches_from, open_segments
 from minikafka.core.log.producer_state import AppendOrigin, BatchMetadata, ProducerStates
 from minikafka.core.log.recovery import write_log_start
 from minikafka.core.log.repairing import RepairableLog
-from minikafka.core.log.saved_log import SavedLog, saved_log
+from minikafka.core.log.saved_log import SavedLog, take_saved_log_state
 from minikafka.core.log.segment import AppendInfo, Segment, Slice
 from minikafka.core.log.segments import Segments
 from minikafka.core.log.storage import Storage
@@ -53,37 +53,37 @@ logger = logging.getLogger(__name__)
 class LogObserver(Protocol):
     """Called after each change of a log; must not change the log."""
 
-    def opened(self, log: PartitionLog) -> None:
+    def on_log_opened(self, log: PartitionLog) -> None:
         """A log was loaded from its storage."""
         ...
 
-    def appended(self, log: PartitionLog, batches: Sequence[Batch]) -> None:
+    def on_batches_appended(self, log: PartitionLog, batches: Sequence[Batch]) -> None:
         """Batches were appended."""
         ...
 
-    def truncated(self, log: PartitionLog, old_end: Offset) -> None:
+    def on_log_truncated(self, log: PartitionLog, old_end: Offset) -> None:
         """The log was truncated; it ended at `old_end` before."""
         ...
 
-    def watermark_moved(self, log: PartitionLog, old: Offset) -> None:
+    def on_high_watermark_advanced(self, log: PartitionLog, old: Offset) -> None:
         """The high watermark advanced from `old`."""
         ...
 
-    def compacted(
+    def on_segments_compacted(
         self, log: PartitionLog, sources: Sequence[Segment], batches: Sequence[Batch]
     ) -> None:
         """Compaction replaced `sources` by `batches`."""
         ...
 
-    def filled(self, log: PartitionLog, start: Offset, end: Offset) -> None:
+    def on_hole_filled(self, log: PartitionLog, start: Offset, end: Offset) -> None:
         """A copy from another replica replaced these offsets of a hole, `end` exclusive."""
         ...
 
-    def deleted(self, log: PartitionLog) -> None:
+    def on_log_deleted(self, log: PartitionLog) -> None:
         """The log was deleted: its topic was, or the replica moved to another broker."""
         ...
 
-    def stray_logs_deleted(self, names: Sequence[str]) -> None:
+    def on_stray_logs_deleted(self, names: Sequence[str]) -> None:
         """These logs, named by directory, were deleted without being opened."""
         ...
 
@@ -97,7 +97,7 @@ class PartitionLog(RepairableLog):
     Args:
         partition: for messages.
         topic_id: of the topic that the files belong to.
-        config: of the topic; `configure` changes it.
+        config: of the topic; `update_config` changes it.
         storage: of this broker.
         name: directory of the files, `<topic>-<partition>`.
         observer: called after each change.
@@ -147,22 +147,22 @@ class PartitionLog(RepairableLog):
         self.compacted_to = self.unverified_below = self._producers_incomplete_below = 0
         self.awaits_copy = False
         self.config = config
-        saved = saved_log(storage, name, topic_id)
+        saved = take_saved_log_state(storage, name, topic_id)
         if saved is None:
             self._segments = (
                 open_segments(storage, name, memory) if segments is None else segments
             )
-            self._open()
+            self._load_from_storage()
         else:
             self._adopt_saved_state(saved)
         self.awaits_copy = bool(self.holes)
         self._end_at_start = self.log_end_offset
         self._schedule_recovery_point()
-        self.configure(config)
+        self.update_config(config)
         if observer is not None:
-            observer.opened(self)
+            observer.on_log_opened(self)
 
-    def configure(self, config: LogConfig) -> None:
+    def update_config(self, config: LogConfig) -> None:
         """Use `config` from now on; existing segments do not change."""
         self.config = config
         self._segment_bytes = config.segment_bytes
@@ -193,8 +193,8 @@ class PartitionLog(RepairableLog):
 
         Raises:
             KafkaError: RECORD_LIST_TOO_LARGE if the batch exceeds segment.bytes, and any error
-                of `ProducerStates.validate`; KAFKA_STORAGE_ERROR while the producer's last
-                batches may be in a hole. The log has not changed then.
+                of `ProducerStates.validate_and_find_duplicate`; KAFKA_STORAGE_ERROR while the
+                producer's last batches may be in a hole. The log has not changed then.
         """
         idempotent = batch.producer_id >= 0
         if idempotent and (known := self._validate_producer_batch(batch, origin)) is not None:
@@ -213,7 +213,7 @@ class PartitionLog(RepairableLog):
             if size > self._segment_bytes:
                 message = f"batch of {size} bytes exceeds segment.bytes, {self._segment_bytes}"
                 raise KafkaError(ErrorCode.RECORD_LIST_TOO_LARGE, message)
-            segment = self._segment_for(batch)
+            segment = self._maybe_roll_segment(batch)
         if leader_epoch != self.epochs.latest_epoch:
             self._begin_epoch(leader_epoch, base_offset)
         batch.detach_from_request_if_small()
@@ -227,7 +227,7 @@ class PartitionLog(RepairableLog):
         if self.log_end_offset - self.durable_end_offset >= self._flush_messages:
             self.flush()
         if self._observer is not None:
-            self._observer.appended(self, (batch,))
+            self._observer.on_batches_appended(self, (batch,))
         log_append_time_ms = -1 if append_time_ms is None else append_time_ms
         return AppendInfo(
             base_offset, batch.last_offset, log_append_time_ms, self.log_start_offset
@@ -260,7 +260,7 @@ class PartitionLog(RepairableLog):
                 or batch.max_timestamp_ms > segment.roll_after_timestamp_ms
                 or not segment.size
             ):
-                segment = self._segment_for(batch)
+                segment = self._maybe_roll_segment(batch)
             if batch.leader_epoch != self.epochs.latest_epoch:
                 self._begin_epoch(batch.leader_epoch, max(base_offset, self.log_start_offset))
             batch.detach_from_request_if_small()
@@ -275,7 +275,7 @@ class PartitionLog(RepairableLog):
         if self.log_end_offset - self.durable_end_offset >= self._flush_messages:
             self.flush()
         if self._observer is not None and batches:
-            self._observer.appended(self, batches)
+            self._observer.on_batches_appended(self, batches)
 
     # --- offsets ---
 
@@ -292,9 +292,9 @@ class PartitionLog(RepairableLog):
         old = self.high_watermark
         self.high_watermark = offset
         if self.producers.transactions.unreplicated:
-            self.producers.transactions.on_high_watermark(offset)
+            self.producers.transactions.on_high_watermark_advanced(offset)
         if self._observer is not None:
-            self._observer.watermark_moved(self, old)
+            self._observer.on_high_watermark_advanced(self, old)
         return True
 
     def advance_log_start(self, offset: Offset) -> None:
@@ -313,11 +313,11 @@ class PartitionLog(RepairableLog):
             return
         self.log_start_offset = offset
         self.epochs.truncate_from_start(offset)
-        self.producers.transactions.on_log_start(offset)
+        self.producers.transactions.on_log_start_advanced(offset)
         self._delete_segments_below_log_start()
-        self._clip_holes()
+        self._clip_holes_to_log_range()
 
-    def skip_hole(self, offset: Offset) -> None:
+    def advance_log_start_into_hole(self, offset: Offset) -> None:
         """Start the log at an offset in its first hole, or at the end of that hole."""
         self.high_watermark = max(self.high_watermark, offset)
         self.advance_log_start(offset)
@@ -337,7 +337,7 @@ class PartitionLog(RepairableLog):
         if offset >= old_end:
             self.epochs.truncate_from_end(offset)  # an epoch without batches (KAFKA-10706)
         else:
-            self._retry_after_repair(lambda: self._prepare_truncation(offset))
+            self._retry_after_repair(lambda: self._check_and_split_holes_for_truncation(offset))
             self._set_aside_truncated_batches(offset)
             self.log_end_offset = end = self._segments.truncate_to(offset)
             self.unverified_below = min(self.unverified_below, end)
@@ -346,19 +346,21 @@ class PartitionLog(RepairableLog):
             self.durable_end_offset = min(self.durable_end_offset, end)
             self.epochs.truncate_from_end(end)
             self.compacted_to = min(self.compacted_to, end)
-            self._segments.allow_compaction_gaps(min(self.gaps_below, end), self.epochs)
+            self._segments.allow_compaction_gaps(
+                min(self.compaction_gaps_below, end), self.epochs
+            )
             if self.log_start_offset > end:
                 self.log_start_offset = end
                 self._save_log_start()
-            self._retry_after_repair(lambda: self._truncate_producers(end))
+            self._retry_after_repair(lambda: self._truncate_producer_state(end))
             if self.holes:
                 # The producer state was rebuilt from batches that include placeholders.
                 self._producers_incomplete_below = max(self._producers_incomplete_below, 1)
-                self._clip_holes()
-                self._rebuild_state()
+                self._clip_holes_to_log_range()
+                self._rebuild_epochs_and_producers()
             self._schedule_recovery_point()
         if self._observer is not None:
-            self._observer.truncated(self, old_end)
+            self._observer.on_log_truncated(self, old_end)
 
     def remove_last_batch_with_future_epoch(self, leader_epoch: LeaderEpoch) -> None:
         """Remove the last batch if it alone has an epoch that the partition has not reached.
@@ -378,13 +380,13 @@ class PartitionLog(RepairableLog):
             self._set_aside_truncated_batches(new_start)
         self._restart_empty(new_start)
         if self._observer is not None:
-            self._observer.truncated(self, old_end)
+            self._observer.on_log_truncated(self, old_end)
 
     def _set_aside_truncated_batches(self, offset: Offset) -> None:
         """Keep the batches that a truncation is about to remove, and report them."""
         if self.partition == METADATA_PARTITION:
             return
-        where = self._segments.set_aside_from(offset, self._wall_ms())
+        where = self._segments.set_aside_batches_from(offset, self._wall_ms())
         first = max(offset, self.log_start_offset)
         is_committed = first < self.high_watermark
         last = (self.high_watermark if is_committed else self.log_end_offset) - 1
@@ -402,7 +404,7 @@ class PartitionLog(RepairableLog):
         )
 
     def _restart_empty(self, new_start: Offset) -> None:
-        self._segments.restart_at(new_start)
+        self._segments.restart_empty_at(new_start)
         self._active_since_ms = self._wall_ms()
         self._schedule_recovery_point()
         self.epochs.clear()
@@ -412,7 +414,7 @@ class PartitionLog(RepairableLog):
         self._segments.allow_compaction_gaps(0, self.epochs)
         self._save_log_start()
         self.unverified_below = self._producers_incomplete_below = 0
-        self._clip_holes()
+        self._clip_holes_to_log_range()
 
     def roll(self) -> None:
         """Flush the active segment and start a new one; no effect if the active one is empty."""
@@ -420,39 +422,45 @@ class PartitionLog(RepairableLog):
             # With this flush, a power loss can tear only the last segment.
             self.flush()
             self.save_recovery_point()
-            self._segments.add(self.log_end_offset)
+            self._segments.add_active_segment(self.log_end_offset)
             self._active_since_ms = self._wall_ms()
             self._schedule_recovery_point()
             self._delete_segments_below_log_start()
 
-    def replace(self, sources: Sequence[Segment], batches: Sequence[Batch]) -> bool:
+    def replace_compacted_segments(
+        self, sources: Sequence[Segment], batches: Sequence[Batch]
+    ) -> bool:
         """Replace consecutive closed, committed segments by their compacted `batches`.
 
         Return False, and change nothing, if the log no longer has these segments.
         """
         items = self._segments.items
-        first = self._segments.index_of(sources[0].base_offset)
+        first = self._segments.segment_index_of(sources[0].base_offset)
         count = len(sources)
         if items[first : first + count] != list(sources) or first + count == len(items):
             return False
         if sources[-1].next_offset > self.high_watermark or self.holes:
             return False
         if self._observer is not None:
-            sources = [segment.loaded() for segment in sources]
+            sources = [segment.with_all_batches_in_memory() for segment in sources]
         # Store the limit first, or a start after a crash would take the new gaps for damage.
-        gaps_below = max(self.gaps_below, items[first + count].base_offset)
-        self._segments.allow_compaction_gaps(gaps_below, self.epochs)
-        self._segments.replace(first, count, batches)
+        compaction_gaps_below = max(
+            self.compaction_gaps_below, items[first + count].base_offset
+        )
+        self._segments.allow_compaction_gaps(compaction_gaps_below, self.epochs)
+        self._segments.replace_with_compacted_segment(first, count, batches)
         self._segments.save_indexes(first, self.producers)
         if self._observer is not None:
-            self._observer.compacted(self, sources, batches)
+            self._observer.on_segments_compacted(self, sources, batches)
         return True
 
-    def fill(self, hole: Hole, batches: Iterable[Batch], first: Offset, after: Offset) -> None:
-        """Fill a hole as `RepairableLog.fill` does, and notify the observer."""
-        super().fill(hole, batches, first, after)
+    def fill_hole(
+        self, hole: Hole, batches: Iterable[Batch], first_offset: Offset, end_offset: Offset
+    ) -> None:
+        """Fill a hole as `RepairableLog.fill_hole` does, and notify the observer."""
+        super().fill_hole(hole, batches, first_offset, end_offset)
         if self._observer is not None:
-            self._observer.filled(self, first, after)
+            self._observer.on_hole_filled(self, first_offset, end_offset)
 
     def flush(self) -> None:
         """Make everything written so far durable."""
@@ -476,14 +484,14 @@ class PartitionLog(RepairableLog):
 
     def delete(self) -> None:
         """Delete all files, when the replica leaves this broker; do not use the log afterwards."""
-        self.release()
+        self.free_batches_in_memory()
         delete_log(self.storage, self.name)
 
-    def release(self) -> None:
+    def free_batches_in_memory(self) -> None:
         """Free the records in memory now: reference cycles can keep the log itself for long."""
-        self._segments.release()
+        self._segments.free_batches_in_memory()
 
-    def save(self) -> SavedLog:
+    def snapshot_state(self) -> SavedLog:
         """Return the state in memory, for a log that continues with a copy of the files."""
         offsets = self.log_start_offset, self.log_end_offset, self.high_watermark
         opened = OpenedLog(*offsets, self.epochs, self.producers)
@@ -495,13 +503,13 @@ class PartitionLog(RepairableLog):
     def _validate_producer_batch(
         self, batch: Batch, origin: AppendOrigin
     ) -> BatchMetadata | None:
-        """Run `ProducerStates.validate`, unless the producer's last batch may be in a hole."""
+        """Validate a batch and find its duplicate, unless the producer's last batch may be in a hole."""
         if self.awaits_copy:
             entry = self.producers.entries.get(batch.producer_id)
             if (0 if entry is None else entry.last_offset) < self._producers_incomplete_below:
                 message = f"{self.name} is damaged, and waits for a copy from another replica"
                 raise KafkaError(ErrorCode.KAFKA_STORAGE_ERROR, message)
-        return self.producers.validate(batch, origin)
+        return self.producers.validate_and_find_duplicate(batch, origin)
 
     def _adopt_saved_state(self, saved: SavedLog) -> None:
         """Adopt the state of the log that the files were copied from."""
@@ -509,7 +517,7 @@ class PartitionLog(RepairableLog):
         self.log_start_offset, self.log_end_offset, self.high_watermark = opened[:3]
         self.epochs, self.producers = opened[3:]
 
-    def _open(self) -> None:
+    def _load_from_storage(self) -> None:
         """Load the storage's files, or start at offset 0."""
         opened = self._load_log_state(has_recovery_point=True)
         if isinstance(opened, int):
@@ -529,10 +537,10 @@ class PartitionLog(RepairableLog):
             self.flush()
         if start:
             self._save_log_start()  # earlier releases left it out for a single segment
-        self._clip_holes()
+        self._clip_holes_to_log_range()
         self._close_filled_holes()
 
-    def _truncate_producers(self, end_offset: Offset) -> None:
+    def _truncate_producer_state(self, end_offset: Offset) -> None:
         """Remove the effects of the batches that were truncated."""
         point = self._segments.recovery_point_before(end_offset)
         if point is None:
@@ -542,7 +550,7 @@ class PartitionLog(RepairableLog):
             batches = batches_from(self._segments, point.offset)
             self.producers.truncate(end_offset, batches, point.producers)
 
-    def _segment_for(self, batch: Batch) -> Segment:
+    def _maybe_roll_segment(self, batch: Batch) -> Segment:
         """Return the segment to append `batch` to; roll if the active one is full or old.
 
         If its first batch has no timestamp, the clock gives its age (LogSegment.timeWaitedForRoll).
@@ -564,13 +572,13 @@ class PartitionLog(RepairableLog):
         if last is not None and leader_epoch < last.leader_epoch:
             raise BrokerBug(f"{self}: append in epoch {leader_epoch} after {last!r}")
         if leader_epoch != NO_LEADER_EPOCH:
-            self.epochs.assign(leader_epoch, start_offset)
+            self.epochs.assign_epoch_start(leader_epoch, start_offset)
 
     def _accept_compaction_gap(self, batch: Batch, leader_high_watermark: Offset) -> None:
         """Accept a batch beyond the log end if compaction may have left the gap before it."""
         if not self.log_end_offset < batch.base_offset <= leader_high_watermark:
             self._start_empty_log_inside_batch(batch)
-        elif batch.base_offset > self.gaps_below:
+        elif batch.base_offset > self.compaction_gaps_below:
             self._segments.allow_compaction_gaps(leader_high_watermark, self.epochs)
 
     def _start_empty_log_inside_batch(self, batch: Batch) -> None:
@@ -588,7 +596,9 @@ class PartitionLog(RepairableLog):
         DIVERGENCE(segments-deleted-at-once): Kafka does this in its next check.
         """
         self._save_log_start()  # first, or after a crash the segments would count as lost
-        self._segments.delete_oldest_segments(self._segments.index_of(self.log_start_offset))
+        self._segments.delete_oldest_segments(
+            self._segments.segment_index_of(self.log_start_offset)
+        )
 
     def _save_log_start(self) -> None:
         """Store the log start offset, which a start needs to notice that a file is missing."""

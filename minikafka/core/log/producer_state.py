@@ -213,7 +213,7 @@ class ProducerEntry:
         )
 
 
-class Verification:
+class TransactionVerification:
     """A producer whose transaction the coordinator has to verify before the next batch.
 
     The entry stays until a batch of the transaction is appended. So if the first batch is
@@ -222,22 +222,32 @@ class Verification:
 
     Attributes:
         lowest_sequence: of the batches that have arrived in this epoch.
-        has_own_epochs: each transaction of the producer has an epoch of its own, and its sequence
-            numbers start with 0 (KIP-890).
+        has_epoch_per_transaction: each transaction of the producer has an epoch of its own, and its
+            sequence numbers start with 0 (KIP-890).
         timestamp_ms: of the first batch, by the clock of the leader.
     """
 
-    __slots__ = ("has_own_epochs", "lowest_sequence", "producer_epoch", "timestamp_ms")
+    __slots__ = (
+        "has_epoch_per_transaction",
+        "lowest_sequence",
+        "producer_epoch",
+        "timestamp_ms",
+    )
 
     def __init__(
-        self, producer_epoch: int, sequence: int, timestamp_ms: int, *, has_own_epochs: bool
+        self,
+        producer_epoch: int,
+        sequence: int,
+        timestamp_ms: int,
+        *,
+        has_epoch_per_transaction: bool,
     ) -> None:
         self.producer_epoch = producer_epoch
         self.lowest_sequence = sequence
-        self.has_own_epochs = has_own_epochs
+        self.has_epoch_per_transaction = has_epoch_per_transaction
         self.timestamp_ms = timestamp_ms
 
-    def record_arrival(self, batch: Batch) -> None:
+    def update_lowest_sequence(self, batch: Batch) -> None:
         """Record another batch that arrived before any was appended."""
         if batch.producer_epoch > self.producer_epoch:
             self.producer_epoch = batch.producer_epoch
@@ -252,7 +262,7 @@ class Verification:
             RecordsRefused: OUT_OF_ORDER_SEQUENCE_NUMBER.
         """
         expected = self.lowest_sequence
-        if self.has_own_epochs and (entry is None or not entry.batches):
+        if self.has_epoch_per_transaction and (entry is None or not entry.batches):
             expected = 0
         if batch.base_sequence > expected:
             raise _out_of_order_error(batch, expected)
@@ -272,7 +282,7 @@ class ProducerStates:
     def __init__(self, batches: Iterable[Batch] = ()) -> None:
         self.entries: dict[ProducerId, ProducerEntry] = {}
         self.transactions = TransactionIndex()
-        self.verifications: dict[ProducerId, Verification] = {}
+        self.verifications: dict[ProducerId, TransactionVerification] = {}
         for batch in batches:
             if batch.producer_id >= 0:
                 self.apply_batch(batch)
@@ -286,22 +296,24 @@ class ProducerStates:
         other.transactions = self.transactions.copy()
         return other
 
-    def begin_verification(
-        self, batch: Batch, timestamp_ms: int, *, has_own_epochs: bool
+    def begin_transaction_verification(
+        self, batch: Batch, timestamp_ms: int, *, has_epoch_per_transaction: bool
     ) -> None:
         """Record the arrival of a batch whose transaction must be verified (KIP-890)."""
         known = self.verifications.get(batch.producer_id)
         if known is not None:
-            known.record_arrival(batch)
+            known.update_lowest_sequence(batch)
             return
-        self.verifications[batch.producer_id] = Verification(
+        self.verifications[batch.producer_id] = TransactionVerification(
             batch.producer_epoch,
             batch.base_sequence,
             timestamp_ms,
-            has_own_epochs=has_own_epochs,
+            has_epoch_per_transaction=has_epoch_per_transaction,
         )
 
-    def validate(self, batch: Batch, origin: AppendOrigin) -> BatchMetadata | None:
+    def validate_and_find_duplicate(
+        self, batch: Batch, origin: AppendOrigin
+    ) -> BatchMetadata | None:
         """Check whether a leader may append a batch with a producer id; change nothing.
 
         An unknown producer may start with any sequence number: it is new, or its records are
@@ -376,7 +388,7 @@ class ProducerStates:
         entry.last_timestamp_ms = timestamp_ms
         if batch.attributes & TRANSACTIONAL_BIT and entry.transaction_start is None:
             entry.transaction_start = offset
-            self.transactions.begin(offset)
+            self.transactions.begin_transaction(offset)
             self.verifications.pop(batch.producer_id, None)
 
     def _apply_marker(self, batch: Batch) -> None:
@@ -389,12 +401,13 @@ class ProducerStates:
         verification = self.verifications.get(batch.producer_id)
         # The marker may have the epoch of the next transaction, whose first batch has arrived.
         if verification is not None and not (
-            verification.has_own_epochs and verification.producer_epoch == batch.producer_epoch
+            verification.has_epoch_per_transaction
+            and verification.producer_epoch == batch.producer_epoch
         ):
             del self.verifications[batch.producer_id]
         entry.coordinator_epoch = marker.coordinator_epoch
         if entry.transaction_start is not None:
-            self.transactions.end(
+            self.transactions.end_transaction(
                 batch.producer_id,
                 entry.transaction_start,
                 batch.last_offset,

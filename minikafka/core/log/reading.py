@@ -53,7 +53,7 @@ class ReadableLog:
         return self._segments.size_bytes
 
     @property
-    def extent(self) -> LogExtent:
+    def extent_for_clean_shutdown(self) -> LogExtent:
         """The offsets, size and last checksum of the log, as a clean shutdown records them."""
         last = self._segments.last_header
         checksum = 0 if last is None else last.crc
@@ -77,9 +77,9 @@ class ReadableLog:
         return self._segments.holes
 
     @property
-    def gaps_below(self) -> Offset:
+    def compaction_gaps_below(self) -> Offset:
         """From this offset on there are no gaps; compaction may have left some below it."""
-        return self._segments.gaps_below
+        return self._segments.compaction_gaps_below
 
     @property
     def segments(self) -> Sequence[Segment]:
@@ -135,15 +135,15 @@ class ReadableLog:
             raise _unreadable_error(hole)  # compaction has removed the batches before the hole
         return records
 
-    def end_of_segment(self, offset: Offset) -> Offset:
+    def segment_end_offset(self, offset: Offset) -> Offset:
         """Return the end offset of the segment that a read at `offset` begins in."""
         if offset >= self._segments.active.base_offset:
             return self.log_end_offset
-        return self._segments.end_of_segment(offset)
+        return self._segments.segment_end_offset(offset)
 
-    def distance(self, offset: Offset, end_offset: Offset) -> int | None:
+    def bytes_between_offsets(self, offset: Offset, end_offset: Offset) -> int | None:
         """Return the bytes between two offsets; None if they are in different segments."""
-        return self._segments.distance(offset, end_offset)
+        return self._segments.bytes_between_offsets(offset, end_offset)
 
     def batches(self) -> Iterator[Batch]:
         """Yield the batches from the one that contains the log start offset on.
@@ -157,22 +157,24 @@ class ReadableLog:
                 raise _unreadable_error(holes[0])
             yield batch
 
-    def all_bytes(self) -> bytes:
+    def concatenated_batch_bytes(self) -> bytes:
         """Return the bytes of all readable batches."""
         return b"".join(batch.view for batch in self.batches())
 
     def check_invariants(self) -> None:
         """Raise BrokerBug if an invariant does not hold."""
         from minikafka.core.log.log_invariants import (  # for tests only
-            check_log,
-            check_producers,
+            check_log_invariants,
+            check_producers_match_batches,
         )
 
         offsets = self.log_start_offset, self.high_watermark, self.log_end_offset
-        check_log(self.segments, self.epochs, *offsets, self.gaps_below)
+        check_log_invariants(self.segments, self.epochs, *offsets, self.compaction_gaps_below)
         batches = self.batches()
         start = self.log_start_offset
-        check_producers(self.producers, batches, start, self.gaps_below)
+        check_producers_match_batches(
+            self.producers, batches, start, self.compaction_gaps_below
+        )
 
     def __repr__(self) -> str:
         return (

@@ -132,7 +132,9 @@ def recover_epochs(
     epochs.truncate_from_end(end_offset)
     for batch in batches:
         if batch.leader_epoch > epochs.latest_epoch:
-            epochs.assign(batch.leader_epoch, max(batch.base_offset, log_start_offset))
+            epochs.assign_epoch_start(
+                batch.leader_epoch, max(batch.base_offset, log_start_offset)
+            )
     epochs.truncate_from_start(log_start_offset)
     return epochs
 

@@ -19,7 +19,7 @@ from collections.abc import Collection, Iterable, Iterator
 from typing import NamedTuple
 
 from minikafka.core.base.ids import LeaderEpoch, Offset
-from minikafka.core.log.checkpoint import file_content, read_checkpoint, write_checkpoint
+from minikafka.core.log.checkpoint import read_checkpoint, read_whole_file, write_checkpoint
 from minikafka.core.log.files.aborted_transactions import AbortedTransaction
 from minikafka.core.log.files.offset_checkpoints import (
     decode_epoch_checkpoint,
@@ -45,7 +45,7 @@ _ABORTED = ".txnindex"
 _EPOCHS = "leader-epoch-checkpoint"
 
 
-def snapshot_entries(producers: ProducerStates) -> Iterator[SnapshotProducer]:
+def producer_snapshot_entries(producers: ProducerStates) -> Iterator[SnapshotProducer]:
     """Yield the entries of a snapshot."""
     for producer_id, entry in producers.entries.items():
         epoch = entry.producer_epoch
@@ -84,8 +84,8 @@ def restore_producers(
         states.entries[producer_id] = _restore_producer(parts)
     starts = [entry.transaction_start for entry in states.entries.values()]
     for start in sorted(offset for offset in starts if offset is not None):
-        states.transactions.begin(start)
-    states.transactions.restore(aborted)
+        states.transactions.begin_transaction(start)
+    states.transactions.restore_aborted_transactions(aborted)
     return states
 
 
@@ -147,7 +147,7 @@ def write_recovery_point(
     text = encode_epoch_checkpoint(epochs)
     if text != read_checkpoint(storage, name):
         write_checkpoint(storage, name, text)
-    data = encode_producer_snapshot(list(snapshot_entries(producers)))
+    data = encode_producer_snapshot(list(producer_snapshot_entries(producers)))
     write_checkpoint(storage, segment_name(log_name, offset, _SNAPSHOT), data)
 
 
@@ -175,7 +175,7 @@ def _read_recovery_point(
     storage: Storage, log_name: str, offset: Offset, names: list[str]
 ) -> RecoveryPoint:
     name = segment_name(log_name, offset, _SNAPSHOT)
-    entries = decode_producer_snapshot(file_content(storage, name), name)
+    entries = decode_producer_snapshot(read_whole_file(storage, name), name)
     aborted = read_aborted_transactions(
         storage, log_name, list(offsets_in_file_names(names, ".log")), offset
     )

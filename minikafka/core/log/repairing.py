@@ -23,14 +23,14 @@ from minikafka.core.base.ids import (
 from minikafka.core.log.damage.holes import (
     Hole,
     clip_holes_to_log_range,
-    close_holes,
     is_placeholder,
-    placeholders,
+    mark_hole_range_filled,
+    placeholder_batches,
     read_holes,
 )
 from minikafka.core.log.epoch_cache import EpochCache
 from minikafka.core.log.log_memory import DamagedRecords
-from minikafka.core.log.opening import OpenedLog, batches_from, open_log
+from minikafka.core.log.opening import OpenedLog, batches_from, load_log_state_or_restart_offset
 from minikafka.core.log.reading import ReadableLog
 from minikafka.core.log.segment import Segment, segment_name
 from minikafka.core.log.storage import Storage
@@ -70,15 +70,17 @@ class RepairableLog(ReadableLog):
         No effect if the segment has left the log.
         """
         if segment in self._segments.items:
-            self._repair_file(segment, segment.next_offset)
+            self._repair_segment_file(segment, segment.next_offset)
 
-    def fill(self, hole: Hole, batches: Iterable[Batch], first: Offset, after: Offset) -> None:
+    def fill_hole(
+        self, hole: Hole, batches: Iterable[Batch], first_offset: Offset, end_offset: Offset
+    ) -> None:
         """Replace the start of a hole by the batches of another replica.
 
         Args:
-            first: the base offset of the first batch. It lies before the hole only if the log
-                starts inside that batch.
-            after: up to this offset, the other replica has no more than these batches.
+            first_offset: the base offset of the first batch. It lies before the hole only if the
+                log starts inside that batch.
+            end_offset: up to this offset, the other replica has no more than these batches.
 
         Raises:
             DamagedRecords: the log has new damage next to the hole. It has not changed then.
@@ -87,15 +89,15 @@ class RepairableLog(ReadableLog):
         for head in islice(batches, 1):
             batches = chain([head], batches)
             self._cap_epochs_of_holes(hole.start, head.leader_epoch)
-        before = placeholders(hole.start, first, self.epochs)
-        rest = placeholders(after, hole.end, self.epochs)
-        self._write_batches_into_hole(hole, chain(before, batches, rest), first)
-        if first < hole.start:  # the first segment has another name now
+        before = placeholder_batches(hole.start, first_offset, self.epochs)
+        rest = placeholder_batches(end_offset, hole.end, self.epochs)
+        self._write_batches_into_hole(hole, chain(before, batches, rest), first_offset)
+        if first_offset < hole.start:  # the first segment has another name now
             self._segments.save_indexes(0, self.producers)
-        close_holes(self.storage, self.name, hole.start, after)
+        mark_hole_range_filled(self.storage, self.name, hole.start, end_offset)
         self.compacted_to = 0  # the copy may have records that this log had removed
         self._reload_holes()
-        self._rebuild_state()
+        self._rebuild_epochs_and_producers()
 
     def _cap_epochs_of_holes(self, end: Offset, epoch: LeaderEpoch) -> None:
         """Give the holes before an offset at most the epoch that a copy has at that offset."""
@@ -105,22 +107,24 @@ class RepairableLog(ReadableLog):
         for hole in self.holes:
             if hole.end <= end and self.epochs.epoch_of(hole.end - 1) > epoch:
                 self._write_batches_into_hole(
-                    hole, placeholders(hole.start, hole.end, capped), hole.start
+                    hole, placeholder_batches(hole.start, hole.end, capped), hole.start
                 )
 
     def allow_compaction_gaps(self, offset: Offset) -> None:
         """Accept gaps below an offset, because another replica has compacted its log so far."""
-        self._segments.allow_compaction_gaps(max(self.gaps_below, offset), self.epochs)
+        self._segments.allow_compaction_gaps(
+            max(self.compaction_gaps_below, offset), self.epochs
+        )
 
-    def _repair_file(self, segment: Segment, end: Offset) -> None:
+    def _repair_segment_file(self, segment: Segment, end: Offset) -> None:
         from minikafka.core.log.damage.damage_scan import SegmentFileBounds
         from minikafka.core.log.damage.mending import replace_damage_with_placeholders
 
         base = segment.base_offset
         expected = SegmentFileBounds(
-            self.gaps_below, end, end, self.epochs, end if self.epochs.entries else 0
+            self.compaction_gaps_below, end, end, self.epochs, end if self.epochs.entries else 0
         )
-        first = expected.start(base, self._segments.epoch_before(segment))
+        first = expected.start_location(base, self._segments.epoch_before(segment))
         if replace_damage_with_placeholders(self.storage, segment.name, first, expected):
             self.awaits_copy = True
         else:
@@ -137,10 +141,12 @@ class RepairableLog(ReadableLog):
     ) -> None:
         from minikafka.core.log.damage.mending import Splice, replace_file_parts
 
-        segment = self._segments.items[self._segments.index_of(hole.start)]
+        segment = self._segments.items[self._segments.segment_index_of(hole.start)]
         for offset in (hole.start, hole.end):
-            segment.check_truncation(offset)
-        part = Splice(segment.position_of(hole.start), segment.position_of(hole.end), batches)
+            segment.check_undamaged_for_truncation(offset)
+        part = Splice(
+            segment.file_position_of(hole.start), segment.file_position_of(hole.end), batches
+        )
         base = min(first, segment.base_offset)
         end = segment.next_offset
         replace_file_parts(self.storage, segment.name, [part], segment_name(self.name, base))
@@ -150,10 +156,10 @@ class RepairableLog(ReadableLog):
         self, segment: Segment, base_offset: Offset, end: Offset | None = None
     ) -> None:
         """Read a segment from its file; if it ends before `end`, repair it."""
-        index = self._segments.index_of(segment.base_offset)
-        segment = self._segments.reload(index, base_offset)
+        index = self._segments.segment_index_of(segment.base_offset)
+        segment = self._segments.reload_segment(index, base_offset)
         if end is not None and segment.size < self.storage.size(segment.name):
-            self._repair_file(segment, end)
+            self._repair_segment_file(segment, end)
         self._segments.active.set_roll_deadline(self.config.max_segment_ms)
         self._schedule_recovery_point()
 
@@ -169,26 +175,28 @@ class RepairableLog(ReadableLog):
                 self.repair_segment(segment)
         return action()
 
-    def _prepare_truncation(self, offset: Offset) -> None:
+    def _check_and_split_holes_for_truncation(self, offset: Offset) -> None:
         """Make sure that a truncation removes no offset before `offset` because of damage."""
-        self._segments.items[self._segments.index_of(offset)].check_truncation(offset)
+        self._segments.items[
+            self._segments.segment_index_of(offset)
+        ].check_undamaged_for_truncation(offset)
         for hole in self.holes:
             if hole.start < offset < hole.end:
                 parts = (hole.start, offset), (offset, hole.end)
                 batches = [
-                    batch for part in parts for batch in placeholders(*part, self.epochs)
+                    batch for part in parts for batch in placeholder_batches(*part, self.epochs)
                 ]
                 self._write_batches_into_hole(hole, batches, hole.start)
 
     def _close_filled_holes(self) -> None:
         """Close the holes whose records are in the files again."""
         for hole in self.holes:
-            if self._retry_after_repair(partial(self._has_records, hole)):
-                close_holes(self.storage, self.name, hole.start, hole.end)
+            if self._retry_after_repair(partial(self._is_hole_filled, hole)):
+                mark_hole_range_filled(self.storage, self.name, hole.start, hole.end)
                 self._reload_holes()
-                self._rebuild_state()
+                self._rebuild_epochs_and_producers()
 
-    def _has_records(self, hole: Hole) -> bool:
+    def _is_hole_filled(self, hole: Hole) -> bool:
         """Return True if a hole is filled: a crash has ended a repair, or a user has made one."""
         batches = batches_from(self._segments, hole.start)
         inside = takewhile(lambda batch: batch.base_offset < hole.end, batches)
@@ -198,16 +206,16 @@ class RepairableLog(ReadableLog):
         self._segments.holes = read_holes(self.storage, self.name)
         self.awaits_copy = self.awaits_copy and bool(self.holes)
 
-    def _clip_holes(self) -> None:
+    def _clip_holes_to_log_range(self) -> None:
         if holes := self.holes:
             clip_holes_to_log_range(
                 self.storage, self.name, self.log_start_offset, self.log_end_offset
             )
             self._reload_holes()
             if self.holes != holes:
-                self._rebuild_state()
+                self._rebuild_epochs_and_producers()
 
-    def _rebuild_state(self) -> None:
+    def _rebuild_epochs_and_producers(self) -> None:
         """Read the epochs and the producers again, if they were read from a log with holes."""
         if not self._producers_incomplete_below:
             return
@@ -215,22 +223,22 @@ class RepairableLog(ReadableLog):
         assert not isinstance(opened, int), "an open log has segments"
         for epoch, start in self.epochs.entries:
             if start == self.log_end_offset:
-                opened.epochs.assign(epoch, start)
+                opened.epochs.assign_epoch_start(epoch, start)
         self.epochs, self.producers = opened[3:]
-        self.producers.transactions.on_high_watermark(self.high_watermark)
+        self.producers.transactions.on_high_watermark_advanced(self.high_watermark)
 
     def _load_log_state(self, *, has_recovery_point: bool = False) -> OpenedLog | Offset:
-        """Return the result of `open_log`, from the last recovery point."""
+        """Return the result of `load_log_state_or_restart_offset`, from the last recovery point."""
         segments = self._segments
 
-        def read() -> OpenedLog | Offset:
+        def load_from_recovery_point() -> OpenedLog | Offset:
             nonlocal has_recovery_point
             if not has_recovery_point:
                 segments.point = segments.recovery_point_before(segments.active.next_offset)
             has_recovery_point = False  # each read changes the producers of its point
-            return open_log(self.storage, self.name, segments)
+            return load_log_state_or_restart_offset(self.storage, self.name, segments)
 
-        opened = self._retry_after_repair(read)
+        opened = self._retry_after_repair(load_from_recovery_point)
         read_from = 0 if segments.point is None else segments.point.offset
         ends = [hole.end for hole in self.holes if hole.end > read_from]
         self._producers_incomplete_below = max(ends, default=0)

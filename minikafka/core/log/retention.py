@@ -17,17 +17,17 @@ from minikafka.core.log.segment import Segment
 def apply_retention(
     log: PartitionLog,
     now_timestamp_ms: int,
-    lead_ms: Callable[[Offset], int] = lambda offset: 0,
+    clock_advance_ms: Callable[[Offset], int] = lambda offset: 0,
 ) -> Offset:
     """Delete the segments beyond retention.ms and retention.bytes; return the log start offset.
 
     Args:
-        lead_ms: how far this clock was ahead of the producers' clocks when they wrote the record
-            at an offset. Only `cluster.clock.advance` causes a lead.
+        clock_advance_ms: how far this clock was ahead of the producers' clocks when they wrote the
+            record at an offset. Only `cluster.clock.advance` causes a lead.
     """
     segments = log.segments
     count = count_deletable_segments(
-        segments, log.config, log.high_watermark, now_timestamp_ms, lead_ms
+        segments, log.config, log.high_watermark, now_timestamp_ms, clock_advance_ms
     )
     if count == len(segments):
         # The active segment can be deleted only after an empty one has taken its place.
@@ -43,7 +43,7 @@ def count_deletable_segments(
     config: LogConfig,
     high_watermark: Offset,
     now_timestamp_ms: int,
-    lead_ms: Callable[[Offset], int],
+    clock_advance_ms: Callable[[Offset], int],
 ) -> int:
     """Return how many of the oldest segments to delete; it may be all of them.
 
@@ -55,7 +55,7 @@ def count_deletable_segments(
         return 0
     count = 0
     while count < len(segments) and (
-        _is_segment_expired(segments[count], config, now_timestamp_ms, lead_ms)
+        _is_segment_expired(segments[count], config, now_timestamp_ms, clock_advance_ms)
         # Compaction may leave a segment empty; the active one may still be empty.
         or (not segments[count].size and count < len(segments) - 1)
     ):
@@ -79,10 +79,13 @@ def count_deletable_segments(
 
 
 def _is_segment_expired(
-    segment: Segment, config: LogConfig, now_timestamp_ms: int, lead_ms: Callable[[Offset], int]
+    segment: Segment,
+    config: LogConfig,
+    now_timestamp_ms: int,
+    clock_advance_ms: Callable[[Offset], int],
 ) -> bool:
     if config.retention_ms < 0 or not segment.size:
         return False
     if segment.max_timestamp_ms >= 0:  # from the clock of a producer
-        now_timestamp_ms -= lead_ms(segment.next_offset - 1)
-    return now_timestamp_ms - segment.latest_ms > config.retention_ms
+        now_timestamp_ms -= clock_advance_ms(segment.next_offset - 1)
+    return now_timestamp_ms - segment.largest_timestamp_ms > config.retention_ms

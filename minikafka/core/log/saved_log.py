@@ -58,12 +58,14 @@ class SavedStorage(MemoryStorage):
         if saved is not None:
             self.logs[name] = saved
 
-    def take_log(self, name: str, topic_id: TopicId) -> SavedLog | None:
+    def take_saved_state(self, name: str, topic_id: TopicId) -> SavedLog | None:
         """Return the state of a log once, or None if the files have to be read."""
         saved = self.logs.pop(name, None)
         return None if saved is None or saved.topic_id != topic_id else saved.copy(self)
 
 
-def saved_log(storage: Storage, name: str, topic_id: TopicId) -> SavedLog | None:
+def take_saved_log_state(storage: Storage, name: str, topic_id: TopicId) -> SavedLog | None:
     """Return the state of a log that is opened for the first time in a restored storage."""
-    return storage.take_log(name, topic_id) if isinstance(storage, SavedStorage) else None
+    return (
+        storage.take_saved_state(name, topic_id) if isinstance(storage, SavedStorage) else None
+    )

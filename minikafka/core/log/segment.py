@@ -125,7 +125,7 @@ class Segment:
         return self.batches[0].max_timestamp_ms if self.batches else NO_TIMESTAMP
 
     @property
-    def latest_ms(self) -> int:
+    def largest_timestamp_ms(self) -> int:
         """The largest timestamp or, without one, the time of the last append, as in Kafka."""
         return self.max_timestamp_ms if self.max_timestamp_ms >= 0 else self.written_ms
 
@@ -168,21 +168,21 @@ class Segment:
         """Return the batches from the one that contains `offset` on, and perhaps earlier ones."""
         return iter(self.batches)
 
-    def index_of(self, offset: Offset) -> int:
+    def batch_index_of(self, offset: Offset) -> int:
         """Return the index of the first batch that ends at or after `offset`."""
         index = bisect_right(self._base_offsets, offset) - 1
         if index < 0 or self.batches[index].last_offset < offset:
             index += 1
         return index
 
-    def header_of(self, offset: Offset) -> Batch | None:
+    def batch_header_for_offset(self, offset: Offset) -> Batch | None:
         """Return the first batch that ends at or after `offset`, perhaps without its records."""
-        index = self.index_of(offset)
+        index = self.batch_index_of(offset)
         return self.batches[index] if index < len(self.batches) else None
 
-    def position_of(self, offset: Offset) -> int:
+    def file_position_of(self, offset: Offset) -> int:
         """Return the file position of the first batch that ends at or after `offset`."""
-        index = self.index_of(offset)
+        index = self.batch_index_of(offset)
         return self._ends[index - 1] if index else self._start
 
     def read(
@@ -216,9 +216,9 @@ class Segment:
 
     def truncate_to(self, offset: Offset) -> None:
         """Remove the batches that reach `offset` or follow it."""
-        self.truncate(self.index_of(offset))
+        self.truncate_from_batch_index(self.batch_index_of(offset))
 
-    def truncate(self, index: int) -> None:
+    def truncate_from_batch_index(self, index: int) -> None:
         """Remove the batches in memory from `index` on."""
         for entries in (self._base_offsets, self._ends, self._max_timestamps):
             del entries[index:]
@@ -229,15 +229,15 @@ class Segment:
             self.roll_after_timestamp_ms = _NEVER
 
     @property
-    def files(self) -> tuple[str, ...]:
+    def file_names(self) -> tuple[str, ...]:
         """The names of the files of this segment; the log itself is the last one."""
         return (self.name,)
 
-    def loaded(self) -> Segment:
+    def with_all_batches_in_memory(self) -> Segment:
         """Return a segment with the same batches, all of them in memory."""
         return self
 
-    def check_truncation(self, offset: Offset) -> None:
+    def check_undamaged_for_truncation(self, offset: Offset) -> None:
         """Raise DamagedRecords if `truncate_to` would read a damaged part of the file."""
 
     def save_indexes(self, *, is_closed: bool) -> None:

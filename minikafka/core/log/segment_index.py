@@ -84,11 +84,11 @@ class SegmentIndex:
             relative = last_offset - self._base_offset
             if max(relative, position) <= _RELATIVE_MAX:
                 self.offsets += OFFSET_ENTRY.pack(relative, position)
-                self.index_max_timestamp()
+                self.append_max_timestamp_entry()
             self._since_entry = 0
         self._since_entry += size
 
-    def index_max_timestamp(self) -> None:
+    def append_max_timestamp_entry(self) -> None:
         """Add the largest timestamp to the time index, unless the index has it.
 
         Kafka does so when a segment closes.
@@ -107,9 +107,9 @@ class SegmentIndex:
             )
             - 1
         )
-        return self._entry(index) if index >= 0 else None
+        return self._absolute_offset_entry(index) if index >= 0 else None
 
-    def offset_before(self, timestamp_ms: int) -> Offset | None:
+    def search_start_offset_for_timestamp(self, timestamp_ms: int) -> Offset | None:
         """Return the offset at whose batch a search for `timestamp_ms` can start.
 
         No earlier batch has a record at or after `timestamp_ms`. None means the start of the
@@ -143,7 +143,7 @@ class SegmentIndex:
             self.latest_ms, relative = self._time_entry(-1)
             self._latest_offset = self._base_offset + relative
         self._since_entry = 0
-        return self._entry(-1) if count else None
+        return self._absolute_offset_entry(-1) if count else None
 
     def _offset_entry(self, index: int) -> tuple[int, int]:
         """Return relative offset and position of an entry."""
@@ -157,12 +157,12 @@ class SegmentIndex:
         entry: tuple[int, int] = TIME_ENTRY.unpack_from(self.times, at)
         return entry
 
-    def _entry(self, index: int) -> IndexEntry:
+    def _absolute_offset_entry(self, index: int) -> IndexEntry:
         relative, position = self._offset_entry(index)
         return IndexEntry(self._base_offset + relative, position)
 
 
-class IndexCheck:
+class IndexVerifier:
     """Compares the entries that an index has now with the batches of its segment, in order.
 
     Attributes:
@@ -179,11 +179,11 @@ class IndexCheck:
         self.latest_ms = NO_TIMESTAMP
 
     @property
-    def is_finished(self) -> bool:
+    def are_all_entries_checked(self) -> bool:
         """True if each entry has had its batch."""
         return self._offset_entry is None and self._time_entry is None
 
-    def accepts(self, batch: Batch) -> bool:
+    def verify_next_batch(self, batch: Batch) -> bool:
         """Take the next batch; return False if an entry contradicts it."""
         relative = batch.last_offset - self._base_offset
         if self._offset_entry is not None and self._offset_entry[0] <= relative:

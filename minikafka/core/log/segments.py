@@ -24,7 +24,7 @@ from minikafka.core.log.recovery import (
     write_compaction_checkpoint,
 )
 from minikafka.core.log.segment import REPLACEMENT_SUFFIX, Segment, Slice
-from minikafka.core.log.set_aside import set_aside
+from minikafka.core.log.set_aside import set_aside_file_tails
 from minikafka.core.log.storage import Storage
 from minikafka.core.records.batch import Batch
 
@@ -41,10 +41,11 @@ class Segments:
     Args:
         storage: of the broker; existing files of this log are loaded.
         log_name: directory of the files.
-        repair: remove the `lost` parts at once; otherwise the method `repair` does that.
+        repair: remove the `lost` parts at once; otherwise the method `delete_discarded_tails` does
+            that.
 
     Attributes:
-        gaps_below: compaction may have left gaps below this offset.
+        compaction_gaps_below: compaction may have left gaps below this offset.
         stored_epochs: the epochs that started below it when it was stored.
         committed_below: the high watermark at the last clean shutdown, or 0.
         stored_watermark: the last one that the running broker stored, or None.
@@ -61,7 +62,7 @@ class Segments:
         "_storage",
         "active",
         "committed_below",
-        "gaps_below",
+        "compaction_gaps_below",
         "holes",
         "is_flushed",
         "items",
@@ -80,22 +81,24 @@ class Segments:
         self.committed_below: Offset = 0
         self.is_flushed = False
         self.stored_watermark: StoredWatermark | None = None
-        self.gaps_below, self.stored_epochs = read_compaction_checkpoint(storage, log_name)
+        self.compaction_gaps_below, self.stored_epochs = read_compaction_checkpoint(
+            storage, log_name
+        )
         self.point: RecoveryPoint | None = None
         self.holes = read_holes(storage, log_name)
-        self._load()
+        self._load_from_storage()
         if repair:
-            self.repair()
+            self.delete_discarded_tails()
 
-    def _load(self) -> None:
+    def _load_from_storage(self) -> None:
         self.items, self.lost = load_segments(
-            self._storage, self._log_name, self.gaps_below, self._reopen_segment
+            self._storage, self._log_name, self.compaction_gaps_below, self._reopen_segment
         )
         self._base_offsets = [segment.base_offset for segment in self.items]
         if self.items:
             self.active = self.items[-1]
 
-    def repair(self) -> None:
+    def delete_discarded_tails(self) -> None:
         """Remove the parts of the files that `lost` names."""
         remove_discarded_tails(self._storage, self._log_name, self.items, self.lost)
 
@@ -134,30 +137,30 @@ class Segments:
     def _new_segment(self, base_offset: Offset) -> Segment:
         return Segment(self._log_name, base_offset)
 
-    def index_of(self, offset: Offset) -> int:
+    def segment_index_of(self, offset: Offset) -> int:
         """Return the index of the segment that contains `offset`; 0 if it is before all."""
         return max(0, bisect_right(self._base_offsets, offset) - 1)
 
     def epoch_before(self, segment: Segment) -> LeaderEpoch:
         """Return the leader epoch of the last batch before a segment, or -1."""
-        for earlier in reversed(self.items[: self.index_of(segment.base_offset)]):
+        for earlier in reversed(self.items[: self.segment_index_of(segment.base_offset)]):
             if earlier.last_header is not None:
                 return earlier.last_header.leader_epoch
         return NO_LEADER_EPOCH
 
-    def reload(self, index: int, base_offset: Offset) -> Segment:
+    def reload_segment(self, index: int, base_offset: Offset) -> Segment:
         """Replace a segment by one that is read from the whole file with this base offset."""
         segment = self._new_segment(base_offset)
-        segment.written_ms = self.items[index].latest_ms
+        segment.written_ms = self.items[index].largest_timestamp_ms
         self.items[index].close()
         self.items[index] = segment
         self._base_offsets[index] = base_offset
         self.active = self.items[-1]
-        load_batches(self._storage, segment, NO_LEADER_EPOCH, self.gaps_below)
+        load_batches(self._storage, segment, NO_LEADER_EPOCH, self.compaction_gaps_below)
         segment.save_indexes(is_closed=segment is not self.active)
         return segment
 
-    def add(self, base_offset: Offset) -> None:
+    def add_active_segment(self, base_offset: Offset) -> None:
         """Start a new segment and make it the active one."""
         self.active = segment = self._new_segment(base_offset)
         self.items.append(segment)
@@ -172,7 +175,7 @@ class Segments:
         """Return whole batches, across segments; see `ReadableLog.read`."""
         batches: list[Batch] = []
         size = 0
-        for segment in self.items[self.index_of(offset) :]:
+        for segment in self.items[self.segment_index_of(offset) :]:
             more = segment.read(offset, max_bytes - size, end_offset, at_least_one and not size)
             batches += more.batches
             size += more.size
@@ -182,47 +185,47 @@ class Segments:
                 break
         return Slice(batches, size)
 
-    def end_of_segment(self, offset: Offset) -> Offset:
+    def segment_end_offset(self, offset: Offset) -> Offset:
         """Return the end offset of the segment with the first batch that ends after `offset`."""
-        for segment in self.items[self.index_of(offset) :]:
+        for segment in self.items[self.segment_index_of(offset) :]:
             if segment.next_offset > offset:
                 return segment.next_offset
         return self.active.next_offset
 
-    def distance(self, offset: Offset, end_offset: Offset) -> int | None:
+    def bytes_between_offsets(self, offset: Offset, end_offset: Offset) -> int | None:
         """Return the bytes between two offsets; None if they are in different segments."""
-        index = self.index_of(offset)
-        if self.index_of(end_offset) != index:
+        index = self.segment_index_of(offset)
+        if self.segment_index_of(end_offset) != index:
             return None
         segment = self.items[index]
-        return segment.position_of(end_offset) - segment.position_of(offset)
+        return segment.file_position_of(end_offset) - segment.file_position_of(offset)
 
     def recovery_point_before(self, offset: Offset) -> RecoveryPoint | None:
         """Return the last recovery point up to `offset`, or None."""
         return None
 
-    def set_aside_from(self, offset: Offset, now_ms: int) -> str:
+    def set_aside_batches_from(self, offset: Offset, now_ms: int) -> str:
         """Keep the batches that reach `offset` or follow it; return the result of `set_aside`.
 
         Later files are moved, so the caller must remove these batches from the log next.
         """
         # This comes first, because a point beyond a log's end is a sign of damage.
         self._delete_recovery_points_beyond_end(offset)
-        first, *later = self.items[self.index_of(offset) :]
-        position = first.position_of(max(offset, first.base_offset))
+        first, *later = self.items[self.segment_index_of(offset) :]
+        position = first.file_position_of(max(offset, first.base_offset))
         parts = [*((segment.name, None) for segment in reversed(later)), (first.name, position)]
-        return set_aside(self._storage, self._log_name, parts, now_ms)
+        return set_aside_file_tails(self._storage, self._log_name, parts, now_ms)
 
     def truncate_to(self, offset: Offset) -> Offset:
         """Remove the batches that reach `offset` or follow it; return the new end offset.
 
         The first segment stays, even if it becomes empty.
         """
-        index = self.index_of(offset)
+        index = self.segment_index_of(offset)
         self._delete_recovery_points_beyond_end(offset)
         # Delete from the end, so that a crash in between leaves a log without a gap.
         while len(self.items) > index + 1:
-            self._delete(self.items.pop())
+            self._delete_segment(self.items.pop())
             self._base_offsets.pop()
         self.active = active = self.items[-1]
         active.truncate_to(offset)
@@ -236,29 +239,33 @@ class Segments:
     def delete_oldest_segments(self, count: int) -> None:
         """Delete the `count` oldest segments."""
         for segment in self.items[:count]:
-            self._delete(segment)
+            self._delete_segment(segment)
         del self.items[:count], self._base_offsets[:count]
 
-    def allow_compaction_gaps(self, gaps_below: Offset, epochs: EpochCache) -> None:
+    def allow_compaction_gaps(self, compaction_gaps_below: Offset, epochs: EpochCache) -> None:
         """Store durably the offset below which gaps are legitimate, and the epochs up to there."""
-        entries = [entry for entry in epochs.entries if entry[1] < gaps_below]
+        entries = [entry for entry in epochs.entries if entry[1] < compaction_gaps_below]
         # A follower stores the offset first, and copies the epochs below it afterwards.
-        if gaps_below == self.gaps_below and entries == list(self.stored_epochs):
+        if compaction_gaps_below == self.compaction_gaps_below and entries == list(
+            self.stored_epochs
+        ):
             return
-        self.gaps_below = gaps_below
+        self.compaction_gaps_below = compaction_gaps_below
         self.stored_epochs = entries
         write_compaction_checkpoint(
-            self._storage, self._log_name, gaps_below, self.stored_epochs
+            self._storage, self._log_name, compaction_gaps_below, self.stored_epochs
         )
 
-    def replace(self, first: int, count: int, batches: Iterable[Batch]) -> None:
+    def replace_with_compacted_segment(
+        self, first: int, count: int, batches: Iterable[Batch]
+    ) -> None:
         """Replace `count` closed segments, from index `first` on, by one that has `batches`.
 
         The rename of its file is the decisive step: `load_segments` then ignores the old files.
         """
         old = self.items[first : first + count]
         segment = self._new_segment(old[0].base_offset)
-        segment.written_ms = max(source.latest_ms for source in old)
+        segment.written_ms = max(source.largest_timestamp_ms for source in old)
         replacement = segment.name + REPLACEMENT_SUFFIX
         self._storage.delete(replacement)  # left by an interrupted run
         self._storage.append(replacement, b"")
@@ -266,34 +273,34 @@ class Segments:
             self._storage.append(replacement, batch.view)
             segment.append(batch)
         self._storage.fsync(replacement)
-        for name in segment.files[:-1]:
+        for name in segment.file_names[:-1]:
             self._storage.delete(name)  # they belong to the old segment
         self._storage.rename(replacement, segment.name)
         self.items[first : first + count] = [segment]
         self._base_offsets[first : first + count] = [segment.base_offset]
         old[0].close()
         for source in old[1:]:
-            self._delete(source)
+            self._delete_segment(source)
 
-    def restart_at(self, base_offset: Offset) -> None:
+    def restart_empty_at(self, base_offset: Offset) -> None:
         """Delete all segments and start one at `base_offset`."""
         self.delete_oldest_segments(len(self.items))
-        self.add(base_offset)
+        self.add_active_segment(base_offset)
 
     def close(self) -> None:
         """Release the memory of all segments."""
         for segment in self.items:
             segment.close()
 
-    def release(self) -> None:
+    def free_batches_in_memory(self) -> None:
         """Drop all batches of a log that is not used any more."""
         for segment in self.items:
             segment.close()
-            segment.truncate(0)
+            segment.truncate_from_batch_index(0)
 
     def flush(self, from_offset: Offset) -> None:
         """Make durable the segment that contains `from_offset`, and all later ones."""
-        for segment in self.items[self.index_of(from_offset) :]:
+        for segment in self.items[self.segment_index_of(from_offset) :]:
             self._storage.fsync(segment.name)
 
     @property
@@ -312,8 +319,8 @@ class Segments:
     def save_indexes(self, index: int, producers: ProducerStates) -> None:
         """Write the indexes of one segment durably; no effect for a log in memory."""
 
-    def _delete(self, segment: Segment) -> None:
+    def _delete_segment(self, segment: Segment) -> None:
         """Delete the files of a segment that leaves the log."""
         segment.close()
-        for name in segment.files:
+        for name in segment.file_names:
             self._storage.delete(name)

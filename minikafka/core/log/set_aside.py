@@ -30,7 +30,7 @@ KEPT_BYTES_MAX = 10 << 30
 """For each broker: ten segments of the default size."""
 
 
-def set_aside(
+def set_aside_file_tails(
     storage: Storage, log_name: str, parts: Iterable[tuple[str, int | None]], now_ms: int
 ) -> str:
     """Keep the ends of files; return a sentence that says where they are, or "".

@@ -85,7 +85,7 @@ class _File:
         other.durable_size = self.durable_size
         return other
 
-    def cut(self, size: int) -> None:
+    def truncate(self, size: int) -> None:
         """Keep the first `size` bytes."""
         count = bisect_right(self.starts, size)
         del self.pieces[count:]
@@ -217,16 +217,20 @@ class MemoryStorage:
         names = self._directories.get(prefix, {}) if prefix.endswith("/") else self._files
         return sorted(name for name in names if name.startswith(prefix))
 
-    def lose_unflushed(self, kept: Callable[[int], int] = lambda lost: 0) -> None:
+    def lose_unflushed(
+        self, surviving_byte_count: Callable[[int], int] = lambda lost: 0
+    ) -> None:
         """Simulate a power loss: drop all data and files that were never fsynced.
 
         Args:
-            kept: takes the number of bytes of a file that are not durable, and returns how many
-                of them survive anyway; called for each file, ordered by name.
+            surviving_byte_count: takes the number of bytes of a file that are not durable, and
+                returns how many of them survive anyway; called for each file, ordered by name.
         """
         for name, file in sorted(self._files.items()):
             durable = max(file.durable_size, 0)
-            survives = durable + min(kept(file.size - durable), file.size - durable)
+            survives = durable + min(
+                surviving_byte_count(file.size - durable), file.size - durable
+            )
             if file.durable_size < 0 and not survives:
                 self.delete(name)
             else:
@@ -236,7 +240,7 @@ class MemoryStorage:
     def _truncate_file(self, file: _File, size: int) -> None:
         self.size_bytes -= file.size - size
         self.piece_count -= len(file.pieces)
-        file.cut(size)
+        file.truncate(size)
         self.piece_count += len(file.pieces)
 
     def _add_file(self, name: str, file: _File) -> _File:

@@ -11,7 +11,7 @@ import re
 from collections.abc import Sequence
 
 from minikafka.core.base.ids import Offset
-from minikafka.core.log.checkpoint import file_content, read_checkpoint, write_checkpoint
+from minikafka.core.log.checkpoint import read_checkpoint, read_whole_file, write_checkpoint
 from minikafka.core.log.files.aborted_transactions import (
     AbortedTransaction,
     decode_aborted_transactions,
@@ -44,7 +44,7 @@ def read_aborted_transactions(
     for base_offset in sorted({*base_offsets, *checksums}):
         if first <= base_offset < end:
             name = segment_name(log_name, base_offset, ".txnindex")
-            data = file_content(storage, name)
+            data = read_whole_file(storage, name)
             if _checksum(data) != checksums.get(base_offset):
                 raise UnreadableFile(name, f"does not match its checksum in {_CHECKSUMS}")
             aborted += decode_aborted_transactions(data, name)
@@ -65,7 +65,7 @@ def write_aborted_transactions(
     """
     name = segment_name(log_name, base_offset, ".txnindex")
     data = encode_aborted_transactions(aborted)
-    if data != file_content(storage, name):
+    if data != read_whole_file(storage, name):
         write_checkpoint(storage, name, data)
     stored = _read_checksums(storage, log_name)
     wanted = {base: stored[base] for base in base_offsets if base in stored} if stored else {}

@@ -56,7 +56,7 @@ class StoredLogs:
     Attributes:
         previous_broker_epoch: the broker epoch of the last shutdown; -1 if it was unclean, or if
             a log may have lost offsets since then.
-        unopened: the logs that are as that shutdown has left them, until `take`.
+        unopened: the logs that are as that shutdown has left them, until `take_loaded_segments`.
         watermarks: the high watermarks that the last process stored while it ran.
 
     Raises:
@@ -131,7 +131,7 @@ class StoredLogs:
             segments.is_flushed = True
         return is_intact or (extent_at_shutdown is not None and not changed)
 
-    def take(self, name: str, topic_id: TopicId) -> Segments | None:
+    def take_loaded_segments(self, name: str, topic_id: TopicId) -> Segments | None:
         """Return the segments of a log once; None if it was not on the disk or of another topic."""
         stored = self._segments.pop(name, None)
         self.unopened.pop(name, None)
@@ -160,7 +160,7 @@ class StoredLogs:
         if others and not segments.size_bytes and not has_snapshot and not is_copying:
             reason = f"has no records, but the directory has {len(others)} partitions"
             raise DamagedFile(_METADATA_LOG, reason, METADATA_FIX)
-        segments.repair()
+        segments.delete_discarded_tails()
         self._segments[_METADATA_LOG] = segments
 
 

@@ -16,7 +16,7 @@ from minikafka.core.log.epoch_cache import EpochCache
 from minikafka.core.log.file_batches import read_batches_without_crc_check
 from minikafka.core.log.log_memory import DamagedRecords, LogMemory
 from minikafka.core.log.segment import Segment, Slice
-from minikafka.core.log.segment_index import IndexCheck, IndexEntry, SegmentIndex
+from minikafka.core.log.segment_index import IndexEntry, IndexVerifier, SegmentIndex
 from minikafka.core.log.storage import Storage
 from minikafka.core.records.batch import (
     HEADER_BYTES,
@@ -114,10 +114,10 @@ class StoredSegment(Segment):
         timestamp_ms = batch.max_timestamp_ms if batch.record_count else NO_TIMESTAMP
         self._index.index_batch(batch.last_offset, position, size, timestamp_ms)
 
-    def drop(self, count: int) -> None:
+    def evict_oldest_batches(self, count: int) -> None:
         """Drop the `count` oldest batches from memory; they stay in the file."""
         last = self.batches[count - 1]
-        self._memory.release_batches(count, self._ends[count - 1] - self._start)
+        self._memory.subtract_freed_batches(count, self._ends[count - 1] - self._start)
         self._start = self._ends[count - 1]
         self._start_offset = last.next_offset
         self._start_timestamp_ms = self._max_timestamps[count - 1]
@@ -130,9 +130,9 @@ class StoredSegment(Segment):
         self._evict_cached_batches()
         self._start = 0
         self._start_offset = self.base_offset
-        self.truncate(0)
+        self.truncate_from_batch_index(0)
 
-    def loaded(self) -> Segment:
+    def with_all_batches_in_memory(self) -> Segment:
         """Return a segment with the same batches, all of them in memory."""
         segment = Segment(self.name.rpartition("/")[0], self.base_offset)
         for batch in self.all_batches():
@@ -151,18 +151,18 @@ class StoredSegment(Segment):
             yield from batches
             offset = batches[-1].next_offset
 
-    def header_of(self, offset: Offset) -> Batch | None:
+    def batch_header_for_offset(self, offset: Offset) -> Batch | None:
         """Return the first batch that ends at or after `offset`, perhaps without its records."""
         if offset >= self._start_offset or not self._start:
-            return super().header_of(offset)
+            return super().batch_header_for_offset(offset)
         return next(self._read_batch_headers(self._locate_offset(offset).position, self.size))[
             1
         ]
 
-    def position_of(self, offset: Offset) -> int:
+    def file_position_of(self, offset: Offset) -> int:
         """Return the file position of the first batch that ends at or after `offset`."""
         if offset >= self._start_offset:
-            return super().position_of(offset)
+            return super().file_position_of(offset)
         try:
             return self._locate_offset(offset).position
         except DamagedRecords as damage:
@@ -200,25 +200,27 @@ class StoredSegment(Segment):
     def batches_since_timestamp(self, timestamp_ms: int) -> Iterator[Batch]:
         """Yield the batches from the first one with a record at or after `timestamp_ms`."""
         if self._start_timestamp_ms >= timestamp_ms:
-            offset = self._index.offset_before(timestamp_ms)
+            offset = self._index.search_start_offset_for_timestamp(timestamp_ms)
             for batch in self.batches_from(self.base_offset if offset is None else offset):
                 if batch.max_timestamp_ms >= timestamp_ms and batch.record_count:
                     yield batch
             return
         yield from super().batches_since_timestamp(timestamp_ms)
 
-    def check_truncation(self, offset: Offset) -> None:
+    def check_undamaged_for_truncation(self, offset: Offset) -> None:
         """Raise DamagedRecords if `truncate_to` would read a damaged part of the file."""
         for boundary in (offset - 1, offset):
             self._locate_offset(boundary, self.size)
 
     def truncate_to(self, offset: Offset) -> None:
-        """Remove the batches that reach `offset` or follow it. Call `check_truncation` first."""
+        """Remove the batches from `offset` on. Call `check_undamaged_for_truncation` first."""
         if offset >= self._start_offset:
-            index = self.index_of(offset)
+            index = self.batch_index_of(offset)
             removed = self.batches[index:]
-            self._memory.release_batches(len(removed), sum(batch.size for batch in removed))
-            self.truncate(index)
+            self._memory.subtract_freed_batches(
+                len(removed), sum(batch.size for batch in removed)
+            )
+            self.truncate_from_batch_index(index)
             self._reindex_tail()
             return
         self._evict_cached_batches()
@@ -227,7 +229,7 @@ class StoredSegment(Segment):
 
     def _evict_cached_batches(self) -> None:
         if self.batches:
-            self.drop(len(self.batches))
+            self.evict_oldest_batches(len(self.batches))
 
     def _reset_to_size(self, size: int) -> None:
         """Set the segment to the first `size` bytes of the file, with no batch in memory."""
@@ -237,14 +239,16 @@ class StoredSegment(Segment):
             self.base_offset if self._last_header is None else self._last_header.next_offset
         )
         self._start_timestamp_ms = self._index.latest_ms
-        self.truncate(0)
+        self.truncate_from_batch_index(0)
 
     # --- files ---
 
     @property
-    def files(self) -> tuple[str, ...]:
+    def file_names(self) -> tuple[str, ...]:
         """The names of the files of this segment; the log itself is the last one."""
-        return tuple(self._sibling_file(suffix) for suffix in (*_INDEXES, ".txnindex", ".log"))
+        return tuple(
+            self._file_name_with_suffix(suffix) for suffix in (*_INDEXES, ".txnindex", ".log")
+        )
 
     def save_indexes(self, *, is_closed: bool) -> None:
         """Write both indexes durably.
@@ -254,18 +258,20 @@ class StoredSegment(Segment):
         """
         index = self._index
         if is_closed:
-            index.index_max_timestamp()
+            index.append_max_timestamp_entry()
         contents = index.offsets, index.times
         for suffix, data, known in zip(_INDEXES, contents, self._saved, strict=True):
-            self._append_unwritten_bytes(self._sibling_file(suffix), data, known)
+            self._append_unwritten_bytes(self._file_name_with_suffix(suffix), data, known)
         self._saved = len(index.offsets), len(index.times)
 
-    def reopen(self, end_offset: Offset, epochs: EpochCache) -> None:
+    def load_from_stored_indexes(self, end_offset: Offset, epochs: EpochCache) -> None:
         """Adopt the file's batches that end below `end_offset`, by means of the stored indexes.
 
         Do nothing if the indexes are missing, or do not fit. The file must be read then.
         """
-        offsets, times = (self._read_file(self._sibling_file(suffix)) for suffix in _INDEXES)
+        offsets, times = (
+            self._read_file(self._file_name_with_suffix(suffix)) for suffix in _INDEXES
+        )
         if not offsets:
             return
         interval_bytes = self._memory.index_interval_bytes
@@ -280,11 +286,11 @@ class StoredSegment(Segment):
         self._epochs = epochs
         self._epochs_below = self.next_offset
 
-    def index_check(self) -> IndexCheck:
+    def new_index_verifier(self) -> IndexVerifier:
         """Return a check of the present indexes against the present batches."""
-        return IndexCheck(self.base_offset, self._index)
+        return IndexVerifier(self.base_offset, self._index)
 
-    def _sibling_file(self, suffix: str) -> str:
+    def _file_name_with_suffix(self, suffix: str) -> str:
         return self.name.removesuffix(".log") + suffix
 
     def _read_file(self, name: str) -> bytes:

@@ -45,21 +45,24 @@ class StoredSegments(Segments):
         self._unread = (0, 0)
         super().__init__(storage, log_name, repair=repair)
 
-    def _load(self) -> None:
+    def _load_from_storage(self) -> None:
         self.point = read_latest_recovery_point(self._storage, self._log_name)
         self._point_epochs = EpochCache(() if self.point is None else self.point.epochs)
-        super()._load()
+        super()._load_from_storage()
         end = self.items[-1].next_offset if self.items else 0
         # A point beyond the valid end describes batches that the log no longer has.
         if self.point is not None and self.point.offset > end:
             self.point = read_latest_recovery_point(self._storage, self._log_name, end)
         if self.point is not None:
             offset = self.point.offset
-            self._unread = offset, self.items[self.index_of(offset)].position_of(offset)
+            self._unread = (
+                offset,
+                self.items[self.segment_index_of(offset)].file_position_of(offset),
+            )
 
-    def repair(self) -> None:
+    def delete_discarded_tails(self) -> None:
         """Remove the parts of the files that `lost` names, and indexes and points without records."""
-        super().repair()
+        super().delete_discarded_tails()
         end = self.items[-1].next_offset if self.items else 0
         delete_recovery_points(self._storage, self._log_name, end + 1)
         delete_orphan_indexes(self._storage, self._log_name, self._base_offsets)
@@ -67,9 +70,9 @@ class StoredSegments(Segments):
     def _reopen_segment(self, base_offset: Offset) -> Segment:
         segment = self._new_segment(base_offset)
         if self.point is not None:
-            segment.has_gaps = base_offset < self.gaps_below
+            segment.has_gaps = base_offset < self.compaction_gaps_below
             if base_offset < self.point.offset:
-                segment.reopen(self.point.offset, self._point_epochs)
+                segment.load_from_stored_indexes(self.point.offset, self._point_epochs)
         return segment
 
     def _new_segment(self, base_offset: Offset) -> StoredSegment:
@@ -91,11 +94,11 @@ class StoredSegments(Segments):
                 self._storage, self._log_name, 0, self.items[0].base_offset - 1
             )
 
-    def restart_at(self, base_offset: Offset) -> None:
+    def restart_empty_at(self, base_offset: Offset) -> None:
         """Delete all segments and start one at `base_offset`."""
         delete_recovery_points(self._storage, self._log_name, 0)
         self._unread = (base_offset, 0)
-        super().restart_at(base_offset)
+        super().restart_empty_at(base_offset)
 
     @property
     def is_recovery_point_due(self) -> bool:
@@ -111,7 +114,7 @@ class StoredSegments(Segments):
     def _bytes_since_recovery_point(self) -> int:
         """How many bytes of the log a start would have to read."""
         offset, size = self._unread
-        index = self.index_of(offset)
+        index = self.segment_index_of(offset)
         if self._base_offsets[index] == offset:
             size = 0  # the segment is new
         return sum(segment.size for segment in self.items[index:]) - size
@@ -120,7 +123,7 @@ class StoredSegments(Segments):
         """Write a recovery point at the log end offset; the caller has flushed the log."""
         offset = self.active.next_offset
         last = self._unread[0]
-        for index in range(self.index_of(last), len(self.items)):
+        for index in range(self.segment_index_of(last), len(self.items)):
             self.save_indexes(index, producers)
         write_recovery_point(self._storage, self._log_name, offset, epochs.entries, producers)
         # Points at segment boundaries stay, so that a truncation need not replay the whole log.

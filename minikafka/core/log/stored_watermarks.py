@@ -13,7 +13,7 @@ from collections.abc import Mapping
 import msgspec
 
 from minikafka.core.base.ids import LeaderEpoch, Offset, TopicId
-from minikafka.core.log.checkpoint import file_content, write_checkpoint
+from minikafka.core.log.checkpoint import read_whole_file, write_checkpoint
 from minikafka.core.log.epoch_cache import EpochCache
 from minikafka.core.log.storage import Storage
 from minikafka.core.records.batch import crc32c
@@ -43,7 +43,7 @@ def write_watermarks(storage: Storage, watermarks: Mapping[str, StoredWatermark]
 
 def read_watermarks(storage: Storage) -> dict[str, StoredWatermark]:
     """Return the stored high watermarks; none if the file is missing or damaged."""
-    checksum, _, entries = file_content(storage, _FILE).partition(b"\n")
+    checksum, _, entries = read_whole_file(storage, _FILE).partition(b"\n")
     if checksum.strip() != _checksum(entries) or not entries:
         return {}
     return msgspec.json.decode(entries, type=dict[str, StoredWatermark])

@@ -34,7 +34,7 @@ def offset_for_timestamp(
     return None if record is None or record.offset >= end_offset else record
 
 
-def max_timestamp(log: PartitionLog, end_offset: Offset) -> TimestampOffset | None:
+def offset_of_max_timestamp(log: PartitionLog, end_offset: Offset) -> TimestampOffset | None:
     """Return the first record with the log's largest timestamp (KIP-734).
 
     Return None if that record is not below `end_offset`, even if earlier records are, as Kafka

@@ -51,7 +51,7 @@ class TransactionIndex:
         other._held = self._held
         return other
 
-    def restore(self, aborted: Iterable[AbortedTransaction]) -> None:
+    def restore_aborted_transactions(self, aborted: Iterable[AbortedTransaction]) -> None:
         """Set the aborted transactions, in the order of their markers."""
         self.aborted = list(aborted)
         self._last_offsets = [transaction.last_offset for transaction in self.aborted]
@@ -60,12 +60,12 @@ class TransactionIndex:
         """Keep the open transactions unstable, because their markers may be in a hole."""
         self._held = min([self._held, *self._open[:1]])
 
-    def begin(self, first_offset: Offset) -> None:
+    def begin_transaction(self, first_offset: Offset) -> None:
         """Add an open transaction; `first_offset` is in the last batch of the log."""
         self._open.append(first_offset)
         self.first_unstable = min(self.first_unstable, first_offset)
 
-    def end(
+    def end_transaction(
         self,
         producer_id: ProducerId,
         first_offset: Offset,
@@ -85,11 +85,11 @@ class TransactionIndex:
         # A failover can still truncate the marker, which would reopen the transaction.
         self.unreplicated[first_offset] = marker_offset
 
-    def on_high_watermark(self, high_watermark: Offset) -> None:
+    def on_high_watermark_advanced(self, high_watermark: Offset) -> None:
         """Mark transactions as stable whose markers are below the high watermark."""
         self._retain_unreplicated_transactions_between(high_watermark, NEVER)
 
-    def on_log_start(self, log_start_offset: Offset) -> None:
+    def on_log_start_advanced(self, log_start_offset: Offset) -> None:
         """Remove transactions that ended before the log start offset."""
         count = bisect_left(self._last_offsets, log_start_offset)
         del self.aborted[:count], self._last_offsets[:count]
@@ -117,7 +117,7 @@ class TransactionIndex:
         self._open = sorted(still_open)
         self._retain_unreplicated_transactions_between(0, end_offset)
 
-    def aborted_within(
+    def aborted_transactions_between(
         self, offset: Offset, end_offset: Offset
     ) -> list[tuple[ProducerId, Offset]]:
         """Return producer id and first offset of the aborted transactions in a range of offsets.

@@ -104,15 +104,17 @@ def _isr_change_error(
         (sender != partition.leader, ErrorCode.INVALID_REQUEST),
         (change.partition_epoch < partition.partition_epoch, ErrorCode.INVALID_UPDATE_VERSION),
         (not well_formed, ErrorCode.INVALID_REQUEST),
-        (not _all_eligible(image, change.new_isr), ErrorCode.INELIGIBLE_REPLICA),
+        (not _are_all_eligible_for_isr(image, change.new_isr), ErrorCode.INELIGIBLE_REPLICA),
     )
     return next((error for wrong, error in checks if wrong), ErrorCode.NONE)
 
 
-def _all_eligible(image: MetadataImage, new_isr: tuple[tuple[BrokerId, int], ...]) -> bool:
+def _are_all_eligible_for_isr(
+    image: MetadataImage, new_isr: tuple[tuple[BrokerId, int], ...]
+) -> bool:
     for broker_id, broker_epoch in new_isr:
         broker = image.brokers.get(broker_id)
-        if broker is None or not broker.active:
+        if broker is None or not broker.is_active:
             return False
         if broker_epoch not in (-1, broker.broker_epoch):
             return False

@@ -34,12 +34,12 @@ class Assignment(Struct, frozen=True):
     removing: tuple[BrokerId, ...] = ()
 
     @classmethod
-    def of(cls, partition: PartitionImage) -> Assignment:
+    def from_partition(cls, partition: PartitionImage) -> Assignment:
         """Return the current assignment of a partition."""
         return cls(partition.replicas, partition.adding, partition.removing)
 
     @property
-    def in_progress(self) -> bool:
+    def is_reassigning(self) -> bool:
         """True during a reassignment."""
         return bool(self.adding or self.removing)
 
@@ -72,8 +72,8 @@ def maybe_complete_reassignment(
         assignment: a new assignment; None keeps the current one.
         isr: the requested ISR.
     """
-    wanted = Assignment.of(partition) if assignment is None else assignment
-    if wanted.in_progress:
+    wanted = Assignment.from_partition(partition) if assignment is None else assignment
+    if wanted.is_reassigning:
         targets = tuple(
             replica for replica in wanted.replicas if replica not in wanted.removing
         )
@@ -109,7 +109,7 @@ def revert_reassignment(
     return Assignment(replicas), replicas[:1], True
 
 
-def check_replicas(image: MetadataImage, replicas: Sequence[BrokerId]) -> None:
+def check_manual_replica_assignment(image: MetadataImage, replicas: Sequence[BrokerId]) -> None:
     """Raise KafkaError INVALID_REPLICA_ASSIGNMENT unless these are distinct registered brokers."""
     if not replicas:
         raise invalid_assignment_error(

@@ -61,7 +61,7 @@ class _Quota(Struct, frozen=True):
     type_name: str
     limit: float
 
-    def check(self, name: str, value: float) -> None:
+    def check_value(self, name: str, value: float) -> None:
         """Raise KafkaError if the quota cannot have this value."""
         if value <= 0:
             raise invalid_request_error(f"Quota {name} must be greater than 0")
@@ -96,7 +96,7 @@ _ENTITY_TYPES: Mapping[str, str] = MappingProxyType(
 _HOST = re.compile(r"(?=.*[A-Za-z])[A-Za-z0-9]([A-Za-z0-9.-]*[A-Za-z0-9])?")
 
 
-def entity_names(entity: QuotaEntity) -> dict[str, str | None]:
+def entity_names_by_type(entity: QuotaEntity) -> dict[str, str | None]:
     """Return the types and names of an entity as in responses."""
     return {
         kind: getattr(entity, attribute) or None
@@ -149,7 +149,7 @@ def _quota_change_records(
             quota = quotas.get(name)
             if quota is None:
                 raise invalid_request_error(f"Invalid configuration key {name}")
-            quota.check(name, value)
+            quota.check_value(name, value)
         if value != present.get(name):
             changes.append(ClientQuotaChanged(*entity, name, value))
     return changes
@@ -172,12 +172,12 @@ def _parse_entity(names: Mapping[str, str | None]) -> QuotaEntity:
                 "Invalid quota entity combination, IP entity should"
                 "not be combined with User or ClientId"
             )
-        if entity.ip and not _is_address(entity.ip):
+        if entity.ip and not _is_ip_or_host_name(entity.ip):
             raise invalid_request_error(f"{entity.ip} is not a valid IP or resolvable host.")
     return entity
 
 
-def _is_address(text: str) -> bool:
+def _is_ip_or_host_name(text: str) -> bool:
     """Return True for an IP address or the form of a host name; no name is looked up."""
     try:
         ipaddress.ip_address(text)

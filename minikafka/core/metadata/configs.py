@@ -99,9 +99,9 @@ def check_topic_configs(broker: BrokerConfig, overrides: Mapping[str, str]) -> L
     return config
 
 
-def bootstrap_configs(image: MetadataImage) -> tuple[ConfigChanged, ...]:
+def missing_bootstrap_config_records(image: MetadataImage) -> tuple[ConfigChanged, ...]:
     """Return the dynamic configs that every cluster needs and `image` lacks."""
-    return min_isr_changes_for_elr(image) if image.has_elr else ()
+    return min_isr_changes_for_elr(image) if image.is_elr_enabled else ()
 
 
 def min_isr_changes_for_elr(image: MetadataImage) -> tuple[ConfigChanged, ...]:
@@ -148,7 +148,7 @@ def prevalidate_changes(
         try:
             if counts[resource.resource_type, resource.name] > 1:
                 raise invalid_request_error("Each resource must appear at most once.")
-            _check_names(resource)
+            _check_no_duplicate_or_null_configs(resource)
             if not may_change_brokers and (
                 resource.resource_type == BROKER_RESOURCE
                 or (resource.resource_type == BROKER_LOGGER_RESOURCE and not replaces_all)
@@ -201,8 +201,12 @@ def _alter_resource(
         )
     for op in ops:
         value = _value_after_operation(image, resource, op, current.get(op.name))
-        if resource.resource_type == BROKER_RESOURCE and op.name == _MIN_ISR and image.has_elr:
-            _check_min_isr(resource.name, value)
+        if (
+            resource.resource_type == BROKER_RESOURCE
+            and op.name == _MIN_ISR
+            and image.is_elr_enabled
+        ):
+            _check_min_isr_change_under_elr(resource.name, value)
         # Like Kafka, write unchanged broker configs again: brokers then reload files they name.
         if value != current.get(op.name) or resource.resource_type == BROKER_RESOURCE:
             records.append(ConfigChanged(resource.resource_type, resource.name, op.name, value))
@@ -210,11 +214,11 @@ def _alter_resource(
             new_configs.pop(op.name, None)
         else:
             new_configs[op.name] = value
-    _check_values(image, resource, new_configs)
+    _check_config_values(image, resource, new_configs)
     return records
 
 
-def _check_values(
+def _check_config_values(
     image: MetadataImage, resource: ConfigResource, new_configs: Mapping[str, str]
 ) -> None:
     """Raise KafkaError unless these configs are valid for the resource."""
@@ -249,7 +253,7 @@ def _check_client_metrics(name: str, new_configs: Mapping[str, str]) -> None:
         raise invalid_request_error(str(error)) from error
 
 
-def _check_min_isr(broker: str, value: str | None) -> None:
+def _check_min_isr_change_under_elr(broker: str, value: str | None) -> None:
     """Keep the invariant of `min_isr_changes_for_elr`: all brokers have one value, and it is always set."""
     if broker:
         raise invalid_config_error(
@@ -283,7 +287,7 @@ def _value_after_operation(
     return apply_list_operation(current or "", op)
 
 
-def _check_names(resource: ConfigResource) -> None:
+def _check_no_duplicate_or_null_configs(resource: ConfigResource) -> None:
     """Raise KafkaError if a config is named twice, or has no new value."""
     names = [op.name for op in resource.ops]
     if len(dict.fromkeys(names)) != len(names):

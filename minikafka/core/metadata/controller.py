@@ -13,8 +13,8 @@ Rules of this file
     unclean-shutdown-leaves-isr: A broker that did not shut down cleanly is removed from every
         ISR and ELR before it is registered.
 
-`Liveness` tracks the broker sessions, which heartbeats extend. Sessions are not in the metadata
-log, so a new controller starts a new session for each unfenced broker. Counterpart:
+`BrokerSessions` tracks the broker sessions, which heartbeats extend. Sessions are not in the
+metadata log, so a new controller starts a new session for each unfenced broker. Counterpart:
 org.apache.kafka.controller.BrokerHeartbeatManager; KIP-631.
 """
 
@@ -58,7 +58,7 @@ from minikafka.core.metadata.controller_commands import (
     ProducerIdBlock,
     RegisterBroker,
     ResourceResult,
-    charge_no_quota,
+    skip_quota_charge,
 )
 from minikafka.core.metadata.elections import ElectionCounts, ElectionTimer
 from minikafka.core.metadata.image import MetadataImage
@@ -110,7 +110,7 @@ class _Session(Struct):
     shutdown_offset: int | None = None
 
 
-class Liveness:
+class BrokerSessions:
     """The sessions of unfenced brokers.
 
     Args:
@@ -126,7 +126,9 @@ class Liveness:
     def __contains__(self, broker_id: BrokerId) -> bool:
         return broker_id in self._sessions
 
-    def heartbeat(self, broker_id: BrokerId, now_ms: int, metadata_offset: int = -1) -> None:
+    def record_heartbeat(
+        self, broker_id: BrokerId, now_ms: int, metadata_offset: int = -1
+    ) -> None:
         """Start or extend the broker's session."""
         session = self._sessions.get(broker_id)
         if session is None:
@@ -134,16 +136,16 @@ class Liveness:
         session.last_contact_ms = now_ms
         session.metadata_offset = max(session.metadata_offset, metadata_offset)
 
-    def close(self, broker_id: BrokerId) -> None:
+    def end_session(self, broker_id: BrokerId) -> None:
         """End the broker's session, because it is fenced."""
         self._sessions.pop(broker_id, None)
 
-    def is_valid(self, broker_id: BrokerId, now_ms: int) -> bool:
+    def has_valid_session(self, broker_id: BrokerId, now_ms: int) -> bool:
         """Return True if the broker has a session that has not expired."""
         session = self._sessions.get(broker_id)
         return session is not None and now_ms - session.last_contact_ms <= self._timeout_ms
 
-    def expired(self, now_ms: int) -> list[BrokerId]:
+    def expired_broker_ids(self, now_ms: int) -> list[BrokerId]:
         """Return the brokers whose session has expired, the oldest heartbeat first."""
         late = [
             (session.last_contact_ms, broker_id)
@@ -160,7 +162,7 @@ class Liveness:
         period_ms = max(1, self._timeout_ms // CHECKS_PER_SESSION)
         return ((oldest + self._timeout_ms) // period_ms + 1) * period_ms
 
-    def begin_shutdown(self, broker_id: BrokerId, offset: int) -> None:
+    def begin_controlled_shutdown(self, broker_id: BrokerId, offset: int) -> None:
         """Store the metadata offset (inclusive) of the broker's last leadership change."""
         session = self._sessions[broker_id]
         if session.shutdown_offset is None:
@@ -197,7 +199,7 @@ class Controller:
         self._config = config
         self._seeds = seeds
         self._image = MetadataImage.empty(config) if image is None else image
-        self._liveness = Liveness(config.broker_session_timeout_ms)
+        self._liveness = BrokerSessions(config.broker_session_timeout_ms)
         self._timers = self._election_timers()
         self._active = False
         self.election_counts = ElectionCounts()
@@ -224,23 +226,24 @@ class Controller:
         controller. The returned records initialize a new cluster.
         """
         self._reseed_random_generators()
-        self._liveness = Liveness(self._config.broker_session_timeout_ms)
+        self._liveness = BrokerSessions(self._config.broker_session_timeout_ms)
         self._timers = self._election_timers()
         for timer in self._timers:
             # Sets the first deadline; without one, `tick` might never be called.
-            timer.begin(now_ms)
+            timer.start_interval(now_ms)
         self._active = True
         self.election_counts = ElectionCounts()
         self._open_broker_sessions(now_ms)
-        return Decision(configs.bootstrap_configs(self._image), None)
+        return Decision(configs.missing_bootstrap_config_records(self._image), None)
 
     def _election_timers(self) -> tuple[ElectionTimer, ...]:
         config = self._config
         preferred = ElectionTimer(
-            config.leader_imbalance_check_interval_seconds * 1000, elections.preferred_elections
+            config.leader_imbalance_check_interval_seconds * 1000,
+            elections.preferred_election_records,
         )
         unclean = ElectionTimer(
-            config.unclean_leader_election_interval_ms, elections.unclean_elections
+            config.unclean_leader_election_interval_ms, elections.unclean_election_records
         )
         return (preferred, unclean) if config.auto_leader_rebalance_enable else (unclean,)
 
@@ -254,7 +257,7 @@ class Controller:
     def _open_broker_sessions(self, now_ms: int) -> None:
         for broker_id, broker in sorted(self._image.brokers.items()):
             if not broker.fenced and broker_id not in self._liveness:
-                self._liveness.heartbeat(broker_id, now_ms)
+                self._liveness.record_heartbeat(broker_id, now_ms)
 
     # --- brokers -------------------------------------------------------------------------
 
@@ -285,9 +288,9 @@ class Controller:
             )
         records: list[MetadataRecord] = []
         clean = is_clean_shutdown(old, command.previous_broker_epoch)
-        resumes = is_successor and clean and self._image.is_active(command.broker_id)
+        resumes = is_successor and clean and self._image.is_broker_active(command.broker_id)
         if resumes:
-            self._liveness.heartbeat(command.broker_id, now_ms)
+            self._liveness.record_heartbeat(command.broker_id, now_ms)
         elif not same:
             records += partition_changes_on_fence(
                 self._image, command.broker_id, lost_records=not clean
@@ -295,7 +298,7 @@ class Controller:
             if old is not None and not old.fenced:
                 # C7: the old incarnation is fenced before the new one is registered.
                 records.append(BrokerFenced(old.broker_id, old.broker_epoch))
-            self._liveness.close(command.broker_id)
+            self._liveness.end_session(command.broker_id)
         keep = old if same else None
         broker_epoch = self._image.offset + len(records) if keep is None else keep.broker_epoch
         records.append(
@@ -325,7 +328,7 @@ class Controller:
                 ErrorCode.BROKER_ID_NOT_REGISTERED,
                 f"Broker ID {broker_id} is not currently registered",
             )
-        self._liveness.close(broker_id)
+        self._liveness.end_session(broker_id)
         gone = BrokerUnregistered(broker_id, broker.broker_epoch)
         return Decision((*partition_changes_on_fence(self._image, broker_id), gone), None)
 
@@ -345,9 +348,9 @@ class Controller:
         caught_up = command.current_metadata_offset >= broker.broker_epoch
         if broker.fenced:
             return self._handle_fenced_heartbeat(broker, command, now_ms, caught_up=caught_up)
-        self._liveness.heartbeat(broker_id, now_ms, command.current_metadata_offset)
+        self._liveness.record_heartbeat(broker_id, now_ms, command.current_metadata_offset)
         if command.want_fence or (command.want_shut_down and self._may_shut_down(broker)):
-            self._liveness.close(broker_id)
+            self._liveness.end_session(broker_id)
             result = HeartbeatResult(caught_up, True, command.want_shut_down)
             return Decision(self._fencing_records(broker), result)
         result = HeartbeatResult(caught_up, False, False)
@@ -357,7 +360,9 @@ class Controller:
             BrokerShuttingDown(broker_id, broker.broker_epoch),
             *partition_changes_on_fence(self._image, broker_id),
         )
-        self._liveness.begin_shutdown(broker_id, self._image.offset + len(records) - 1)
+        self._liveness.begin_controlled_shutdown(
+            broker_id, self._image.offset + len(records) - 1
+        )
         return Decision(records, result)
 
     def _handle_fenced_heartbeat(
@@ -367,7 +372,9 @@ class Controller:
             return Decision((), HeartbeatResult(caught_up, True, True))
         if command.want_fence or not caught_up:
             return Decision((), HeartbeatResult(caught_up, True, False))
-        self._liveness.heartbeat(broker.broker_id, now_ms, command.current_metadata_offset)
+        self._liveness.record_heartbeat(
+            broker.broker_id, now_ms, command.current_metadata_offset
+        )
         records: tuple[MetadataRecord, ...] = (
             BrokerUnfenced(broker.broker_id, broker.broker_epoch),
             *partition_changes_on_unfence(self._image, broker.broker_id),
@@ -388,7 +395,7 @@ class Controller:
         )
 
     def _is_live(self, broker: BrokerImage, now_ms: int) -> bool:
-        return not broker.fenced and self._liveness.is_valid(broker.broker_id, now_ms)
+        return not broker.fenced and self._liveness.has_valid_session(broker.broker_id, now_ms)
 
     def _fencing_records(self, broker: BrokerImage) -> tuple[MetadataRecord, ...]:
         """Return the records that fence the broker, after those that elect new leaders."""
@@ -408,8 +415,8 @@ class Controller:
         again while `next_deadline_ms()` is not later than now. The result is the fenced broker.
         """
         self._open_broker_sessions(now_ms)
-        for broker_id in self._liveness.expired(now_ms):
-            self._liveness.close(broker_id)
+        for broker_id in self._liveness.expired_broker_ids(now_ms):
+            self._liveness.end_session(broker_id)
             broker = self._image.brokers.get(broker_id)
             if broker is not None and not broker.fenced:
                 return Decision(self._fencing_records(broker), broker_id)
@@ -434,7 +441,7 @@ class Controller:
     # --- topics, partitions, configs -------------------------------------------------------
 
     def create_topics(
-        self, command: CreateTopics, charge_quota: Charge = charge_no_quota
+        self, command: CreateTopics, charge_quota: Charge = skip_quota_charge
     ) -> Decision[tuple[NewTopicResult, ...]]:
         """See `topic_creation.create_topics`."""
         from minikafka.core.metadata import topic_creation  # brokers start without it
@@ -444,7 +451,7 @@ class Controller:
         )
 
     def delete_topics(
-        self, command: DeleteTopics, charge_quota: Charge = charge_no_quota
+        self, command: DeleteTopics, charge_quota: Charge = skip_quota_charge
     ) -> Decision[tuple[DeletedTopic, ...]]:
         """See `deletion.delete_topics`."""
         from minikafka.core.metadata import deletion
@@ -452,7 +459,7 @@ class Controller:
         return deletion.delete_topics(self._image, command, charge_quota)
 
     def create_partitions(
-        self, command: CreatePartitions, charge_quota: Charge = charge_no_quota
+        self, command: CreatePartitions, charge_quota: Charge = skip_quota_charge
     ) -> Decision[tuple[NewPartitionsResult, ...]]:
         """See `topic_creation.create_partitions`."""
         from minikafka.core.metadata import topic_creation

@@ -306,5 +306,5 @@ Charge: TypeAlias = Callable[[int], None]
 """Counts created or deleted partitions; raises KafkaError above the client's quota (KIP-599)."""
 
 
-def charge_no_quota(count: int) -> None:
+def skip_quota_charge(count: int) -> None:
     """Allow any number: the client has no quota."""

@@ -64,10 +64,10 @@ def scram_account_for_token(
         return None
     password = b64encode(token_hmac(image.static_config, token_id))
     keys = scram_credential(mechanism, password, salt)
-    return ScramAccount(principal_of(token.owner).name, keys, token.expires_ms)
+    return ScramAccount(parse_principal(token.owner).name, keys, token.expires_ms)
 
 
-def principal_of(text: str) -> Principal:
+def parse_principal(text: str) -> Principal:
     """Return the principal that a record contains as `User:alice`."""
     kind, _, name = text.partition(":")
     return Principal(name, kind)
@@ -164,7 +164,7 @@ def describe_tokens(
         principals = {token.owner, token.requester, *token.renewers}
         if names is not None and names.isdisjoint(principals):
             continue
-        if str(user) in principals or may_see(token_id, principal_of(token.owner)):
+        if str(user) in principals or may_see(token_id, parse_principal(token.owner)):
             yield token_id, token
 
 

@@ -20,7 +20,7 @@ from minikafka.core.metadata.controller_commands import (
     DeletedTopic,
     DeleteTopics,
     TopicRef,
-    charge_no_quota,
+    skip_quota_charge,
 )
 from minikafka.core.metadata.image import MetadataImage
 from minikafka.core.metadata.image_parts import TopicImage
@@ -28,7 +28,7 @@ from minikafka.core.metadata.metadata_records import TopicRemoved
 
 
 def delete_topics(
-    image: MetadataImage, command: DeleteTopics, charge_quota: Charge = charge_no_quota
+    image: MetadataImage, command: DeleteTopics, charge_quota: Charge = skip_quota_charge
 ) -> Decision[tuple[DeletedTopic, ...]]:
     """Decide which topics to delete; results have the order of the request.
 

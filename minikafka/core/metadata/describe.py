@@ -90,7 +90,7 @@ class _ConfigSources:
         return []
 
 
-def describe_topic(image: MetadataImage, name: str) -> list[ConfigEntry]:
+def describe_topic_configs(image: MetadataImage, name: str) -> list[ConfigEntry]:
     """Return the configs of an existing topic, for the broker of `image`."""
     return effective_topic_configs(image, image.topic_overrides(name))
 
@@ -124,7 +124,7 @@ def effective_topic_configs(
     return entries
 
 
-def describe_group(image: MetadataImage, name: str) -> list[ConfigEntry]:
+def describe_group_configs(image: MetadataImage, name: str) -> list[ConfigEntry]:
     """Return the configs of a group, even if it does not exist."""
     overrides = image.configs.get((GROUP_RESOURCE, name), {})
     broker = image.broker_config()
@@ -148,7 +148,7 @@ def describe_group(image: MetadataImage, name: str) -> list[ConfigEntry]:
     return entries
 
 
-def describe_client_metrics(image: MetadataImage, name: str) -> list[ConfigEntry]:
+def describe_client_metrics_configs(image: MetadataImage, name: str) -> list[ConfigEntry]:
     """Return the configs of a client metrics subscription, even if it does not exist."""
     overrides = image.configs.get((CLIENT_METRICS_RESOURCE, name), {})
     entries = []
@@ -161,7 +161,7 @@ def describe_client_metrics(image: MetadataImage, name: str) -> list[ConfigEntry
     return entries
 
 
-def describe_broker(image: MetadataImage) -> list[ConfigEntry]:
+def describe_broker_configs(image: MetadataImage) -> list[ConfigEntry]:
     """Return all configs of the broker of `image`, dynamic ones included."""
     config = image.broker_config()
     sources = _ConfigSources(image)
@@ -179,7 +179,7 @@ def describe_broker(image: MetadataImage) -> list[ConfigEntry]:
     return entries
 
 
-def describe_all_brokers(image: MetadataImage) -> list[ConfigEntry]:
+def describe_default_broker_configs(image: MetadataImage) -> list[ConfigEntry]:
     """Return the dynamic defaults of all brokers; only those that are set."""
     sources = _ConfigSources(image)
     entries = []

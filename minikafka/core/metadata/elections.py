@@ -25,7 +25,7 @@ from minikafka.core.metadata.image_parts import PartitionImage
 from minikafka.core.metadata.leadership import (
     all_partitions,
     change_partition_in_image,
-    is_unclean,
+    is_unclean_election,
 )
 from minikafka.core.metadata.metadata_records import MetadataRecord, PartitionChanged
 
@@ -57,14 +57,14 @@ class ElectionCounts(Struct):
             changed[key] = record
             if old is None:
                 continue
-            if is_unclean(old, record.leader):
+            if is_unclean_election(old, record.leader):
                 self.unclean += 1
             elif record.leader != old.leader and record.leader in old.elr:
                 self.from_elr += 1
 
 
 class ElectionTimer:
-    """The timer of one kind of election; the first interval starts with `begin`.
+    """The timer of one kind of election; the first interval starts with `start_interval`.
 
     Args:
         interval_ms: between two runs.
@@ -80,7 +80,7 @@ class ElectionTimer:
         self._elect = elect
         self.due_ms: int | None = None
 
-    def begin(self, now_ms: int) -> None:
+    def start_interval(self, now_ms: int) -> None:
         """Start an interval now."""
         self.due_ms = now_ms + self._interval_ms
 
@@ -127,7 +127,9 @@ def elect_leaders(
             if (topic, partition_index) in done:
                 raise error_with_default_message(ErrorCode.ELECTION_NOT_NEEDED)
             done[topic, partition_index] = None
-            records.append(_elect(image, topic, partition_index, command.election_type))
+            records.append(
+                _elect_partition_leader(image, topic, partition_index, command.election_type)
+            )
         except KafkaError as error:
             if not for_all_partitions or error.code is not ErrorCode.ELECTION_NOT_NEEDED:
                 results.append(
@@ -138,7 +140,7 @@ def elect_leaders(
     return Decision(tuple(records), tuple(results))
 
 
-def _elect(
+def _elect_partition_leader(
     image: MetadataImage, topic: str, partition_index: int, election_type: int
 ) -> PartitionChanged:
     """Return the record of one election; raise KafkaError if there is none."""
@@ -163,17 +165,19 @@ def _elect(
     raise error_with_default_message(ErrorCode.ELIGIBLE_LEADERS_NOT_AVAILABLE)
 
 
-def preferred_elections(image: MetadataImage) -> list[PartitionChanged]:
+def preferred_election_records(image: MetadataImage) -> list[PartitionChanged]:
     """Return the elections of preferred leaders that are in sync and do not lead."""
-    return list(islice(_needed_elections(image, preferred=True), ELECTIONS_MAX))
+    return list(islice(_needed_election_records(image, preferred=True), ELECTIONS_MAX))
 
 
-def unclean_elections(image: MetadataImage) -> list[PartitionChanged]:
+def unclean_election_records(image: MetadataImage) -> list[PartitionChanged]:
     """Return the elections for partitions without a leader, if unclean elections are enabled."""
-    return list(islice(_needed_elections(image, preferred=False), ELECTIONS_MAX))
+    return list(islice(_needed_election_records(image, preferred=False), ELECTIONS_MAX))
 
 
-def _needed_elections(image: MetadataImage, *, preferred: bool) -> Iterator[PartitionChanged]:
+def _needed_election_records(
+    image: MetadataImage, *, preferred: bool
+) -> Iterator[PartitionChanged]:
     for topic, partition_index, state in all_partitions(image):
         allowed = preferred or image.topic_config(topic.name).unclean_leader_election_enable
         if allowed and _needs_election(state, preferred=preferred):

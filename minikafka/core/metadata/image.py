@@ -99,7 +99,7 @@ class MetadataImage(MetadataContent, frozen=True):
         builder = ImageBuilder(self)
         for record in records:
             builder.apply(record)
-        delta = builder.finish()
+        delta = builder.finish_and_build_delta()
         image = replace(
             self,
             offset=end_offset,
@@ -109,7 +109,7 @@ class MetadataImage(MetadataContent, frozen=True):
         )
         return image, delta
 
-    def full_delta(self) -> MetadataDelta:
+    def delta_from_empty(self) -> MetadataDelta:
         """Return the changes from an empty image to this one."""
         return MetadataDelta(
             topics_created=tuple(self.topics),
@@ -138,17 +138,17 @@ class MetadataImage(MetadataContent, frozen=True):
         """Return the unfenced brokers, which clients see, by ascending id."""
         return [broker for _, broker in sorted(self.brokers.items()) if not broker.fenced]
 
-    def addresses(self, listener: str) -> dict[BrokerId, tuple[str, int]]:
+    def broker_addresses(self, listener: str) -> dict[BrokerId, tuple[str, int]]:
         """Return host and port of each registered broker that has a listener of this name."""
         by_broker = {
             broker_id: broker.address(listener) for broker_id, broker in self.brokers.items()
         }
         return {broker_id: address for broker_id, address in by_broker.items() if address}
 
-    def is_active(self, broker_id: BrokerId) -> bool:
+    def is_broker_active(self, broker_id: BrokerId) -> bool:
         """Return True if the broker is registered, unfenced and not shutting down."""
         broker = self.brokers.get(broker_id)
-        return broker is not None and broker.active
+        return broker is not None and broker.is_active
 
     def topic_overrides(self, name: str) -> Mapping[str, str]:
         """Return the configs that are set for the topic, as text."""
@@ -170,7 +170,7 @@ class MetadataImage(MetadataContent, frozen=True):
         return 0 if feature is None else feature.initial
 
     @property
-    def has_elr(self) -> bool:
+    def is_elr_enabled(self) -> bool:
         """True if the cluster has eligible leader replicas (KIP-966)."""
         return self.feature_level("eligible.leader.replicas.version") > 0
 
@@ -187,7 +187,7 @@ class MetadataImage(MetadataContent, frozen=True):
         return self._cache.broker
 
     @property
-    def client_metrics(self) -> Mapping[str, Mapping[str, str]]:
+    def client_metrics_configs(self) -> Mapping[str, Mapping[str, str]]:
         """The configs of each client metrics subscription, by its name."""
         if self._cache.client_metrics is None:
             self._cache.client_metrics = {

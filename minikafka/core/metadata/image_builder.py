@@ -75,7 +75,7 @@ class ImageBuilder:
     """Applies the records of one `MetadataImage.apply`; then has the mappings of the new image.
 
     The given mappings are never modified. A mapping that is still the same object after
-    `finish` has not changed.
+    `finish_and_build_delta` has not changed.
     """
 
     def __init__(self, old: MetadataContent) -> None:
@@ -107,7 +107,7 @@ class ImageBuilder:
         """Apply one record; raises BrokerBug if it does not fit the state."""
         _APPLY[type(record)](self, record)
 
-    def finish(self) -> MetadataDelta:
+    def finish_and_build_delta(self) -> MetadataDelta:
         """Complete the changed topics, and return the changes."""
         if self._touched:
             topics = self._mutable_topics()
@@ -134,11 +134,11 @@ class ImageBuilder:
             self._new_brokers = self.brokers = dict(self.brokers)
         return self._new_brokers
 
-    def _on_registered(self, record: BrokerRegistered) -> None:
+    def _on_broker_registered(self, record: BrokerRegistered) -> None:
         self._mutable_brokers()[record.broker_id] = BrokerImage(**asdict(record))
         self._brokers_changed[record.broker_id] = None
 
-    def _on_listener(self, record: ListenerRegistered) -> None:
+    def _on_listener_registered(self, record: ListenerRegistered) -> None:
         broker = self._broker_for_update(record.broker_id, record.broker_epoch)
         listener = AdvertisedListener(record.name, record.host, record.port)
         listeners = (*broker.listeners, listener)
@@ -151,21 +151,21 @@ class ImageBuilder:
         self._brokers_changed[broker_id] = None
         return broker
 
-    def _on_fenced(self, record: BrokerFenced) -> None:
+    def _on_broker_fenced(self, record: BrokerFenced) -> None:
         broker = self._broker_for_update(record.broker_id, record.broker_epoch)
         self._mutable_brokers()[record.broker_id] = replace(broker, fenced=True)
 
-    def _on_unfenced(self, record: BrokerUnfenced) -> None:
+    def _on_broker_unfenced(self, record: BrokerUnfenced) -> None:
         broker = self._broker_for_update(record.broker_id, record.broker_epoch)
         self._mutable_brokers()[record.broker_id] = replace(
             broker, fenced=False, in_controlled_shutdown=False
         )
 
-    def _on_shutting_down(self, record: BrokerShuttingDown) -> None:
+    def _on_broker_shutting_down(self, record: BrokerShuttingDown) -> None:
         broker = self._broker_for_update(record.broker_id, record.broker_epoch)
         self._mutable_brokers()[record.broker_id] = replace(broker, in_controlled_shutdown=True)
 
-    def _on_unregistered(self, record: BrokerUnregistered) -> None:
+    def _on_broker_unregistered(self, record: BrokerUnregistered) -> None:
         self._broker_for_update(record.broker_id, record.broker_epoch)
         del self._mutable_brokers()[record.broker_id]
 
@@ -196,7 +196,7 @@ class ImageBuilder:
         names = self._mutable_topic_names()
         if record.topic in topics or record.topic_id in names:
             raise BrokerBug(f"topic {record.topic} ({record.topic_id}) already exists")
-        # Reserves the name; `finish` adds the partitions.
+        # Reserves the name; `finish_and_build_delta` adds the partitions.
         topics[record.topic] = TopicImage(record.topic, record.topic_id, ())
         names[record.topic_id] = record.topic
         self._touched[record.topic_id] = _Topic(record.topic, record.topic_id, [])
@@ -252,20 +252,20 @@ class ImageBuilder:
         _set_config_or_quota(self._mutable_configs(), key, record.name, record.value)
         self._configs_changed[key] = None
 
-    def _on_producer_ids(self, record: ProducerIdsAllocated) -> None:
+    def _on_producer_ids_allocated(self, record: ProducerIdsAllocated) -> None:
         if record.next_producer_id <= self.next_producer_id:
             raise BrokerBug(f"producer ids below {self.next_producer_id} were assigned twice")
         self.next_producer_id = record.next_producer_id
 
     # users; these records are so rare that each copies the mapping
 
-    def _on_quota(self, record: ClientQuotaChanged) -> None:
+    def _on_quota_changed(self, record: ClientQuotaChanged) -> None:
         entity = QuotaEntity(record.user, record.client_id, record.ip)
         quotas = dict(self.client_quotas)
         _set_config_or_quota(quotas, entity, record.name, record.value)
         self.client_quotas = quotas
 
-    def _on_credential(self, record: ScramCredentialSet) -> None:
+    def _on_credential_set(self, record: ScramCredentialSet) -> None:
         credential = ScramCredential(
             record.iterations, record.salt, record.stored_key, record.server_key
         )
@@ -278,7 +278,7 @@ class ImageBuilder:
             raise BrokerBug(f"no SCRAM credential {record.mechanism} of user {record.user}")
         self.scram_credentials = credentials
 
-    def _on_token(self, record: DelegationTokenSet) -> None:
+    def _on_token_set(self, record: DelegationTokenSet) -> None:
         token_id, *values = astuple(record)
         self.delegation_tokens = {**self.delegation_tokens, token_id: DelegationToken(*values)}
 
@@ -288,7 +288,7 @@ class ImageBuilder:
             raise BrokerBug(f"no delegation token {record.token_id}")
         self.delegation_tokens = tokens
 
-    def _on_acl(self, record: AclCreated | AclRemoved) -> None:
+    def _on_acl_changed(self, record: AclCreated | AclRemoved) -> None:
         from minikafka.core.security.acl import Acl
 
         acl = Acl(*astuple(record))
@@ -301,7 +301,7 @@ class ImageBuilder:
         else:
             self._acls_changed[acl] = present
 
-    def _on_feature(self, record: FeatureChanged) -> None:
+    def _on_feature_changed(self, record: FeatureChanged) -> None:
         self.features = {**self.features, record.name: record.level}
 
 
@@ -321,24 +321,24 @@ def _set_config_or_quota(
 
 
 _APPLY: dict[type, Callable[[ImageBuilder, Any], None]] = {
-    BrokerRegistered: ImageBuilder._on_registered,
-    BrokerFenced: ImageBuilder._on_fenced,
-    BrokerUnfenced: ImageBuilder._on_unfenced,
-    BrokerShuttingDown: ImageBuilder._on_shutting_down,
-    ListenerRegistered: ImageBuilder._on_listener,
-    BrokerUnregistered: ImageBuilder._on_unregistered,
+    BrokerRegistered: ImageBuilder._on_broker_registered,
+    BrokerFenced: ImageBuilder._on_broker_fenced,
+    BrokerUnfenced: ImageBuilder._on_broker_unfenced,
+    BrokerShuttingDown: ImageBuilder._on_broker_shutting_down,
+    ListenerRegistered: ImageBuilder._on_listener_registered,
+    BrokerUnregistered: ImageBuilder._on_broker_unregistered,
     TopicCreated: ImageBuilder._on_topic_created,
     TopicRemoved: ImageBuilder._on_topic_removed,
     PartitionCreated: ImageBuilder._on_partition_created,
     PartitionChanged: ImageBuilder._on_partition_changed,
     ConfigChanged: ImageBuilder._on_config_changed,
-    ProducerIdsAllocated: ImageBuilder._on_producer_ids,
-    ClientQuotaChanged: ImageBuilder._on_quota,
-    ScramCredentialSet: ImageBuilder._on_credential,
+    ProducerIdsAllocated: ImageBuilder._on_producer_ids_allocated,
+    ClientQuotaChanged: ImageBuilder._on_quota_changed,
+    ScramCredentialSet: ImageBuilder._on_credential_set,
     ScramCredentialRemoved: ImageBuilder._on_credential_removed,
-    FeatureChanged: ImageBuilder._on_feature,
-    DelegationTokenSet: ImageBuilder._on_token,
+    FeatureChanged: ImageBuilder._on_feature_changed,
+    DelegationTokenSet: ImageBuilder._on_token_set,
     DelegationTokenRemoved: ImageBuilder._on_token_removed,
-    AclCreated: ImageBuilder._on_acl,
-    AclRemoved: ImageBuilder._on_acl,
+    AclCreated: ImageBuilder._on_acl_changed,
+    AclRemoved: ImageBuilder._on_acl_changed,
 }

@@ -76,7 +76,7 @@ class BrokerImage(Struct, frozen=True):
         )
 
     @property
-    def active(self) -> bool:
+    def is_active(self) -> bool:
         """True if the broker may lead partitions and join ISRs."""
         return not self.fenced and not self.in_controlled_shutdown
 
@@ -180,6 +180,6 @@ class MetadataDelta(Struct, frozen=True):
     configs_changed: tuple[ResourceKey, ...] = ()
 
     @property
-    def empty(self) -> bool:
+    def is_empty(self) -> bool:
         """True if nothing changed that affects a broker."""
         return not any(astuple(self))

@@ -32,12 +32,12 @@ from minikafka.core.metadata.metadata_records import PartitionChanged, Partition
 IsAlive = Callable[[BrokerId], bool]
 
 
-def min_isr(image: MetadataImage, topic: str) -> int | None:
+def min_isr_if_elr_enabled(image: MetadataImage, topic: str) -> int | None:
     """Return the effective min.insync.replicas of an existing topic; None in a cluster without ELR.
 
     At most the number of replicas; like Kafka, use that of partition 0.
     """
-    if not image.has_elr:
+    if not image.is_elr_enabled:
         return None
     replica_count = len(image.topics[topic].partitions[0].replicas)
     return min(image.topic_config(topic).min_insync_replicas, replica_count)
@@ -72,7 +72,7 @@ def eligible_leader_replicas(
     )
 
 
-def elect(
+def elect_leader(
     partition: PartitionImage,
     isr: tuple[BrokerId, ...],
     is_alive: IsAlive,
@@ -158,10 +158,10 @@ def change_partition(
         partition_index: of the partition.
         partition: its current state.
         isr: the requested ISR; if it is empty, a replica of the ELR leads, or none.
-        is_alive: as for `elect`.
-        min_isr: see `min_isr`.
-        unclean: as for `elect`.
-        preferred: as for `elect`.
+        is_alive: as for `elect_leader`.
+        min_isr: see `min_isr_if_elr_enabled`.
+        unclean: as for `elect_leader`.
+        preferred: as for `elect_leader`.
         recovering: the new recovery state; None keeps it, unless the election is unclean.
         assignment: new replicas; None keeps the current ones.
         unclean_shutdown: brokers that may have lost records, and are therefore not eligible.
@@ -171,7 +171,7 @@ def change_partition(
     """
     target, isr = maybe_complete_reassignment(partition, assignment, isr)
     elr = eligible_leader_replicas(target, isr, min_isr, unclean_shutdown)
-    leader, was_unclean = elect(
+    leader, was_unclean = elect_leader(
         target, isr, is_alive, elr=elr, unclean=unclean, preferred=preferred
     )
     recovering = partition.recovering if recovering is None else recovering
@@ -238,7 +238,7 @@ def clear_elr(topic: TopicImage, partition_index: int) -> PartitionChanged | Non
     )
 
 
-def is_unclean(old: PartitionImage | PartitionChanged, new_leader: BrokerId) -> bool:
+def is_unclean_election(old: PartitionImage | PartitionChanged, new_leader: BrokerId) -> bool:
     """Return True if the new leader is from outside ISR and ELR, so that records may be lost."""
     if new_leader in (NO_LEADER, old.leader):
         return False
@@ -294,8 +294,8 @@ def change_partition_in_image(
         partition_index,
         partition,
         partition.isr if isr is None else isr,
-        is_alive or image.is_active,
-        min_isr=min_isr(image, topic.name),
+        is_alive or image.is_broker_active,
+        min_isr=min_isr_if_elr_enabled(image, topic.name),
         unclean=unclean,
         preferred=preferred,
         recovering=recovering,
@@ -325,7 +325,7 @@ def partition_changes_on_fence(
     """
 
     def is_alive(broker_id: BrokerId) -> bool:
-        return broker_id != fenced_id and image.is_active(broker_id)
+        return broker_id != fenced_id and image.is_broker_active(broker_id)
 
     records = []
     ineligible = (fenced_id,) if lost_records else ()
@@ -349,7 +349,7 @@ def partition_changes_on_unfence(
     """
 
     def is_alive(broker_id: BrokerId) -> bool:
-        return broker_id == unfenced_id or image.is_active(broker_id)
+        return broker_id == unfenced_id or image.is_broker_active(broker_id)
 
     return [
         record

@@ -84,7 +84,7 @@ class _Placer:
                 rack.fenced.shuffle(self._generator)
             self._round = 0
         self._start %= len(self._racks)
-        leader_rack, leader = self._take_leader()
+        leader_rack, leader = self._next_leader_rack_and_broker()
         replicas = [leader]
         index = self._start
         while len(replicas) < replication_factor:
@@ -99,7 +99,7 @@ class _Placer:
         self._start += 1
         return tuple(replicas)
 
-    def _take_leader(self) -> tuple[int, BrokerId]:
+    def _next_leader_rack_and_broker(self) -> tuple[int, BrokerId]:
         index = self._start
         while True:
             broker = self._racks[index].unfenced.next_broker(self._round)
@@ -126,7 +126,7 @@ def place_replicas(
         KafkaError: INVALID_REPLICATION_FACTOR if the factor is not positive, all brokers are
             fenced, or there are fewer brokers than replicas.
     """
-    usable = [broker for broker in brokers if broker.fenced or broker.active]
+    usable = [broker for broker in brokers if broker.fenced or broker.is_active]
     usable.sort(key=lambda broker: broker.broker_id)
     if replication_factor <= 0:
         raise _replication_factor_error(

@@ -18,7 +18,7 @@ from minikafka.core.base.ids import BrokerId
 from minikafka.core.metadata.assignments import (
     Assignment,
     begin_reassignment,
-    check_replicas,
+    check_manual_replica_assignment,
     invalid_assignment_error,
     revert_reassignment,
 )
@@ -110,7 +110,7 @@ def _alter_reassignment(
     partition = topic.partitions[move.partition]
     if move.replicas is None:
         return _cancel_reassignment(image, topic, move.partition, partition)
-    check_replicas(image, move.replicas)
+    check_manual_replica_assignment(image, move.replicas)
     if not allow_factor_change:
         _check_replication_factor(partition, move.replicas)
     assignment = begin_reassignment(partition, move.replicas)
@@ -122,7 +122,7 @@ def _alter_reassignment(
 def _cancel_reassignment(
     image: MetadataImage, topic: TopicImage, partition_index: int, partition: PartitionImage
 ) -> PartitionChanged | None:
-    if not Assignment.of(partition).in_progress:
+    if not Assignment.from_partition(partition).is_reassigning:
         raise KafkaError(ErrorCode.NO_REASSIGNMENT_IN_PROGRESS)
     assignment, isr, is_unclean = revert_reassignment(partition)
     unclean = image.topic_config(topic.name).unclean_leader_election_enable
@@ -131,7 +131,7 @@ def _cancel_reassignment(
             f"Unable to revert partition assignment for {topic.name}:{partition_index} because it would "
             "require an unclean leader election."
         )
-    if is_unclean and not any(map(image.is_active, assignment.replicas)):
+    if is_unclean and not any(map(image.is_broker_active, assignment.replicas)):
         # DIVERGENCE(revert-to-the-living): in Kafka a fenced replica becomes the ISR, without a
         # leader.
         raise invalid_assignment_error(
@@ -167,7 +167,7 @@ def ongoing_reassignments(
         topic = image.topics.get(name)
         if topic is None or not 0 <= partition_index < len(topic.partitions):
             continue
-        assignment = Assignment.of(topic.partitions[partition_index])
-        if assignment.in_progress:
+        assignment = Assignment.from_partition(topic.partitions[partition_index])
+        if assignment.is_reassigning:
             ongoing.append(OngoingReassignment(name, partition_index, assignment))
     return ongoing

@@ -21,7 +21,10 @@ from minikafka.core.base.errors import (
 )
 from minikafka.core.base.ids import CLUSTER_METADATA_TOPIC, BrokerId, TopicId
 from minikafka.core.base.seeds import Generator
-from minikafka.core.metadata.assignments import check_replicas, invalid_assignment_error
+from minikafka.core.metadata.assignments import (
+    check_manual_replica_assignment,
+    invalid_assignment_error,
+)
 from minikafka.core.metadata.configs import check_topic_configs
 from minikafka.core.metadata.controller_commands import (
     Charge,
@@ -31,7 +34,7 @@ from minikafka.core.metadata.controller_commands import (
     NewPartitionsResult,
     NewTopic,
     NewTopicResult,
-    charge_no_quota,
+    skip_quota_charge,
 )
 from minikafka.core.metadata.describe import effective_topic_configs
 from minikafka.core.metadata.image import MetadataImage
@@ -54,7 +57,7 @@ def create_topics(
     command: CreateTopics,
     placement: Generator,
     new_id: Callable[[], uuid.UUID],
-    charge_quota: Charge = charge_no_quota,
+    charge_quota: Charge = skip_quota_charge,
 ) -> Decision[tuple[NewTopicResult, ...]]:
     """Decide on new topics; the results have the order of the request.
 
@@ -108,7 +111,7 @@ def _create_topic(
 ) -> tuple[list[MetadataRecord], NewTopicResult]:
     """Return the records of one topic and its result; raises KafkaError if the topic is invalid."""
     _check_new_name(image, topic.name, taken_names)
-    overrides = _creation_configs(topic)
+    overrides = _require_non_null_configs(topic)
     check_topic_configs(image.broker_config(), overrides)
     topic_id = new_id()
     if topic.assignments:
@@ -155,7 +158,7 @@ def _existing_topics_by_collision_key(
     return {key: name for name in sorted(image.topics) if (key := collision_key(name))}
 
 
-def _creation_configs(topic: NewTopic) -> dict[str, str]:
+def _require_non_null_configs(topic: NewTopic) -> dict[str, str]:
     nulls = [name for name, value in topic.configs if value is None]
     if nulls:
         raise invalid_config_error(
@@ -229,14 +232,14 @@ def _check_assignment(
     image: MetadataImage, partition_index: int, replicas: Sequence[BrokerId], factor: int | None
 ) -> None:
     """Raise KafkaError INVALID_REPLICA_ASSIGNMENT if the replicas are invalid for the partition."""
-    check_replicas(image, replicas)
+    check_manual_replica_assignment(image, replicas)
     if factor is not None and len(replicas) != factor:
         raise invalid_assignment_error(
             f"The manual partition assignment includes a partition with {len(replicas)} "
             "replica(s), but this is not consistent with previous partitions, which have "
             f"{factor} replica(s)."
         )
-    if not any(image.is_active(broker_id) for broker_id in replicas):
+    if not any(image.is_broker_active(broker_id) for broker_id in replicas):
         raise invalid_assignment_error(
             f"All brokers specified in the manual partition assignment for partition {partition_index} "
             "are fenced or in controlled shutdown."
@@ -251,7 +254,7 @@ def _partition_records(
 ) -> list[PartitionCreated]:
     records = []
     for number, replicas in enumerate(replica_lists, first_index):
-        record = new_partition_record(topic_id, number, replicas, image.is_active)
+        record = new_partition_record(topic_id, number, replicas, image.is_broker_active)
         if record is None:
             raise KafkaError(
                 ErrorCode.INVALID_REPLICATION_FACTOR,
@@ -266,7 +269,7 @@ def create_partitions(
     image: MetadataImage,
     command: CreatePartitions,
     placement: Generator,
-    charge_quota: Charge = charge_no_quota,
+    charge_quota: Charge = skip_quota_charge,
 ) -> Decision[tuple[NewPartitionsResult, ...]]:
     """Decide on new partitions of existing topics.
 

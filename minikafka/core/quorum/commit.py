@@ -68,7 +68,7 @@ class CommitTracker:
         """
         self._durable_end_offsets[replica_id] = durable_end_offset
 
-    def forget(self, replica_id: BrokerId) -> None:
+    def forget_replica(self, replica_id: BrokerId) -> None:
         """Remove a replica: it lost its vote or its disk."""
         self._durable_end_offsets.pop(replica_id, None)
 
@@ -76,7 +76,7 @@ class CommitTracker:
         """Count these voters from now on."""
         self.voters = tuple(voters)
 
-    def high_watermark(self, current: Offset) -> Offset:
+    def compute_high_watermark(self, current: Offset) -> Offset:
         """Return the high watermark that the recorded offsets allow, never below `current`."""
         end = majority_end_offset(self._durable_end_offsets, self.voters)
         # End offsets are exclusive, so `>` means that a majority has the LeaderChange record.

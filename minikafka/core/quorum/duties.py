@@ -23,14 +23,17 @@ from minikafka.core.quorum.effects import (
     SendEndEpoch,
 )
 from minikafka.core.quorum.leading import Leadership, ReplicaKey
-from minikafka.core.quorum.log_keeper import LogKeeper
+from minikafka.core.quorum.log_keeper import QuorumLogWriter
 from minikafka.core.quorum.roles import Cause
-from minikafka.core.quorum.snapshots import SnapshotId, divergence
-from minikafka.core.quorum.voter_changes import check_change, check_ready_for_voter_change
+from minikafka.core.quorum.snapshots import SnapshotId, find_log_divergence
+from minikafka.core.quorum.voter_changes import (
+    check_ready_for_voter_change,
+    check_voter_change_allowed,
+)
 from minikafka.core.quorum.voters import VoterSet
 
 
-class LeaderDuties(LogKeeper):
+class QuorumLeader(QuorumLogWriter):
     """The part of a quorum machine that leads."""
 
     __slots__ = ()
@@ -48,7 +51,7 @@ class LeaderDuties(LogKeeper):
             raise KafkaError(ErrorCode.NOT_CONTROLLER, "this node does not lead the quorum")
         batch = build_payload_batch(payloads, now_timestamp_ms)
         last_offset = self._append(batch, now_timestamp_ms)
-        self._commit(now_ms)
+        self._maybe_advance_high_watermark(now_ms)
         return last_offset
 
     def on_fetch(
@@ -82,14 +85,14 @@ class LeaderDuties(LogKeeper):
         if diverging is None:
             end = self.log.log_end_offset
             leadership.record_fetch(replica, fetch_offset, end, now_ms, now_timestamp_ms)
-            self._commit(now_ms)
+            self._maybe_advance_high_watermark(now_ms)
         return diverging
 
     def find_divergence(
         self, fetch_offset: Offset, last_fetched_epoch: int
     ) -> tuple[int, Offset] | SnapshotId | None:
         """Return a fetcher's diverging epoch, the snapshot that it needs, or None."""
-        return divergence(self.log, self.snapshots, fetch_offset, last_fetched_epoch)
+        return find_log_divergence(self.log, self.snapshots, fetch_offset, last_fetched_epoch)
 
     def on_snapshot_fetch(
         self, replica: ReplicaKey, now_ms: int, now_timestamp_ms: int
@@ -118,14 +121,16 @@ class LeaderDuties(LogKeeper):
         resigns when it is committed.
 
         Raises:
-            KafkaError: see `voter_changes.check_change`.
+            KafkaError: see `voter_changes.check_voter_change_allowed`.
         """
         leadership = self._require_leadership()
-        check_change(self.history, voters, self.high_watermark, leadership.epoch_start_offset)
+        check_voter_change_allowed(
+            self.history, voters, self.high_watermark, leadership.epoch_start_offset
+        )
         batch = build_control_batch([voters_record(voters, now_timestamp_ms)])
         offset = self._append(batch, now_timestamp_ms)
         leadership.change_voters(voters, now_ms)
-        self._commit(now_ms)
+        self._maybe_advance_high_watermark(now_ms)
         return offset
 
     def resign(self, now_ms: int) -> list[Effect]:
@@ -138,18 +143,18 @@ class LeaderDuties(LogKeeper):
 
     def _resign(self, now_ms: int) -> None:
         assert self.leadership is not None
-        successors = self.leadership.successors()
-        self._transition(Cause.QUORUM_SILENT)
+        successors = self.leadership.preferred_successors()
+        self._change_role(Cause.QUORUM_SILENT)
         self._effects.append(LeaderLost(self.epoch))
         for voter in successors:
             self._effects.append(SendEndEpoch(voter, self.epoch, successors))
         self._start_election_timer(now_ms)
 
-    def _commit(self, now_ms: int) -> None:
+    def _maybe_advance_high_watermark(self, now_ms: int) -> None:
         assert self.leadership is not None
         tracker = self.leadership.tracker
         tracker.record_end_offset(self.node_id, self.log.durable_end_offset)
-        watermark = tracker.high_watermark(self.log.high_watermark)
+        watermark = tracker.compute_high_watermark(self.log.high_watermark)
         if self.log.advance_high_watermark(watermark):
             self._effects.append(HighWatermarkAdvanced(watermark))
             # A leader that has removed itself is needed only until that record is committed.

@@ -58,7 +58,7 @@ class SendVote(Struct, frozen=True):
 
 
 class SendBeginEpoch(Struct, frozen=True):
-    """Announce to `target` that this node leads; pass the response to `on_leader`."""
+    """Announce to `target` that this node leads; pass the response to `on_leader_announced`."""
 
     target: BrokerId
     epoch: int

@@ -55,11 +55,13 @@ class VoteAnswer(Struct, frozen=True):
     granted: bool
 
 
-def is_up_to_date(candidate: LogEnd, own_log_end: LogEnd) -> bool:
+def is_candidate_log_up_to_date(candidate: LogEnd, own_log_end: LogEnd) -> bool:
     """Return True if a candidate's log is at least as complete as the voter's own.
 
-    >>> is_up_to_date(LogEnd(3, 5), LogEnd(2, 9)), is_up_to_date(LogEnd(3, 5), LogEnd(3, 6))
-    (True, False)
+    >>> is_candidate_log_up_to_date(LogEnd(3, 5), LogEnd(2, 9))
+    True
+    >>> is_candidate_log_up_to_date(LogEnd(3, 5), LogEnd(3, 6))
+    False
     """
     return candidate >= own_log_end
 
@@ -80,7 +82,7 @@ def may_grant_vote(
         state: this node's vote in this epoch, and its last known leader.
         heard_leader: True if the leader that it follows has answered a fetch.
     """
-    if not is_up_to_date(request.log_end, own_log_end):
+    if not is_candidate_log_up_to_date(request.log_end, own_log_end):
         return False
     if request.pre_vote:
         # A pre-vote promises nothing, so an earlier vote in this epoch does not matter.
@@ -115,17 +117,17 @@ class Ballot:
         self.resend_ms: dict[BrokerId, int] = {}
 
     @property
-    def others(self) -> list[BrokerId]:
+    def other_voters(self) -> list[BrokerId]:
         """The voters to ask."""
         return [voter for voter in self.voters if voter != self.request.candidate_id]
 
     @property
-    def won(self) -> bool:
+    def is_won(self) -> bool:
         """True once a majority has granted its vote."""
         return len(self.granted) >= majority_count(self.voters)
 
     @property
-    def lost(self) -> bool:
+    def is_lost(self) -> bool:
         """True once a majority has become impossible."""
         return len(self._refused) > len(self.voters) - majority_count(self.voters)
 
@@ -145,4 +147,4 @@ class Ballot:
         late = [voter for voter, at_ms in self.resend_ms.items() if at_ms <= now_ms]
         for voter in late:
             del self.resend_ms[voter]
-        return [] if self.lost else late
+        return [] if self.is_lost else late

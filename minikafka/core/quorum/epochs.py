@@ -18,7 +18,7 @@ from minikafka.core.log.partition_log import PartitionLog
 from minikafka.core.quorum.effects import Effect, LeaderFound, LeaderLost
 from minikafka.core.quorum.election import Ballot, LogEnd
 from minikafka.core.quorum.leading import Leadership
-from minikafka.core.quorum.log_survey import LogSurvey
+from minikafka.core.quorum.log_survey import VoterLogEnds
 from minikafka.core.quorum.roles import LEADER_UNKNOWN, Cause, Role, next_role
 from minikafka.core.quorum.snapshots import SnapshotStore, last_epoch
 from minikafka.core.quorum.state_store import ElectionState, QuorumStateStore
@@ -34,7 +34,7 @@ class Timing(Struct, frozen=True):
     retry_backoff_ms: int = 20
 
 
-class EpochKeeper:
+class QuorumEpochState:
     """The epoch, role, leader and next deadline of one node.
 
     Args:
@@ -94,7 +94,7 @@ class EpochKeeper:
         self.leadership: Leadership | None = None
         self.state = state_store.read()
         # Set while this node's log may lack records that it has once acknowledged.
-        self.survey: LogSurvey | None = None
+        self.survey: VoterLogEnds | None = None
         self._store = state_store
         self._timing = timing
         self._draw = draw
@@ -104,9 +104,9 @@ class EpochKeeper:
         # True if `state` names a leader from before the start, and it has not responded since.
         self._remembers_leader = False
         self._effects: list[Effect] = []
-        self._recover()
+        self._recover_log_and_voters()
 
-    def _recover(self) -> None:
+    def _recover_log_and_voters(self) -> None:
         """Make log, snapshots and voters consistent after a crash."""
         raise NotImplementedError
 
@@ -150,7 +150,7 @@ class EpochKeeper:
         """True once the leader that this node follows has answered a fetch."""
         return self._heard_leader
 
-    def stored_state(self) -> ElectionState:
+    def read_election_state(self) -> ElectionState:
         """Read the durable state from the disk, for checks."""
         return self._store.read()
 
@@ -172,7 +172,7 @@ class EpochKeeper:
             deadlines += self._ballot.resend_ms.values()
         if self.leadership is not None:
             deadlines.append(self.leadership.check_quorum_deadline_ms())
-            deadlines.append(self.leadership.begin_epoch_deadline_ms())
+            deadlines.append(self.leadership.next_begin_quorum_epoch_ms())
         return min((deadline for deadline in deadlines if deadline is not None), default=None)
 
     def take_effects(self) -> list[Effect]:
@@ -181,7 +181,7 @@ class EpochKeeper:
         self._effects = []
         return effects
 
-    def _on_leader(self, leader_id: BrokerId, epoch: int, now_ms: int) -> None:
+    def _update_leader_and_epoch(self, leader_id: BrokerId, epoch: int, now_ms: int) -> None:
         if epoch < self.epoch or (
             epoch == self.epoch and leader_id in (NO_LEADER, self.node_id, self.leader_id)
         ):
@@ -196,28 +196,28 @@ class EpochKeeper:
         if (epoch, leader_id) != (self.epoch, known_id):
             # Within an epoch, the stored vote must survive.
             former = self.state if epoch == self.epoch else ElectionState(epoch)
-            self._save(replace(former, leader_id=leader_id))
+            self._save_election_state(replace(former, leader_id=leader_id))
         self._become_follower(now_ms)
 
     def _become_follower(self, now_ms: int) -> None:
         """Follow the leader that the state names."""
-        self._transition(Cause.LEADER_FOUND)
+        self._change_role(Cause.LEADER_FOUND)
         self._effects.append(LeaderFound(self.epoch, self.state.leader_id))
         self._deadline_ms = now_ms + self._timing.fetch_timeout_ms
 
     def _enter_later_epoch(self, epoch: int, now_ms: int) -> None:
-        self._transition(Cause.LATER_EPOCH_SEEN)
-        self._save(ElectionState(epoch))
+        self._change_role(Cause.LATER_EPOCH_SEEN)
+        self._save_election_state(ElectionState(epoch))
         self._effects.append(LeaderLost(epoch))
         self._start_election_timer(now_ms)
 
-    def _transition(self, cause: Cause) -> None:
+    def _change_role(self, cause: Cause) -> None:
         """Change the role, and drop the state that belongs to the old one."""
         self.role = next_role(self.role, cause)
         self.leadership = self._ballot = None
         self._heard_leader = False
 
-    def _save(self, state: ElectionState) -> None:
+    def _save_election_state(self, state: ElectionState) -> None:
         if state.epoch < self.state.epoch:
             raise BrokerBug(f"quorum epoch {state.epoch} after epoch {self.state.epoch}")
         self._store.write(state)

@@ -147,13 +147,13 @@ class Leadership:
         )
         return times[needed - 1] + self._fetch_timeout_ms * 3 // 2
 
-    def begin_epoch_deadline_ms(self) -> int | None:
-        """Return when the next voter is due for `take_voters_due_begin_epoch`; None without other voters."""
+    def next_begin_quorum_epoch_ms(self) -> int | None:
+        """Return when the next voter is due for BeginQuorumEpoch; None without other voters."""
         return min(
             (self._next_begin_epoch_ms(voter) for voter in self._other_voters()), default=None
         )
 
-    def take_voters_due_begin_epoch(self, now_ms: int) -> list[BrokerId]:
+    def take_voters_due_for_begin_quorum_epoch(self, now_ms: int) -> list[BrokerId]:
         """Return the voters that need another `SendBeginEpoch`; mark them as reminded."""
         late = [
             voter
@@ -164,7 +164,7 @@ class Leadership:
             self._reminded_ms[voter] = now_ms
         return late
 
-    def successors(self) -> tuple[BrokerId, ...]:
+    def preferred_successors(self) -> tuple[BrokerId, ...]:
         """Return the other voters, the most complete log first."""
         ends = self.tracker.durable_end_offsets
         return tuple(
@@ -191,7 +191,7 @@ class Leadership:
             if not voters.has_voter(voter.voter_id, voter.directory_id):
                 self.fetchers.pop(voter.voter_id, None)
                 self._reminded_ms.pop(voter.voter_id, None)
-                self.tracker.forget(voter.voter_id)
+                self.tracker.forget_replica(voter.voter_id)
         self.tracker.change_voters(voters.ids)
         for voter in voters:
             if voter.voter_id == self.node_id:

@@ -16,28 +16,28 @@ from collections.abc import Iterable, Sequence
 from minikafka.core.base.ids import Offset
 from minikafka.core.quorum.control import voter_sets
 from minikafka.core.quorum.effects import HighWatermarkAdvanced, SnapshotInstalled
-from minikafka.core.quorum.epochs import EpochKeeper
+from minikafka.core.quorum.epochs import QuorumEpochState
 from minikafka.core.quorum.snapshots import (
     SnapshotId,
+    follower_truncation_offset,
     is_log_behind_snapshot,
-    truncation_target,
 )
 from minikafka.core.records.batch import Batch
 
 
-class LogKeeper(EpochKeeper):
+class QuorumLogWriter(QuorumEpochState):
     """The part of a quorum machine that writes to its log."""
 
     __slots__ = ()
 
-    def _recover(self) -> None:
+    def _recover_log_and_voters(self) -> None:
         """Make log, snapshots and voters consistent after a crash."""
         log = self.log
         snapshots = self.snapshots
         latest = snapshots.latest
         if latest is not None:
             if is_log_behind_snapshot(log, snapshots, latest):
-                # A crash can interrupt `on_snapshot` between storing it and emptying the log.
+                # A crash can interrupt `install_snapshot` between storing it and emptying the log.
                 log.truncate_fully(latest.end_offset)
             for snapshot in snapshots.ids:
                 if snapshot.end_offset < log.log_start_offset:
@@ -65,10 +65,10 @@ class LogKeeper(EpochKeeper):
     def _truncate_diverging(self, epoch: int, end_offset: Offset) -> None:
         """Truncate the records that the leader lacks, including their changes of voters."""
         log = self.log
-        log.truncate_to(truncation_target(log, epoch, end_offset))
+        log.truncate_to(follower_truncation_offset(log, epoch, end_offset))
         self.history.truncate(log.log_end_offset)
 
-    def on_snapshot(self, snapshot: SnapshotId, data: bytes) -> bool:
+    def install_snapshot(self, snapshot: SnapshotId, data: bytes) -> bool:
         """Install a snapshot of the leader in place of missing records; durable on return.
 
         Returns:
@@ -94,7 +94,7 @@ class LogKeeper(EpochKeeper):
         ]
         return True
 
-    def clean(self, max_bytes: int, max_age_ms: int, now_timestamp_ms: int) -> None:
+    def apply_retention(self, max_bytes: int, max_age_ms: int, now_timestamp_ms: int) -> None:
         """Delete old snapshots, and the records that the next snapshot covers.
 
         The latest snapshot and all records after it stay. Counterpart:
@@ -116,12 +116,12 @@ class LogKeeper(EpochKeeper):
                 return
             log.advance_log_start(second.end_offset)
             snapshots.delete(first)
-            self.history.forget_below(second.end_offset)
+            self.history.drop_voter_sets_replaced_before(second.end_offset)
 
     def _load_voters_from_snapshot(self, snapshot: SnapshotId) -> None:
         for batch in self.snapshots.batches(snapshot):
             for _, voters in voter_sets(batch):
-                self.history.restart(snapshot.end_offset - 1, voters)
+                self.history.reset_to_snapshot(snapshot.end_offset - 1, voters)
 
     def _apply_voters_records(self, batches: Iterable[Batch]) -> None:
         """Adopt the voters in new batches."""

@@ -13,7 +13,7 @@ from minikafka.core.base.ids import BrokerId
 from minikafka.core.quorum.election import LogEnd
 
 
-class LogSurvey:
+class VoterLogEnds:
     """The ends of the voters' logs. A voter without a leader sends its end in each vote request.
 
     Args:
@@ -24,13 +24,13 @@ class LogSurvey:
         self.ends: dict[BrokerId, LogEnd] = {}
         self._may_be_new = may_be_new
 
-    def awaited_voters(self, voters: Iterable[BrokerId]) -> list[BrokerId]:
+    def voters_yet_to_report(self, voters: Iterable[BrokerId]) -> list[BrokerId]:
         """Return the voters whose logs have to be known before an election."""
         if self._may_be_new and not any(end.offset for end in self.ends.values()):
             return []
         return [voter for voter in voters if voter not in self.ends]
 
-    def has_best_log(self, candidate: LogEnd, voters: Iterable[BrokerId]) -> bool:
+    def has_most_up_to_date_log(self, candidate: LogEnd, voters: Iterable[BrokerId]) -> bool:
         """Return True if no voter can have a better log than a candidate."""
         has_better = any(end.offset and end > candidate for end in self.ends.values())
-        return not has_better and not self.awaited_voters(voters)
+        return not has_better and not self.voters_yet_to_report(voters)

@@ -26,7 +26,7 @@ from minikafka.core.quorum.control import (
     leader_change_record,
     voters_record,
 )
-from minikafka.core.quorum.duties import LeaderDuties
+from minikafka.core.quorum.duties import QuorumLeader
 from minikafka.core.quorum.effects import (
     Effect,
     HighWatermarkAdvanced,
@@ -48,7 +48,7 @@ from minikafka.core.quorum.state_store import ElectionState
 from minikafka.core.records.batch import Batch
 
 
-class QuorumMachine(LeaderDuties):
+class QuorumMachine(QuorumLeader):
     """A voter or an observer of the metadata quorum.
 
     Methods return their effects in order. After a method that returns something else, call
@@ -66,13 +66,13 @@ class QuorumMachine(LeaderDuties):
         """
         if self.last_epoch > self.epoch:
             # The state file is missing or outdated; the log has later epochs.
-            self._save(ElectionState(self.last_epoch))
+            self._save_election_state(ElectionState(self.last_epoch))
         fresh = self.epoch == 0 and not self.log.log_end_offset
         first = self.node_id == min(self.voters)
         if self.is_voter and (len(self.voters) == 1 or (fresh and first)):
             self._become_prospective(Cause.ELECTION_DUE, now_ms, now_timestamp_ms)
         elif self.state.leader_id == self.node_id:
-            self._transition(Cause.LED_BEFORE)
+            self._change_role(Cause.LED_BEFORE)
             self._start_election_timer(now_ms)
         elif self.state.leader_id != NO_LEADER:
             self._remembers_leader = True
@@ -81,7 +81,9 @@ class QuorumMachine(LeaderDuties):
             self._start_election_timer(now_ms)
         return self.take_effects()
 
-    def campaign(self, now_ms: int, now_timestamp_ms: int = NO_TIMESTAMP) -> list[Effect]:
+    def start_election_if_unattached(
+        self, now_ms: int, now_timestamp_ms: int = NO_TIMESTAMP
+    ) -> list[Effect]:
         """Start an election now, if this node is a voter without a known leader."""
         if self.is_voter and self.role is Role.UNATTACHED:
             self._become_prospective(Cause.ELECTION_DUE, now_ms, now_timestamp_ms)
@@ -100,10 +102,10 @@ class QuorumMachine(LeaderDuties):
             if until_ms is not None and now_ms >= until_ms:
                 self._resign(now_ms)
             else:
-                late = leadership.take_voters_due_begin_epoch(now_ms)
+                late = leadership.take_voters_due_for_begin_quorum_epoch(now_ms)
                 self._effects += [SendBeginEpoch(voter, self.epoch) for voter in late]
         if self._deadline_ms is not None and now_ms >= self._deadline_ms:
-            self._on_deadline(now_ms, now_timestamp_ms)
+            self._on_election_or_fetch_timeout(now_ms, now_timestamp_ms)
         return self.take_effects()
 
     # --- votes ---
@@ -114,7 +116,9 @@ class QuorumMachine(LeaderDuties):
             self._enter_later_epoch(request.epoch, now_ms)
         if self.survey is not None:
             self.survey.ends[request.candidate_id] = request.log_end
-        is_electable = request.epoch == self.epoch and self._has_best_log(request.log_end)
+        is_electable = request.epoch == self.epoch and self._has_most_up_to_date_log(
+            request.log_end
+        )
         granted = is_electable and may_grant_vote(
             request,
             role=self.role,
@@ -123,7 +127,7 @@ class QuorumMachine(LeaderDuties):
             heard_leader=self._heard_leader,
         )
         if granted and not request.pre_vote:
-            self._save(
+            self._save_election_state(
                 ElectionState(
                     self.epoch,
                     request.candidate_id,
@@ -146,15 +150,15 @@ class QuorumMachine(LeaderDuties):
         """Count the answer to `request`. From an earlier round, only epoch and leader matter."""
         if (answer.epoch, answer.leader_id) != (self.epoch, self.state.leader_id):
             # Only news counts: this node cannot reach the known leader, even if others can.
-            self._on_leader(answer.leader_id, answer.epoch, now_ms)
+            self._update_leader_and_epoch(answer.leader_id, answer.epoch, now_ms)
         ballot = self._ballot
         if ballot is not None and ballot.request == request:
             ballot.record_vote(voter, granted=answer.granted)
-            if ballot.lost and self._deadline_ms is not None:
+            if ballot.is_lost and self._deadline_ms is not None:
                 # The round cannot be won. A random pause makes another split vote unlikely.
                 again_ms = now_ms + self._random_delay_ms(self._timing.election_backoff_max_ms)
                 self._deadline_ms = min(self._deadline_ms, again_ms)
-            self._advance_if_won(now_ms, now_timestamp_ms)
+            self._advance_role_if_vote_won(now_ms, now_timestamp_ms)
         return self.take_effects()
 
     def on_vote_unanswered(self, voter: BrokerId, request: VoteRequest, now_ms: int) -> None:
@@ -164,7 +168,7 @@ class QuorumMachine(LeaderDuties):
 
     # --- as follower or observer ---
 
-    def on_leader(self, leader_id: BrokerId, epoch: int, now_ms: int) -> list[Effect]:
+    def on_leader_announced(self, leader_id: BrokerId, epoch: int, now_ms: int) -> list[Effect]:
         """Record the leader of `epoch`, as announced by that leader or by another node's answer.
 
         Ignore older epochs and known leaders. A leader of -1 only announces the epoch.
@@ -172,14 +176,14 @@ class QuorumMachine(LeaderDuties):
         Raises:
             BrokerBug: two leaders of one epoch.
         """
-        self._on_leader(leader_id, epoch, now_ms)
+        self._update_leader_and_epoch(leader_id, epoch, now_ms)
         return self.take_effects()
 
-    def on_end_epoch(
+    def on_end_quorum_epoch(
         self, leader_id: BrokerId, epoch: int, preferred: Sequence[BrokerId], now_ms: int
     ) -> list[Effect]:
         """Handle a leader's resignation; its first preferred successor starts an election."""
-        self._on_leader(leader_id, epoch, now_ms)
+        self._update_leader_and_epoch(leader_id, epoch, now_ms)
         if epoch == self.epoch and self.role is Role.FOLLOWER and self.is_voter:
             # From now on, this node grants the successors' pre-votes.
             self._heard_leader = False
@@ -256,16 +260,18 @@ class QuorumMachine(LeaderDuties):
 
     # --- inside ---
 
-    def _has_best_log(self, candidate: LogEnd) -> bool:
-        return self.survey is None or self.survey.has_best_log(candidate, self.voters)
+    def _has_most_up_to_date_log(self, candidate: LogEnd) -> bool:
+        return self.survey is None or self.survey.has_most_up_to_date_log(
+            candidate, self.voters
+        )
 
-    def _on_deadline(self, now_ms: int, now_timestamp_ms: int) -> None:
+    def _on_election_or_fetch_timeout(self, now_ms: int, now_timestamp_ms: int) -> None:
         role = self.role
         self._deadline_ms = None
         if role is Role.FOLLOWER:
             self._effects.append(LeaderLost(self.epoch))
         if role is Role.FOLLOWER and not self.is_voter:
-            self._transition(Cause.LEADER_SILENT)
+            self._change_role(Cause.LEADER_SILENT)
         elif role in (Role.FOLLOWER, Role.UNATTACHED):
             self._become_prospective(Cause.ELECTION_DUE, now_ms, now_timestamp_ms)
         elif role is Role.CANDIDATE:
@@ -277,7 +283,7 @@ class QuorumMachine(LeaderDuties):
             # The other voters still reach the leader, so try again to follow it.
             self._become_follower(now_ms)
         else:
-            self._transition(Cause.ELECTION_OVER)
+            self._change_role(Cause.ELECTION_OVER)
             self._deadline_ms = now_ms + self._random_delay_ms(
                 self._timing.election_backoff_max_ms
             )
@@ -291,33 +297,37 @@ class QuorumMachine(LeaderDuties):
 
     def _become_prospective(self, cause: Cause, now_ms: int, now_timestamp_ms: int) -> None:
         """Become prospective, and ask the other voters for pre-votes."""
-        self._transition(cause)
-        self._open_ballot(now_ms, pre_vote=True)
-        self._advance_if_won(now_ms, now_timestamp_ms)
+        self._change_role(cause)
+        self._start_vote_round(now_ms, pre_vote=True)
+        self._advance_role_if_vote_won(now_ms, now_timestamp_ms)
 
-    def _open_ballot(self, now_ms: int, *, pre_vote: bool) -> None:
+    def _start_vote_round(self, now_ms: int, *, pre_vote: bool) -> None:
         request = VoteRequest(
             self.epoch, self.node_id, self.log_end, pre_vote, self.directory_id
         )
         self._ballot = Ballot(request, self.voters)
         self._start_election_timer(now_ms)
-        self._effects += [SendVote(voter, request) for voter in self._ballot.others]
+        self._effects += [SendVote(voter, request) for voter in self._ballot.other_voters]
 
-    def _advance_if_won(self, now_ms: int, now_timestamp_ms: int) -> None:
+    def _advance_role_if_vote_won(self, now_ms: int, now_timestamp_ms: int) -> None:
         """Act on a won round: pre-votes lead to an election, votes to leadership."""
         ballot = self._ballot
-        if ballot is None or not ballot.won or not self._has_best_log(self.log_end):
+        if (
+            ballot is None
+            or not ballot.is_won
+            or not self._has_most_up_to_date_log(self.log_end)
+        ):
             return
-        self._transition(Cause.MAJORITY_GRANTED)
+        self._change_role(Cause.MAJORITY_GRANTED)
         if ballot.request.pre_vote:
-            self._save(
+            self._save_election_state(
                 ElectionState(
                     self.epoch + 1, self.node_id, voted_directory_id=self.directory_id
                 )
             )
-            self._open_ballot(now_ms, pre_vote=False)
+            self._start_vote_round(now_ms, pre_vote=False)
             # A sole voter has already won with its own vote.
-            self._advance_if_won(now_ms, now_timestamp_ms)
+            self._advance_role_if_vote_won(now_ms, now_timestamp_ms)
         else:
             self._become_leader(ballot.granted, now_ms, now_timestamp_ms)
 
@@ -326,7 +336,7 @@ class QuorumMachine(LeaderDuties):
     ) -> None:
         self._deadline_ms = None
         self.survey = None
-        self._save(replace(self.state, leader_id=self.node_id))
+        self._save_election_state(replace(self.state, leader_id=self.node_id))
         start = self.log.log_end_offset
         self.leadership = Leadership(
             self.node_id, self.voter_set, start, self._timing.fetch_timeout_ms, now_ms
@@ -342,4 +352,4 @@ class QuorumMachine(LeaderDuties):
             records.append(kraft_version_record(1, now_timestamp_ms))
             records.append(voters_record(self.voter_set, now_timestamp_ms))
         self._append(build_control_batch(records), now_timestamp_ms)
-        self._commit(now_ms)
+        self._maybe_advance_high_watermark(now_ms)

@@ -203,7 +203,7 @@ def last_epoch(log: PartitionLog, snapshots: SnapshotStore) -> int:
     return log.last_epoch
 
 
-def divergence(
+def find_log_divergence(
     log: PartitionLog, snapshots: SnapshotStore, fetch_offset: Offset, last_fetched_epoch: int
 ) -> tuple[int, Offset] | SnapshotId | None:
     """Return where the leader's log and a fetcher's diverge, or None if they do not.
@@ -251,7 +251,7 @@ def is_log_behind_snapshot(
     )
 
 
-def truncation_target(log: PartitionLog, epoch: int, end_offset: Offset) -> Offset:
+def follower_truncation_offset(log: PartitionLog, epoch: int, end_offset: Offset) -> Offset:
     """Return where a follower truncates its log if the leader reports this divergence.
 
     Raises:

@@ -21,7 +21,7 @@ from minikafka.core.base.ids import BrokerId, Offset
 from minikafka.core.quorum.voters import Voter, VoterHistory, VoterSet
 
 
-def check_change(
+def check_voter_change_allowed(
     history: VoterHistory, voters: VoterSet, high_watermark: Offset, epoch_start_offset: Offset
 ) -> None:
     """Raise KafkaError if a leader must not change the voters to `voters` now.
@@ -48,7 +48,7 @@ def check_ready_for_voter_change(
     epoch_start_offset: Offset,
     change: str = "changing",
 ) -> None:
-    """Raise the KafkaError of `check_change` if no change of voters is possible now.
+    """Raise the KafkaError of `check_voter_change_allowed` if no change of voters is possible now.
 
     Args:
         change: "adding" or "removing", for Kafka's message.

@@ -40,7 +40,7 @@ class Voter(NamedTuple):
     directory_id: uuid.UUID = ZERO_ID
     endpoints: tuple[Endpoint, ...] = ()
 
-    def is_same(self, node_id: BrokerId, directory_id: uuid.UUID) -> bool:
+    def has_identity(self, node_id: BrokerId, directory_id: uuid.UUID) -> bool:
         """Return True if a node with this disk is this voter."""
         return self.voter_id == node_id and (
             self.directory_id is directory_id  # UUIDs compare in Python, which is slow
@@ -89,7 +89,7 @@ class VoterSet:
     def has_voter(self, node_id: BrokerId, directory_id: uuid.UUID) -> bool:
         """Return True if a node with this disk has a vote."""
         voter = self._by_id.get(node_id)
-        return voter is not None and voter.is_same(node_id, directory_id)
+        return voter is not None and voter.has_identity(node_id, directory_id)
 
     def with_voter(self, voter: Voter) -> VoterSet:
         """Return the voters with `voter`, which replaces one with the same id."""
@@ -159,11 +159,11 @@ class VoterHistory:
         while self._sets[-1][0] >= end_offset:
             self._sets.pop()
 
-    def restart(self, offset: Offset, voters: VoterSet) -> None:
+    def reset_to_snapshot(self, offset: Offset, voters: VoterSet) -> None:
         """Start from the voters of a snapshot, whose last covered offset is `offset`."""
         self._sets = [(NO_OFFSET, self._sets[0][1]), (offset, voters)]
 
-    def forget_below(self, offset: Offset) -> None:
+    def drop_voter_sets_replaced_before(self, offset: Offset) -> None:
         """Remove the voter sets that had been replaced before `offset`."""
         while len(self._sets) > 2 and self._sets[2][0] < offset:
             del self._sets[1]

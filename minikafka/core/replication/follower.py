@@ -44,7 +44,7 @@ class PartitionFollower:
         self.leader_id = leader_id
         self.leader_epoch = leader_epoch
 
-    def on_records(
+    def append_fetched_batches(
         self, batches: Sequence[Batch], leader_high_watermark: Offset, leader_log_start: Offset
     ) -> None:
         """Append fetched batches, then adopt the leader's high watermark and log start offset.
@@ -81,7 +81,7 @@ class PartitionFollower:
         if log.log_start_offset < leader_log_start <= log.high_watermark:
             log.advance_log_start(leader_log_start)
 
-    def on_divergence(self, epoch: LeaderEpoch, end_offset: Offset) -> Offset:
+    def truncate_to_diverging_epoch(self, epoch: LeaderEpoch, end_offset: Offset) -> Offset:
         """Truncate the log where it diverges from the leader's log, and return its new end offset.
 
         Args:
@@ -103,7 +103,7 @@ class PartitionFollower:
         self.log.truncate_to(target)
         return target
 
-    def on_out_of_range(self, leader_log_start: Offset) -> bool:
+    def maybe_restart_at_leader_log_start(self, leader_log_start: Offset) -> bool:
         """Restart at the leader's log start if this log ends before it; return True if so."""
         if self.log.log_end_offset >= leader_log_start:
             return False

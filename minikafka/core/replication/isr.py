@@ -35,7 +35,7 @@ def is_caught_up(
     return log_end_offset >= leader_log_end_offset or now_ms - last_caught_up_ms <= lag_max_ms
 
 
-def may_join(
+def may_join_isr(
     log_end_offset: Offset, leader_high_watermark: Offset, leader_epoch_start_offset: Offset
 ) -> bool:
     """Return True if a follower outside the ISR has enough of the log to join it.
@@ -44,9 +44,9 @@ def may_join(
     what was committed before its epoch (KAFKA-7128). `NO_OFFSET` stands for a follower that has
     not fetched in this epoch, which may not join.
 
-    >>> may_join(7, 5, 7)
+    >>> may_join_isr(7, 5, 7)
     True
-    >>> may_join(6, 5, 7)
+    >>> may_join_isr(6, 5, 7)
     False
     """
     return (

@@ -1,7 +1,8 @@
 """The leader of one partition: tracks its followers, the high watermark and the ISR.
 
-Does not send or wait: the broker wakes waiting requests, and sends the result of `isr_change` to
-the controller. Counterpart: kafka.cluster.Partition. KIP-497, KIP-903, KAFKA-15583.
+Does not send or wait: the broker wakes waiting requests, and sends the result of
+`isr_change_to_request` to the controller. Counterpart: kafka.cluster.Partition. KIP-497, KIP-903,
+KAFKA-15583.
 
 Rules of this file
     acks-all-needs-min-isr: acks=all writes nothing while the ISR is below min.insync.replicas.
@@ -23,7 +24,7 @@ from minikafka.core.base.ids import NO_OFFSET, BrokerId, LeaderEpoch, Offset
 from minikafka.core.log.partition_log import AppendInfo, PartitionLog
 from minikafka.core.log.producer_state import AppendOrigin
 from minikafka.core.records.batch import Batch
-from minikafka.core.replication.isr import effective_min_isr, is_caught_up, may_join
+from minikafka.core.replication.isr import effective_min_isr, is_caught_up, may_join_isr
 from minikafka.core.replication.progress import FollowerProgress, SessionActivity
 
 
@@ -218,7 +219,7 @@ class PartitionLeader:
             and self._eligible(replica, progress.broker_epoch)
         )
 
-    def acks_error(self) -> ErrorCode:
+    def acks_all_error_after_append(self) -> ErrorCode:
         """Return the error code for an acks=all request once the high watermark reaches it (R12)."""
         if self._is_under_min_isr(self.maximal_isr):
             return ErrorCode.NOT_ENOUGH_REPLICAS_AFTER_APPEND
@@ -231,12 +232,12 @@ class PartitionLeader:
             lowest = min(lowest, progress.log_start_offset)
         return lowest
 
-    def isr_change(self, now_ms: int) -> IsrRequest | None:
+    def isr_change_to_request(self, now_ms: int) -> IsrRequest | None:
         """Return the ISR to request from the controller, or None if no change is needed.
 
         Only one request is pending at a time: the caller sets `pending_isr` when it sends one.
         A follower is dropped after lagging for replica.lag.time.max.ms. It is added if
-        `may_join` allows it (KAFKA-7128, KIP-903) and it has fetched since it was dropped:
+        `may_join_isr` allows it (KAFKA-7128, KIP-903) and it has fetched since it was dropped:
         below min.insync.replicas the high watermark does not move, so a dead follower would
         seem caught up.
         """
@@ -250,7 +251,7 @@ class PartitionLeader:
             else:
                 keep = (
                     (progress.has_fetched or self._is_caught_up(progress, now_ms))
-                    and may_join(
+                    and may_join_isr(
                         progress.log_end_offset,
                         self.log.high_watermark,
                         self.leader_epoch_start_offset,

@@ -57,7 +57,7 @@ class ReplicationQuota:
         self.active = False
         self.bound: int | None = None
 
-    def throttle(self, topic: str, partitions: tuple[int, ...]) -> None:
+    def set_throttled_partitions(self, topic: str, partitions: tuple[int, ...]) -> None:
         """Throttle exactly these partitions of a topic."""
         if partitions:
             self._partitions[topic] = partitions
@@ -70,7 +70,7 @@ class ReplicationQuota:
         partitions = self._partitions.get(topic)
         return partitions is not None and (partitions == ALL or index in partitions)
 
-    def record(self, size: int, now_ms: int) -> None:
+    def record_bytes(self, size: int, now_ms: int) -> None:
         """Count bytes of throttled partitions, whether the replica is in sync or not."""
         samples = self._samples
         if not samples or now_ms - samples[-1][0] >= self._sample_ms:
@@ -80,9 +80,9 @@ class ReplicationQuota:
 
     def is_exceeded(self, now_ms: int) -> bool:
         """Return True if throttled replicas that are not in sync must wait."""
-        return self.bound is not None and self.rate(now_ms) > self.bound
+        return self.bound is not None and self.bytes_per_second(now_ms) > self.bound
 
-    def rate(self, now_ms: int) -> float:
+    def bytes_per_second(self, now_ms: int) -> float:
         """Return bytes per second over the kept samples, at least over one sample's length."""
         self._drop_old_samples(now_ms)
         if not self._samples:

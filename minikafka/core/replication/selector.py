@@ -15,7 +15,7 @@ RACK_AWARE = "org.apache.kafka.common.replica.RackAwareReplicaSelector"
 """The only selector that Kafka ships."""
 
 
-def selector_of(class_name: str | None) -> str | None:
+def validate_replica_selector_class(class_name: str | None) -> str | None:
     """Return the selector that `replica.selector.class` names, or None if it is not set.
 
     Raises:
@@ -29,7 +29,7 @@ def selector_of(class_name: str | None) -> str | None:
     return class_name
 
 
-def preferred_replica(
+def preferred_read_replica(
     leader: PartitionLeader,
     rack: str,
     fetch_offset: Offset,

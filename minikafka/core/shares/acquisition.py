@@ -1,6 +1,6 @@
 """Chooses the records that a member of a share group gets from one partition.
 
-Records that were released are delivered before new ones, in offset order, lot by lot. A record
+Records that were released are delivered before new ones, in offset order, batch by batch. A record
 that was delivered often is delivered with fewer others, and alone at its last attempt, so that
 one record that no member can process does not use up the attempts of the others.
 Counterpart: SharePartition.acquire and what it calls. KIP-932, KIP-1206.
@@ -13,7 +13,7 @@ from enum import IntEnum
 from typing import NamedTuple
 
 from minikafka.core.base.ids import Offset
-from minikafka.core.shares.in_flight import InFlight, Lot, RecordRange
+from minikafka.core.shares.in_flight import InFlightBatch, InFlightRanges, RecordRange
 from minikafka.core.shares.state_batches import RecordState
 
 _THROTTLED_MIN = 2
@@ -52,7 +52,7 @@ class Acquisition:
 
     def __init__(
         self,
-        flight: InFlight,
+        flight: InFlightRanges,
         batches: Sequence[tuple[Offset, Offset]],
         *,
         mode: AcquireMode,
@@ -70,7 +70,7 @@ class Acquisition:
         self._throttled_from = max(_THROTTLED_MIN, (delivery_count_limit + 1) // 2)
         self._lock = lock
 
-    def run(self, position: Offset, last: Offset, max_records: int) -> None:
+    def acquire_records(self, position: Offset, last: Offset, max_records: int) -> None:
         """Acquire up to `max_records` records from `position` to `last`, inclusive."""
         records_left = max_records
         while position <= last and records_left > 0:
@@ -80,16 +80,16 @@ class Acquisition:
                 records_left -= self._acquire_new_records(position, end, records_left)
                 position = end + 1
                 continue
-            if records.lot is None:
+            if records.in_flight_batch is None:
                 position = records.last + 1
                 continue
             count, may_continue = self._acquire_released_records(
-                records.lot, last, records_left
+                records.in_flight_batch, last, records_left
             )
             records_left -= count
             if not may_continue:
                 return
-            position = records.lot.last + 1
+            position = records.in_flight_batch.last + 1
 
     # --- new records -----------------------------------------------------------------------
 
@@ -102,18 +102,26 @@ class Acquisition:
             for begin, end in _split_at_batch_boundaries(
                 self._batches, first, last, self._batch_size
             ):
-                self._lock_new_range(Lot(begin, end), begin, end)
+                self._lock_new_range(InFlightBatch(begin, end), begin, end)
             return last - first + 1
-        lot = Lot(first, last)
+        in_flight_batch = InFlightBatch(first, last)
         until = min(last, first + records_left - 1)
-        self._lock_new_range(lot, first, until)
+        self._lock_new_range(in_flight_batch, first, until)
         if until < last:
-            lot.is_divided = True
-            self._flight.insert(RecordRange(until + 1, last, RecordState.AVAILABLE, 0, lot=lot))
+            in_flight_batch.is_divided = True
+            self._flight.insert(
+                RecordRange(
+                    until + 1, last, RecordState.AVAILABLE, 0, in_flight_batch=in_flight_batch
+                )
+            )
         return until - first + 1
 
-    def _lock_new_range(self, lot: Lot, first: Offset, last: Offset) -> None:
-        new = RecordRange(first, last, RecordState.AVAILABLE, 0, lot=lot)
+    def _lock_new_range(
+        self, in_flight_batch: InFlightBatch, first: Offset, last: Offset
+    ) -> None:
+        new = RecordRange(
+            first, last, RecordState.AVAILABLE, 0, in_flight_batch=in_flight_batch
+        )
         self._flight.insert(new)
         self._lock(new)
         self.acquired.append(AcquiredRecords(first, last, new.delivery_count))
@@ -121,14 +129,14 @@ class Acquisition:
     # --- released records ------------------------------------------------------------------
 
     def _acquire_released_records(
-        self, lot: Lot, last: Offset, records_left: int
+        self, in_flight_batch: InFlightBatch, last: Offset, records_left: int
     ) -> tuple[int, bool]:
-        """Deliver released records of a lot; return how many, and whether more may follow."""
+        """Deliver released records of a batch; return how many, and whether more may follow."""
         first = self._batches[0][0]
         available = [
             records
             for records in self._flight.ranges_overlapping(
-                max(first, lot.first), min(last, lot.last)
+                max(first, in_flight_batch.first), min(last, in_flight_batch.last)
             )
             if records.is_available
         ]
@@ -137,8 +145,10 @@ class Acquisition:
         throttled = max(records.delivery_count for records in available) >= self._throttled_from
         if throttled and self.acquired:
             return 0, False
-        if throttled or (self._strict and lot.count > records_left):
-            taken = self._acquire_single_records(lot, available, first, last, records_left)
+        if throttled or (self._strict and in_flight_batch.offset_count > records_left):
+            taken = self._acquire_single_records(
+                in_flight_batch, available, first, last, records_left
+            )
         else:
             taken = []
             for records in self._clip_ranges(available, first, last):
@@ -151,13 +161,13 @@ class Acquisition:
 
     def _acquire_single_records(
         self,
-        lot: Lot,
+        in_flight_batch: InFlightBatch,
         available: Iterable[RecordRange],
         first: Offset,
         last: Offset,
         records_left: int,
     ) -> list[AcquiredRecords]:
-        """Deliver single records of a lot until a limit is reached."""
+        """Deliver single records of a batch until a limit is reached."""
         taken: list[AcquiredRecords] = []
         limit: int | None = None
         alone = self._deliveries > _THROTTLED_MIN
@@ -166,7 +176,7 @@ class Acquisition:
                 break
             times = records.delivery_count - self._throttled_from
             if times >= 0 and limit is None:
-                limit = max(1, lot.count >> (times + 1))
+                limit = max(1, in_flight_batch.offset_count >> (times + 1))
             self._lock(records)
             taken.append(AcquiredRecords(records.first, records.last, records.delivery_count))
             if alone and records.delivery_count == self._deliveries:

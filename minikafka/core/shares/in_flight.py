@@ -20,7 +20,7 @@ NOBODY = ""
 """The member id of records that no member holds."""
 
 
-class Lot:
+class InFlightBatch:
     """Records that were first delivered together, or were persisted together; both ends inclusive.
 
     Attributes:
@@ -35,7 +35,7 @@ class Lot:
         self.is_divided = False
 
     @property
-    def count(self) -> int:
+    def offset_count(self) -> int:
         """The number of offsets."""
         return self.last - self.first + 1
 
@@ -44,8 +44,8 @@ class RecordRange:
     """Records that share a state; `first` and `last` are inclusive.
 
     Attributes:
-        lot: the records with which these were first delivered; None if the log has no such
-            records, because compaction removed them.
+        in_flight_batch: the records with which these were first delivered; None if the log has no
+            such records, because compaction removed them.
         member_id: of the member that holds the records; NOBODY unless they are acquired.
         deadline_ms: when the lock ends, monotonic; None unless the records are acquired.
         before: the previous state, delivery count, member and deadline while a change is being
@@ -57,8 +57,8 @@ class RecordRange:
         "deadline_ms",
         "delivery_count",
         "first",
+        "in_flight_batch",
         "last",
-        "lot",
         "member_id",
         "state",
     )
@@ -72,11 +72,11 @@ class RecordRange:
         member_id: str = NOBODY,
         deadline_ms: int | None = None,
         *,
-        lot: Lot | None = None,
+        in_flight_batch: InFlightBatch | None = None,
     ) -> None:
         self.first = first
         self.last = last
-        self.lot = lot
+        self.in_flight_batch = in_flight_batch
         self.state = state
         self.delivery_count = delivery_count
         self.member_id = member_id
@@ -84,7 +84,7 @@ class RecordRange:
         self.before: tuple[RecordState, int, str, int | None] | None = None
 
     @property
-    def count(self) -> int:
+    def offset_count(self) -> int:
         """The number of offsets."""
         return self.last - self.first + 1
 
@@ -99,14 +99,14 @@ class RecordRange:
         return self.state is RecordState.ACQUIRED and self.before is None
 
     @property
-    def is_final(self) -> bool:
+    def is_acknowledged_or_archived(self) -> bool:
         """True if the state is final, persisted or not."""
         return self.state in (RecordState.ACKNOWLEDGED, RecordState.ARCHIVED)
 
     @property
-    def is_done(self) -> bool:
+    def is_final_state_persisted(self) -> bool:
         """True if the records will never be delivered again."""
-        return self.is_final and self.before is None
+        return self.is_acknowledged_or_archived and self.before is None
 
     def set_state(
         self,
@@ -129,7 +129,7 @@ class RecordRange:
 _first = attrgetter("first")
 
 
-class InFlight:
+class InFlightRanges:
     """Slices in offset order that do not overlap. Offsets between two slices were never delivered."""
 
     def __init__(self) -> None:
@@ -146,7 +146,7 @@ class InFlight:
         index = bisect_right(self._slices, offset, key=_first)
         return self._slices[index - 1] if index else None
 
-    def lock_holder(self, offset: Offset) -> tuple[str, int] | None:
+    def lock_holder_and_deadline(self, offset: Offset) -> tuple[str, int] | None:
         """Return the member that holds a record and the end of its lock, or None."""
         records = self.floor_range(offset)
         if records is None or offset > records.last or not records.is_acquired:
@@ -185,9 +185,9 @@ class InFlight:
             raise BrokerBug(
                 f"{record_range.first}..{record_range.last} has a state change pending"
             )
-        if record_range.lot is not None:
-            record_range.lot.is_divided = True
-        if record_range.count == 1:
+        if record_range.in_flight_batch is not None:
+            record_range.in_flight_batch.is_divided = True
+        if record_range.offset_count == 1:
             return [record_range]
         index = bisect_right(self._slices, record_range.first, key=_first) - 1
         assert self._slices[index] is record_range
@@ -199,7 +199,7 @@ class InFlight:
                 record_range.delivery_count,
                 record_range.member_id,
                 record_range.deadline_ms,
-                lot=record_range.lot,
+                in_flight_batch=record_range.in_flight_batch,
             )
             for offset in range(record_range.first, record_range.last + 1)
         ]
@@ -217,32 +217,32 @@ class InFlight:
         if self._slices and self._slices[0].first < start_offset:
             cut = self._slices[0]
             cut.first = start_offset
-            if cut.lot is not None:
-                cut.lot.is_divided = True
+            if cut.in_flight_batch is not None:
+                cut.in_flight_batch.is_divided = True
 
     def drop_leading_gap(self, start_offset: Offset) -> Offset:
         """Remove offsets without records at the start, and return the offset that follows them."""
         if (
             self._slices
-            and self._slices[0].lot is None
+            and self._slices[0].in_flight_batch is None
             and self._slices[0].first == start_offset
         ):
             return self._slices.pop(0).last + 1
         return start_offset
 
-    def done_count(self) -> int:
+    def delivery_complete_count(self) -> int:
         """Return the number of records that are finished, or will be when they are persisted."""
         return sum(
-            records.count
+            records.offset_count
             for records in self._slices
-            if records.lot is not None and records.is_final
+            if records.in_flight_batch is not None and records.is_acknowledged_or_archived
         )
 
     def drop_leading_finished_records(self, start_offset: Offset) -> Offset:
         """Remove the finished slices at the start, and return the offset that follows them."""
         index = 0
         for records in self._slices:
-            if records.first != start_offset or not records.is_done:
+            if records.first != start_offset or not records.is_final_state_persisted:
                 break
             start_offset = records.last + 1
             index += 1

@@ -32,13 +32,13 @@ from minikafka.core.shares.share_state_records import (
     ShareRecord,
     ShareSnapshot,
     ShareUpdate,
-    StoredShare,
+    StoredShareState,
     StoredUpdate,
 )
 from minikafka.core.shares.state_batches import StateBatch, merge_state_batches
 
 
-class WriteShare(Struct, frozen=True):
+class WriteShareState(Struct, frozen=True):
     """A leader's new state of a share-partition.
 
     A start offset of -1 leaves it unchanged. `complete_count` is the number of finished records
@@ -66,7 +66,7 @@ class ShareCoordinator:
     ) -> None:
         self._updates_per_snapshot = updates_per_snapshot
         self._exists = exists
-        self._shares: dict[ShareKey, StoredShare] = {}
+        self._shares: dict[ShareKey, StoredShareState] = {}
         self._updates: dict[ShareKey, int] = {}
         self._leader_epochs: dict[ShareKey, LeaderEpoch] = {}
 
@@ -133,7 +133,7 @@ class ShareCoordinator:
 
     # --- commands --------------------------------------------------------------------------
 
-    def initialize(
+    def initialize_state(
         self, key: ShareKey, state_epoch: int, start_offset: Offset, now: Moment
     ) -> Decision[None]:
         """Create the state of a share-partition, or reset it.
@@ -141,13 +141,13 @@ class ShareCoordinator:
         Raises:
             KafkaError: INVALID_REQUEST, FENCED_STATE_EPOCH, UNKNOWN_TOPIC_OR_PARTITION.
         """
-        _check_partition(key)
-        _check_epoch(state_epoch, "state")
+        _check_partition_not_negative(key)
+        _check_epoch_not_negative(state_epoch, "state")
         former = self._shares.get(key)
         if former is not None and state_epoch < former.state_epoch:
             raise error_with_default_message(ErrorCode.FENCED_STATE_EPOCH)
-        self._check_exists(key)
-        stored = StoredShare(
+        self._check_partition_exists(key)
+        stored = StoredShareState(
             0 if former is None else former.snapshot_epoch + 1,
             state_epoch,
             0,
@@ -158,7 +158,7 @@ class ShareCoordinator:
         )
         return Decision((ShareSnapshot(key, stored),), None)
 
-    def write(self, command: WriteShare, now: Moment) -> Decision[None]:
+    def write_state(self, command: WriteShareState, now: Moment) -> Decision[None]:
         """Store a leader's new states. A lower start offset comes from a delayed retry: ignore it.
 
         Raises:
@@ -166,9 +166,9 @@ class ShareCoordinator:
                 FENCED_LEADER_EPOCH, FENCED_STATE_EPOCH, UNKNOWN_TOPIC_OR_PARTITION.
         """
         key = command.key
-        _check_partition(key)
-        _check_epoch(command.leader_epoch, "leader")
-        _check_epoch(command.state_epoch, "state")
+        _check_partition_not_negative(key)
+        _check_epoch_not_negative(command.leader_epoch, "leader")
+        _check_epoch_not_negative(command.state_epoch, "state")
         share = self._shares.get(key)
         if share is None:
             raise invalid_request_error(
@@ -177,7 +177,7 @@ class ShareCoordinator:
         self._check_leader_epoch(key, command.leader_epoch)
         if command.state_epoch < share.state_epoch:
             raise error_with_default_message(ErrorCode.FENCED_STATE_EPOCH)
-        self._check_exists(key)
+        self._check_partition_exists(key)
         record = self._update_or_snapshot_record(share, command, now, share.leader_epoch)
         return Decision((record,), None)
 
@@ -186,7 +186,11 @@ class ShareCoordinator:
             raise error_with_default_message(ErrorCode.FENCED_LEADER_EPOCH)
 
     def _update_or_snapshot_record(
-        self, share: StoredShare, command: WriteShare, now: Moment, leader_epoch: LeaderEpoch
+        self,
+        share: StoredShareState,
+        command: WriteShareState,
+        now: Moment,
+        leader_epoch: LeaderEpoch,
     ) -> ShareRecord:
         """Return an update, or a snapshot if one is due."""
         key = command.key
@@ -200,7 +204,7 @@ class ShareCoordinator:
             batches = merge_state_batches((), command.batches, start)
             epoch = share.snapshot_epoch
             return ShareUpdate(key, StoredUpdate(epoch, leader_epoch, start, batches, count))
-        whole = StoredShare(
+        whole = StoredShareState(
             share.snapshot_epoch + 1,
             share.state_epoch,
             leader_epoch,
@@ -212,47 +216,47 @@ class ShareCoordinator:
         )
         return ShareSnapshot(key, whole)
 
-    def read(
+    def read_state(
         self, key: ShareKey, leader_epoch: LeaderEpoch, now: Moment
-    ) -> Decision[StoredShare]:
+    ) -> Decision[StoredShareState]:
         """Return the state of a share-partition to its leader, and store the leader's epoch.
 
         Raises:
             KafkaError: INVALID_REQUEST (also if the share-partition was never initialized),
                 FENCED_LEADER_EPOCH, UNKNOWN_TOPIC_OR_PARTITION.
         """
-        _check_partition(key)
-        _check_epoch(leader_epoch, "leader")
+        _check_partition_not_negative(key)
+        _check_epoch_not_negative(leader_epoch, "leader")
         share = self._shares.get(key)
         if share is None:
             raise invalid_request_error(
                 "Read operation on uninitialized share partition not allowed."
             )
         self._check_leader_epoch(key, leader_epoch)
-        self._check_exists(key)
+        self._check_partition_exists(key)
         if leader_epoch == self._leader_epochs[key]:
             return Decision((), share)
-        command = WriteShare(
+        command = WriteShareState(
             key, share.state_epoch, leader_epoch, share.start_offset, (), share.complete_count
         )
         return Decision(
             (self._update_or_snapshot_record(share, command, now, leader_epoch),), share
         )
 
-    def summary(self, key: ShareKey) -> Decision[StoredShare | None]:
+    def read_state_summary(self, key: ShareKey) -> Decision[StoredShareState | None]:
         """Return the state of a share-partition, or None, without a check of the leader epoch.
 
         Raises:
             KafkaError: INVALID_REQUEST, UNKNOWN_TOPIC_OR_PARTITION.
         """
-        _check_partition(key)
-        self._check_exists(key)
+        _check_partition_not_negative(key)
+        self._check_partition_exists(key)
         return Decision((), self._shares.get(key))
 
-    def delete(self, key: ShareKey) -> Decision[None]:
-        """Delete a share-partition; raises KafkaError as `summary` does."""
-        _check_partition(key)
-        self._check_exists(key)
+    def delete_state(self, key: ShareKey) -> Decision[None]:
+        """Delete a share-partition; raises KafkaError as `read_state_summary` does."""
+        _check_partition_not_negative(key)
+        self._check_partition_exists(key)
         if key not in self._shares:
             return Decision((), None)
         return Decision((ShareSnapshot(key, None),), None)
@@ -264,16 +268,16 @@ class ShareCoordinator:
         )
         return Decision(tombstones, None)
 
-    def _check_exists(self, key: ShareKey) -> None:
+    def _check_partition_exists(self, key: ShareKey) -> None:
         if not self._exists(key.topic_id, key.partition):
             raise error_with_default_message(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
 
 
-def _check_partition(key: ShareKey) -> None:
+def _check_partition_not_negative(key: ShareKey) -> None:
     if key.partition < 0:
         raise invalid_request_error("The partition id cannot be a negative number.")
 
 
-def _check_epoch(epoch: int, epoch_name: str) -> None:
+def _check_epoch_not_negative(epoch: int, epoch_name: str) -> None:
     if epoch < 0:
         raise invalid_request_error(f"The {epoch_name} epoch cannot be a negative number.")

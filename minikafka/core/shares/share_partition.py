@@ -31,7 +31,7 @@ from minikafka.core.shares.acquisition import (
     Acquisition,
     subtract_ranges,
 )
-from minikafka.core.shares.in_flight import NOBODY, InFlight, Lot, RecordRange
+from minikafka.core.shares.in_flight import NOBODY, InFlightBatch, InFlightRanges, RecordRange
 from minikafka.core.shares.state_batches import RecordState, StateBatch
 
 ACKNOWLEDGE_TYPES = MappingProxyType(
@@ -122,15 +122,17 @@ class SharePartition:
     ) -> None:
         self.limits = limits or ShareLimits()
         self.start_offset = self.end_offset = start_offset
-        self._flight = InFlight()
+        self._flight = InFlightRanges()
         self._locks: list[tuple[int, int, RecordRange]] = []
         self._lock_count = 0
         self._dead: list[DeadRecords] = []
         for batch in batches:
             state = RecordState(batch.state)
             count = batch.delivery_count
-            lot = Lot(batch.first, batch.last)
-            stored = RecordRange(batch.first, batch.last, state, count, lot=lot)
+            in_flight_batch = InFlightBatch(batch.first, batch.last)
+            stored = RecordRange(
+                batch.first, batch.last, state, count, in_flight_batch=in_flight_batch
+            )
             self._flight.insert(stored)
             self.end_offset = batch.last + 1
             if state is RecordState.ARCHIVING:
@@ -148,9 +150,9 @@ class SharePartition:
         return self.end_offset - self.start_offset if len(self._flight) else 0
 
     @property
-    def complete_count(self) -> int:
+    def delivery_complete_count(self) -> int:
         """The number of finished records from the start offset on (KIP-1226)."""
-        return self._flight.done_count()
+        return self._flight.delivery_complete_count()
 
     @property
     def can_acquire(self) -> bool:
@@ -159,9 +161,9 @@ class SharePartition:
             return True
         return self.in_flight_count < self.limits.max_record_locks
 
-    def lock_holder(self, offset: Offset) -> tuple[str, int] | None:
+    def lock_holder_and_deadline(self, offset: Offset) -> tuple[str, int] | None:
         """Return the member that holds a record and the end of its lock, or None."""
-        return self._flight.lock_holder(offset)
+        return self._flight.lock_holder_and_deadline(offset)
 
     def next_fetch_offset(self) -> Offset:
         """Return the first offset that can be delivered, whether released or new."""
@@ -197,13 +199,15 @@ class SharePartition:
         """
         if not batches or max_records <= 0 or batches[-1][1] < self.start_offset:
             return []
-        last, most = self._acquisition_limits(fetch_offset, max_records, batches[-1][1])
+        last, most = self._last_offset_and_count_to_acquire(
+            fetch_offset, max_records, batches[-1][1]
+        )
         if most <= 0:
             return []
         self._archive_compacted_offsets(fetch_offset, batches[0][0])
         deadline_ms = now_ms + self.limits.record_lock_duration_ms
 
-        def lock(records: RecordRange) -> None:
+        def lock_for_member(records: RecordRange) -> None:
             records.set_state(
                 RecordState.ACQUIRED, records.delivery_count + 1, member_id, deadline_ms
             )
@@ -215,9 +219,9 @@ class SharePartition:
             mode=mode,
             batch_size=batch_size,
             delivery_count_limit=self.limits.delivery_count_limit,
-            lock=lock,
+            lock=lock_for_member,
         )
-        acquisition.run(max(batches[0][0], self.start_offset), last, most)
+        acquisition.acquire_records(max(batches[0][0], self.start_offset), last, most)
         self.end_offset = max(self.end_offset, acquisition.end_offset)
         self.start_offset = self._flight.drop_leading_gap(self.start_offset)
         if not aborted:
@@ -225,7 +229,7 @@ class SharePartition:
         self._archive_aborted(aborted)
         return subtract_ranges(acquisition.acquired, aborted)
 
-    def _acquisition_limits(
+    def _last_offset_and_count_to_acquire(
         self, fetch_offset: Offset, max_records: int, last: Offset
     ) -> tuple[Offset, int]:
         """Return the last offset and count to acquire; `max_record_locks` limits new ones."""
@@ -316,9 +320,11 @@ class SharePartition:
             records.deadline_ms = now_ms + self.limits.record_lock_duration_ms
             self._schedule_lock_timeout(records)
         elif acknowledge_type == _REJECT and self.limits.has_dead_letters:
-            self._begin_transition(records, RecordState.ARCHIVING, transition)
+            self._begin_state_transition(records, RecordState.ARCHIVING, transition)
         else:
-            self._begin_transition(records, ACKNOWLEDGE_TYPES[acknowledge_type], transition)
+            self._begin_state_transition(
+                records, ACKNOWLEDGE_TYPES[acknowledge_type], transition
+            )
 
     def _split_acquired_range(self, record_range: RecordRange) -> list[RecordRange]:
         """Split a slice that a member holds into single records that keep its lock deadline."""
@@ -341,15 +347,15 @@ class SharePartition:
             raise KafkaError(ErrorCode.INVALID_REQUEST, f"Batch record not found. {text}")
         return ranges
 
-    def release(self, member_id: str) -> Transition:
+    def release_acquired_records(self, member_id: str) -> Transition:
         """Release the records of a member whose session ended."""
         transition = Transition()
         for records in self._flight:
             if records.is_acquired and records.member_id == member_id:
-                self._begin_transition(records, RecordState.AVAILABLE, transition)
+                self._begin_state_transition(records, RecordState.AVAILABLE, transition)
         return transition
 
-    def _begin_transition(
+    def _begin_state_transition(
         self, records: RecordRange, state: RecordState, transition: Transition
     ) -> None:
         before = (records.state, records.delivery_count, records.member_id, records.deadline_ms)
@@ -416,7 +422,7 @@ class SharePartition:
             heappop(self._locks)
         return self._locks[0][0] if self._locks else None
 
-    def expire(self, now_ms: int) -> list[StateBatch]:
+    def release_expired_locks(self, now_ms: int) -> list[StateBatch]:
         """Release records whose lock has ended, and return their new states to persist.
 
         The release takes effect at once, whether it is persisted or not. Call `advance_start_offset`
@@ -445,7 +451,7 @@ class SharePartition:
 
     # --- the start -------------------------------------------------------------------------
 
-    def on_log_start(self, log_start_offset: Offset) -> None:
+    def on_log_start_advanced(self, log_start_offset: Offset) -> None:
         """Finish the records that were deleted from the start of the log."""
         if log_start_offset <= self.start_offset:
             return
@@ -475,7 +481,11 @@ def _invalid_record_state_error(message: str) -> KafkaError:
 
 def _check_lock_holder(records: RecordRange, member_id: str) -> None:
     """Raise KafkaError INVALID_RECORD_STATE, with Kafka's text, unless the member holds records."""
-    kind = "offset" if records.lot is None or records.lot.is_divided else "batch"
+    kind = (
+        "offset"
+        if records.in_flight_batch is None or records.in_flight_batch.is_divided
+        else "batch"
+    )
     if not records.is_acquired:
         state = "not acquired" if kind == "offset" else "not in the acquired state"
         raise _invalid_record_state_error(

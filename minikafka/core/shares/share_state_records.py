@@ -46,7 +46,7 @@ class ShareKey(NamedTuple):
         return f"{self.group_id}:{format_base64_uuid(self.topic_id)}:{self.partition}"
 
 
-class StoredShare(Struct, frozen=True):
+class StoredShareState(Struct, frozen=True):
     """The persisted state of a share-partition; times are wall-clock.
 
     `start_offset` is -1 until the leader sets it. `complete_count` is the number of finished
@@ -77,7 +77,7 @@ class ShareSnapshot(Struct, frozen=True):
     """The whole state of a share-partition; a `value` of None deletes it."""
 
     key: ShareKey
-    value: StoredShare | None
+    value: StoredShareState | None
 
 
 class ShareUpdate(Struct, frozen=True):
@@ -95,7 +95,7 @@ _BATCHES = array_of(
 # Records before Kafka 4.2 do not have the count.
 _COUNT = TaggedField(0, INT, omitted=-1)
 _SNAPSHOT_VALUE = struct_of(
-    StoredShare,
+    StoredShareState,
     snapshot_epoch=INT,
     state_epoch=INT,
     leader_epoch=INT,

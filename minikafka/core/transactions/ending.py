@@ -99,7 +99,7 @@ def end_transaction(
         raise KafkaError(answer)
     next_producer_id = NO_PRODUCER_ID
     # Epochs have 16 bits. The markers use the last one, and the producer gets a new id.
-    if command.version >= V2 and metadata.epoch_exhausted:
+    if command.version >= V2 and metadata.is_epoch_exhausted:
         if new_producer_id is None:
             raise ProducerIdNeeded
         next_producer_id = new_producer_id

@@ -34,7 +34,7 @@ def check_init_request(command: InitProducerId, timeout_max_ms: int) -> None:
         raise KafkaError(ErrorCode.INVALID_TRANSACTION_TIMEOUT)
 
 
-def initialize(
+def init_producer_id(
     metadata: TransactionMetadata | None,
     command: InitProducerId,
     new_producer_id: ProducerId | None,
@@ -68,7 +68,7 @@ def initialize(
         raise KafkaError(ErrorCode.PRODUCER_FENCED)
     if metadata.state is TransactionState.ONGOING:
         return metadata.prepare_fencing_abort(version, timestamp_ms)
-    if metadata.epoch_exhausted:
+    if metadata.is_epoch_exhausted:
         if expected is None or expected.epoch == metadata.producer_epoch:
             return metadata.with_new_producer_id(
                 _require_producer_id(new_producer_id),

@@ -32,7 +32,9 @@ class PendingMarkers(Struct, frozen=True):
     version: int
 
     @classmethod
-    def of(cls, transactional_id: str, metadata: TransactionMetadata) -> PendingMarkers:
+    def from_metadata(
+        cls, transactional_id: str, metadata: TransactionMetadata
+    ) -> PendingMarkers:
         """Return the markers for a decision."""
         return cls(
             transactional_id,
@@ -66,7 +68,7 @@ _OUTCOMES: Mapping[ErrorCode, MarkerOutcome] = MappingProxyType(
 )
 
 
-def outcome_of(error: ErrorCode) -> MarkerOutcome:
+def marker_outcome_for_error(error: ErrorCode) -> MarkerOutcome:
     """Return the next action after an error code; all errors outside the table are retried."""
     return _OUTCOMES.get(error, MarkerOutcome.AGAIN)
 

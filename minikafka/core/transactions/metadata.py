@@ -39,7 +39,7 @@ class TransactionState(IntEnum):
     """Kafka's state before an abort by the coordinator; minikafka needs no such state."""
 
     @property
-    def text(self) -> str:
+    def wire_name(self) -> str:
         """The name in requests and responses, for example `PrepareCommit`."""
         return "".join(word.capitalize() for word in self.name.split("_"))
 
@@ -70,7 +70,7 @@ def check_transition(previous_state: TransactionState, state: TransactionState) 
     """Raise BrokerBug if `state` must not follow `previous_state`."""
     if previous_state not in PREVIOUS[state]:
         raise BrokerBug(
-            f"a transaction must not change from {previous_state.text} to {state.text}"
+            f"a transaction must not change from {previous_state.wire_name} to {state.wire_name}"
         )
 
 
@@ -114,7 +114,7 @@ class TransactionMetadata(Struct, frozen=True):
     client_transaction_version: int = 0
 
     @property
-    def epoch_exhausted(self) -> bool:
+    def is_epoch_exhausted(self) -> bool:
         """True if the next producer needs another producer id."""
         return epoch_is_exhausted(self.producer_epoch)
 

@@ -50,7 +50,7 @@ class TransactionLimits(Struct, frozen=True):
     expiry_interval_ms: int = 3_600_000
 
     @classmethod
-    def of(cls, config: BrokerConfig) -> TransactionLimits:
+    def from_config(cls, config: BrokerConfig) -> TransactionLimits:
         """Return the limits of a broker."""
         return cls(
             config.transaction_max_timeout_ms,

@@ -27,7 +27,7 @@ from minikafka.core.base.decisions import Decision, Moment
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import ProducerId, TopicPartition
 from minikafka.core.transactions.ending import end_transaction
-from minikafka.core.transactions.initializing import check_init_request, initialize
+from minikafka.core.transactions.initializing import check_init_request, init_producer_id
 from minikafka.core.transactions.marker_queue import PendingMarkers
 from minikafka.core.transactions.metadata import (
     ENDED,
@@ -109,7 +109,7 @@ class TransactionCoordinator:
 
     def _queue_markers(self, transactional_id: str, metadata: TransactionMetadata) -> None:
         """Queue the markers of a decided transaction."""
-        self._owed[transactional_id] = PendingMarkers.of(transactional_id, metadata)
+        self._owed[transactional_id] = PendingMarkers.from_metadata(transactional_id, metadata)
 
     def unload(self, error: ErrorCode) -> None:
         """Drop all state, because another broker is the coordinator now."""
@@ -139,7 +139,7 @@ class TransactionCoordinator:
         """
         transactional_id = command.transactional_id
         check_init_request(command, self._limits.timeout_max_ms)
-        after = initialize(
+        after = init_producer_id(
             self._known.get(transactional_id),
             command,
             new_producer_id,
@@ -224,10 +224,10 @@ class TransactionCoordinator:
     def set_partitions_awaiting_markers(
         self, markers: PendingMarkers, remaining_partitions: tuple[TopicPartition, ...]
     ) -> None:
-        """Note which partitions of a transaction still lack their marker, for `describe`."""
+        """Note which partitions still lack their marker, for `describe_transaction`."""
         self._unmarked[markers.transactional_id] = remaining_partitions
 
-    def complete(self, markers: PendingMarkers, now: Moment) -> Decision[None]:
+    def complete_transaction(self, markers: PendingMarkers, now: Moment) -> Decision[None]:
         """Complete a transaction whose markers are written; do nothing if it is already complete."""
         metadata = self._known.get(markers.transactional_id)
         self._unmarked.pop(markers.transactional_id, None)
@@ -257,7 +257,7 @@ class TransactionCoordinator:
             self._pending.pop(transactional_id, None)
 
     def _get_metadata(self, transactional_id: str) -> TransactionMetadata:
-        _check_id(transactional_id)
+        _check_transactional_id(transactional_id)
         metadata = self._known.get(transactional_id)
         if metadata is None:
             raise KafkaError(ErrorCode.INVALID_PRODUCER_ID_MAPPING)
@@ -276,13 +276,13 @@ class TransactionCoordinator:
 
     # --- inspection ------------------------------------------------------------------------
 
-    def describe(self, transactional_id: str) -> TransactionMetadata:
+    def describe_transaction(self, transactional_id: str) -> TransactionMetadata:
         """Return a transactional id, without the partitions that already have their marker.
 
         Raises:
             KafkaError: INVALID_REQUEST, TRANSACTIONAL_ID_NOT_FOUND.
         """
-        _check_id(transactional_id)
+        _check_transactional_id(transactional_id)
         metadata = self._known.get(transactional_id)
         if metadata is None:
             raise KafkaError(ErrorCode.TRANSACTIONAL_ID_NOT_FOUND)
@@ -304,7 +304,7 @@ class TransactionCoordinator:
             duration_ms: only transactions that have run for longer (KIP-994); negative for all.
         """
         return [
-            ListedTransaction(transactional_id, metadata.producer_id, metadata.state.text)
+            ListedTransaction(transactional_id, metadata.producer_id, metadata.state.wire_name)
             for transactional_id, metadata in self._known.items()
             if (not producer_ids or metadata.producer_id in producer_ids)
             and (states is None or metadata.state in states)
@@ -388,6 +388,6 @@ class TransactionCoordinator:
         )
 
 
-def _check_id(transactional_id: str) -> None:
+def _check_transactional_id(transactional_id: str) -> None:
     if not transactional_id:
         raise KafkaError(ErrorCode.INVALID_REQUEST)

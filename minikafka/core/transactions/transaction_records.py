@@ -144,16 +144,16 @@ def _read_tagged_int(tags: dict[int, bytes], tag: int, default: int) -> int:
 
 def _read_partitions(reader: RecordReader, flexible: bool) -> tuple[TopicPartition, ...]:
     partitions = []
-    for _ in range(_read_count(reader, flexible)):
+    for _ in range(_read_array_length(reader, flexible)):
         topic = reader.read_compact_string() if flexible else reader.read_string()
-        numbers = [reader.read_int32() for _ in range(_read_count(reader, flexible))]
+        numbers = [reader.read_int32() for _ in range(_read_array_length(reader, flexible))]
         partitions += [TopicPartition(topic, number) for number in numbers]
         if flexible:
             reader.skip_tagged_fields()
     return tuple(sorted(partitions))
 
 
-def _read_count(reader: RecordReader, flexible: bool) -> int:
+def _read_array_length(reader: RecordReader, flexible: bool) -> int:
     # Null means no partitions.
     return (
         reader.read_nullable_compact_array_length() if flexible else max(0, reader.read_int32())

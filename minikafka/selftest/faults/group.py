@@ -178,7 +178,7 @@ def _find_nonempty_group(simulation: Simulation) -> ClassicGroup | None:
     """Return the coordinator's state of the group `g0`, or None if it has no members."""
     for broker in simulation.invariants.model.brokers.values():
         for groups in broker.groups.all_runners():
-            group = groups.coordinator.group("g0")
+            group = groups.coordinator.classic_group("g0")
             if group is not None and not groups.closed and group.members:
                 return group
     return None

@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING
 
 from minikafka.core.base.errors import KafkaError
 from minikafka.core.quorum.commit import majority_count
-from minikafka.core.quorum.election import is_up_to_date
+from minikafka.core.quorum.election import is_candidate_log_up_to_date
 from minikafka.sim.chaos import restart_after
 
 if TYPE_CHECKING:
@@ -129,7 +129,7 @@ def no_node_can_lead(machines: Sequence[QuorumMachine]) -> bool:
         voters = machine.voter_set
         granted = sum(
             voters.has_voter(other.node_id, other.directory_id)
-            and is_up_to_date(machine.log_end, other.log_end)
+            and is_candidate_log_up_to_date(machine.log_end, other.log_end)
             for other in machines
         )
         elected = machine.is_voter and granted >= majority_count(voters.ids)

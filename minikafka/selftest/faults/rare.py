@@ -77,7 +77,7 @@ async def late_leader(simulation: Simulation, draws: Random) -> None:
     def is_follower_fenced() -> bool:
         """Return True if the controller has fenced the follower, even if not yet committed."""
         active = quorum.controller
-        return active is None or not active.image.is_active(follower.id)
+        return active is None or not active.image.is_broker_active(follower.id)
 
     try:
         network.set_link(*pair, latency=(1.8, 2.0), oneway=True)

@@ -127,7 +127,7 @@ async def offset_reader(simulation: Simulation, draws: Random) -> None:
         for broker, node in simulation.invariants.model.brokers.items():
             for groups in node.groups.all_runners():
                 index = groups.partition.topic_partition.partition
-                known = () if groups.closed else groups.coordinator.groups()
+                known = () if groups.closed else groups.coordinator.classic_groups()
                 names = [group.group_id for group in known]
                 if not names or simulation.cluster.leader(OFFSETS_TOPIC, index) != broker:
                     continue

@@ -82,7 +82,7 @@ async def _isolate_until_fenced(simulation: Simulation, leader: BrokerHost) -> N
 def is_fenced(simulation: Simulation, broker: BrokerHost) -> bool:
     """Return True if a broker is fenced or shutting down in the newest metadata."""
     image = simulation.invariants.model.image
-    return image is not None and not image.is_active(broker.id)
+    return image is not None and not image.is_broker_active(broker.id)
 
 
 async def flap(simulation: Simulation, draws: Random) -> None:

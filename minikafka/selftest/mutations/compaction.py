@@ -27,20 +27,22 @@ def _should_retain_that_drops_newest_record_of_key(
 def replace_segments_unchecked(self: Any, sources: Any, batches: Any) -> bool:
     """Replace the segments at the position of the sources, even if they have changed."""
     segments = self._segments
-    first = segments.index_of(sources[0].base_offset)
+    first = segments.segment_index_of(sources[0].base_offset)
     count = min(len(sources), len(segments.items) - 1 - first)
     if count <= 0:
         return False
-    gaps_below = max(self.gaps_below, segments.items[first + count].base_offset)
-    segments.allow_compaction_gaps(gaps_below, self.epochs)
-    segments.replace(first, count, batches)
+    compaction_gaps_below = max(
+        self.compaction_gaps_below, segments.items[first + count].base_offset
+    )
+    segments.allow_compaction_gaps(compaction_gaps_below, self.epochs)
+    segments.replace_with_compacted_segment(first, count, batches)
     if self._observer is not None:
-        self._observer.compacted(self, sources, batches)
+        self._observer.on_segments_compacted(self, sources, batches)
     return True
 
 
 def _bug_that_compacts_beyond_the_watermark() -> list[Patch]:
-    real_backlog = compaction.backlog
+    real_backlog = compaction.compaction_backlog
 
     def compaction_backlog_of_all_closed_segments(log: Any, now_timestamp_ms: int) -> Backlog:
         count = len(log.segments) - 1
@@ -50,15 +52,15 @@ def _bug_that_compacts_beyond_the_watermark() -> list[Patch]:
 
     def replace_segments_ignoring_watermark(self: Any, sources: Any, batches: Any) -> bool:
         items = self._segments.items
-        first = self._segments.index_of(sources[0].base_offset)
+        first = self._segments.segment_index_of(sources[0].base_offset)
         count = len(sources)
         if items[first : first + count] != list(sources) or first + count == len(items):
             return False
         return replace_segments_unchecked(self, sources, batches)
 
     return [
-        (compaction, "backlog", compaction_backlog_of_all_closed_segments),
-        (PartitionLog, "replace", replace_segments_ignoring_watermark),
+        (compaction, "compaction_backlog", compaction_backlog_of_all_closed_segments),
+        (PartitionLog, "replace_compacted_segments", replace_segments_ignoring_watermark),
     ]
 
 

@@ -6,7 +6,7 @@ from functools import partial
 from typing import Any
 
 from minikafka.core.groups import fencing
-from minikafka.core.groups.assignable_topics import partition_pairs
+from minikafka.core.groups.assignable_topics import flatten_partitions
 from minikafka.core.groups.consumer import consumer_change, consumer_heartbeat
 from minikafka.core.groups.state.consumer_group import ConsumerGroup
 from minikafka.core.groups.state.group_timers import Timers
@@ -16,11 +16,11 @@ from minikafka.selftest.mutations.mutation import Mutation, Patch, patch_to_retu
 
 def _bug_that_assigns_partitions_pending_revocation() -> list[Patch]:
     def claim_only_assigned_partitions(self: Any, member: Any) -> None:
-        for partition in partition_pairs(member.assigned):
+        for partition in flatten_partitions(member.assigned):
             self.owners[partition] = member.member_id
 
     def release_only_assigned_partitions(self: Any, member: Any) -> None:
-        for partition in () if member is None else partition_pairs(member.assigned):
+        for partition in () if member is None else flatten_partitions(member.assigned):
             if self.owners.get(partition) == member.member_id:
                 del self.owners[partition]
 
@@ -44,7 +44,7 @@ def schedule_session_timeout_once(table: Any, group: Any, member: Any, now: Any)
     """Start the session of a member, and never extend it."""
     from minikafka.core.groups.fencing import schedule_session_timeout
 
-    if not table.timers.is_set(("session", group.group_id, member.member_id)):
+    if not table.timers.is_scheduled(("session", group.group_id, member.member_id)):
         schedule_session_timeout(table, group, member, now)
 
 
@@ -65,7 +65,7 @@ CONSUMER_MUTATIONS: dict[str, Mutation] = {
     "revocation-unawaited": _consumers(
         "partitions to give up count as given up at once",
         ("G5",),
-        patch_to_return(consumer_change._ReconciliationStep, "still_owns", False),
+        patch_to_return(consumer_change._ReconciliationStep, "still_owns_any", False),
         ("member_kill", "member_pause"),
     ),
     "revocation-unbounded": _consumers(
@@ -77,7 +77,7 @@ CONSUMER_MUTATIONS: dict[str, Mutation] = {
     "stale-epoch-commits": _consumers(
         "a member can commit in any epoch, and after its removal",
         ("G3",),
-        patch_to_return(ConsumerGroup, "check_commit", None),
+        patch_to_return(ConsumerGroup, "check_offset_commit", None),
         ("member_pause", "member_kill"),
     ),
     "member-told-early": _consumers(

@@ -54,7 +54,7 @@ def _bug_that_keeps_the_epoch_of_a_leader_elected_again() -> list[Patch]:
     ]
 
 
-@patch_by_wrapping(leadership, "elect")
+@patch_by_wrapping(leadership, "elect_leader")
 def _elect_that_elects_uncleanly_without_need(
     original: Any, partition: Any, isr: Any, is_alive: Any, **more: Any
 ) -> tuple[int, bool]:
@@ -118,7 +118,7 @@ CONTROLLER_MUTATIONS: dict[str, Mutation] = {
     "M26": Mutation(
         "the controller accepts a fenced replica in the ISR",
         ("C5", "C3"),
-        patch_to_return(alter_partition, "_all_eligible", True),
+        patch_to_return(alter_partition, "_are_all_eligible_for_isr", True),
         ("late_leader",),
         ancestor="KAFKA-13916, KAFKA-14140",
         config={

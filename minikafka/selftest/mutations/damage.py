@@ -70,7 +70,7 @@ DAMAGE_MUTATIONS: dict[str, Mutation] = {
     "truncation-destroys": Mutation(
         "a follower deletes the records that it truncates",
         ("S8",),
-        lambda: [(segments, "set_aside", lambda *arguments: "")],
+        lambda: [(segments, "set_aside_file_tails", lambda *arguments: "")],
         ("isolate", "kill"),
     ),
     "backup-leads": Mutation(

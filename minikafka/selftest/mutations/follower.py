@@ -70,7 +70,7 @@ def _bug_that_accepts_stale_fetch_responses() -> list[Patch]:
     return [(FollowedPartition, "valid_from", always)]
 
 
-@patch_by_wrapping(PartitionFollower, "on_records")
+@patch_by_wrapping(PartitionFollower, "append_fetched_batches")
 def _on_records_that_skips_a_batch(
     original: Any, self: Any, batches: Any, watermark: int, log_start: int
 ) -> None:

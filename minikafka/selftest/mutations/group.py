@@ -36,7 +36,7 @@ from minikafka.selftest.mutations.mutation import (
 @patch_by_wrapping(GroupCoordinator, "_replay_group")
 def _replay_group_that_loads_generation_0(original: Any, self: Any, record: Any) -> None:
     original(self, record)
-    group = self.group(record.group_id)
+    group = self.classic_group(record.group_id)
     if group is not None:
         group.generation_id = 0
 
@@ -92,7 +92,7 @@ def _bug_that_hands_out_former_assignments() -> list[Patch]:
 
     return [
         (syncing, "sync_group", sync_group_with_former_assignment),
-        (rebalance, "reset_assignment", rebalance.send_assignment),
+        (rebalance, "reset_assignment_and_send_error", rebalance.send_assignment),
     ]
 
 
@@ -107,7 +107,7 @@ def _complete_join_phase_that_keeps_members_that_did_not_rejoin(
     return decision
 
 
-@patch_by_wrapping(ClassicGroup, "replace_static")
+@patch_by_wrapping(ClassicGroup, "replace_static_member")
 def _replace_static_that_keeps_replaced_static_member(
     original: Any, self: Any, instance_id: str, old_id: str, new_id: str
 ) -> Any:
@@ -117,11 +117,11 @@ def _replace_static_that_keeps_replaced_static_member(
     return new
 
 
-@patch_by_replacing(committed_offsets, "expired_offsets")
+@patch_by_replacing(committed_offsets, "expired_offset_tombstones")
 def _expired_offsets_that_lets_offsets_of_members_expire(
     table: Any, known: Any, group: Any, now: Any
 ) -> Any:
-    mine = known.of_group(group.group_id)
+    mine = known.offsets_of_group(group.group_id)
     gone = tuple(
         OffsetCommitted(group.group_id, topic, partition, None)
         for (topic, partition), value in mine.items()

@@ -34,7 +34,7 @@ def _bug_that_fails_some_fetches() -> list[Patch]:
     ]
 
 
-@patch_by_wrapping(ClassicGroup, "check_member")
+@patch_by_wrapping(ClassicGroup, "check_member_known_and_unfenced")
 def _check_member_that_raises_for_removed_member(
     original: Any, self: Any, member_id: str, instance_id: str | None
 ) -> None:
@@ -44,7 +44,7 @@ def _check_member_that_raises_for_removed_member(
 
 
 def _bug_that_raises_for_group_without_offsets() -> list[Patch]:
-    return [(OffsetTable, "of_group", lambda self, group_id: self._groups[group_id])]
+    return [(OffsetTable, "offsets_of_group", lambda self, group_id: self._groups[group_id])]
 
 
 @patch_by_wrapping(k27_write_txn_markers, "_reject_marker_of_earlier_transaction")

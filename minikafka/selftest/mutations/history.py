@@ -29,7 +29,7 @@ from minikafka.selftest.mutations.mutation import (
 )
 
 
-@patch_by_wrapping(alter_partition, "_all_eligible")
+@patch_by_wrapping(alter_partition, "_are_all_eligible_for_isr")
 def _all_eligible_that_ignores_broker_epochs(original: Any, image: Any, new_isr: Any) -> Any:
     return original(image, tuple((broker, -1) for broker, _ in new_isr))
 
@@ -51,7 +51,7 @@ def _bug_that_never_advances_follower_log_start() -> list[Patch]:
     def low_watermark_ignoring_followers(replicas: Any, partition: Any) -> int:
         return int(partition.log.log_start_offset)
 
-    original = PartitionFollower.on_records
+    original = PartitionFollower.append_fetched_batches
 
     def append_fetched_records_ignoring_log_start(
         self: Any, batches: Any, high_watermark: int, log_start: int
@@ -60,7 +60,11 @@ def _bug_that_never_advances_follower_log_start() -> list[Patch]:
 
     return [
         (record_deletion, "_low_watermark", low_watermark_ignoring_followers),
-        (PartitionFollower, "on_records", append_fetched_records_ignoring_log_start),
+        (
+            PartitionFollower,
+            "append_fetched_batches",
+            append_fetched_records_ignoring_log_start,
+        ),
     ]
 
 
@@ -69,7 +73,7 @@ def _end_transaction_that_commits_aborted_offsets(original: Any, self: Any, reco
     return original(self, replace(record, committed=True))
 
 
-@patch_by_wrapping(membership, "_rejoin")
+@patch_by_wrapping(membership, "_repeat_join_answer_or_rebalance")
 def _rejoin_that_overlooks_new_subscriptions(original: Any, join: Any, member: Any) -> Any:
     member.protocols = join.command.protocols
     return original(join, member)

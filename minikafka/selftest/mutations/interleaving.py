@@ -52,7 +52,9 @@ INTERLEAVING_MUTATIONS: dict[str, Mutation] = {
     "compaction-replaces-blindly": Mutation(
         "a compaction replaces segments that were truncated or deleted since it began",
         ("S4", "R2", "R14", "R15", "R21", "P4"),
-        patch_by_replacing(PartitionLog, "replace")(replace_segments_unchecked),
+        patch_by_replacing(PartitionLog, "replace_compacted_segments")(
+            replace_segments_unchecked
+        ),
         ("busy_broker",),
         ancestor="KAFKA-6264",
         profile="upkeep",

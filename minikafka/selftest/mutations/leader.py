@@ -22,12 +22,12 @@ from minikafka.selftest.mutations.mutation import (
 )
 
 
-@patch_by_replacing(leader, "may_join")
+@patch_by_replacing(leader, "may_join_isr")
 def _may_join_isr_that_ignores_epoch_start(end: int, watermark: int, start: int) -> bool:
     return end >= 0 and end >= watermark
 
 
-@patch_by_replacing(leader, "may_join")
+@patch_by_replacing(leader, "may_join_isr")
 def _may_join_isr_that_ignores_watermark(end: int, watermark: int, start: int) -> bool:
     return end >= 0 and end >= start
 

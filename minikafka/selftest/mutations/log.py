@@ -20,14 +20,14 @@ from minikafka.selftest.mutations.mutation import (
 from minikafka.sim.engine.disk import SimDisk
 
 
-@patch_by_replacing(replica_manager, "claim_directory")
+@patch_by_replacing(replica_manager, "claim_directory_for_topic")
 def _claim_directory_that_ignores_topic_id(
     storage: Any, name: str, topic_id: Any, now_ms: int
 ) -> None:
     """Use the directory without checking its topic id."""
 
 
-@patch_by_wrapping(PartitionLog, "_open")
+@patch_by_wrapping(PartitionLog, "_load_from_storage")
 def _open_that_starts_with_watermark_at_log_end(original: Any, self: Any) -> None:
     original(self)
     self.high_watermark = self.log_end_offset
@@ -38,7 +38,7 @@ def _truncate_to_that_keeps_dangling_epochs(original: Any, self: Any, offset: in
     if offset < self.log_end_offset:
         original(self, offset)
     elif self._observer is not None:
-        self._observer.truncated(self, self.log_end_offset)
+        self._observer.on_log_truncated(self, self.log_end_offset)
 
 
 def _bug_that_deletes_beyond_watermark() -> list[Patch]:

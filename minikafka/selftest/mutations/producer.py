@@ -53,7 +53,7 @@ def _bug_that_deduplicates_only_last_batch() -> list[Patch]:
 _accepts_any_sequence = patch_to_return(producer_state, "_check_sequence", None)
 
 
-@patch_by_wrapping(producer_state.ProducerStates, "validate")
+@patch_by_wrapping(producer_state.ProducerStates, "validate_and_find_duplicate")
 def _validate_that_accepts_stale_producer_epoch(
     original: Any, self: Any, batch: Any, origin: Any
 ) -> Any:

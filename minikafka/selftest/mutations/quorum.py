@@ -12,8 +12,8 @@ from minikafka.broker.quorum.applied_metadata import AppliedMetadata, SnapshotKe
 from minikafka.core.base.config_keys import ConfigInput
 from minikafka.core.quorum import duties, election, log_keeper, machine
 from minikafka.core.quorum.commit import CommitTracker, majority_end_offset
-from minikafka.core.quorum.epochs import EpochKeeper
-from minikafka.core.quorum.log_keeper import LogKeeper
+from minikafka.core.quorum.epochs import QuorumEpochState
+from minikafka.core.quorum.log_keeper import QuorumLogWriter
 from minikafka.core.quorum.machine import QuorumMachine
 from minikafka.core.quorum.roles import Role
 from minikafka.core.quorum.voters import Voter
@@ -36,7 +36,7 @@ SNAPSHOTS: Mapping[str, ConfigInput] = {
 """Configs that cause frequent snapshots, and delete the log below them early."""
 
 
-@patch_by_wrapping(EpochKeeper, "_save")
+@patch_by_wrapping(QuorumEpochState, "_save_election_state")
 def _bug_that_does_not_persist_votes(original: Any, self: Any, state: Any) -> None:
     if state.voted_id >= 0 > state.leader_id and state.voted_id != self.node_id:
         self.state = state
@@ -44,7 +44,7 @@ def _bug_that_does_not_persist_votes(original: Any, self: Any, state: Any) -> No
         original(self, state)
 
 
-@patch_by_replacing(CommitTracker, "high_watermark")
+@patch_by_replacing(CommitTracker, "compute_high_watermark")
 def _high_watermark_that_commits_records_of_older_epochs(self: Any, current: int) -> int:
     return max(current, majority_end_offset(self._durable_end_offsets, self.voters))
 
@@ -89,7 +89,7 @@ def _start_that_keeps_leading_after_restart(
     return self.take_effects()
 
 
-@patch_by_replacing(Voter, "is_same")
+@patch_by_replacing(Voter, "has_identity")
 def _bug_that_matches_voters_without_directory_id(
     self: Any, node_id: int, directory_id: Any
 ) -> bool:
@@ -106,7 +106,7 @@ def _bug_that_truncates_committed_records() -> list[Patch]:
     return [
         # Only a voter that has lost its log can lead without all committed records.
         *_bug_that_matches_voters_without_directory_id(),
-        (log_keeper, "truncation_target", truncation_offset_ignoring_watermark),
+        (log_keeper, "follower_truncation_offset", truncation_offset_ignoring_watermark),
     ]
 
 
@@ -116,7 +116,7 @@ def _bug_that_changes_voters_too_early() -> list[Patch]:
 
     return [
         (duties, "check_ready_for_voter_change", accept_any_change),
-        (duties, "check_change", accept_any_change),
+        (duties, "check_voter_change_allowed", accept_any_change),
     ]
 
 
@@ -127,7 +127,7 @@ def _write_that_overstates_snapshot_offset(
     original(self, replace(image, offset=image.offset + 1), timestamp_ms)
 
 
-@patch_by_wrapping(LogKeeper, "clean")
+@patch_by_wrapping(QuorumLogWriter, "apply_retention")
 def _clean_that_deletes_snapshot_at_log_start(
     original: Any, self: Any, max_bytes: int, max_age_ms: int, now_timestamp_ms: int
 ) -> None:
@@ -149,7 +149,7 @@ QUORUM_MUTATIONS: dict[str, Mutation] = {
     "M82": hasty(
         "a node votes for a candidate whose log is behind",
         ("K8", "R3"),
-        patch_to_return(election, "is_up_to_date", True),
+        patch_to_return(election, "is_candidate_log_up_to_date", True),
         ELECTING,
         ancestor="Raft, 5.4.1",
         tier=1,

@@ -30,13 +30,13 @@ def _maybe_complete_reassignment_that_completes_reassignment_early(
 ) -> Any:
     target, left = original(partition, assignment, isr)
     staying = [replica for replica in left if replica not in target.removing]
-    if not Assignment.of(target).in_progress or not staying:
+    if not Assignment.from_partition(target).is_reassigning or not staying:
         return target, left
     replicas = tuple(replica for replica in target.replicas if replica not in target.removing)
     return original(partition, Assignment(replicas), tuple(staying))
 
 
-@patch_by_wrapping(replica_manager, "preferred_replica")
+@patch_by_wrapping(replica_manager, "preferred_read_replica")
 def _preferred_replica_that_prefers_read_replicas_outside_isr(
     original: Any, leader: Any, *arguments: Any
 ) -> Any:

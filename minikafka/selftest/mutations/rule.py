@@ -17,7 +17,7 @@ from minikafka.core.metadata import image_builder, leadership
 from minikafka.core.metadata.metadata_records import PartitionChanged
 from minikafka.core.quorum import log_keeper, machine
 from minikafka.core.quorum.commit import CommitTracker, majority_count
-from minikafka.core.quorum.epochs import EpochKeeper
+from minikafka.core.quorum.epochs import QuorumEpochState
 from minikafka.core.quorum.leading import Leadership
 from minikafka.core.quorum.machine import QuorumMachine
 from minikafka.core.quorum.roles import Role
@@ -121,11 +121,11 @@ def _bug_that_counts_observers_toward_majority() -> list[Patch]:
 
     return [
         (Leadership, "record_fetch", record_fetch_as_if_from_voter),
-        (CommitTracker, "high_watermark", high_watermark_including_observers),
+        (CommitTracker, "compute_high_watermark", high_watermark_including_observers),
     ]
 
 
-@patch_by_wrapping(EpochKeeper, "_save")
+@patch_by_wrapping(QuorumEpochState, "_save_election_state")
 def _bug_that_does_not_persist_quorum_epoch(original: Any, self: Any, state: Any) -> None:
     if state.voted_id < 0:
         self.state = state
@@ -133,7 +133,7 @@ def _bug_that_does_not_persist_quorum_epoch(original: Any, self: Any, state: Any
         original(self, state)
 
 
-@patch_by_wrapping(EpochKeeper, "_on_leader")
+@patch_by_wrapping(QuorumEpochState, "_update_leader_and_epoch")
 def _on_leader_that_goes_back_to_an_older_epoch(
     original: Any, self: Any, leader_id: int, epoch: int, now_ms: int
 ) -> None:
@@ -152,13 +152,13 @@ def _on_vote_request_that_stores_pre_votes(
 ) -> Any:
     answer = original(self, request, now_ms)
     if answer.granted and request.pre_vote:
-        self._save(ElectionState(self.epoch, voted_id=request.candidate_id))
+        self._save_election_state(ElectionState(self.epoch, voted_id=request.candidate_id))
     return answer
 
 
 def _bug_that_counts_unflushed_leader_records() -> list[Patch]:
     append = QuorumMachine._append
-    commit = QuorumMachine._commit
+    commit = QuorumMachine._maybe_advance_high_watermark
 
     class _LogReportedAsFlushed(UnflushedLog):
         """A log that is never flushed, but reports all records as durable."""
@@ -177,11 +177,11 @@ def _bug_that_counts_unflushed_leader_records() -> list[Patch]:
 
     return [
         (QuorumMachine, "_append", with_unflushed_log(append)),
-        (QuorumMachine, "_commit", with_unflushed_log(commit)),
+        (QuorumMachine, "_maybe_advance_high_watermark", with_unflushed_log(commit)),
     ]
 
 
-@patch_by_replacing(log_keeper, "truncation_target")
+@patch_by_replacing(log_keeper, "follower_truncation_offset")
 def _truncation_target_that_truncates_whole_log_on_divergence(
     log: Any, epoch: int, end_offset: int
 ) -> int:

@@ -35,7 +35,7 @@ def _persist_transition_that_answers_before_writing(
     return answer
 
 
-@patch_by_wrapping(ShareCoordinator, "write")
+@patch_by_wrapping(ShareCoordinator, "write_state")
 def _bug_that_accepts_state_writes_from_stale_leaders(
     original: Any, self: Any, command: Any, now: Any
 ) -> Any:
@@ -47,7 +47,7 @@ def _bug_that_accepts_state_writes_from_stale_leaders(
 
 
 def _bug_that_lets_start_offset_regress() -> list[Patch]:
-    original = ShareCoordinator.write
+    original = ShareCoordinator.write_state
 
     def write_state_with_any_start_offset(self: Any, command: Any, now: Any) -> Any:
         decision = original(self, command, now)
@@ -57,7 +57,7 @@ def _bug_that_lets_start_offset_regress() -> list[Patch]:
 
     # The start offset moves back only if a former leader retries a write.
     return [
-        (ShareCoordinator, "write", write_state_with_any_start_offset),
+        (ShareCoordinator, "write_state", write_state_with_any_start_offset),
         *_bug_that_ignores_in_flight_state_writes(),
     ]
 
@@ -83,7 +83,7 @@ def _init_that_resets_delivery_counts_on_load(
     )
 
 
-@patch_by_wrapping(SharePartition, "expire")
+@patch_by_wrapping(SharePartition, "release_expired_locks")
 def _expire_that_expires_locks_early(original: Any, self: Any, now_ms: int) -> Any:
     return original(self, now_ms + 2_000)
 

@@ -22,13 +22,13 @@ STREAMS_MUTATIONS: dict[str, Mutation] = {
     "task-revocation-unawaited": _streams(
         "tasks to revoke count as revoked at once",
         ("G5",),
-        patch_to_return(task_reconciliation._TaskReconciliationStep, "still_owns", False),
+        patch_to_return(task_reconciliation._TaskReconciliationStep, "still_owns_any", False),
         ("member_kill", "member_pause"),
     ),
     "streams-stale-epoch-commits": _streams(
         "a member of a streams group can commit in any epoch, and after its removal",
         ("G3",),
-        patch_to_return(StreamsGroup, "check_commit", None),
+        patch_to_return(StreamsGroup, "check_offset_commit", None),
         ("member_pause", "member_kill"),
     ),
     "streams-unheard": _streams(

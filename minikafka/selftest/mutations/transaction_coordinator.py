@@ -62,7 +62,7 @@ def _on_loaded_that_drops_pending_markers_on_load(original: Any, self: Any, now:
     self._owed.clear()
 
 
-@patch_by_wrapping(TransactionCoordinator, "complete")
+@patch_by_wrapping(TransactionCoordinator, "complete_transaction")
 def _bug_that_completes_transactions_twice(
     original: Any, self: Any, owed: Any, now: Any
 ) -> Any:
@@ -70,13 +70,13 @@ def _bug_that_completes_transactions_twice(
     return replace(decision, records=(*decision.records, *decision.records))
 
 
-@patch_by_wrapping(marker_sender, "outcome_of")
+@patch_by_wrapping(marker_sender, "marker_outcome_for_error")
 def _outcome_of_that_never_retries_failed_markers(original: Any, code: Any) -> Any:
     outcome = original(code)
     return MarkerOutcome.NEEDLESS if outcome is MarkerOutcome.AGAIN else outcome
 
 
-@patch_by_wrapping(transaction_coordinator, "initialize")
+@patch_by_wrapping(transaction_coordinator, "init_producer_id")
 def _bug_that_initializes_producers_without_fencing(
     original: Any, known: Any, command: Any, new_producer_id: Any, **options: Any
 ) -> Any:

@@ -27,15 +27,15 @@ def _bug_that_reads_open_transactions() -> list[Patch]:
     return [(ReadableLog, "last_stable_offset", stable)]
 
 
-@patch_by_wrapping(TransactionIndex, "end")
+@patch_by_wrapping(TransactionIndex, "end_transaction")
 def _end_that_advances_lso_on_uncommitted_marker(
     original: Any, self: Any, *ended: Any, committed: bool
 ) -> None:
     original(self, *ended, committed=committed)
-    self.on_high_watermark(NEVER)
+    self.on_high_watermark_advanced(NEVER)
 
 
-@patch_by_wrapping(PartitionLog, "_open")
+@patch_by_wrapping(PartitionLog, "_load_from_storage")
 def _open_that_drops_aborted_index_on_restart(original: Any, self: Any) -> None:
     original(self)
     self.producers.transactions.aborted.clear()
@@ -110,7 +110,7 @@ TRANSACTED_MUTATIONS: dict[str, Mutation] = {
     "M69": transactional(
         "offsets of transactions apply in the order of their markers",
         ("G4",),
-        patch_to_return(PendingOffsets, "supersede", None),
+        patch_to_return(PendingOffsets, "supersede_by_later_commit", None),
         ("coordinator_kill", "kill"),
         ancestor="KAFKA-5247, KAFKA-14505",
     ),

@@ -319,7 +319,7 @@ class GroupWorkload:
             return describe_unconverged_share_group(
                 coordinator.coordinator, plan, model, self._partitions
             )
-        group = coordinator.coordinator.group(plan.name)
+        group = coordinator.coordinator.classic_group(plan.name)
         if group is None or group.state is not GroupState.STABLE:
             return "unknown" if group is None else group.state.value
         if len(group.members) != plan.members:

@@ -236,7 +236,7 @@ def describe_unexpired_data(simulation: Simulation) -> str | None:
             is_led = partition.leader is not None
             if is_led and partition.topic_partition.topic == OFFSETS_TOPIC:
                 index = partition.topic_partition.partition
-                offsets = node.groups.runner_for_partition(index).coordinator.offsets()
+                offsets = node.groups.runner_for_partition(index).coordinator.all_offsets()
                 if offsets:
                     return f"the offsets of empty groups have not expired: {list(offsets)}"
     if model.transactions.known and not model.transactions.may_have_lost:

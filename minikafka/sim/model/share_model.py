@@ -18,7 +18,7 @@ from minikafka.core.shares.share_state_records import (
     ShareRecord,
     ShareSnapshot,
     ShareUpdate,
-    StoredShare,
+    StoredShareState,
     StoredUpdate,
     decode_share_record,
 )
@@ -145,7 +145,7 @@ class ShareModel:
             share.start_offset = -1
             share.states = {}
             share.deliveries = {}
-        if isinstance(value, StoredShare) and not value.leader_epoch and not value.batches:
+        if isinstance(value, StoredShareState) and not value.leader_epoch and not value.batches:
             # The share-partition is initialized, possibly again: the leader epoch starts at 0.
             share.leader_epoch = 0
         self._record_epoch_or_offset_regression(record, share, state_epoch, start)

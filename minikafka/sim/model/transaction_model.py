@@ -127,5 +127,5 @@ class TransactionModel:
         """Return a transaction that is ongoing, or whose markers are not all written."""
         for transactional_id, known in self.known.items():
             if known.state in (*PREPARED, TransactionState.ONGOING):
-                return f"{transactional_id}: {known.state.text}"
+                return f"{transactional_id}: {known.state.wire_name}"
         return None

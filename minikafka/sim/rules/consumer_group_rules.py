@@ -12,7 +12,7 @@ from typing import Any
 
 from minikafka.core.base.errors import ErrorCode
 from minikafka.core.base.ids import TopicPartition
-from minikafka.core.groups.assignable_topics import Partitions, partitions_of
+from minikafka.core.groups.assignable_topics import Partitions, group_partitions_by_topic
 from minikafka.core.groups.group_commands import (
     CommitOffsets,
     ConsumerHeartbeat,
@@ -178,7 +178,7 @@ def _partition_or_task_of_offset(group: Group, offset: OffsetToCommit) -> Partit
     readers = [
         subtopology.subtopology_id
         for subtopology in subtopologies
-        if offset.topic in subtopology.sources
+        if offset.topic in subtopology.input_topic_names
     ]
     return "".join(readers), offset.partition
 
@@ -444,7 +444,9 @@ def _assignment_in_response(response: Mapping[str, Any]) -> Partitions | TargetT
     if not isinstance(assignment, dict):
         return None
     topics = assignment["topic_partitions"]
-    return partitions_of((topic["topic_id"], topic["partitions"]) for topic in topics)
+    return group_partitions_by_topic(
+        (topic["topic_id"], topic["partitions"]) for topic in topics
+    )
 
 
 def _parse_task_ids(shapes: Iterable[Mapping[str, Any]]) -> frozenset[TaskId]:

@@ -78,7 +78,7 @@ def _check_brokers_active(
         living = model.brokers.get(broker)
         if living is None or not simulation.broker(broker).running:
             return "L2", f"broker {broker} is not up"
-        if not image.is_active(broker):
+        if not image.is_broker_active(broker):
             return "L2", f"broker {broker} is fenced"
         # The metadata may still have the registration of the previous process.
         if living.lifecycle.broker_epoch != image.brokers[broker].broker_epoch:
@@ -211,7 +211,7 @@ def check_replicas_equal(simulation: Simulation) -> UnmetRule | None:
         if missing is not None:
             return "R20", Problem(missing, name, partition.surviving_committed_end - 1)
         # Replicas compact at different times. Below the gaps only the newest values are equal.
-        start = max(max(log.log_start_offset, log.gaps_below) for _, log in present)
+        start = max(max(log.log_start_offset, log.compaction_gaps_below) for _, log in present)
         first_broker, first = present[0]
         content = _log_bytes_from(first, start)
         epochs = _leader_epochs_from(first, start)

@@ -25,7 +25,7 @@ LATE_MS = 10_000
 
 def _groups_before_and_after(event: GroupEvent) -> Iterator[tuple[SeenGroup, ClassicGroup]]:
     """Yield each group of a coordinator before and after its step."""
-    for group in event.groups.coordinator.groups():
+    for group in event.groups.coordinator.classic_groups():
         before = event.offsets.seen.get(group.group_id)
         if before is not None:
             yield before, group
@@ -52,7 +52,7 @@ def _check_generations_only_grow(event: GroupEvent) -> str | None:
                 f"({before.state.value})",
                 group=group.group_id,
             )
-    for group in event.groups.coordinator.groups():
+    for group in event.groups.coordinator.classic_groups():
         synced = event.offsets.group_history(group.group_id).synced
         if group.group_id not in event.offsets.seen and group.generation_id < synced:
             return Problem(
@@ -78,7 +78,7 @@ def _check_only_the_present_generation_commits(event: CommandEvent) -> str | Non
         is not None
     ):
         return None  # `consumer_group_rules` checks this group
-    group = event.groups.coordinator.group(command.group_id)
+    group = event.groups.coordinator.classic_group(command.group_id)
     who = f"group {command.group_id}: {command.member_id!r} commits"
     if command.generation_id < 0:
         if command.producer is None and group is not None and group.members:
@@ -187,7 +187,7 @@ def _check_group_instance_ids_are_unique(event: GroupEvent) -> str | None:
     """No two members have the same group.instance.id (KIP-345)."""
     if not event.latest:
         return None
-    for group in event.groups.coordinator.groups():
+    for group in event.groups.coordinator.classic_groups():
         holders: dict[str, str] = {}
         for member_id, member in group.members.items():
             instance_id = member.group_instance_id
@@ -226,7 +226,7 @@ def _check_subscribed_offsets_do_not_expire(event: GroupEvent) -> str | None:
     for record in event.decision.records:
         if not isinstance(record, OffsetCommitted) or record.value is not None:
             continue
-        group = event.groups.coordinator.group(record.group_id)
+        group = event.groups.coordinator.classic_group(record.group_id)
         image = event.model.image
         if group is None or not group.members or image is None:
             continue

@@ -92,7 +92,7 @@ class InvariantObserver:
         """Store a clean shutdown."""
         self._model.record_clean_shutdown(self._id)
 
-    def opened(self, log: PartitionLog) -> None:
+    def on_log_opened(self, log: PartitionLog) -> None:
         """Compare the log on the disk with the log before the crash."""
         partition_model = self._model.get_or_create_partition(log)
         old = partition_model.chains.get(self._id)
@@ -130,7 +130,7 @@ class InvariantObserver:
                 ):
                     partition_model.permit_loss_of_sole_copies(chain, hole.start, hole.end)
 
-    def appended(self, log: PartitionLog, batches: Sequence[Batch]) -> None:
+    def on_batches_appended(self, log: PartitionLog, batches: Sequence[Batch]) -> None:
         """Add new batches to the model and check them."""
         partition_model = self._model.get_or_create_partition(log)
         chain = partition_model.chains[self._id]
@@ -179,7 +179,7 @@ class InvariantObserver:
         follower = None if partition is None else partition.follower
         return None if follower is None else partition_model.chains.get(follower.leader_id)
 
-    def truncated(self, log: PartitionLog, old_end: Offset) -> None:
+    def on_log_truncated(self, log: PartitionLog, old_end: Offset) -> None:
         """Remove truncated batches from the model and check the truncation."""
         partition_model = self._model.get_or_create_partition(log)
         chain = partition_model.chains[self._id]
@@ -194,7 +194,7 @@ class InvariantObserver:
             self._build_replica_event(log, partition_model, chain, removed, old_end),
         )
 
-    def watermark_moved(self, log: PartitionLog, old_watermark: Offset) -> None:
+    def on_high_watermark_advanced(self, log: PartitionLog, old_watermark: Offset) -> None:
         """Add newly committed batches to the model and check the high watermark."""
         partition_model = self._model.get_or_create_partition(log)
         chain = partition_model.chains[self._id]
@@ -269,7 +269,7 @@ class InvariantObserver:
                 partition_model.surviving_committed_end, min(leader.min_isr, known)
             )
 
-    def compacted(
+    def on_segments_compacted(
         self, log: PartitionLog, sources: Sequence[Segment], batches: Sequence[Batch]
     ) -> None:
         """Check a compaction of the segments `sources`."""
@@ -286,7 +286,7 @@ class InvariantObserver:
         event = CompactedLog(self._id, log, sources, batches, self._broker.clock, chain)
         self._run_checks("compacted", event)
 
-    def filled(self, log: PartitionLog, start: Offset, end: Offset) -> None:
+    def on_hole_filled(self, log: PartitionLog, start: Offset, end: Offset) -> None:
         """Check the copy that a repair has taken from a replica, which may have compacted it."""
         partition_model = self._model.get_or_create_partition(log)
         chain = partition_model.chains[self._id]
@@ -297,11 +297,11 @@ class InvariantObserver:
         chain.mark_compacted(start, end, [batch.base_offset for batch in batches])
         self._run_checks("filled", RepairEvent(self._id, partition_model, chain, batches))
 
-    def deleted(self, log: PartitionLog) -> None:
+    def on_log_deleted(self, log: PartitionLog) -> None:
         """Remove a replica that was reassigned. If it returns, it starts with an empty log."""
         self._forget_replica(self._model.get_or_create_partition(log))
 
-    def stray_logs_deleted(self, names: Sequence[str]) -> None:
+    def on_stray_logs_deleted(self, names: Sequence[str]) -> None:
         """Remove replicas that were reassigned while the broker was down."""
         for partition_model in self._model.partitions.values():
             if partition_model.name in names:
@@ -403,7 +403,7 @@ class InvariantObserver:
             "commanded", CommandEvent(self._id, groups, offsets, command, now.ms, latest)
         )
         if latest:
-            offsets.record_command(command, groups.coordinator.groups(), now.ms)
+            offsets.record_command(command, groups.coordinator.classic_groups(), now.ms)
 
     def on_group_state_changed(
         self,
@@ -429,7 +429,7 @@ class InvariantObserver:
         if latest:
             # The coordinator decided before it wrote the records, and the disk may be slow.
             began_ms = self._began_ms()
-            offsets.snapshot_groups(groups.coordinator.groups(), began_ms)
+            offsets.snapshot_groups(groups.coordinator.classic_groups(), began_ms)
             offsets.consumers.snapshot_groups(
                 consumer_and_streams_groups(groups.coordinator.table), began_ms
             )
@@ -532,4 +532,4 @@ def _prefer_undamaged_replica_log(
 def _may_lack_earlier_records(log: PartitionLog, old: PartitionLog) -> bool:
     """Return True if a log that has shrunk may lack records before its end."""
     starts_later = log.log_start_offset > old.log_start_offset
-    return log.size_bytes < old.size_bytes and (starts_later or log.gaps_below > 0)
+    return log.size_bytes < old.size_bytes and (starts_later or log.compaction_gaps_below > 0)

@@ -9,7 +9,7 @@ from collections.abc import Sequence
 
 from minikafka.core.base.errors import BrokerBug, KafkaError
 from minikafka.core.base.ids import BrokerId
-from minikafka.core.log.log_invariants import check_epochs
+from minikafka.core.log.log_invariants import check_epochs_match_batches
 from minikafka.core.log.partition_log import PartitionLog
 from minikafka.core.records.batch import check_crc
 from minikafka.core.wire.versions import ApiKey
@@ -223,7 +223,7 @@ def _record_low_watermark(answer: ResponseEvent) -> None:
             led = answer.broker.replicas.partition((topic["name"], result["partition_index"]))
             if led is None or led.leader is None or result["error_code"]:
                 continue
-            for broker in filter(answer.broker.image.is_active, led.leader.isr):
+            for broker in filter(answer.broker.image.is_broker_active, led.leader.isr):
                 promise = result["low_watermark"], answer.model.disk_losses(broker)
                 answer.model.get_or_create_partition(led.log).deleted_below[broker] = promise
 
@@ -279,8 +279,8 @@ def _check_recovered_epoch_cache_matches_batches(open_event: OpenEvent) -> str |
 
 def _check_epoch_cache(broker: BrokerId, log: PartitionLog, *, is_leader: bool) -> str | None:
     try:
-        offsets = log.log_start_offset, log.log_end_offset, log.gaps_below
-        check_epochs(log.epochs, log.segments, *offsets)
+        offsets = log.log_start_offset, log.log_end_offset, log.compaction_gaps_below
+        check_epochs_match_batches(log.epochs, log.segments, *offsets)
     except BrokerBug as error:
         return f"broker {broker}, {log.partition}: {error}"
     entries = log.epochs.entries

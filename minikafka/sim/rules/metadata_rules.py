@@ -71,7 +71,7 @@ def _affected_partitions(
     delta = apply_event.delta
     names = delta.partitions_changed
     if delta.brokers_changed:
-        names = image.full_delta().partitions_changed
+        names = image.delta_from_empty().partitions_changed
     for name in names:
         partition = image.partition(name)
         if partition is not None:

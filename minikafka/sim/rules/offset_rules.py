@@ -178,7 +178,7 @@ def _check_new_coordinator_loads_committed_offsets(event: GroupEvent) -> str | N
     """A new coordinator has loaded exactly the offsets of the committed log."""
     if not event.first or not event.latest:
         return None
-    loaded = event.groups.coordinator.offsets()
+    loaded = event.groups.coordinator.all_offsets()
     true = event.offsets.last_committed_offsets()
     if loaded == true:
         return None
@@ -200,7 +200,7 @@ def _check_only_committed_offsets_are_visible(event: GroupEvent) -> str | None:
     coordinator = event.groups.coordinator
     broker = event.model.brokers.get(event.broker)
     release = NEWEST_RELEASE if broker is None else broker.config.release
-    ids = [group.group_id for group in coordinator.groups()]
+    ids = [group.group_id for group in coordinator.classic_groups()]
     for group_id in (*ids, *coordinator.table.consumers, *coordinator.table.streams):
         for partition, value in coordinator.committed_offsets_of(group_id).items():
             if _drop_topic_id_if_not_stored(value, release) not in event.offsets.commits.get(

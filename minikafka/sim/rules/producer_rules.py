@@ -202,7 +202,7 @@ def _check_producer_state(
     """
     if partition_model.given_up:
         return None
-    start = max(log.log_start_offset, log.gaps_below)
+    start = max(log.log_start_offset, log.compaction_gaps_below)
     in_log = _rebuild_producer_states(log.batches())
     known = log.producers.entries
     for producer_id, entry in known.items():

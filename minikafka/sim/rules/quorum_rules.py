@@ -14,7 +14,7 @@ from minikafka.core.metadata.metadata_records import decode_record
 from minikafka.core.metadata.snapshot import image_records
 from minikafka.core.quorum.commit import majority_count
 from minikafka.core.quorum.control import voter_sets
-from minikafka.core.quorum.election import is_up_to_date
+from minikafka.core.quorum.election import is_candidate_log_up_to_date
 from minikafka.core.quorum.roles import Role
 from minikafka.core.quorum.snapshots import SnapshotStore, snapshot_payloads
 from minikafka.core.quorum.voters import Voter, VoterSet
@@ -111,7 +111,7 @@ def _check_one_durable_vote_in_an_epoch(answer: ResponseEvent) -> str | None:
     given = answer.model.votes.setdefault((voter, epoch), granted.replica_id)
     if given != granted.replica_id:
         return f"node {voter} votes for {given} and {granted.replica_id} in epoch {epoch}"
-    stored = machine.stored_state()
+    stored = machine.read_election_state()
     if (stored.epoch, stored.voted_id) != (epoch, granted.replica_id):
         return (
             f"node {voter} votes for {granted.replica_id} in epoch {epoch}, but has stored "
@@ -129,7 +129,7 @@ def _check_vote_requires_up_to_date_candidate_log(answer: ResponseEvent) -> str 
     machine = answer.broker.quorum.machine
     epoch = granted.last_offset_epoch if granted.last_offset else -1
     end = machine.log_end._replace(epoch=epoch, offset=granted.last_offset)
-    if not is_up_to_date(end, machine.log_end):
+    if not is_candidate_log_up_to_date(end, machine.log_end):
         return (
             f"node {machine.node_id} with log end {machine.log_end} votes for a log that "
             f"ends at {end}"
@@ -155,7 +155,7 @@ def _check_no_pre_vote_against_a_live_leader(answer: ResponseEvent) -> str | Non
             f"{machine.role.value} in epoch {machine.epoch}"
         )
     node = machine.node_id
-    stored = machine.stored_state()
+    stored = machine.read_election_state()
     given = answer.model.votes.get((node, stored.epoch))
     if stored.voted_id == granted.replica_id != given:
         return f"node {node} has stored a pre-vote for {granted.replica_id}: {stored}"

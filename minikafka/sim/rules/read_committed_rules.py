@@ -134,7 +134,9 @@ def _check_aborted_transactions_are_listed(answer: ResponseEvent) -> str | None:
         transactions = scan_transactions(partition.log)
         listed = result.aborted_transactions or []
         # Compaction or retention may have removed the first batches of a listed transaction, or all.
-        whole_from = max(partition.log.gaps_below, partition.log.segments[0].base_offset)
+        whole_from = max(
+            partition.log.compaction_gaps_below, partition.log.segments[0].base_offset
+        )
         thinned = {
             aborted: transactions.next_abort_marker_offset(*aborted)
             for aborted in listed

@@ -254,7 +254,7 @@ def _check_new_isr_members_have_caught_up(event: IsrProposalEvent) -> str | None
         if member in leader.isr:
             continue
         broker = living.image.brokers.get(member)
-        if broker is None or not broker.active or epoch not in (broker.broker_epoch, -1):
+        if broker is None or not broker.is_active or epoch not in (broker.broker_epoch, -1):
             return (
                 f"{expected.name}: the leader requests an ISR with broker {member} in broker "
                 f"epoch {epoch}, but the registration is {broker}"

@@ -69,7 +69,7 @@ def _acquired_records(answer: ResponseEvent) -> Iterator[_AcquiredRecord]:
             share = answer.model.shares.get_or_create_share_partition(key)
             for batch in partition["acquired_records"]:
                 for offset in range(batch["first_offset"], batch["last_offset"] + 1):
-                    holder = live.share.lock_holder(offset)
+                    holder = live.share.lock_holder_and_deadline(offset)
                     if holder is not None and holder[0] == request.member_id:
                         count = batch["delivery_count"]
                         yield _AcquiredRecord(key, share, live, offset, count, holder[1])
@@ -187,7 +187,7 @@ def _check_ended_sessions_hold_no_records(answer: ResponseEvent) -> str | None:
         if key.group_id != request.group_id or live is None or live.share is None:
             continue
         for offset, hold in share.holds.items():
-            holder = live.share.lock_holder(offset)
+            holder = live.share.lock_holder_and_deadline(offset)
             held = holder is not None and holder[0] == request.member_id
             if held and hold.live is live and hold.member_id == request.member_id:
                 text = (

@@ -254,7 +254,7 @@ class ClusterRecorder:
         coordinator = event.groups.coordinator
         states: list[tuple[str, str, Iterable[str]]] = [
             (group.group_id, f"generation {group.generation_id}", group.members)
-            for group in coordinator.groups()
+            for group in coordinator.classic_groups()
         ]
         states += [
             (group.group_id, f"epoch {group.epoch}", group.members)
@@ -271,7 +271,9 @@ class ClusterRecorder:
     def _record_transaction_state(self, event: TransactionEvent) -> None:
         after = event.after
         text = (
-            "expired" if after is None else f"{after.state.text}, epoch {after.producer_epoch}"
+            "expired"
+            if after is None
+            else f"{after.state.wire_name}, epoch {after.producer_epoch}"
         )
         self._add_step("transaction", name=event.transactional_id, text=text)
 

@@ -68,7 +68,7 @@ async def test_every_broker_applies_the_same_metadata_log(transport: Transport) 
         await cluster.wait_until(same_metadata(cluster))
         brokers = [broker(cluster, each) for each in cluster.brokers]
         logs = [each.replicas.partition(METADATA_PARTITION) for each in brokers]
-        assert len({log.log.all_bytes() for log in logs if log is not None}) == 1
+        assert len({log.log.concatenated_batch_bytes() for log in logs if log is not None}) == 1
         assert all(each.image.topics == brokers[0].image.topics for each in brokers)
         assert [each.is_controller for each in brokers] == [True, False, False]
         assert [each.metadata.controller_id for each in brokers] == [1, 1, 1]

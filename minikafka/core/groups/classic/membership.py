@@ -50,7 +50,7 @@ class _JoinInProgress:
         self.answer = answer
         self.now = now
 
-    def refuse(self, error: ErrorCode, member_id: str) -> Decision[None]:
+    def respond_with_error(self, error: ErrorCode, member_id: str) -> Decision[None]:
         """Respond with an error, and change nothing."""
         self.answer.set_result(JoinAnswer(error, member_id))
         return NOTHING
@@ -75,7 +75,7 @@ class _JoinInProgress:
             and group.previous_state is GroupState.EMPTY
         ):
             group.new_member_added = True
-        group.add(member, self.answer)
+        group.add_member(member, self.answer)
         # A new member sends no heartbeats while it waits, so its session timeout cannot apply.
         schedule_heartbeat_timeout(
             self.table, group, member, self.now, NEW_MEMBER_JOIN_TIMEOUT_MS
@@ -117,9 +117,9 @@ def join_group(
         table.groups[command.group_id] = group
     join = _JoinInProgress(table, group, command, answer, now)
     if not _has_room_for_member(table, group, command.member_id):
-        group.remove(command.member_id)
+        group.remove_member(command.member_id)
         table.timers.cancel(("heartbeat", group.group_id, command.member_id))
-        decision = join.refuse(ErrorCode.GROUP_MAX_SIZE_REACHED, UNKNOWN_MEMBER)
+        decision = join.respond_with_error(ErrorCode.GROUP_MAX_SIZE_REACHED, UNKNOWN_MEMBER)
     elif unknown:
         decision = _join_new_member(join)
     else:
@@ -163,7 +163,7 @@ def _has_room_for_member(table: GroupTable, group: ClassicGroup, member_id: str)
         return True
     if group.state is GroupState.PREPARING_REBALANCE:
         waits = member is not None and member.awaiting_join is not None
-        return waits or group.joining_count < limit
+        return waits or group.joining_member_count < limit
     return member is not None or len(group.members) < limit
 
 
@@ -172,9 +172,9 @@ def _join_new_member(join: _JoinInProgress) -> Decision[None]:
     group = join.group
     table = join.table
     if group.state is GroupState.DEAD:
-        return join.refuse(ErrorCode.COORDINATOR_NOT_AVAILABLE, UNKNOWN_MEMBER)
+        return join.respond_with_error(ErrorCode.COORDINATOR_NOT_AVAILABLE, UNKNOWN_MEMBER)
     if not group.supports_protocols(command.protocol_type, command.protocols):
-        return join.refuse(ErrorCode.INCONSISTENT_GROUP_PROTOCOL, UNKNOWN_MEMBER)
+        return join.respond_with_error(ErrorCode.INCONSISTENT_GROUP_PROTOCOL, UNKNOWN_MEMBER)
     instance_id = command.group_instance_id
     if instance_id is not None:
         member_id = table.new_member_id(instance_id)
@@ -189,7 +189,7 @@ def _join_new_member(join: _JoinInProgress) -> Decision[None]:
     deadline_ms = join.now.ms + command.session_timeout_ms
     key = ("heartbeat", group.group_id, member_id)
     table.timers.schedule(key, deadline_ms, lambda now: _expire_pending_member(table, key, now))
-    return join.refuse(ErrorCode.MEMBER_ID_REQUIRED, member_id)
+    return join.respond_with_error(ErrorCode.MEMBER_ID_REQUIRED, member_id)
 
 
 def _expire_pending_member(
@@ -200,8 +200,8 @@ def _expire_pending_member(
     group = table.groups.get(group_id)
     if group is None or member_id not in group.pending_joins:
         return NOTHING
-    group.remove(member_id)
-    if group.state is GroupState.PREPARING_REBALANCE and group.has_all_joined():
+    group.remove_member(member_id)
+    if group.state is GroupState.PREPARING_REBALANCE and group.have_all_members_joined():
         return complete_join_phase(table, group, now)
     return NOTHING
 
@@ -211,22 +211,24 @@ def _join_existing_member(join: _JoinInProgress) -> Decision[None]:
     group = join.group
     member_id = command.member_id
     if group.state is GroupState.DEAD:
-        return join.refuse(ErrorCode.COORDINATOR_NOT_AVAILABLE, member_id)
+        return join.respond_with_error(ErrorCode.COORDINATOR_NOT_AVAILABLE, member_id)
     if not group.supports_protocols(command.protocol_type, command.protocols):
-        return join.refuse(ErrorCode.INCONSISTENT_GROUP_PROTOCOL, member_id)
+        return join.respond_with_error(ErrorCode.INCONSISTENT_GROUP_PROTOCOL, member_id)
     if member_id in group.pending_joins:
         if command.group_instance_id is not None:
             # The id was given to a dynamic member; Kafka fails on it (UNKNOWN_SERVER_ERROR).
             raise KafkaError(ErrorCode.UNKNOWN_SERVER_ERROR)
         return join.add_member(member_id)
     try:
-        group.check_member(member_id, command.group_instance_id)
+        group.check_member_known_and_unfenced(member_id, command.group_instance_id)
     except KafkaError as error:
-        return join.refuse(error.code, member_id)
-    return _rejoin(join, group.members[member_id])
+        return join.respond_with_error(error.code, member_id)
+    return _repeat_join_answer_or_rebalance(join, group.members[member_id])
 
 
-def _rejoin(join: _JoinInProgress, member: ClassicGroupMember) -> Decision[None]:
+def _repeat_join_answer_or_rebalance(
+    join: _JoinInProgress, member: ClassicGroupMember
+) -> Decision[None]:
     """Respond to a member of the group: repeat the last response, or start a rebalance."""
     group = join.group
     same = member.protocols == join.command.protocols
@@ -245,7 +247,7 @@ def _rejoin(join: _JoinInProgress, member: ClassicGroupMember) -> Decision[None]
             return join.update_and_rebalance(member)
         join.answer.set_result(build_join_answer(group, member.member_id))
         return NOTHING
-    return join.refuse(ErrorCode.UNKNOWN_MEMBER_ID, member.member_id)
+    return join.respond_with_error(ErrorCode.UNKNOWN_MEMBER_ID, member.member_id)
 
 
 # --- static members ----------------------------------------------------------------------
@@ -265,7 +267,7 @@ def _replace_static_member(
     old_id = group.static_members[instance_id]
     old = group.members[old_id]
     old_leader = group.leader
-    member = group.replace_static(instance_id, old_id, new_id)
+    member = group.replace_static_member(instance_id, old_id, new_id)
     schedule_heartbeat_timeout(table, group, member, now)
     join.update_member(member)
     if group.state is GroupState.STABLE:
@@ -323,7 +325,7 @@ def _revert_static_replacement(
     generation = build_join_answer(group, UNKNOWN_MEMBER)
     waiting = member.awaiting_join
     member.awaiting_join = None
-    restored = group.replace_static(instance_id, member.member_id, old.member_id)
+    restored = group.replace_static_member(instance_id, member.member_id, old.member_id)
     restored.protocols = old.protocols
     restored.rebalance_timeout_ms = old.rebalance_timeout_ms
     restored.session_timeout_ms = old.session_timeout_ms
@@ -389,12 +391,12 @@ def _remove_leaving_member(
         member_id = static_member_id
     elif member_id not in group.pending_joins:
         try:
-            group.check_member(member_id, instance_id)
+            group.check_member_known_and_unfenced(member_id, instance_id)
         except KafkaError as error:
             return error.code
     member = group.members.get(member_id)
     if member is not None:
         member.complete_join(JoinAnswer(ErrorCode.UNKNOWN_MEMBER_ID, UNKNOWN_MEMBER))
-    group.remove(member_id)
+    group.remove_member(member_id)
     table.timers.cancel(("heartbeat", group.group_id, member_id))
     return ErrorCode.NONE

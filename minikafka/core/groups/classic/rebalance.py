@@ -37,7 +37,7 @@ def prepare_rebalance(table: GroupTable, group: ClassicGroup, now: Moment) -> De
     """Start a rebalance. Members that wait for an assignment get REBALANCE_IN_PROGRESS."""
     group_id = group.group_id
     if group.state is GroupState.COMPLETING_REBALANCE:
-        reset_assignment(table, group, ErrorCode.REBALANCE_IN_PROGRESS, now)
+        reset_assignment_and_send_error(table, group, ErrorCode.REBALANCE_IN_PROGRESS, now)
     group.pending_syncs.clear()
     table.timers.cancel(("sync", group_id))
     initial = group.state is GroupState.EMPTY
@@ -46,15 +46,15 @@ def prepare_rebalance(table: GroupTable, group: ClassicGroup, now: Moment) -> De
         # Members tend to start together, and each would cause its own rebalance (KIP-134).
         delay_ms = table.limits.group_initial_rebalance_delay_ms
         remaining_ms = max(group.rebalance_timeout_ms() - delay_ms, 0)
-        _schedule_initial_delay(table, group_id, delay_ms, remaining_ms, now)
+        _schedule_initial_rebalance_delay(table, group_id, delay_ms, remaining_ms, now)
         return NOTHING
-    if group.has_all_joined():
+    if group.have_all_members_joined():
         return complete_join_phase(table, group, now)
     _schedule_join_timeout(table, group, now)
     return NOTHING
 
 
-def _schedule_initial_delay(
+def _schedule_initial_rebalance_delay(
     table: GroupTable, group_id: str, delay_ms: int, remaining_ms: int, now: Moment
 ) -> None:
     def complete_or_extend_delay(fired_at: Moment) -> Decision[None]:
@@ -65,7 +65,7 @@ def _schedule_initial_delay(
             return complete_join_phase(table, group, fired_at)
         group.new_member_added = False
         next_ms = min(table.limits.group_initial_rebalance_delay_ms, remaining_ms)
-        _schedule_initial_delay(
+        _schedule_initial_rebalance_delay(
             table, group_id, next_ms, max(remaining_ms - delay_ms, 0), fired_at
         )
         return NOTHING
@@ -87,7 +87,7 @@ def maybe_complete_join(table: GroupTable, group: ClassicGroup, now: Moment) -> 
     if (
         group.state is not GroupState.PREPARING_REBALANCE
         or group.previous_state is GroupState.EMPTY
-        or not group.has_all_joined()
+        or not group.have_all_members_joined()
     ):
         return NOTHING
     return complete_join_phase(table, group, now)
@@ -102,15 +102,15 @@ def complete_join_phase(table: GroupTable, group: ClassicGroup, now: Moment) -> 
     table.timers.cancel(("join", group.group_id))
     for member in tuple(group.members.values()):
         if member.awaiting_join is None and member.group_instance_id is None:
-            group.remove(member.member_id)
+            group.remove_member(member.member_id)
             table.timers.cancel(("heartbeat", group.group_id, member.member_id))
     if group.state is GroupState.DEAD:
         return NOTHING
-    if not group.elect_joined_leader() and group.members:
+    if not group.elect_leader_among_joined() and group.members:
         # Only static members that have not joined are left. They stay until their sessions expire.
         _schedule_join_timeout(table, group, now)
         return NOTHING
-    group.begin_generation(now.timestamp_ms)
+    group.begin_next_generation(now.timestamp_ms)
     if group.state is GroupState.EMPTY:
         return Decision((group.metadata_record({}),), None, _ignore_commit_result)
     for member in group.members.values():
@@ -150,7 +150,7 @@ def _schedule_sync_timeout(table: GroupTable, group: ClassicGroup, now: Moment) 
     group_id = group.group_id
     generation_id = group.generation_id
 
-    def expire(fired_at: Moment) -> Decision[None]:
+    def on_sync_timeout(fired_at: Moment) -> Decision[None]:
         current = table.groups.get(group_id)
         if current is None or current.generation_id != generation_id:
             return NOTHING
@@ -160,18 +160,18 @@ def _schedule_sync_timeout(table: GroupTable, group: ClassicGroup, now: Moment) 
         if not missing:
             return NOTHING
         for member_id in missing:
-            current.remove(member_id)
+            current.remove_member(member_id)
             table.timers.cancel(("heartbeat", group_id, member_id))
         return prepare_rebalance(table, current, fired_at)
 
     deadline_ms = now.ms + group.rebalance_timeout_ms()
-    table.timers.schedule(("sync", group_id), deadline_ms, expire)
+    table.timers.schedule(("sync", group_id), deadline_ms, on_sync_timeout)
 
 
 # --- assignments -------------------------------------------------------------------------
 
 
-def reset_assignment(
+def reset_assignment_and_send_error(
     table: GroupTable, group: ClassicGroup, error: ErrorCode, now: Moment
 ) -> None:
     """Clear all assignments, and respond with `error` to the members that wait for one."""
@@ -210,7 +210,7 @@ def schedule_heartbeat_timeout(
     group_id = group.group_id
     member_id = member.member_id
 
-    def expire(fired_at: Moment) -> Decision[None]:
+    def on_heartbeat_timeout(fired_at: Moment) -> Decision[None]:
         current = table.groups.get(group_id)
         silent = None if current is None else current.members.get(member_id)
         if current is None or silent is None or silent.has_satisfied_heartbeat():
@@ -218,7 +218,7 @@ def schedule_heartbeat_timeout(
         return remove_member(table, current, silent, fired_at)
 
     deadline_ms = now.ms + (member.session_timeout_ms if timeout_ms is None else timeout_ms)
-    table.timers.schedule(("heartbeat", group_id, member_id), deadline_ms, expire)
+    table.timers.schedule(("heartbeat", group_id, member_id), deadline_ms, on_heartbeat_timeout)
 
 
 def remove_member(
@@ -230,9 +230,9 @@ def remove_member(
     again.
     """
     member.complete_join(JoinAnswer(ErrorCode.UNKNOWN_MEMBER_ID, UNKNOWN_MEMBER))
-    group.remove(member.member_id)
+    group.remove_member(member.member_id)
     if group.state in (GroupState.STABLE, GroupState.COMPLETING_REBALANCE):
         return rebalance_or_complete_join(table, group, now)
-    if group.state is GroupState.PREPARING_REBALANCE and group.has_all_joined():
+    if group.state is GroupState.PREPARING_REBALANCE and group.have_all_members_joined():
         return complete_join_phase(table, group, now)
     return NOTHING

@@ -10,7 +10,7 @@ from minikafka.core.base.deferred import Deferred
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.groups.classic.rebalance import (
     rebalance_or_complete_join,
-    reset_assignment,
+    reset_assignment_and_send_error,
     schedule_heartbeat_timeout,
     send_assignment,
 )
@@ -55,7 +55,7 @@ def _sync_request_error(group: ClassicGroup, command: SyncGroup) -> ErrorCode:
     if group.state is GroupState.DEAD:
         return ErrorCode.COORDINATOR_NOT_AVAILABLE
     try:
-        group.check_member(command.member_id, command.group_instance_id)
+        group.check_member_known_and_unfenced(command.member_id, command.group_instance_id)
     except KafkaError as error:
         return error.code
     if command.generation_id != group.generation_id:
@@ -85,7 +85,7 @@ def _store_assignment(
         ):
             return
         if error is not ErrorCode.NONE:
-            reset_assignment(table, group, error, now)
+            reset_assignment_and_send_error(table, group, error, now)
             rebalance_or_complete_join(table, group, now)
             return
         for member in group.members.values():
@@ -96,7 +96,7 @@ def _store_assignment(
     return Decision((group.metadata_record(assignment),), None, on_commit)
 
 
-def heartbeat(table: GroupTable, command: Heartbeat, now: Moment) -> Decision[ErrorCode]:
+def handle_heartbeat(table: GroupTable, command: Heartbeat, now: Moment) -> Decision[ErrorCode]:
     """Extend the session of a member. During a rebalance, it returns REBALANCE_IN_PROGRESS.
 
     Raises:
@@ -107,7 +107,7 @@ def heartbeat(table: GroupTable, command: Heartbeat, now: Moment) -> Decision[Er
         raise KafkaError(ErrorCode.UNKNOWN_MEMBER_ID)
     if group.state is GroupState.DEAD:
         raise KafkaError(ErrorCode.COORDINATOR_NOT_AVAILABLE)
-    group.check_member(command.member_id, command.group_instance_id)
+    group.check_member_known_and_unfenced(command.member_id, command.group_instance_id)
     if command.generation_id != group.generation_id:
         raise KafkaError(ErrorCode.ILLEGAL_GENERATION)
     schedule_heartbeat_timeout(table, group, group.members[command.member_id], now)

@@ -39,7 +39,7 @@ from minikafka.core.groups.group_migration import (
     may_downgrade,
     partitions_by_topic_id,
     partitions_by_topic_name,
-    resume_downgraded_group,
+    start_downgraded_group_timers,
 )
 from minikafka.core.groups.records.consumer_group_records import ClassicMemberMetadata
 from minikafka.core.groups.records.group_records import GroupRecord
@@ -64,13 +64,13 @@ def join_classic_member(
 ) -> Decision[None]:
     """Add a classic member, or update it. The response does not wait for other members."""
     try:
-        return _join(table, group, command, answer, now)
+        return _join_or_raise(table, group, command, answer, now)
     except KafkaError as refusal:
         answer.set_result(JoinAnswer(refusal.code, UNKNOWN_MEMBER))
         return NOTHING
 
 
-def _join(
+def _join_or_raise(
     table: GroupTable,
     group: ConsumerGroup,
     command: JoinGroup,
@@ -100,7 +100,7 @@ def _join(
     owned = partitions_by_topic_id(subscription.owned, table.topics)
     rebalances = downgrades and group.assignment_epoch < change.maybe_bump_group_epoch()
     if not downgrades:
-        updated = change.update_and_reconcile(owned)
+        updated = change.update_target_and_reconcile(owned)
     elif not rebalances:
         updated = change.reconcile_to_current_target(owned)
     if downgrades and holder is not None:
@@ -112,7 +112,9 @@ def _join(
             return
         table.timers.cancel((_JOIN, group.group_id, updated.member_id))
         if downgrades:
-            resume_downgraded_group(table, group.group_id, committed_at, rebalances=rebalances)
+            start_downgraded_group_timers(
+                table, group.group_id, committed_at, rebalances=rebalances
+            )
         else:
             schedule_session_timeout(table, group, updated, committed_at)
             deadline_ms = committed_at.ms + updated.rebalance_timeout_ms
@@ -141,7 +143,7 @@ def _get_or_create_member(
         return join_static_member(
             group, member_id, instance_id, records, uses_classic_protocol=True
         )
-    return group.member(member_id, instance_id)
+    return group.require_member(member_id, instance_id)
 
 
 def _with_join_settings(
@@ -174,10 +176,10 @@ def _check_can_join(
     if not (limits.upgrades or limits.downgrades):
         raise KafkaError(ErrorCode.INCONSISTENT_GROUP_PROTOCOL)
     group.check_max_size(member_id, command.group_instance_id, limits.max_size)
-    _check_protocols(group, command)
+    _check_has_common_protocol(group, command)
 
 
-def _check_protocols(group: ConsumerGroup, command: JoinGroup) -> None:
+def _check_has_common_protocol(group: ConsumerGroup, command: JoinGroup) -> None:
     """Reject a member that has no assignor in common with the other classic members.
 
     The group does not use it now, but needs it after a conversion to a classic group.
@@ -202,7 +204,7 @@ def _get_classic_member(
     Raises:
         KafkaError: UNKNOWN_MEMBER_ID, FENCED_INSTANCE_ID.
     """
-    member = group.member(member_id, instance_id)
+    member = group.require_member(member_id, instance_id)
     if member.classic is None:
         raise KafkaError(
             ErrorCode.UNKNOWN_MEMBER_ID,
@@ -271,7 +273,7 @@ def _validate_sync(
 def _schedule_join_timeout(
     table: GroupTable, group_id: str, member: ConsumerMember, now: Moment
 ) -> None:
-    if not table.timers.is_set((_JOIN, group_id, member.member_id)):
+    if not table.timers.is_scheduled((_JOIN, group_id, member.member_id)):
         deadline_ms = now.ms + member.rebalance_timeout_ms
         schedule_fencing(table, _JOIN, group_id, member.member_id, deadline_ms)
 
@@ -327,4 +329,4 @@ def _find_leaving_member(group: ConsumerGroup, leaving: LeavingMember) -> Consum
     if leaving.group_instance_id is not None and leaving.member_id == UNKNOWN_MEMBER:
         # An administrator removes a static member by its instance id alone.
         return group.require_static_member(leaving.group_instance_id)
-    return group.member(leaving.member_id, leaving.group_instance_id)
+    return group.require_member(leaving.member_id, leaving.group_instance_id)

@@ -27,8 +27,8 @@ from minikafka.core.groups.assignable_topics import (
     NO_PARTITIONS,
     Partitions,
     Topics,
-    group_hash,
-    partition_pairs,
+    flatten_partitions,
+    subscribed_topics_hash,
 )
 from minikafka.core.groups.assignors import (
     Assignor,
@@ -60,7 +60,7 @@ from minikafka.core.groups.state.consumer_group import (
 from minikafka.core.groups.state.group_table import GroupTable
 
 
-def reconcile(
+def reconcile_member(
     member: ConsumerMember,
     target_epoch: int,
     target: Partitions,
@@ -90,7 +90,7 @@ def reconcile(
             else step.revoke_unsubscribed_topics(changed_topics)
         )
     if member.state is MemberState.UNREVOKED_PARTITIONS:
-        if step.still_owns(member.pending_revocation):
+        if step.still_owns_any(member.pending_revocation):
             return (
                 member
                 if changed_topics is None
@@ -124,7 +124,7 @@ class _ReconciliationStep:
         self._is_owned = is_owned
         self._owned = owned
 
-    def still_owns(self, partitions: Partitions) -> bool:
+    def still_owns_any(self, partitions: Partitions) -> bool:
         """Return True if the member reports any of these partitions, or sends no report."""
         if self._owned is None:
             return True
@@ -162,7 +162,7 @@ class _ReconciliationStep:
             _put_if_not_empty(free, topic_id, released)
         # Revocation comes first, so reaching an epoch proves that the member has given up
         # everything outside that epoch's target.
-        if revoked and self.still_owns(revoked):
+        if revoked and self.still_owns_any(revoked):
             return self._start_revocation(epoch, kept, revoked)
         return replace(
             member,
@@ -173,7 +173,7 @@ class _ReconciliationStep:
             pending_revocation=NO_PARTITIONS,
             assignment_epochs={
                 **self._assignment_epochs(kept),
-                **dict.fromkeys(partition_pairs(free), self._target_epoch),
+                **dict.fromkeys(flatten_partitions(free), self._target_epoch),
             },
         )
 
@@ -187,7 +187,7 @@ class _ReconciliationStep:
             topic: numbers for topic, numbers in member.assigned.items() if topic not in topics
         }
         revoked = _merge_partitions(member.pending_revocation, gone)
-        if self.still_owns(revoked):
+        if self.still_owns_any(revoked):
             return self._start_revocation(member.epoch, kept, revoked)
         return replace(
             member,
@@ -219,7 +219,7 @@ class _ReconciliationStep:
 
     def _assignment_epochs(self, partitions: Partitions) -> dict[tuple[TopicId, int], int]:
         known = self._member.assignment_epochs
-        return {pair: known.get(pair, 0) for pair in partition_pairs(partitions)}
+        return {pair: known.get(pair, 0) for pair in flatten_partitions(partitions)}
 
 
 def _put_if_not_empty(
@@ -287,7 +287,9 @@ def _build_group_spec(
 ) -> GroupSpec:
     specs = {
         member_id: MemberSpec(
-            topics.ids(group.topics_of(member)), former[member_id], member.instance_id
+            topics.ids_of_existing(group.subscribed_topics_of(member)),
+            former[member_id],
+            member.instance_id,
         )
         for member_id, member in members.items()
     }
@@ -350,7 +352,7 @@ class MemberUpdate:
         self._may_describe = may_describe
         self._resubscribes = False
 
-    def update_and_reconcile(self, owned: Partitions | None) -> ConsumerMember:
+    def update_target_and_reconcile(self, owned: Partitions | None) -> ConsumerMember:
         """Update the group epoch and the target assignment, and return the reconciled member.
 
         Args:
@@ -362,7 +364,9 @@ class MemberUpdate:
         epoch = self.maybe_bump_group_epoch()
         interval_ms = table.timeouts_of(group.group_id).assignment_interval_ms
         timestamp_ms = self._now.timestamp_ms
-        if epoch <= group.assignment_epoch or not group.may_assign(interval_ms, timestamp_ms):
+        if epoch <= group.assignment_epoch or not group.has_assignment_interval_passed(
+            interval_ms, timestamp_ms
+        ):
             return self.reconcile_to_current_target(owned)
         assignor = self._select_assignor(self._member, updated)
         target_records, target = compute_target_assignment(
@@ -375,7 +379,7 @@ class MemberUpdate:
         """Return the member after a step to its current target."""
         group = self._group
         updated = self._updated
-        target = group.target_of(updated.member_id, updated.instance_id)
+        target = group.target_assignment_of(updated.member_id, updated.instance_id)
         return self._reconcile_member(group.assignment_epoch, target, owned)
 
     def _select_assignor(
@@ -403,7 +407,7 @@ class MemberUpdate:
         if not bump and not group.has_stale_metadata:
             return group.epoch
         # The hash reveals changed topics, such as added partitions, without storing the topics.
-        metadata_hash = group_hash(
+        metadata_hash = subscribed_topics_hash(
             self._table.topics, group.subscribed_topics((member,), (updated,))
         )
         epoch = group.epoch
@@ -423,8 +427,8 @@ class MemberUpdate:
         if not self._resubscribes and updated.is_reconciled_to(target_epoch):
             return updated
         owners = group.owners
-        topics = self._table.topics.ids(group.topics_of(updated))
-        reconciled = reconcile(
+        topics = self._table.topics.ids_of_existing(group.subscribed_topics_of(updated))
+        reconciled = reconcile_member(
             updated,
             target_epoch,
             {topic_id: numbers for topic_id, numbers in target.items() if topic_id in topics},

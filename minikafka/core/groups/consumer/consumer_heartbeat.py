@@ -55,19 +55,21 @@ def consumer_heartbeat(
     group.check_max_size(command.member_id, command.instance_id, limit)
     member_id = command.member_id or table.new_uuid()
     if not is_joining:
-        member = group.member(member_id, command.instance_id)
+        member = group.require_member(member_id, command.instance_id)
         owns_only_assigned = _owns_only_assigned(command.owned, member.assigned)
-        group.check_epoch(member, command.member_epoch, owns_only_assigned=owns_only_assigned)
+        group.check_member_epoch(
+            member, command.member_epoch, owns_only_assigned=owns_only_assigned
+        )
     elif command.instance_id is None:
         member = group.members.get(member_id, ConsumerMember(member_id))
     else:
         member = join_static_member(group, member_id, command.instance_id, records)
     changed = _with_heartbeat_settings(member, command)
     change = MemberUpdate(table, group, member, changed, records, now, command.may_describe)
-    updated = change.update_and_reconcile(command.owned)
+    updated = change.update_target_and_reconcile(command.owned)
     schedule_session_timeout(table, group, updated, now)
     # A member sends a full request when it joins, or when it may have missed a response.
-    sends_assignment = command.is_full or member.assigned != updated.assigned
+    sends_assignment = command.is_full_request or member.assigned != updated.assigned
     answer = ConsumerHeartbeatAnswer(
         updated.member_id,
         updated.epoch,
@@ -121,12 +123,12 @@ def _leave_group(
     group = table.consumers.get(command.group_id)
     if group is None:
         raise table.not_found_error(command.group_id, "consumer")
-    member = group.member(command.member_id, command.instance_id)
+    member = group.require_member(command.member_id, command.instance_id)
     answer = ConsumerHeartbeatAnswer(command.member_id, command.member_epoch)
     if command.member_epoch == LEAVE_STATIC_EPOCH:
         # The partitions stay reserved, so that the restart causes no rebalance.
         return Decision(
-            (member.after_static_leave().assignment_record(group.group_id),), answer
+            (member.as_departed_static_member().assignment_record(group.group_id),), answer
         )
     return fence_members(table, group, (member.member_id,), now, answer)
 

@@ -12,7 +12,7 @@ from enum import Enum
 
 from minikafka.core.base.decisions import NOTHING, Decision, Moment
 from minikafka.core.base.errors import ErrorCode, KafkaError
-from minikafka.core.groups.assignable_topics import Topics, group_hash
+from minikafka.core.groups.assignable_topics import Topics, subscribed_topics_hash
 from minikafka.core.groups.re2 import RegexError, compile_regex
 from minikafka.core.groups.records.consumer_group_records import (
     GroupEpoch,
@@ -50,7 +50,7 @@ def check_subscription_regex(regex: str) -> None:
         ) from error
 
 
-def resolve(
+def resolve_regexes_to_topics(
     regexes: Iterable[str],
     topics: Topics,
     timestamp_ms: int,
@@ -87,7 +87,7 @@ def update_regex_subscriptions(
     Raises:
         KafkaError: INVALID_REGULAR_EXPRESSION.
     """
-    before = group.regexes()
+    before = group.member_counts_by_regex()
     change = ExpressionChange.NONE
     needs_refresh = False
     if member.regex != updated.regex:
@@ -105,9 +105,9 @@ def update_regex_subscriptions(
     if not (needs_refresh or before):
         return change
     key = ("regex", group.group_id)
-    if table.timers.is_set(key) or not _may_refresh_regexes(group, now):
+    if table.timers.is_scheduled(key) or not _may_refresh_regexes(group, now):
         return change
-    after = group.regexes((member,), (updated,))
+    after = group.member_counts_by_regex((member,), (updated,))
     last = min((expression.version for expression in group.expressions.values()), default=-1)
     age_ms = now.timestamp_ms - _regexes_resolved_at_ms(group)
     needs_refresh = (
@@ -143,7 +143,9 @@ def _schedule_refresh(
         group = table.consumers.get(group_id)
         if group is None:
             return NOTHING
-        resolved = resolve(regexes, table.topics, fired_at.timestamp_ms, may_describe)
+        resolved = resolve_regexes_to_topics(
+            regexes, table.topics, fired_at.timestamp_ms, may_describe
+        )
         return _store_resolved_expressions(table, group, resolved)
 
     table.timers.schedule(("regex", group_id), now.ms, refresh_regexes)
@@ -154,7 +156,7 @@ def _store_resolved_expressions(
 ) -> Decision[None]:
     """Return the records of resolved expressions. A change of topics increases the group epoch."""
     group_id = group.group_id
-    used = group.regexes()
+    used = group.member_counts_by_regex()
     current = {regex: value for regex, value in resolved.items() if regex in used}
     records: list[GroupRecord] = [
         RegularExpression(group_id, regex, value) for regex, value in current.items()
@@ -164,7 +166,7 @@ def _store_resolved_expressions(
         for regex, value in current.items()
     )
     names = group.subscribed_topics(expressions={**group.expressions, **current})
-    metadata_hash = group_hash(table.topics, names)
+    metadata_hash = subscribed_topics_hash(table.topics, names)
     if changed or metadata_hash != group.metadata_hash:
         records.append(GroupEpoch(group_id, StoredEpoch(group.epoch + 1, metadata_hash)))
         if group.has_partition_metadata:

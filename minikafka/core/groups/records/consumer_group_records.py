@@ -14,7 +14,7 @@ from typing import Any, NamedTuple, TypeAlias
 from msgspec import Struct
 
 from minikafka.core.base.ids import TopicId
-from minikafka.core.groups.assignable_topics import Partitions, partitions_of
+from minikafka.core.groups.assignable_topics import Partitions, group_partitions_by_topic
 from minikafka.core.groups.records.record_parts import (
     STRINGS,
     TARGET,
@@ -169,8 +169,8 @@ def _assignment_from_fields(fields: tuple[Any, ...]) -> StoredAssignment:
         epoch,
         previous_epoch,
         state,
-        partitions_of((topic.key, topic.numbers) for topic in assigned),
-        partitions_of((topic.key, topic.numbers) for topic in revoked),
+        group_partitions_by_topic((topic.key, topic.numbers) for topic in assigned),
+        group_partitions_by_topic((topic.key, topic.numbers) for topic in revoked),
         {
             (topic.key, number): since
             for topic in (*assigned, *revoked)

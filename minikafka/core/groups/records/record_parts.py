@@ -7,7 +7,7 @@ from typing import Any, Generic, NamedTuple, TypeVar
 
 from msgspec import Struct
 
-from minikafka.core.groups.assignable_topics import partitions_of
+from minikafka.core.groups.assignable_topics import group_partitions_by_topic
 from minikafka.core.wire.field_codecs import (
     ID,
     INT,
@@ -109,7 +109,9 @@ def partitions_with_epochs_codec(key: FieldCodec) -> FieldCodec:
 
 STRINGS = array_of(STRING)
 PARTITIONS = converting_codec(
-    array_of(tuple_of(ID, array_of(INT))), lambda partitions: partitions.items(), partitions_of
+    array_of(tuple_of(ID, array_of(INT))),
+    lambda partitions: partitions.items(),
+    group_partitions_by_topic,
 )
 TARGET = converting_codec(
     tuple_of(PARTITIONS), lambda target: (target,), lambda fields: fields[0]

@@ -14,7 +14,7 @@ from typing import Any, TypeAlias
 from msgspec import Struct
 
 from minikafka.core.base.ids import TopicId
-from minikafka.core.groups.assignable_topics import Partitions, partitions_of
+from minikafka.core.groups.assignable_topics import Partitions, group_partitions_by_topic
 from minikafka.core.groups.records.consumer_group_records import StoredEpoch
 from minikafka.core.groups.records.record_parts import (
     PARTITIONS,
@@ -121,8 +121,8 @@ def _state_to_fields(state: StoredStatePartitions) -> tuple[object, ...]:
 def _state_from_fields(fields: tuple[Any, ...]) -> StoredStatePartitions:
     initializing, initialized, deleting = fields
     return StoredStatePartitions(
-        partitions_of((topic_id, numbers) for topic_id, _, numbers in initializing),
-        partitions_of((topic_id, numbers) for topic_id, _, numbers in initialized),
+        group_partitions_by_topic((topic_id, numbers) for topic_id, _, numbers in initializing),
+        group_partitions_by_topic((topic_id, numbers) for topic_id, _, numbers in initialized),
         tuple(topic_id for topic_id, _ in deleting),
         {topic_id: name for topics in fields for topic_id, name, *_ in topics},
     )

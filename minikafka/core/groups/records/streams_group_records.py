@@ -122,7 +122,7 @@ class Subtopology(Struct, frozen=True):
     copartition_groups: tuple[CopartitionGroup, ...] = ()
 
     @property
-    def sources(self) -> tuple[str, ...]:
+    def input_topic_names(self) -> tuple[str, ...]:
         """The names of all topics that the subtopology reads."""
         return (*self.source_topics, *(topic.name for topic in self.repartition_source_topics))
 
@@ -139,7 +139,7 @@ class Topology(Struct, frozen=True):
             name
             for subtopology in self.subtopologies
             for name in (
-                *subtopology.sources,
+                *subtopology.input_topic_names,
                 *(topic.name for topic in subtopology.state_changelog_topics),
             )
         )

@@ -21,7 +21,7 @@ from minikafka.core.base.errors import ErrorCode, KafkaError, invalid_request_er
 from minikafka.core.groups.assignable_topics import (
     NO_PARTITIONS,
     Partitions,
-    group_hash,
+    subscribed_topics_hash,
 )
 from minikafka.core.groups.assignors import GroupSpec, MemberSpec, assign_share_partitions
 from minikafka.core.groups.fencing import fence_members, schedule_session_timeout
@@ -58,15 +58,17 @@ def share_heartbeat(
     is_joining = command.member_epoch == JOIN_EPOCH
     group = _get_or_create_group(table, command.group_id, is_joining)
     if command.member_epoch == LEAVE_EPOCH:
-        member = group.member(command.member_id)
+        member = group.require_member(command.member_id)
         answer = ShareHeartbeatAnswer(member.member_id, LEAVE_EPOCH)
         return fence_members(table, group, (member.member_id,), now, answer)
     group.check_max_size(command.member_id, None, table.limits.share.max_size)
     known = group.members.get(command.member_id)
     member = known or (
-        ShareMember(command.member_id) if is_joining else group.member(command.member_id)
+        ShareMember(command.member_id)
+        if is_joining
+        else group.require_member(command.member_id)
     )
-    _check_epoch(member, command.member_epoch)
+    _check_member_epoch(member, command.member_epoch)
     updated_member = _with_heartbeat_settings(member, command)
     records: list[ShareGroupRecord] = []
     epoch = _maybe_bump_group_epoch(
@@ -108,7 +110,7 @@ def _get_or_create_group(table: GroupTable, group_id: str, is_joining: bool) -> 
     return ShareGroup(group_id)
 
 
-def _check_epoch(member: ShareMember, epoch: int) -> None:
+def _check_member_epoch(member: ShareMember, epoch: int) -> None:
     """Permit the member's epoch, and the previous one, because a response can be lost.
 
     A member may join again at any time.
@@ -160,7 +162,9 @@ def _maybe_bump_group_epoch(
         bump = bump or updated_member.topic_names != member.topic_names
     if not bump and not group.has_stale_metadata:
         return group.epoch
-    metadata_hash = group_hash(table.topics, group.subscribed_topics(updated_member))
+    metadata_hash = subscribed_topics_hash(
+        table.topics, group.subscribed_topics(updated_member)
+    )
     epoch = group.epoch
     if bump or metadata_hash != group.metadata_hash:
         epoch += 1
@@ -177,7 +181,7 @@ def _assignable_partitions_changed(table: GroupTable, group: ShareGroup) -> bool
     initialized = group.state.initialized
     return any(
         topic_id in initialized and initialized[topic_id] != assigned.get(topic_id)
-        for topic_id in table.topics.ids(group.subscribed_topics())
+        for topic_id in table.topics.ids_of_existing(group.subscribed_topics())
     )
 
 
@@ -196,7 +200,9 @@ def _reconcile_member(
             at most once in `group.share.assignment.interval.ms` (KIP-1263).
     """
     interval_ms = table.share_timeouts_of(group.group_id).assignment_interval_ms
-    if epoch > group.assignment_epoch and group.may_assign(interval_ms, now.timestamp_ms):
+    if epoch > group.assignment_epoch and group.has_assignment_interval_passed(
+        interval_ms, now.timestamp_ms
+    ):
         target_epoch = epoch
         target = _compute_target_assignment(table, group, epoch, updated_member, records, now)
     else:
@@ -204,7 +210,7 @@ def _reconcile_member(
         target = group.targets.get(updated_member.member_id, NO_PARTITIONS)
     if epoch == group.epoch and updated_member.epoch == target_epoch:
         return updated_member
-    subscribed = table.topics.ids(updated_member.topic_names)
+    subscribed = table.topics.ids_of_existing(updated_member.topic_names)
     assigned = {topic_id: target[topic_id] for topic_id in target if topic_id in subscribed}
     reconciled = replace(updated_member, assigned=assigned)
     if updated_member.epoch != target_epoch:
@@ -231,7 +237,8 @@ def _compute_target_assignment(
     }
     specs = {
         member_id: MemberSpec(
-            table.topics.ids(member.topic_names), group.targets.get(member_id, NO_PARTITIONS)
+            table.topics.ids_of_existing(member.topic_names),
+            group.targets.get(member_id, NO_PARTITIONS),
         )
         for member_id, member in members.items()
     }

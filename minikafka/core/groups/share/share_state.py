@@ -12,7 +12,11 @@ from msgspec.structs import replace
 from minikafka.core.base.decisions import NOTHING, Decision, Moment
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import TopicId
-from minikafka.core.groups.assignable_topics import NO_PARTITIONS, Partitions, partitions_of
+from minikafka.core.groups.assignable_topics import (
+    NO_PARTITIONS,
+    Partitions,
+    group_partitions_by_topic,
+)
 from minikafka.core.groups.records.share_group_records import (
     ShareGroupRecord,
     ShareStatePartitions,
@@ -38,7 +42,7 @@ def topic_removal_records(
 ) -> tuple[ShareGroupRecord, ...]:
     """Return the records that remove deleted topics from share groups."""
     return tuple(
-        _record_without_topics(group, topic_ids)
+        _state_record_without_topics(group, topic_ids)
         for group in groups
         if any(
             topic_id in group.state.initialized or topic_id in group.state.initializing
@@ -47,7 +51,7 @@ def topic_removal_records(
     )
 
 
-def state_to_delete(table: GroupTable, group_id: str) -> Partitions:
+def partitions_to_delete_with_group(table: GroupTable, group_id: str) -> Partitions:
     """Return the partitions whose share state is deleted with a group; none if it has members."""
     group = table.shares.get(group_id)
     return {} if group is None or group.members else group.state.initialized
@@ -84,7 +88,9 @@ def begin_alter_offsets(
         raise KafkaError(ErrorCode.GROUP_ID_NOT_FOUND, text)
     group = _require_empty(table.shares.get(group_id) or ShareGroup(group_id))
     names = {topic_id: table.topics.by_id[topic_id].name for topic_id in partitions}
-    return Decision((_initializing_state_record(group, partitions, names),), group.epoch)
+    return Decision(
+        (_state_record_marking_initializing(group, partitions, names),), group.epoch
+    )
 
 
 def begin_state_deletion(
@@ -107,7 +113,7 @@ def begin_state_deletion(
         if topic_id in state.deleting and topic is not None:
             # An earlier deletion failed.
             to_delete[topic_id] = tuple(range(topic.partition_count))
-    records = (_deleting_state_record(group, tuple(to_delete)),) if to_delete else ()
+    records = (_state_record_marking_deleting(group, tuple(to_delete)),) if to_delete else ()
     return Decision(records, to_delete)
 
 
@@ -119,7 +125,7 @@ def end_state_deletion(
     return (
         NOTHING
         if group is None
-        else Decision((_record_without_topics(group, topic_ids),), None)
+        else Decision((_state_record_without_topics(group, topic_ids),), None)
     )
 
 
@@ -145,20 +151,20 @@ def initialize_missing_state(
     )
     missing: list[tuple[TopicId, list[int]]] = []
     names: dict[TopicId, str] = {}
-    for topic_id in table.topics.ids(group.subscribed_topics(updated_member)):
+    for topic_id in table.topics.ids_of_existing(group.subscribed_topics(updated_member)):
         topic = table.topics.by_id[topic_id]
         known = covered.get(topic_id, ())
         missing.append((topic_id, [n for n in range(topic.partition_count) if n not in known]))
         names[topic_id] = topic.name
-    to_initialize = partitions_of(missing)
+    to_initialize = group_partitions_by_topic(missing)
     if not to_initialize:
         return NO_PARTITIONS
     table.share_asked_ms[group.group_id] = now.ms
-    records.append(_initializing_state_record(group, to_initialize, names))
+    records.append(_state_record_marking_initializing(group, to_initialize, names))
     return to_initialize
 
 
-def _initializing_state_record(
+def _state_record_marking_initializing(
     group: ShareGroup, partitions: Partitions, names: Mapping[TopicId, str]
 ) -> ShareGroupRecord:
     """Return the record of a group whose partitions are getting share state."""
@@ -172,7 +178,9 @@ def _initializing_state_record(
     return ShareStatePartitions(group.group_id, _drop_unused_topic_names(stored))
 
 
-def _deleting_state_record(group: ShareGroup, topic_ids: Sequence[TopicId]) -> ShareGroupRecord:
+def _state_record_marking_deleting(
+    group: ShareGroup, topic_ids: Sequence[TopicId]
+) -> ShareGroupRecord:
     """Return the record of a group while the share state of these topics is being deleted."""
     state = group.state
     stored = replace(
@@ -194,7 +202,9 @@ def _initialization_result_record(
     return ShareStatePartitions(group.group_id, _drop_unused_topic_names(stored))
 
 
-def _record_without_topics(group: ShareGroup, topic_ids: Sequence[TopicId]) -> ShareGroupRecord:
+def _state_record_without_topics(
+    group: ShareGroup, topic_ids: Sequence[TopicId]
+) -> ShareGroupRecord:
     """Return the record of a group without these topics."""
     state = group.state
     stored = replace(
@@ -215,11 +225,11 @@ def _exclude_topics(partitions: Partitions, topic_ids: Sequence[TopicId]) -> Par
 
 
 def _merge_partitions(left: Partitions, right: Partitions) -> Partitions:
-    return partitions_of((*left.items(), *right.items()))
+    return group_partitions_by_topic((*left.items(), *right.items()))
 
 
 def _subtract_partitions(left: Partitions, right: Partitions) -> Partitions:
-    return partitions_of(
+    return group_partitions_by_topic(
         (topic_id, [number for number in numbers if number not in right.get(topic_id, ())])
         for topic_id, numbers in left.items()
     )

@@ -120,14 +120,14 @@ class ClassicGroupMember:
         self.awaiting_sync: Deferred[SyncAnswer] | None = None
         self.is_new = False
 
-    def metadata(self, protocol_name: str | None) -> bytes:
+    def metadata_for_protocol(self, protocol_name: str | None) -> bytes:
         """Return the member's subscription for a protocol."""
         for protocol in self.protocols:
             if protocol.name == protocol_name:
                 return protocol.metadata
         raise BrokerBug(f"member {self.member_id} does not support {protocol_name}")
 
-    def vote(self, candidates: Container[str]) -> str:
+    def vote_for_protocol(self, candidates: Container[str]) -> str:
         """Return the member's preferred protocol among the candidates."""
         for protocol in self.protocols:
             if protocol.name in candidates:
@@ -164,7 +164,7 @@ class ClassicGroupMember:
     def to_joined_member(self, protocol_name: str | None) -> JoinedMember:
         """Return the member for the leader's JoinGroup response."""
         return JoinedMember(
-            self.member_id, self.group_instance_id, self.metadata(protocol_name)
+            self.member_id, self.group_instance_id, self.metadata_for_protocol(protocol_name)
         )
 
     def to_stored_member(self, protocol_name: str | None, assignment: bytes) -> StoredMember:
@@ -176,13 +176,13 @@ class ClassicGroupMember:
             self.client_host,
             self.rebalance_timeout_ms,
             self.session_timeout_ms,
-            self.metadata(protocol_name),
+            self.metadata_for_protocol(protocol_name),
             assignment,
         )
 
     def describe(self, protocol_name: str | None) -> DescribedMember:
         """Return the member for DescribeGroups. Without a protocol, it has no subscription."""
-        metadata = b"" if protocol_name is None else self.metadata(protocol_name)
+        metadata = b"" if protocol_name is None else self.metadata_for_protocol(protocol_name)
         return DescribedMember(
             self.member_id,
             self.group_instance_id,
@@ -229,7 +229,7 @@ class ClassicGroup:
         self.subscribed: tuple[str, ...] | None = None
 
     @classmethod
-    def load(cls, group_id: str, stored: StoredGroup) -> ClassicGroup:
+    def from_stored_group(cls, group_id: str, stored: StoredGroup) -> ClassicGroup:
         """Return a group from its record, either stable or empty."""
         group = cls(group_id, stored.state_timestamp_ms)
         group.generation_id = stored.generation_id
@@ -273,7 +273,9 @@ class ClassicGroup:
 
     # --- members ---------------------------------------------------------------------------
 
-    def add(self, member: ClassicGroupMember, answer: Deferred[JoinAnswer] | None) -> None:
+    def add_member(
+        self, member: ClassicGroupMember, answer: Deferred[JoinAnswer] | None
+    ) -> None:
         """Add a member. The first one becomes the leader, and determines the protocol type."""
         instance_id = member.group_instance_id
         if instance_id is not None:
@@ -288,7 +290,7 @@ class ClassicGroup:
         member.awaiting_join = answer
         self.pending_joins.pop(member.member_id, None)
 
-    def remove(self, member_id: str) -> None:
+    def remove_member(self, member_id: str) -> None:
         """Remove a member or a pending member id. The next member replaces a leader."""
         member = self.members.pop(member_id, None)
         if member is not None and member.group_instance_id is not None:
@@ -298,7 +300,9 @@ class ClassicGroup:
         self.pending_joins.pop(member_id, None)
         self.pending_syncs.pop(member_id, None)
 
-    def replace_static(self, instance_id: str, old_id: str, new_id: str) -> ClassicGroupMember:
+    def replace_static_member(
+        self, instance_id: str, old_id: str, new_id: str
+    ) -> ClassicGroupMember:
         """Give a static member a new id, and reject requests that use the old one (KIP-345)."""
         old = self.members[old_id]
         old.complete_join(JoinAnswer(ErrorCode.FENCED_INSTANCE_ID, old_id))
@@ -326,7 +330,7 @@ class ClassicGroup:
         self.static_members[instance_id] = new_id
         return new
 
-    def elect_joined_leader(self) -> bool:
+    def elect_leader_among_joined(self) -> bool:
         """Choose a leader that has joined this rebalance. Return False if no member has."""
         if self.leader is None:
             return False
@@ -339,19 +343,19 @@ class ClassicGroup:
         return False
 
     @property
-    def joining_count(self) -> int:
+    def joining_member_count(self) -> int:
         """The number of members with a waiting JoinGroup."""
         return sum(member.awaiting_join is not None for member in self.members.values())
 
-    def has_all_joined(self) -> bool:
+    def have_all_members_joined(self) -> bool:
         """Return whether all members, and all pending ones, have joined."""
-        return not self.pending_joins and self.joining_count == len(self.members)
+        return not self.pending_joins and self.joining_member_count == len(self.members)
 
     def rebalance_timeout_ms(self) -> int:
         """Return the longest rebalance timeout of all members."""
         return max((member.rebalance_timeout_ms for member in self.members.values()), default=0)
 
-    def check_member(self, member_id: str, instance_id: str | None) -> None:
+    def check_member_known_and_unfenced(self, member_id: str, instance_id: str | None) -> None:
         """Raise KafkaError UNKNOWN_MEMBER_ID, or FENCED_INSTANCE_ID if the member was replaced."""
         if instance_id is not None:
             holder = self.static_members.get(instance_id)
@@ -380,7 +384,7 @@ class ClassicGroup:
         candidates = self._candidate_protocols()
         votes: dict[str, int] = {}
         for member in self.members.values():
-            choice = member.vote(candidates)
+            choice = member.vote_for_protocol(candidates)
             votes[choice] = votes.get(choice, 0) + 1
         return max(votes, key=lambda name: votes[name])
 
@@ -391,7 +395,7 @@ class ClassicGroup:
                 supported[name] = supported.get(name, 0) + 1
         return {name: None for name, count in supported.items() if count == len(self.members)}
 
-    def begin_generation(self, timestamp_ms: int) -> None:
+    def begin_next_generation(self, timestamp_ms: int) -> None:
         """Start the next generation. If there are members, choose their protocol (G1)."""
         self.generation_id += 1
         self.protocol_name = self.select_protocol() if self.members else None
@@ -411,7 +415,7 @@ class ClassicGroup:
 
     # --- offsets ------------------------------------------------------------------------------
 
-    def check_commit(
+    def check_offset_commit(
         self,
         member_id: str,
         instance_id: str | None,
@@ -432,7 +436,7 @@ class ClassicGroup:
         if generation_id < 0 and self.state is GroupState.EMPTY:
             return
         if generation_id >= 0 or member_id != UNKNOWN_MEMBER or instance_id is not None:
-            self.check_member(member_id, instance_id)
+            self.check_member_known_and_unfenced(member_id, instance_id)
             if generation_id != self.generation_id:
                 raise KafkaError(ErrorCode.ILLEGAL_GENERATION)
         elif self.state is not GroupState.EMPTY:
@@ -451,7 +455,7 @@ class ClassicGroup:
             return None
         topics: dict[str, None] = {}
         for member in self.members.values():
-            named = subscribed_topics(member.metadata(self.protocol_name))
+            named = subscribed_topics(member.metadata_for_protocol(self.protocol_name))
             if named is None:
                 return None
             topics.update(dict.fromkeys(named))

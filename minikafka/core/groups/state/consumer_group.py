@@ -24,8 +24,8 @@ from minikafka.core.groups.assignable_topics import (
     NO_PARTITIONS,
     Partitions,
     Topics,
-    group_hash,
-    partition_pairs,
+    flatten_partitions,
+    subscribed_topics_hash,
 )
 from minikafka.core.groups.group_commands import LEAVE_EPOCH, LEAVE_STATIC_EPOCH, OffsetToCommit
 from minikafka.core.groups.records.consumer_group_records import (
@@ -87,19 +87,19 @@ class ConsumerMember(ModernMember, frozen=True):
         return self.state is MemberState.UNREVOKED_PARTITIONS and self.classic is None
 
     @property
-    def epoch_error(self) -> tuple[ErrorCode, str]:
+    def stale_epoch_code_and_label(self) -> tuple[ErrorCode, str]:
         """See `ModernMember`."""
         if self.classic is None:
-            return super().epoch_error
+            return super().stale_epoch_code_and_label
         return ErrorCode.ILLEGAL_GENERATION, "generation id"
 
-    def after_static_leave(self) -> ConsumerMember:
+    def as_departed_static_member(self) -> ConsumerMember:
         """Return a static member after it has left temporarily. It has revoked its partitions."""
         return replace(
             self,
             epoch=LEAVE_STATIC_EPOCH,
             pending_revocation=NO_PARTITIONS,
-            assignment_epochs=dict.fromkeys(partition_pairs(self.assigned), 0),
+            assignment_epochs=dict.fromkeys(flatten_partitions(self.assigned), 0),
         )
 
     def is_reconciled_to(self, assignment_epoch: int) -> bool:
@@ -166,7 +166,7 @@ class ConsumerMember(ModernMember, frozen=True):
 def _assignment_epochs(value: StoredAssignment) -> Mapping[tuple[TopicId, int], int]:
     """Return the epoch of each partition. Records before Kafka 4.3 do not have it."""
     default = max(value.epoch, 0)
-    pairs = partition_pairs(value.assigned, value.pending_revocation)
+    pairs = flatten_partitions(value.assigned, value.pending_revocation)
     return {pair: value.assignment_epochs.get(pair, default) for pair in pairs}
 
 
@@ -228,13 +228,13 @@ class ConsumerGroup(ModernGroup[ConsumerMember, Partitions]):
         """The name of the state that clients get."""
         return self.state.value
 
-    def target_of(self, member_id: str, instance_id: str | None) -> Partitions:
+    def target_assignment_of(self, member_id: str, instance_id: str | None) -> Partitions:
         """Return the target of a member. A static member gets that of the member it replaces."""
         if instance_id is not None:
             member_id = self.static_members.get(instance_id, member_id)
         return self.targets.get(member_id, NO_PARTITIONS)
 
-    def topics_of(self, member: ConsumerMember) -> tuple[str, ...]:
+    def subscribed_topics_of(self, member: ConsumerMember) -> tuple[str, ...]:
         """Return all topics of a member's subscription, including those of its expression."""
         expression = self.expressions.get(member.regex) if member.regex else None
         if expression is None:
@@ -261,13 +261,13 @@ class ConsumerGroup(ModernGroup[ConsumerMember, Partitions]):
             (name for member in new_member for name in member.topic_names),
         )
         names = dict.fromkeys(counts)
-        for regex in self.regexes(old_member, new_member):
+        for regex in self.member_counts_by_regex(old_member, new_member):
             expression = known.get(regex)
             if expression is not None:
                 names.update(dict.fromkeys(expression.topics))
         return names
 
-    def regexes(
+    def member_counts_by_regex(
         self,
         old_member: Sequence[ConsumerMember] = (),
         new_member: Sequence[ConsumerMember] = (),
@@ -307,7 +307,7 @@ class ConsumerGroup(ModernGroup[ConsumerMember, Partitions]):
         )
         return max(votes, key=lambda name: votes[name]) if votes else None
 
-    def check_commit(
+    def check_offset_commit(
         self,
         member_id: str,
         member_epoch: int,
@@ -326,7 +326,7 @@ class ConsumerGroup(ModernGroup[ConsumerMember, Partitions]):
         """
         if member_epoch < 0 and not self.members:
             return
-        member = self.member(member_id)
+        member = self.require_member(member_id)
         supports_member_epochs = supports_member_epochs or member.classic is not None
         self._check_commit_epoch(
             member, member_epoch, supports_member_epochs=supports_member_epochs
@@ -412,13 +412,13 @@ class ConsumerGroup(ModernGroup[ConsumerMember, Partitions]):
         can be lost in an unclean election. Or compaction removed it, while this replica was down
         and kept the older record (KAFKA-19862).
         """
-        for pair in partition_pairs(member.assigned, member.pending_revocation):
+        for pair in flatten_partitions(member.assigned, member.pending_revocation):
             self.owners[pair] = member.member_id
 
     def _release_partitions(self, member: ConsumerMember | None) -> None:
         if member is None:
             return
-        for pair in partition_pairs(member.assigned, member.pending_revocation):
+        for pair in flatten_partitions(member.assigned, member.pending_revocation):
             if self.owners.get(pair) == member.member_id:
                 del self.owners[pair]
 
@@ -433,14 +433,14 @@ class ConsumerGroup(ModernGroup[ConsumerMember, Partitions]):
             for member_id in fenced_member_ids
             for record in self.member_tombstones(member_id)
         ]
-        left = self.regexes(members)
+        left = self.member_counts_by_regex(members)
         records += [
             RegularExpression(group_id, regex, None)
-            for regex in self.regexes()
+            for regex in self.member_counts_by_regex()
             if regex not in left
         ]
         stored = StoredEpoch(
-            self.epoch + 1, group_hash(topics, self.subscribed_topics(members))
+            self.epoch + 1, subscribed_topics_hash(topics, self.subscribed_topics(members))
         )
         records.append(GroupEpoch(group_id, stored))
         if len(fenced_member_ids) == len(self.members):
@@ -448,13 +448,16 @@ class ConsumerGroup(ModernGroup[ConsumerMember, Partitions]):
             records.append(TargetEpoch(group_id, StoredTarget(stored.epoch)))
         return tuple(records)
 
-    def tombstones(self, renamed: tuple[str, str] | None = None) -> tuple[ConsumerRecord, ...]:
+    def group_tombstones(
+        self, old_and_new_member_id: tuple[str, str] | None = None
+    ) -> tuple[ConsumerRecord, ...]:
         """Return the records that delete the group, in the order that the replay needs.
 
         Args:
-            renamed: the old and the new id of a static member that the same batch replaced.
+            old_and_new_member_id: the old and the new id of a static member that the same batch
+                replaced.
         """
-        old, new = renamed or ("", "")
+        old, new = old_and_new_member_id or ("", "")
         ids = [new if member_id == old else member_id for member_id in self.members]
         group_id = self.group_id
         records: list[ConsumerRecord] = [
@@ -473,13 +476,13 @@ class ConsumerGroup(ModernGroup[ConsumerMember, Partitions]):
         super().check_invariants()
         owned: dict[tuple[TopicId, int], str] = {}
         for member_id, member in self.members.items():
-            for pair in partition_pairs(member.assigned, member.pending_revocation):
+            for pair in flatten_partitions(member.assigned, member.pending_revocation):
                 assert pair not in owned, "two owners"
                 owned[pair] = member_id
         assert owned == self.owners
         names = {name for member in self.members.values() for name in member.topic_names}
         assert names == self._topics.keys()
-        targeted = list(partition_pairs(*self.targets.values()))
+        targeted = list(flatten_partitions(*self.targets.values()))
         assert len(targeted) == len(set(targeted)), "two targets"
 
 
@@ -512,7 +515,7 @@ def _counts_after_change(
 def _check_assignment_epochs(
     member: ConsumerMember, received_epoch: int, offsets: Sequence[OffsetToCommit]
 ) -> None:
-    code, name = member.epoch_error
+    code, name = member.stale_epoch_code_and_label
     for offset in offsets:
         since = member.assignment_epochs.get((offset.topic_id, offset.partition))
         partition = f"{offset.topic}-{offset.partition}"

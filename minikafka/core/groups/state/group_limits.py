@@ -35,15 +35,15 @@ class StreamsSettings(Struct, frozen=True):
     rack_tags: tuple[str, ...]
 
     @classmethod
-    def of(cls, value: Callable[[str], ConfigValue]) -> StreamsSettings:
-        """Return the configs; `value` takes the names without the prefix of streams groups."""
+    def from_config_lookup(cls, get_config: Callable[[str], ConfigValue]) -> StreamsSettings:
+        """Return the configs; `get_config` takes the names without the prefix of streams groups."""
 
         def get_int(name: str) -> int:
-            number = value(name)
+            number = get_config(name)
             assert isinstance(number, int)
             return number
 
-        tags = value("rack.aware.assignment.tags")
+        tags = get_config("rack.aware.assignment.tags")
         return cls(
             get_int("session.timeout.ms"),
             get_int("heartbeat.interval.ms"),
@@ -78,7 +78,7 @@ class GroupTimeouts(Struct, frozen=True):
     assignment_interval_ms: int = 0
 
     @classmethod
-    def of(cls, broker: BrokerConfig, overrides: Mapping[str, str]) -> GroupTimeouts:
+    def from_config(cls, broker: BrokerConfig, overrides: Mapping[str, str]) -> GroupTimeouts:
         """Return the timeouts of a group with configs of its own."""
         values = resolve_group_config(broker, overrides)
 
@@ -95,7 +95,7 @@ class GroupTimeouts(Struct, frozen=True):
                 get_int("share.heartbeat.interval.ms"),
                 assignment_interval_ms=get_int("share.assignment.interval.ms"),
             ),
-            StreamsSettings.of(lambda name: values[f"streams.{name}"]),
+            StreamsSettings.from_config_lookup(lambda name: values[f"streams.{name}"]),
             get_int("consumer.assignment.interval.ms"),
         )
 
@@ -119,9 +119,9 @@ class ConsumerLimits(Struct, frozen=True):
     assignment_interval_ms: int
 
     @classmethod
-    def of(cls, config: BrokerConfig) -> ConsumerLimits:
+    def from_config(cls, config: BrokerConfig) -> ConsumerLimits:
         """Return the configs of a broker; raises ConfigError if they contradict each other."""
-        _check_session_and_heartbeat(config, "group.consumer.")
+        _check_session_and_heartbeat_configs(config, "group.consumer.")
         _check_min_max_bounds(config, "group.consumer.", "assignment.interval.ms")
         policy = str(config.get_parsed("group.consumer.migration.policy")).lower()
         return cls(
@@ -150,9 +150,9 @@ class ShareGroupLimits(Struct, frozen=True):
     assignment_interval_ms: int
 
     @classmethod
-    def of(cls, config: BrokerConfig) -> ShareGroupLimits:
+    def from_config(cls, config: BrokerConfig) -> ShareGroupLimits:
         """Return the configs of a broker; raises ConfigError if they contradict each other."""
-        _check_session_and_heartbeat(config, "group.share.")
+        _check_session_and_heartbeat_configs(config, "group.share.")
         _check_min_max_bounds(config, "group.share.", "record.lock.duration.ms")
         _check_min_max_bounds(config, "group.share.", "assignment.interval.ms")
         if config.get_parsed("group.share.assignors") not in (
@@ -170,11 +170,13 @@ class ShareGroupLimits(Struct, frozen=True):
 
 
 def _streams_settings(config: BrokerConfig) -> StreamsSettings:
-    _check_session_and_heartbeat(config, "group.streams.")
+    _check_session_and_heartbeat_configs(config, "group.streams.")
     _check_min_max_bounds(config, "group.streams.", "assignment.interval.ms")
     if config.get_parsed("group.streams.assignors") != ("sticky",):
         raise ConfigError("group.streams.assignors must be sticky, the only task assignor")
-    return StreamsSettings.of(lambda name: config.get_parsed(f"group.streams.{name}"))
+    return StreamsSettings.from_config_lookup(
+        lambda name: config.get_parsed(f"group.streams.{name}")
+    )
 
 
 class GroupLimits(Struct, frozen=True):
@@ -192,23 +194,23 @@ class GroupLimits(Struct, frozen=True):
 
     @classmethod
     @lru_cache(maxsize=_CACHED_COUNT)
-    def of(cls, config: BrokerConfig) -> GroupLimits:
+    def from_config(cls, config: BrokerConfig) -> GroupLimits:
         """Return the configs of a broker; raises ConfigError if they contradict each other."""
-        _check_protocols(config)
+        _check_classic_protocol_enabled(config)
         return cls(
             config.group_initial_rebalance_delay_ms,
             config.group_max_size,
             config.offset_metadata_max_bytes,
             config.offsets_retention_minutes * 60 * 1000,
             config.offsets_retention_check_interval_ms,
-            ConsumerLimits.of(config),
-            ShareGroupLimits.of(config),
+            ConsumerLimits.from_config(config),
+            ShareGroupLimits.from_config(config),
             _streams_settings(config),
             config.get_int("group.streams.max.size"),
         )
 
 
-def _check_protocols(config: BrokerConfig) -> None:
+def _check_classic_protocol_enabled(config: BrokerConfig) -> None:
     protocols = config.get_parsed("group.coordinator.rebalance.protocols")
     assert isinstance(protocols, tuple)
     if "classic" not in protocols:
@@ -232,7 +234,7 @@ def _parse_assignors(config: BrokerConfig) -> tuple[str, ...]:
     return names
 
 
-def _check_session_and_heartbeat(config: BrokerConfig, prefix: str) -> None:
+def _check_session_and_heartbeat_configs(config: BrokerConfig, prefix: str) -> None:
     interval = "heartbeat.interval.ms"
     timeout = "session.timeout.ms"
     _check_min_max_bounds(config, prefix, timeout)

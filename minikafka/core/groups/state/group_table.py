@@ -67,9 +67,9 @@ class GroupTable:
         # Made for the first member: a broker has many partitions without any.
         return self._seeds.new_generator("member-ids")
 
-    def new_member_id(self, name: str) -> str:
+    def new_member_id(self, prefix: str) -> str:
         """Return a new member id that begins with a client id or an instance id."""
-        return f"{name}-{random_id(self._member_id_generator)}"
+        return f"{prefix}-{random_id(self._member_id_generator)}"
 
     def new_uuid(self) -> str:
         """Return a new id for a member of a consumer group."""

@@ -46,7 +46,7 @@ class Timers:
                 return decision
 
             def on_commit(error: ErrorCode, committed_at: Moment) -> None:
-                again = error is not ErrorCode.NONE and not self.is_set(key)
+                again = error is not ErrorCode.NONE and not self.is_scheduled(key)
                 if decision.on_commit is not None:
                     decision.on_commit(error, committed_at)
                 if again:
@@ -63,7 +63,7 @@ class Timers:
             if is_key_selected(key):
                 self.schedule(key, now_ms, action)
 
-    def postpone(
+    def postpone_matching(
         self, delay_ms: int, should_postpone: Callable[[TimerKey], bool], after_sequence: int
     ) -> int:
         """Delay the selected deadlines by `delay_ms` if their sequence number is above `after_sequence`.
@@ -80,7 +80,7 @@ class Timers:
         self._heap = [(due, number, name) for name, (due, number, _) in self._set.items()]
         heapify(self._heap)
 
-    def is_set(self, key: TimerKey) -> bool:
+    def is_scheduled(self, key: TimerKey) -> bool:
         """Return whether the key has a deadline."""
         return key in self._set
 
@@ -104,7 +104,7 @@ class Timers:
             heappop(heap)
         return None
 
-    def take_due(self, now_ms: int) -> Action | None:
+    def pop_due_action(self, now_ms: int) -> Action | None:
         """Remove and return the first action that is due, or None."""
         deadline_ms = self.next_deadline_ms()
         if deadline_ms is None or deadline_ms > now_ms:

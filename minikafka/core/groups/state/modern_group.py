@@ -45,7 +45,7 @@ class ModernMember(Struct, frozen=True):
         return False
 
     @property
-    def epoch_error(self) -> tuple[ErrorCode, str]:
+    def stale_epoch_code_and_label(self) -> tuple[ErrorCode, str]:
         """The error for a wrong epoch, and the name of the epoch in this member's protocol."""
         return ErrorCode.STALE_MEMBER_EPOCH, "member epoch"
 
@@ -101,14 +101,14 @@ class ModernGroup(ABC, Generic[M, T]):
         """Whether the topics need a check, or the result of the last one was not written."""
         return self.fresh_epoch < 0 or self.epoch < self.fresh_epoch
 
-    def may_assign(self, interval_ms: int, timestamp_ms: int) -> bool:
+    def has_assignment_interval_passed(self, interval_ms: int, timestamp_ms: int) -> bool:
         """Return whether the interval has passed since the last target assignment (KIP-1263)."""
         last_ms = self.assigned_at_ms
         return not last_ms or not interval_ms or timestamp_ms >= last_ms + interval_ms
 
     # --- members ---------------------------------------------------------------------------
 
-    def member(self, member_id: str, instance_id: str | None = None) -> M:
+    def require_member(self, member_id: str, instance_id: str | None = None) -> M:
         """Return a member, which must hold the group.instance.id if one is given.
 
         Raises:
@@ -158,7 +158,7 @@ class ModernGroup(ABC, Generic[M, T]):
                 f"The {self.KIND} group has reached its maximum capacity of {size_max} members.",
             )
 
-    def check_epoch(self, member: M, epoch: int, *, owns_only_assigned: bool) -> None:
+    def check_member_epoch(self, member: M, epoch: int, *, owns_only_assigned: bool) -> None:
         """Raise KafkaError FENCED_MEMBER_EPOCH unless the member joins or sends its current epoch.
 
         Args:
@@ -177,7 +177,7 @@ class ModernGroup(ABC, Generic[M, T]):
             "The member must abandon all its partitions and rejoin.",
         )
 
-    def check_fetch(self, member_id: str | None, member_epoch: int) -> None:
+    def check_offset_fetch(self, member_id: str | None, member_epoch: int) -> None:
         """Permit OffsetFetch of members in their epoch, and of clients that are not members.
 
         Raises:
@@ -186,9 +186,9 @@ class ModernGroup(ABC, Generic[M, T]):
         """
         if member_id is None and member_epoch < 0:
             return
-        member = self.member(member_id or "")
+        member = self.require_member(member_id or "")
         if member_epoch != member.epoch:
-            code, name = member.epoch_error
+            code, name = member.stale_epoch_code_and_label
             raise KafkaError(
                 code,
                 f"The received {name} {member_epoch} does not match the expected member epoch "
@@ -206,7 +206,7 @@ class ModernGroup(ABC, Generic[M, T]):
                 "group protocol",
             )
         if received_epoch > member.epoch:
-            code, name = member.epoch_error
+            code, name = member.stale_epoch_code_and_label
             raise KafkaError(
                 code,
                 f"Received {name} {received_epoch} is newer than current member epoch {member.epoch}.",

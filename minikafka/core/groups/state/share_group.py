@@ -15,8 +15,8 @@ from minikafka.core.groups.assignable_topics import (
     NO_PARTITIONS,
     Partitions,
     Topics,
-    group_hash,
-    partitions_of,
+    group_partitions_by_topic,
+    subscribed_topics_hash,
 )
 from minikafka.core.groups.records.consumer_group_records import StoredEpoch
 from minikafka.core.groups.records.record_parts import StoredTarget
@@ -98,7 +98,7 @@ class ShareGroup(ModernGroup[ShareMember, Partitions]):
 
     def target_partitions(self) -> Partitions:
         """Return all partitions in the target assignment."""
-        return partitions_of(
+        return group_partitions_by_topic(
             item for target in self.targets.values() for item in target.items()
         )
 
@@ -159,7 +159,9 @@ class ShareGroup(ModernGroup[ShareMember, Partitions]):
         """Return the records that remove members, and begin the next epoch."""
         stored = StoredEpoch(
             self.epoch + 1,
-            group_hash(topics, self.subscribed_topics(removed_member_ids=fenced_member_ids)),
+            subscribed_topics_hash(
+                topics, self.subscribed_topics(removed_member_ids=fenced_member_ids)
+            ),
         )
         records = [
             record
@@ -172,7 +174,7 @@ class ShareGroup(ModernGroup[ShareMember, Partitions]):
             records.append(ShareTargetEpoch(self.group_id, StoredTarget(stored.epoch)))
         return tuple(records)
 
-    def tombstones(self) -> tuple[ShareGroupRecord, ...]:
+    def group_tombstones(self) -> tuple[ShareGroupRecord, ...]:
         """Return the records that delete the group, which has no members."""
         group_id = self.group_id
         state: tuple[ShareGroupRecord, ...] = ()

@@ -82,7 +82,7 @@ class StreamsMember(ModernMember, frozen=True):
         """See `ModernMember`."""
         return self.state is StreamsMemberState.UNREVOKED_TASKS
 
-    def after_static_leave(self) -> StreamsMember:
+    def as_departed_static_member(self) -> StreamsMember:
         """Return a static member after it has left temporarily. It has revoked its tasks."""
         tasks = self.assigned
         kept = AssignedTasks(dict.fromkeys(tasks.active, 0), tasks.standby, tasks.warmup)
@@ -241,7 +241,7 @@ class StreamsGroup(ModernGroup[StreamsMember, TargetTasks]):
         readers = [
             subtopology.subtopology_id
             for subtopology in subtopologies
-            if topic in subtopology.sources
+            if topic in subtopology.input_topic_names
         ]
         return readers[-1] if readers else None
 
@@ -251,7 +251,7 @@ class StreamsGroup(ModernGroup[StreamsMember, TargetTasks]):
 
     # --- offsets ---------------------------------------------------------------------------
 
-    def check_commit(
+    def check_offset_commit(
         self,
         member_id: str,
         member_epoch: int,
@@ -269,7 +269,7 @@ class StreamsGroup(ModernGroup[StreamsMember, TargetTasks]):
         """
         if member_epoch < 0 and not self.members:
             return
-        member = self.member(member_id)
+        member = self.require_member(member_id)
         self._check_commit_epoch(
             member, member_epoch, supports_member_epochs=supports_member_epochs
         )
@@ -380,7 +380,7 @@ class StreamsGroup(ModernGroup[StreamsMember, TargetTasks]):
             records.append(StreamsTargetEpoch(group_id, StoredTarget(epoch)))
         return tuple(records)
 
-    def tombstones(self) -> tuple[StreamsRecord, ...]:
+    def group_tombstones(self) -> tuple[StreamsRecord, ...]:
         """Return the records that delete the group, which has no members."""
         group_id = self.group_id
         return (

@@ -64,7 +64,7 @@ def configure_topics(topology: Topology, topics: Topics) -> ConfiguredTopology:
         return ConfiguredTopology(topology.epoch, None, problem=status)
     try:
         counts = _PartitionCounts(topology, topics)
-        missing = counts.missing_topics()
+        missing = counts.missing_internal_topics()
     except _UnfitTopicsError as error:
         status = GroupStatus(StatusCode.INCORRECTLY_PARTITIONED_TOPICS, str(error))
         return ConfiguredTopology(topology.epoch, None, problem=status)
@@ -98,7 +98,7 @@ class _PartitionCounts:
         self._topology = sorted(
             topology.subtopologies, key=lambda subtopology: subtopology.subtopology_id
         )
-        self._decided = self._repartition_counts()
+        self._decided = self._repartition_topic_partition_counts()
         self._enforce_copartitioning()
         for subtopology in self._topology:
             tasks = self._task_count(subtopology)
@@ -118,11 +118,11 @@ class _PartitionCounts:
         return self._decided.get(name) if topic is None else topic.partition_count
 
     def _task_count(self, subtopology: Subtopology) -> int:
-        if not subtopology.sources:
+        if not subtopology.input_topic_names:
             raise _invalid_topology_error(
                 f"No source topics found for subtopology {subtopology.subtopology_id}"
             )
-        return max(self._partition_count(name) or 0 for name in subtopology.sources)
+        return max(self._partition_count(name) or 0 for name in subtopology.input_topic_names)
 
     def _with_partition_counts(
         self, topics: Iterable[InternalTopic]
@@ -134,7 +134,7 @@ class _PartitionCounts:
 
     # --- repartition topics ----------------------------------------------------------------
 
-    def _repartition_counts(self) -> dict[str, int]:
+    def _repartition_topic_partition_counts(self) -> dict[str, int]:
         """Return the partition count of each repartition topic, upstream topics first."""
         sources = [topic for part in self._topology for topic in part.repartition_source_topics]
         counts = {topic.name: topic.partitions for topic in sources if topic.partitions}
@@ -221,7 +221,7 @@ class _PartitionCounts:
 
     # --- creation --------------------------------------------------------------------------
 
-    def missing_topics(self) -> tuple[InternalTopic, ...]:
+    def missing_internal_topics(self) -> tuple[InternalTopic, ...]:
         """Return the internal topics that do not exist yet, by name.
 
         Raises:
@@ -247,11 +247,15 @@ class _PartitionCounts:
         )
 
 
-def _require_equal_partition_counts(counts: Mapping[str, int], shown: Mapping[str, int]) -> int:
+def _require_equal_partition_counts(
+    counts: Mapping[str, int], counts_for_message: Mapping[str, int]
+) -> int:
     """Return the count that all topics have; raise _UnfitTopicsError if they differ."""
     highest = max(counts.values())
     if min(counts.values()) < highest:
-        text = ", ".join(f"{name}={count}" for name, count in sorted(shown.items()))
+        text = ", ".join(
+            f"{name}={count}" for name, count in sorted(counts_for_message.items())
+        )
         raise _UnfitTopicsError(
             f"Following topics do not have the same number of partitions: [{{{text}}}]"
         )

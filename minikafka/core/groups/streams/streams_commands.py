@@ -148,7 +148,7 @@ def _check_topology(topology: Topology) -> None:
                 )
 
 
-def check_tasks(configured: ConfiguredTopology, owned: TargetTasks | None) -> None:
+def check_owned_tasks_exist(configured: ConfiguredTopology, owned: TargetTasks | None) -> None:
     """Raise KafkaError INVALID_REQUEST if a member owns a task that does not exist."""
     if owned is None or configured.subtopologies is None or configured.problem is not None:
         return

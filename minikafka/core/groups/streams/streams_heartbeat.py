@@ -20,7 +20,7 @@ from msgspec.structs import replace
 
 from minikafka.core.base.decisions import NOTHING, Decision, Moment
 from minikafka.core.base.errors import ErrorCode, KafkaError
-from minikafka.core.groups.assignable_topics import Topics, group_hash
+from minikafka.core.groups.assignable_topics import Topics, subscribed_topics_hash
 from minikafka.core.groups.fencing import (
     fence_members,
     schedule_session_timeout,
@@ -54,8 +54,8 @@ from minikafka.core.groups.streams.streams_commands import (
     EndpointPartitions,
     StreamsHeartbeat,
     StreamsHeartbeatAnswer,
+    check_owned_tasks_exist,
     check_streams_heartbeat,
-    check_tasks,
 )
 from minikafka.core.groups.streams.task_assignor import TaskMember, TaskSource, assign_tasks
 from minikafka.core.groups.streams.task_reconciliation import reconcile_tasks
@@ -75,7 +75,7 @@ def streams_heartbeat(
     """
     check_streams_heartbeat(command)
     if command.member_epoch in (LEAVE_EPOCH, LEAVE_STATIC_EPOCH):
-        return _leave(table, command, now)
+        return _leave_group(table, command, now)
     records: list[GroupRecord] = []
     group = _get_or_create_group(table, command, records)
     if command.member_epoch == JOIN_EPOCH:
@@ -86,7 +86,7 @@ def streams_heartbeat(
     return Decision(tuple(records), answer)
 
 
-def _leave(
+def _leave_group(
     table: GroupTable, command: StreamsHeartbeat, now: Moment
 ) -> Decision[StreamsHeartbeatAnswer]:
     """Remove a member. A static member can also leave temporarily, and return within its session."""
@@ -95,11 +95,11 @@ def _leave(
         raise table.not_found_error(command.group_id, "streams")
     if command.shuts_down:
         group.request_shutdown(command.member_id)
-    member = group.member(command.member_id, command.instance_id)
+    member = group.require_member(command.member_id, command.instance_id)
     answer = StreamsHeartbeatAnswer(command.member_id, command.member_epoch)
     if command.member_epoch == LEAVE_STATIC_EPOCH:
         return Decision(
-            (member.after_static_leave().assignment_record(group.group_id),), answer
+            (member.as_departed_static_member().assignment_record(group.group_id),), answer
         )
     return fence_members(table, group, (member.member_id,), now, answer)
 
@@ -162,7 +162,7 @@ class _HeartbeatHandler:
             )
         topology = self._get_or_initialize_topology(updated_member)
         configured, metadata_hash = self._configure_topology(topology)
-        check_tasks(configured, command.owned)
+        check_owned_tasks_exist(configured, command.owned)
         self._update_task_offsets()
         epoch = self._maybe_bump_group_epoch(configured, metadata_hash, changed)
         target_epoch, target = self._update_target_assignment(epoch, configured, updated_member)
@@ -184,9 +184,11 @@ class _HeartbeatHandler:
             if holder is not None:
                 return self._replace_static_member(holder)
             return group.members.get(member_id, StreamsMember(member_id))
-        member = group.member(member_id, instance_id)
+        member = group.require_member(member_id, instance_id)
         owns_only_assigned = _owns_only_assigned(command.owned, member)
-        group.check_epoch(member, command.member_epoch, owns_only_assigned=owns_only_assigned)
+        group.check_member_epoch(
+            member, command.member_epoch, owns_only_assigned=owns_only_assigned
+        )
         return member
 
     def _replace_static_member(self, old_member: StreamsMember) -> StreamsMember:
@@ -273,7 +275,7 @@ class _HeartbeatHandler:
         configured = group.configured
         metadata_hash = group.metadata_hash
         if configured is None or group.has_stale_metadata:
-            metadata_hash = group_hash(topics, topology.required_topics())
+            metadata_hash = subscribed_topics_hash(topics, topology.required_topics())
             if configured is None or metadata_hash != group.metadata_hash:
                 configured = group.configured = configure_topics(topology, topics)
         return configured, metadata_hash
@@ -315,17 +317,19 @@ class _HeartbeatHandler:
         if (
             not group.members
             and settings.initial_delay_ms
-            and not self._table.timers.is_set(key)
+            and not self._table.timers.is_scheduled(key)
         ):
             _schedule_first_assignment(self._table, group.group_id, settings, now)
-        if self._table.timers.is_set(key):
+        if self._table.timers.is_scheduled(key):
             text = "Assignment delayed due to the configured initial rebalance delay."
             self._add_status(StatusCode.ASSIGNMENT_DELAYED, text)
             return group.assignment_epoch, _NO_TARGET
         former = group.targets.get(self.replaced_id or updated_member.member_id, _NO_TARGET)
         if group.assignment_epoch >= epoch:
             return group.assignment_epoch, former
-        if not group.may_assign(settings.assignment_interval_ms, now.timestamp_ms):
+        if not group.has_assignment_interval_passed(
+            settings.assignment_interval_ms, now.timestamp_ms
+        ):
             text = "Assignment delayed due to the configured assignment interval."
             self._add_status(StatusCode.ASSIGNMENT_DELAYED, text)
             return group.assignment_epoch, former
@@ -435,11 +439,11 @@ def _endpoint_partitions(
 ) -> tuple[EndpointPartitions, ...]:
     """Return the source partitions of the tasks of each member that has an endpoint."""
 
-    def partitions(tasks: Iterable[TaskId]) -> Sequence[tuple[str, tuple[int, ...]]]:
+    def source_partitions_of(tasks: Iterable[TaskId]) -> Sequence[tuple[str, tuple[int, ...]]]:
         by_topic = []
         for subtopology_id, numbers in partitions_by_subtopology(tasks).items():
             subtopology = (configured.subtopologies or {}).get(subtopology_id)
-            for name in () if subtopology is None else subtopology.source.sources:
+            for name in () if subtopology is None else subtopology.source.input_topic_names:
                 topic = topics.by_name.get(name)
                 count = 0 if topic is None else topic.partition_count
                 existing = tuple(number for number in numbers if number < count)
@@ -450,8 +454,8 @@ def _endpoint_partitions(
     return tuple(
         EndpointPartitions(
             member.endpoint,
-            partitions(member.assigned.active),
-            partitions(member.assigned.standby | member.assigned.warmup),
+            source_partitions_of(member.assigned.active),
+            source_partitions_of(member.assigned.standby | member.assigned.warmup),
         )
         for member in members
         if member.endpoint is not None

@@ -15,7 +15,7 @@ from msgspec import Struct
 
 from minikafka.core.groups.records.streams_group_records import TargetTasks, TaskId
 
-_Holder: TypeAlias = Callable[[TaskId], str | None]
+_TaskOwnerLookup: TypeAlias = Callable[[TaskId], str | None]
 
 
 class TaskMember(Struct, frozen=True):
@@ -44,9 +44,9 @@ def assign_tasks(
         standby_count: how many standby copies each task with state should have.
     """
     assignor = _Assignor(members, sources, standby_count)
-    assignor.assign_active()
-    assignor.assign_standby()
-    return assignor.targets()
+    assignor.assign_active_tasks()
+    assignor.assign_standby_tasks()
+    return assignor.target_tasks_by_member()
 
 
 class _TasksPerMemberQuota:
@@ -74,10 +74,10 @@ class _Process:
         self.tasks: set[TaskId] = set()
 
     @property
-    def load(self) -> float:
+    def tasks_per_member(self) -> float:
         return sum(self.counts.values()) / len(self.counts)
 
-    def least_loaded(self) -> str:
+    def least_loaded_member(self) -> str:
         return min(self.counts, key=self.counts.__getitem__)
 
 
@@ -106,14 +106,14 @@ class _Assignor:
         self._active_quota = _TasksPerMemberQuota(count, len(members))
         self._quota = _TasksPerMemberQuota(count + copies * standby_count, len(members))
 
-    def targets(self) -> dict[str, TargetTasks]:
+    def target_tasks_by_member(self) -> dict[str, TargetTasks]:
         """Return the tasks that were assigned to each member."""
         return {
             member_id: TargetTasks(frozenset(tasks), frozenset(self._standby[member_id]))
             for member_id, tasks in self._active.items()
         }
 
-    def _tasks(self, *, stateful_only: bool) -> Iterator[TaskId]:
+    def _all_task_ids(self, *, stateful_only: bool) -> Iterator[TaskId]:
         for subtopology_id, source in self._sources.items():
             if source.is_stateful or not stateful_only:
                 yield from (
@@ -143,32 +143,36 @@ class _Assignor:
         for member_id in candidates:
             process = self._process_of(member_id)
             count = self._task_count(member_id)
-            if best is None or (process.load < process_load and count < member_load):
+            if best is None or (
+                process.tasks_per_member < process_load and count < member_load
+            ):
                 best = member_id
-                process_load = process.load
+                process_load = process.tasks_per_member
                 member_load = count
         return best
 
     # --- active tasks ----------------------------------------------------------------------
 
-    def assign_active(self) -> None:
+    def assign_active_tasks(self) -> None:
         """Give each task to one member."""
-        tasks = sorted(self._tasks(stateful_only=False), key=_partition_sort_key)
+        tasks = sorted(self._all_task_ids(stateful_only=False), key=_partition_sort_key)
         tasks = self._assign_active_to_previous_owners(tasks, self._had_active.get)
         tasks = self._assign_active_to_previous_owners(
             tasks, lambda task: self._least_loaded_member(self._had_state.get(task, ()))
         )
         for task in sorted(tasks):
-            process = min(self._processes.values(), key=lambda candidate: candidate.load)
-            self._assign_task(task, process.least_loaded(), active=True)
+            process = min(
+                self._processes.values(), key=lambda candidate: candidate.tasks_per_member
+            )
+            self._assign_task(task, process.least_loaded_member(), active=True)
 
     def _assign_active_to_previous_owners(
-        self, tasks: Iterable[TaskId], holder: _Holder
+        self, tasks: Iterable[TaskId], previous_owner_of: _TaskOwnerLookup
     ) -> list[TaskId]:
         """Give tasks to members that hold their state, and return the tasks that are left."""
         left = []
         for task in tasks:
-            member_id = holder(task)
+            member_id = previous_owner_of(task)
             if (
                 member_id is None
                 or self._task_count(member_id) >= self._active_quota.per_member
@@ -180,13 +184,15 @@ class _Assignor:
 
     # --- standby tasks ---------------------------------------------------------------------
 
-    def assign_standby(self) -> None:
+    def assign_standby_tasks(self) -> None:
         """Give copies of stateful tasks to other processes, as far as processes suffice."""
-        tasks = sorted(self._tasks(stateful_only=True), key=_partition_sort_key, reverse=True)
+        tasks = sorted(
+            self._all_task_ids(stateful_only=True), key=_partition_sort_key, reverse=True
+        )
         left: dict[TaskId, int] = {}
         for task in tasks if self._standby_count else ():
             for given in range(self._standby_count):
-                member_id = self._standby_holder(task)
+                member_id = self._previous_owner_for_standby(task)
                 if member_id is None:
                     left[task] = self._standby_count - given
                     break
@@ -200,10 +206,10 @@ class _Assignor:
                 ]
                 if not free:
                     break
-                process = min(free, key=lambda candidate: candidate.load)
-                self._assign_task(task, process.least_loaded(), active=False)
+                process = min(free, key=lambda candidate: candidate.tasks_per_member)
+                self._assign_task(task, process.least_loaded_member(), active=False)
 
-    def _standby_holder(self, task: TaskId) -> str | None:
+    def _previous_owner_for_standby(self, task: TaskId) -> str | None:
         """Return a member that has the state of a task and room for it, or None."""
         before = self._had_active.get(task)
         if before is not None and self._has_room_for_task(before, task):

@@ -55,7 +55,7 @@ def reconcile_tasks(
             else step.compute_next_assignment(member.epoch)
         )
     if member.state is StreamsMemberState.UNREVOKED_TASKS:
-        if step.still_owns(member.pending_revocation):
+        if step.still_owns_any(member.pending_revocation):
             return member
         return step.compute_next_assignment(member.epoch + 1)
     if member.state is StreamsMemberState.UNRELEASED_TASKS:
@@ -84,7 +84,7 @@ class _TaskReconciliationStep:
         self._target = target
         self._owned = owned
 
-    def still_owns(self, tasks: AssignedTasks) -> bool:
+    def still_owns_any(self, tasks: AssignedTasks) -> bool:
         """Return True if the member reports any of these tasks, or sends no report."""
         owned = self._owned
         if owned is None:
@@ -122,7 +122,7 @@ class _TaskReconciliationStep:
             current.standby - target.standby - to_warmup - target.active,
             current.warmup - target.warmup - to_standby - target.active,
         )
-        revokes = not revoked.is_empty and self.still_owns(revoked)
+        revokes = not revoked.is_empty and self.still_owns_any(revoked)
         waits_for_role = target.active if revokes else target.active - free.active
         kept = AssignedTasks(
             {task: since for task, since in current.active.items() if task in target.active},

@@ -15,16 +15,16 @@ from minikafka.core.log.clean_shutdown import LogExtent
 from minikafka.core.log.damage.damage_scan import (
     FileLocation,
     SegmentFileBounds,
+    batch_header_at,
     find_damage,
-    header_at,
 )
 from minikafka.core.log.damage.holes import HOLE_OFFSETS_MAX
 from minikafka.core.log.damage.mending import (
+    back_up_removed_bytes,
     replace_damage_with_placeholders,
-    save_removed_bytes,
 )
 from minikafka.core.log.directory import (
-    claim_directory,
+    claim_directory_for_topic,
     owning_topic_id,
     read_partition_from_label,
 )
@@ -65,7 +65,9 @@ class StartupRepair:
         self._storage = storage
         self._name = name
         self._bases = list(offsets_in_file_names(storage.list(f"{name}/"), ".log"))
-        self._known = known if known is not None and self._has_original_files(known) else None
+        self._known = (
+            known if known is not None and self._are_files_from_last_shutdown(known) else None
+        )
         # The offset that each file had reached, by base offset.
         self._ends = {} if self._known is None else {b: e for b, e, _ in self._known.segments}
         self._durable_end = max(
@@ -74,24 +76,24 @@ class StartupRepair:
         if (
             known is not None
             and not known.segments
-            and self._segment_files_bytes() < known.size
+            and self._total_segment_file_bytes() < known.size
         ):
             self._durable_end = known.log_end_offset  # an earlier release wrote the record
         self._read: dict[Offset, None] = {}
         self.is_mended = False
-        self._create_missing_files()
+        self._create_missing_segment_files()
         self.segments = open_segments(storage, name, memory, repair=False)
         while self._repair_first_damaged_segment() or self._drop_wrong_recovery_points():
             self.segments.close()
             self.segments = open_segments(storage, name, memory, repair=False)
         for part in self.segments.lost:
             self._report_discarded_tail(part)
-        self.segments.repair()
+        self.segments.delete_discarded_tails()
 
-    def _segment_files_bytes(self) -> int:
+    def _total_segment_file_bytes(self) -> int:
         return sum(self._storage.size(segment_name(self._name, base)) for base in self._bases)
 
-    def _has_original_files(self, extent_at_shutdown: LogExtent) -> bool:
+    def _are_files_from_last_shutdown(self, extent_at_shutdown: LogExtent) -> bool:
         """Return False if a user has put other files in, such as those of another replica."""
         sizes = {base: size for base, _, size in extent_at_shutdown.segments}
         return bool(sizes) and all(
@@ -99,7 +101,7 @@ class StartupRepair:
             for base in self._bases
         )
 
-    def _create_missing_files(self) -> None:
+    def _create_missing_segment_files(self) -> None:
         """Create an empty file for each segment that the log is known to have had."""
         storage = self._storage
         name = self._name
@@ -123,7 +125,7 @@ class StartupRepair:
         missing = sorted(self._ends.keys() - self._bases)
         if missing and known is not None:
             if known.topic_id is not None and owning_topic_id(storage, name) is None:
-                claim_directory(storage, name, known.topic_id)
+                claim_directory_for_topic(storage, name, known.topic_id)
             if start is None and known.log_start_offset:
                 write_log_start(storage, name, known.log_start_offset)
         for base in missing:
@@ -133,14 +135,14 @@ class StartupRepair:
 
     def _repair_first_damaged_segment(self) -> bool:
         """Repair the first file that is damaged; return False if there is none."""
-        for segment in self._suspect_segments():
+        for segment in self._possibly_damaged_segments():
             base = segment.base_offset
             if base in self._read:
                 continue
             self._read[base] = None
             expected = self._expected_file_bounds(base)
             if not self._has_only_torn_tail(segment, expected):
-                first = expected.start(base, self.segments.epoch_before(segment))
+                first = expected.start_location(base, self.segments.epoch_before(segment))
                 if replace_damage_with_placeholders(
                     self._storage, segment.name, first, expected
                 ):
@@ -148,7 +150,7 @@ class StartupRepair:
                     return True
         return False
 
-    def _suspect_segments(self) -> Iterator[Segment]:
+    def _possibly_damaged_segments(self) -> Iterator[Segment]:
         segments = self.segments
         known = self._known
         if segments.lost and not segments.lost[0].position:
@@ -175,18 +177,18 @@ class StartupRepair:
         return next(find_damage(self._storage, segment.name, end, expected), None) is None
 
     def _expected_file_bounds(self, base_offset: Offset) -> SegmentFileBounds:
-        gaps_below = self.segments.gaps_below
+        compaction_gaps_below = self.segments.compaction_gaps_below
         known = self._known
         if known is not None:
             end = self._ends[base_offset]
             return SegmentFileBounds(
-                gaps_below, end, end, EpochCache(known.epochs), known.log_end_offset
+                compaction_gaps_below, end, end, EpochCache(known.epochs), known.log_end_offset
             )
         limit = next((offset for offset in self._bases if offset > base_offset), None)
         if limit is None:
             end = self._durable_end
         else:
-            end = limit if limit > gaps_below or base_offset in self._ends else 0
+            end = limit if limit > compaction_gaps_below or base_offset in self._ends else 0
         point = read_latest_recovery_point(self._storage, self._name)
         epochs, below = ((), 0) if point is None else (point.epochs, point.offset)
         next_epoch = NO_LEADER_EPOCH
@@ -195,7 +197,9 @@ class StartupRepair:
                 read_valid_batches(self._storage, segment_name(self._name, limit)), None
             )
             next_epoch = NO_LEADER_EPOCH if following is None else following.leader_epoch
-        return SegmentFileBounds(gaps_below, end, limit, EpochCache(epochs), below, next_epoch)
+        return SegmentFileBounds(
+            compaction_gaps_below, end, limit, EpochCache(epochs), below, next_epoch
+        )
 
     def _drop_wrong_recovery_points(self) -> bool:
         """Delete the recovery points if their epochs are not those of the batches."""
@@ -220,7 +224,7 @@ class StartupRepair:
 
     def _report_discarded_tail(self, part: DiscardedTail) -> None:
         """Report bytes that are removed from the log, and save them unless they are a torn batch."""
-        header = header_at(self._storage, part.file, part.position)
+        header = batch_header_at(self._storage, part.file, part.position)
         detail = f"at byte {part.position}: removed {part.size} bytes"
         if header is None or (
             header.base_offset == part.next_offset and header.size > part.size
@@ -228,7 +232,7 @@ class StartupRepair:
             problem = f"is incomplete {detail}"
         else:
             end = part.position + part.size
-            kept = save_removed_bytes(
+            kept = back_up_removed_bytes(
                 self._storage, part.file, part.position, end, part.next_offset
             )
             problem = f"is damaged {detail}, which {kept} keeps"
@@ -261,9 +265,9 @@ def _segments_with_wrong_epochs(
     for offset in (start, *edges, end - 1):
         if not segments or not start <= offset < end:
             continue
-        segment = segments.items[segments.index_of(offset)]
+        segment = segments.items[segments.segment_index_of(offset)]
         try:
-            header = segment.header_of(offset)
+            header = segment.batch_header_for_offset(offset)
         except DamagedRecords:
             continue  # the verification finds it
         if header is None or header.base_offset >= end:

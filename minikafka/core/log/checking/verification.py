@@ -33,12 +33,12 @@ def _verify_segment(segment: StoredSegment) -> Generator[int, None, bool]:
     """Yield the size of each batch; return False if the file or its indexes are damaged."""
     end = segment.next_offset
     latest_ms = segment.max_timestamp_ms
-    check = segment.index_check()
+    check = segment.new_index_verifier()
     try:
         for batch in segment.all_batches():
             if batch.base_offset >= end:
                 break
-            if not check.accepts(batch):
+            if not check.verify_next_batch(batch):
                 return False
             yield batch.size
     except DamagedRecords:
@@ -46,4 +46,4 @@ def _verify_segment(segment: StoredSegment) -> Generator[int, None, bool]:
     # A segment that was truncated or replaced meanwhile has other batches than `check` expects.
     if segment.next_offset < end:
         return True
-    return check.is_finished and check.latest_ms == latest_ms
+    return check.are_all_entries_checked and check.latest_ms == latest_ms

@@ -27,21 +27,21 @@ class SegmentFileBounds(NamedTuple):
     """The known offsets and epochs of one file.
 
     Attributes:
-        gaps_below: compaction may have left gaps below this offset.
+        compaction_gaps_below: compaction may have left gaps below this offset.
         end: the file had batches up to this offset, at least.
         limit: the file has no batches from this offset on; None for the end of a log.
         epochs: the leader epochs of the offsets below `epochs_below`.
         next_epoch: of the first batch in the next file; -1 if it is unknown.
     """
 
-    gaps_below: Offset
+    compaction_gaps_below: Offset
     end: Offset
     limit: Offset | None
     epochs: EpochCache
     epochs_below: Offset
     next_epoch: LeaderEpoch = NO_LEADER_EPOCH
 
-    def start(self, base_offset: Offset, epoch_before: LeaderEpoch) -> FileLocation:
+    def start_location(self, base_offset: Offset, epoch_before: LeaderEpoch) -> FileLocation:
         """Return the start of the file; a known epoch overrules that of the file before it."""
         known = self.epoch_of(base_offset)
         return FileLocation(
@@ -84,7 +84,7 @@ def find_damage(
         yield Damage(location, FileLocation(size, expected.end, NO_LEADER_EPOCH))
     elif location.position < size and expected.limit is not None:
         yield Damage(location, FileLocation(size, expected.limit, NO_LEADER_EPOCH))
-    elif (last := _complete_last_batch(storage, name, location)) is not None:
+    elif (last := _header_if_complete_last_batch(storage, name, location)) is not None:
         end = location.offset + last.record_count
         yield Damage(location, FileLocation(size, end, last.leader_epoch))
 
@@ -103,7 +103,7 @@ def valid_batches(content: Buffer) -> Iterator[Batch]:
                 yield batch
 
 
-def header_at(storage: Storage, name: str, position: int) -> Batch | None:
+def batch_header_at(storage: Storage, name: str, position: int) -> Batch | None:
     """Return the bytes at a position as the header of a batch; None if there are too few."""
     data = b"".join(storage.read(name, position, HEADER_BYTES))
     return Batch(memoryview(data)) if len(data) == HEADER_BYTES else None
@@ -146,7 +146,7 @@ def _find_next_valid_batch(
     storage: Storage, name: str, location: FileLocation, expected: SegmentFileBounds
 ) -> FileLocation | None:
     """Return the location of the first valid batch after the damage at `location`, or None."""
-    header = header_at(storage, name, location.position)
+    header = batch_header_at(storage, name, location.position)
     if header is None:
         return None
     if header.size >= HEADER_BYTES:
@@ -181,7 +181,7 @@ def _valid_batch_at(
     expected: SegmentFileBounds,
 ) -> Batch | None:
     """Return the batch at a position, if it is valid and can be somewhere after `location`."""
-    header = header_at(storage, name, position)
+    header = batch_header_at(storage, name, position)
     if header is None or not HEADER_BYTES <= header.size <= storage.size(name) - position:
         return None
     is_plausible = 0 <= header.record_count <= header.next_offset - header.base_offset
@@ -194,15 +194,17 @@ def _is_at_next_batch_or_end(
     storage: Storage, name: str, location: FileLocation, expected: SegmentFileBounds
 ) -> bool:
     """Return True if the file ends at `location`, or has the header of a batch that follows."""
-    header = header_at(storage, name, location.position)
+    header = batch_header_at(storage, name, location.position)
     if header is None:
         return location.position == storage.size(name)
     return _is_next_batch(header, location, expected)
 
 
-def _complete_last_batch(storage: Storage, name: str, location: FileLocation) -> Batch | None:
+def _header_if_complete_last_batch(
+    storage: Storage, name: str, location: FileLocation
+) -> Batch | None:
     """Return the header at `location` if the rest of the file is one batch, and not a torn one."""
-    header = header_at(storage, name, location.position)
+    header = batch_header_at(storage, name, location.position)
     if header is None or not 0 < header.record_count == header.next_offset - header.base_offset:
         return None
     size = storage.size(name) - location.position
@@ -216,7 +218,7 @@ def _complete_last_batch(storage: Storage, name: str, location: FileLocation) ->
 
 def _is_next_batch(batch: Batch, location: FileLocation, expected: SegmentFileBounds) -> bool:
     first = batch.base_offset
-    is_next = first == location.offset or first <= expected.gaps_below
+    is_next = first == location.offset or first <= expected.compaction_gaps_below
     return is_next and _is_plausible_later_batch(batch, location, expected)
 
 

@@ -69,7 +69,7 @@ def clip_holes_to_log_range(
             storage.rename(name, hole_file_name(log_name, start, log_end))
 
 
-def close_holes(
+def mark_hole_range_filled(
     storage: Storage, log_name: str, start_offset: Offset, end_offset: Offset
 ) -> None:
     """Remove the offsets from `start_offset`, the start of a hole, up to `end_offset`: they have records."""
@@ -80,7 +80,7 @@ def close_holes(
             storage.delete(name)
 
 
-def placeholders(
+def placeholder_batches(
     start: Offset, end: Offset, epochs: EpochCache, lowest_epoch: LeaderEpoch = 0
 ) -> Iterator[Batch]:
     """Yield empty batches with the offsets from `start` up to `end`, one for each leader epoch."""
@@ -91,7 +91,7 @@ def placeholders(
 
 
 def is_placeholder(batch: Batch) -> bool:
-    """Return True for a batch of `placeholders`; the empty batches of compaction have a time."""
+    """Return True for a batch of `placeholder_batches`; those of compaction have a time."""
     return not batch.record_count and batch.base_timestamp_ms == NO_TIMESTAMP
 
 

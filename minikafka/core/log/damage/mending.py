@@ -18,7 +18,11 @@ from minikafka.core.log.damage.damage_scan import (
     SegmentFileBounds,
     find_damage,
 )
-from minikafka.core.log.damage.holes import HOLE_OFFSETS_MAX, hole_file_name, placeholders
+from minikafka.core.log.damage.holes import (
+    HOLE_OFFSETS_MAX,
+    hole_file_name,
+    placeholder_batches,
+)
 from minikafka.core.log.epoch_cache import EpochCache
 from minikafka.core.log.segment import REPLACEMENT_SUFFIX
 from minikafka.core.log.storage import Storage, copy_bytes
@@ -85,7 +89,7 @@ def replace_file_parts(
     storage.rename(replacement, new_name or name)
 
 
-def save_removed_bytes(
+def back_up_removed_bytes(
     storage: Storage, name: str, position: int, end: int, offset: Offset
 ) -> str:
     """Copy bytes that belong to no offset into a file beside the log; return its name.
@@ -106,7 +110,7 @@ def _save_damaged_bytes(storage: Storage, name: str, damage: Damage) -> None:
         reason = f"ends at offset {start}, and the log continues at offset {end}"
         raise DamagedFile(name, reason, f"Move the files of other logs out of {log_name}.")
     if start == end:
-        kept = save_removed_bytes(storage, name, position, end_position, start)
+        kept = back_up_removed_bytes(storage, name, position, end_position, start)
         logger.warning("%s has bytes of no batch at byte %d: moved to %s", name, position, kept)
         return
     kept = hole_file_name(log_name, start, end)
@@ -137,5 +141,5 @@ def _placeholder_batches(damage: Damage, expected: SegmentFileBounds) -> Iterato
     epochs = EpochCache([entry for entry in known if entry[1] < expected.epochs_below])
     unknown_from = max(first.offset, expected.epochs_below)
     if not is_last and unknown_from < after.offset and after.epoch > epochs.latest_epoch:
-        epochs.assign(after.epoch, unknown_from)
-    return placeholders(first.offset, after.offset, epochs, max(first.epoch, 0))
+        epochs.assign_epoch_start(after.epoch, unknown_from)
+    return placeholder_batches(first.offset, after.offset, epochs, max(first.epoch, 0))

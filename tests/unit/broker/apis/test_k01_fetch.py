@@ -136,7 +136,7 @@ async def test_fetch_past_the_end_of_its_epoch_returns_the_diverging_epoch() -> 
 async def test_offset_below_the_log_start_is_out_of_range_whatever_the_epoch() -> None:
     stub = await FetchStub.with_records()
     log = stub.hosted("t").log
-    log.epochs.assign(4, 3)
+    log.epochs.assign_epoch_start(4, 3)
     log.advance_log_start(2)
     (told,) = partitions_of(send(stub, topic_of("t", part(1, last_fetched_epoch=2))))
     assert (told.error_code, told.diverging_epoch) == (ErrorCode.OFFSET_OUT_OF_RANGE, None)

@@ -46,7 +46,9 @@ async def test_join_group_v0_uses_the_session_timeout_as_rebalance_timeout() -> 
     """Version 0 knows no rebalance timeout (KIP-62)."""
     stub = await coordinating()
     await joined(stub, 0)
-    group = stub.groups.runner_for("g").run_read_operation(lambda groups: groups.group("g"))
+    group = stub.groups.runner_for("g").run_read_operation(
+        lambda groups: groups.classic_group("g")
+    )
     stub.close()
     assert group is not None
     [member] = group.members.values()

@@ -19,7 +19,7 @@ async def test_end_offset_is_returned_only_for_known_leader_epochs(
     stub = BrokerStub()
     await stub.create("t", [[1, 2]])
     stub.append("t", 1, 2)
-    stub.hosted("t").log.epochs.assign(1, 2)
+    stub.hosted("t").log.epochs.assign_epoch_start(1, 2)
     asked = {"partition": 0, "leader_epoch": leader_epoch}
     answer = await stub.ask(
         ApiKey.OFFSET_FOR_LEADER_EPOCH, 4, topics=[{"topic": "t", "partitions": [asked]}]

@@ -13,7 +13,9 @@ async def test_group_topic_view_reports_created_and_deleted_topics() -> None:
     topics = GroupTopics()
     before = stub.image
     await stub.create("t", [[1], [2]])
-    assert topics.update_and_list_changed_topics(stub.image, stub.image.full_delta()) == ("t",)
+    assert topics.update_and_list_changed_topics(stub.image, stub.image.delta_from_empty()) == (
+        "t",
+    )
     seen = topics.topics.by_name["t"]
     assert (seen.partition_count, topics.topics.new_at) == (2, stub.image.offset)
     await stub.create("u", [[1]])
@@ -32,10 +34,12 @@ async def test_fencing_a_broker_does_not_change_the_group_topic_view() -> None:
     stub = BrokerStub()
     topics = GroupTopics()
     await stub.create("t", [[1, 2]])
-    topics.update_and_list_changed_topics(stub.image, stub.image.full_delta())
+    topics.update_and_list_changed_topics(stub.image, stub.image.delta_from_empty())
     seen = topics.topics.by_name["t"]
     stub.fence(2)
-    assert topics.update_and_list_changed_topics(stub.image, stub.image.full_delta()) == ()
+    assert (
+        topics.update_and_list_changed_topics(stub.image, stub.image.delta_from_empty()) == ()
+    )
     assert topics.topics.by_name["t"] is seen
     assert topics.topics.offset == stub.image.offset
     stub.close()

@@ -112,7 +112,8 @@ async def test_commit_under_min_isr_gets_coordinator_not_available() -> None:
     assert error_of(commit(stub, 5)) == ErrorCode.COORDINATOR_NOT_AVAILABLE
     assert hosted(stub).log.log_end_offset == 0
     assert (
-        stub.groups.runner_for("g").run_read_operation(lambda groups: groups.group("g")) is None
+        stub.groups.runner_for("g").run_read_operation(lambda groups: groups.classic_group("g"))
+        is None
     )
     stub.close()
 
@@ -236,7 +237,7 @@ async def test_observer_is_notified_of_group_commands_their_results_and_log_comm
     partition = hosted(stub)
     watched = GroupCoordinatorRunner(
         partition,
-        GroupCoordinator(GroupLimits.of(stub.config), stub.seeds),
+        GroupCoordinator(GroupLimits.from_config(stub.config), stub.seeds),
         stub.replicas,
         commit_timeout_ms=5_000,
         observer=looking,  # type: ignore[arg-type]

@@ -66,4 +66,4 @@ def test_first_published_delta_covers_the_whole_image() -> None:
     whole = image(4)
     host.publisher.publish(whole, CHANGE)
     host.publisher.publish(image(5), CHANGE)
-    assert [delta for _, delta in host.applied] == [whole.full_delta(), CHANGE]
+    assert [delta for _, delta in host.applied] == [whole.delta_from_empty(), CHANGE]

@@ -65,4 +65,4 @@ def test_fetch_that_advances_the_high_watermark_notifies_the_quorum_driver() -> 
 def test_metadata_leader_never_proposes_an_isr_change() -> None:
     leader, _, _ = leading(min_insync_replicas=2)
     leader.on_fetch(OBSERVER, 0, -1)
-    assert leader.isr_change(LONG_AFTER_MS) is None
+    assert leader.isr_change_to_request(LONG_AFTER_MS) is None

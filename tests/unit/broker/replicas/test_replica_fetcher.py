@@ -46,7 +46,7 @@ def test_followers_replicate_the_leaders_log_byte_for_byte(cell: Cell) -> None:
     assert not answer.done
     cell.loop.run()
     assert answer.result().topics[0].partitions[0].error_code == ErrorCode.NONE
-    logs = [cell[each].partition().log.all_bytes() for each in (1, 2, 3)]
+    logs = [cell[each].partition().log.concatenated_batch_bytes() for each in (1, 2, 3)]
     assert logs[0] == logs[1] == logs[2]
 
 
@@ -175,7 +175,7 @@ def test_follower_truncates_what_the_new_leader_does_not_have(cell: Cell) -> Non
     cell.apply(1)
     cell.links.clear_link_faults()
     cell.loop.advance(2 * BACKOFF_MS)
-    logs = [cell[each].partition().log.all_bytes() for each in (1, 2, 3)]
+    logs = [cell[each].partition().log.concatenated_batch_bytes() for each in (1, 2, 3)]
     assert logs[0] == logs[1] == logs[2]
     assert b"kept" in logs[0]
     assert b"lost" not in logs[0]
@@ -213,7 +213,7 @@ def test_recreated_topic_is_replicated_immediately(
     cell.loop.run()
     assert answer.done
     assert ends(cell) == [1, 1, 1]
-    logs = [cell[each].partition().log.all_bytes() for each in (1, 2, 3)]
+    logs = [cell[each].partition().log.concatenated_batch_bytes() for each in (1, 2, 3)]
     assert logs[0] == logs[1] == logs[2]
     assert b"new" in logs[0]
 
@@ -230,4 +230,4 @@ def test_follower_adopts_a_log_start_offset_inside_a_batch(cell: Cell) -> None:
     cell.loop.advance(2 * WAIT_MS)
     copy = cell[2].partition().log
     assert (copy.log_start_offset, copy.log_end_offset) == (4, 6)
-    assert copy.all_bytes() == log.all_bytes()
+    assert copy.concatenated_batch_bytes() == log.concatenated_batch_bytes()

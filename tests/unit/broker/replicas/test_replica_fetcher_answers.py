@@ -245,7 +245,11 @@ def test_raw_record_bytes_are_split_into_batches_and_appended() -> None:
     data = bytes(follower_batch(0, 2, epoch=3).view) + bytes(follower_batch(2, epoch=3).view)
     following.answer(0, records=memoryview(bytearray(data)), high_watermark=2)
     log = following.partition.log
-    assert (log.all_bytes(), log.log_end_offset, log.high_watermark) == (data, 3, 2)
+    assert (log.concatenated_batch_bytes(), log.log_end_offset, log.high_watermark) == (
+        data,
+        3,
+        2,
+    )
 
 
 def test_removed_partition_leaves_the_session_and_late_responses_are_ignored() -> None:

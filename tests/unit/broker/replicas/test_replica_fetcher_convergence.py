@@ -46,7 +46,7 @@ class Replication(RuleBasedStateMachine):
             self.change_isr()
             cell.apply()
         logs = [cell[each].partition().log for each in BROKERS]
-        assert len({log.all_bytes() for log in logs}) == 1, logs
+        assert len({log.concatenated_batch_bytes() for log in logs}) == 1, logs
         assert len({log.high_watermark for log in logs}) == 1, logs
         assert logs[0].high_watermark == logs[0].log_end_offset
         assert self.decided().isr == BROKERS
@@ -90,7 +90,7 @@ class Replication(RuleBasedStateMachine):
         leader = self.cell[now.leader].partition().leader
         if leader is None or leader.partition_epoch != now.partition_epoch:
             return
-        wanted = leader.isr_change(self.cell.loop.clock.monotonic_ms())
+        wanted = leader.isr_change_to_request(self.cell.loop.clock.monotonic_ms())
         if wanted is not None:
             leader.pending_isr = wanted.isr
             self.cell.change(

@@ -187,11 +187,11 @@ def test_unfencing_a_follower_triggers_isr_expansion(cell: Cell) -> None:
     leader = cell[1].partition().leader
     assert leader is not None
     now_ms = cell.loop.clock.monotonic_ms()
-    assert leader.isr_change(now_ms) is None, "the controller would refuse it"
+    assert leader.isr_change_to_request(now_ms) is None, "the controller would refuse it"
     cell[1].wishes.clear()
     cell.write(BrokerUnfenced(3, BROKER_EPOCH + 3))
     assert cell[1].wishes == [cell[1].partition()]
-    wanted = leader.isr_change(now_ms)
+    wanted = leader.isr_change_to_request(now_ms)
     assert wanted is not None
     assert wanted.isr == (1, 2, 3)
 

@@ -44,7 +44,7 @@ def test_added_replica_catches_up_without_a_leader_epoch_bump(cell: Cell) -> Non
     assert cell[1].partition().leader is leader
     assert cell[4].partition().log.log_end_offset == 1
     assert cell[1].wishes
-    wanted = leader.isr_change(cell.loop.clock.monotonic_ms()) if leader else None
+    wanted = leader.isr_change_to_request(cell.loop.clock.monotonic_ms()) if leader else None
     assert wanted is not None
     assert wanted.isr == (1, 2, 3, 4)
 
@@ -75,7 +75,7 @@ def test_leader_resets_the_progress_of_a_replica_removed_and_added_in_one_delta(
     leader = cell[1].partition().leader
     assert leader is not None
     assert leader.progress[3].log_end_offset == -1
-    assert leader.isr_change(cell.loop.clock.monotonic_ms()) is None
+    assert leader.isr_change_to_request(cell.loop.clock.monotonic_ms()) is None
 
 
 def test_delayed_produce_survives_an_epoch_bump_of_the_same_leader(cell: Cell) -> None:
@@ -114,5 +114,5 @@ def test_log_reassigned_while_the_broker_was_down_is_deleted_on_restart(cell: Ce
         on_isr_wanted=lambda partition: None,
     )
     image = cell[1].image
-    again.apply_metadata_delta(image, image.full_delta())
+    again.apply_metadata_delta(image, image.delta_from_empty())
     assert down.storage.list("t-0/") == []

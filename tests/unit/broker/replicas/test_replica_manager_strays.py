@@ -5,7 +5,7 @@ from __future__ import annotations
 import uuid
 
 from minikafka.broker.replicas.replica_manager import set_aside_stray_logs
-from minikafka.core.log.directory import claim_directory
+from minikafka.core.log.directory import claim_directory_for_topic
 from minikafka.core.log.storage import MemoryStorage
 from minikafka.sim.scenario import run
 from minikafka.sim.simulation import Simulation
@@ -17,7 +17,7 @@ def test_stray_cleanup_deletes_only_log_files_of_unassigned_partitions() -> None
     """The metadata log and a user's own files are kept."""
     storage, topic_id = MemoryStorage(), uuid.UUID(int=7)
     for name in ("t-0", "t-1", "t-0.bak", "backup/t-0", "t-0-copy-2"):
-        claim_directory(storage, name, topic_id)
+        claim_directory_for_topic(storage, name, topic_id)
         storage.append(f"{name}/{SEGMENT}", b"x")
     others = [
         f"__cluster_metadata-0/{SEGMENT}",

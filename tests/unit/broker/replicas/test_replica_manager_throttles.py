@@ -105,7 +105,7 @@ def test_follower_does_not_fetch_while_over_quota(cell: Cell) -> None:
         cell.loop.run()
     assert end(cell, 2) == 3
     quota = cell[3].replicas.throttles.follower
-    quota.record(1_000, cell.loop.clock.monotonic_ms())
+    quota.record_bytes(1_000, cell.loop.clock.monotonic_ms())
     add_replica(cell)
     cell.loop.run()
     pass_time(cell, 2_000)

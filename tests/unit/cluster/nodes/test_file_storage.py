@@ -183,7 +183,7 @@ def test_torn_batch_is_cut_off(storage: FileStorage, tmp_path: Path) -> None:
     append(log, 2)
     whole = storage.size(SEGMENT)
     with (tmp_path / SEGMENT).open("ab") as file:
-        file.write(bytes(log.all_bytes())[:70])
+        file.write(bytes(log.concatenated_batch_bytes())[:70])
     again = open_log(reopened(storage, tmp_path))
     assert again.log_end_offset == 4
     assert (tmp_path / SEGMENT).stat().st_size == whole

@@ -59,7 +59,7 @@ async def test_started_node_answers_and_is_unfenced() -> None:
     await broker.wait_until_ready(asyncio.get_running_loop().time() + PATIENCE_S)
     assert broker.port > 0
     assert await ask(broker.port, API_VERSIONS_V0) == b"\0\0\0\x07"
-    assert broker.broker.image.is_active(1)
+    assert broker.broker.image.is_broker_active(1)
     await broker.stop()
     with pytest.raises(ConnectionRefusedError):
         await ask(broker.port, API_VERSIONS_V0)

@@ -10,7 +10,12 @@ from uuid import UUID
 from msgspec.structs import replace
 
 from minikafka.core.base.errors import ErrorCode, KafkaError
-from minikafka.core.groups.assignable_topics import Partitions, Topic, Topics, partitions_of
+from minikafka.core.groups.assignable_topics import (
+    Partitions,
+    Topic,
+    Topics,
+    group_partitions_by_topic,
+)
 from minikafka.core.groups.group_commands import (
     CommitOffsets,
     ConsumerHeartbeat,
@@ -50,7 +55,7 @@ class ConsumerDesk(Desk):
         topics = [
             Topic(name, topic_id(name), [()] * count) for name, count in self.counts.items()
         ]
-        return Topics.of(topics, self.offset, self.offset)
+        return Topics.from_topics(topics, self.offset, self.offset)
 
     def topics(self, **counts: int) -> None:
         """Replace all topics with the given names and partition counts."""
@@ -206,5 +211,5 @@ class Reader:
         names = {topic_id(name): name for name in self.desk.counts}
         return {
             names[topic]: numbers
-            for topic, numbers in partitions_of(self.owned.items()).items()
+            for topic, numbers in group_partitions_by_topic(self.owned.items()).items()
         }

@@ -161,7 +161,7 @@ class Desk:
 
     def group(self, group_id: str = "g") -> ClassicGroup:
         """Return an existing classic group."""
-        group = self.coordinator.group(group_id)
+        group = self.coordinator.classic_group(group_id)
         assert group is not None
         return group
 

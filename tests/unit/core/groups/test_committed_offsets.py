@@ -199,10 +199,10 @@ def test_offsets_of_an_empty_group_expire_and_the_group_with_them() -> None:
     assert desk.committed() == 5
     desk.advance(CHECK_MS + 1)
     assert desk.committed() is None
-    assert desk.coordinator.group("g") is None
+    assert desk.coordinator.classic_group("g") is None
     assert desk.now_ms - left_ms >= RETENTION_MS
     desk.fail_over()
-    assert desk.coordinator.group("g") is None
+    assert desk.coordinator.classic_group("g") is None
 
 
 def test_offsets_of_unsubscribed_topics_expire() -> None:

@@ -41,7 +41,7 @@ def test_deleted_group_stays_deleted_after_failover() -> None:
     assert error == ErrorCode.NONE
     assert desk.committed() is None
     desk.fail_over()
-    assert desk.coordinator.group("g") is None
+    assert desk.coordinator.classic_group("g") is None
     assert desk.committed() is None
 
 

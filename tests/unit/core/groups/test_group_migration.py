@@ -45,7 +45,7 @@ def test_classic_group_is_upgraded_by_the_first_consumer_group_heartbeat() -> No
     assert (newcomer.epoch, newcomer.has) == (2, {})
     group = desk.consumers()
     assert group.members[first.member_id].classic is not None
-    assert desk.coordinator.group("g") is None
+    assert desk.coordinator.classic_group("g") is None
     for _ in range(4):
         first.beat()
         second.beat()
@@ -211,4 +211,4 @@ def test_empty_consumer_group_becomes_classic_with_its_first_member() -> None:
     assert GroupEpoch("g", None) in desk.log
     desk.fail_over()
     assert desk.coordinator.consumer_group("g") is None
-    assert desk.coordinator.group("g") is not None
+    assert desk.coordinator.classic_group("g") is not None

@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 
 from minikafka.core.base.ids import Offset
-from minikafka.core.log.compaction import Compaction, backlog
+from minikafka.core.log.compaction import Compaction, compaction_backlog
 from minikafka.core.log.log_memory import LogMemory
 from minikafka.core.log.partition_log import PartitionLog
 from minikafka.core.log.storage import MemoryStorage
@@ -38,7 +38,7 @@ def put(log: PartitionLog, *pairs: tuple[str, str | None], epoch: int = 0, **how
 
 def compact(log: PartitionLog, now_ms: int = 0, expiry_ms: int = DAY_MS) -> None:
     """Compact all there is."""
-    for _ in Compaction(log, backlog(log, now_ms), now_ms, expiry_ms).steps():
+    for _ in Compaction(log, compaction_backlog(log, now_ms), now_ms, expiry_ms).run_in_steps():
         log.check_invariants()
     log.check_invariants()
 
@@ -97,7 +97,7 @@ def test_read_in_a_compacted_segment_tail_continues_in_the_next_segment() -> Non
     put(log, ("k", "1"))
     put(log, ("k", "2"))
     put(log, ("b", "1"))
-    log.replace(log.segments[:3], list(log.segments[0].batches))
+    log.replace_compacted_segments(log.segments[:3], list(log.segments[0].batches))
     for offset in (1, 2):
         found = log.read(offset, 10**6, 4, at_least_one=True)
         assert [batch.base_offset for batch in found.batches] == [3]
@@ -112,7 +112,7 @@ def test_compacted_offsets_count_as_committed_after_a_restart() -> None:
     put(log, ("b", "1"))
     assert compacted_log(storage).high_watermark == 0
     compact(log)
-    assert compacted_log(storage).high_watermark == log.gaps_below == 3
+    assert compacted_log(storage).high_watermark == log.compaction_gaps_below == 3
 
 
 def test_restarted_follower_restores_its_high_watermark_to_its_last_compaction_gap() -> None:
@@ -127,7 +127,7 @@ def test_restarted_follower_restores_its_high_watermark_to_its_last_compaction_g
     follower = compacted_log(storage)
     batches = [_copy(batch) for batch in leader.batches()][:2]
     follower.append_as_follower(batches, leader.high_watermark)
-    assert (follower.gaps_below, follower.log_end_offset) == (3, 4)
+    assert (follower.compaction_gaps_below, follower.log_end_offset) == (3, 4)
     assert compacted_log(storage).high_watermark == 3
 
 
@@ -258,23 +258,23 @@ def test_min_compaction_lag_protects_recent_records() -> None:
     log = compacted_log(min_compaction_lag_ms=500)
     put(log, ("a", "1"))
     put(log, ("a", "2"))
-    assert backlog(log, 1_499).segments == 0
-    assert backlog(log, 1_500).segments == 2
+    assert compaction_backlog(log, 1_499).segments == 0
+    assert compaction_backlog(log, 1_500).segments == 2
 
 
 def test_compaction_is_due_by_dirty_ratio_or_max_compaction_lag() -> None:
     log = compacted_log(max_compaction_lag_ms=10_000)
-    assert not backlog(log, 0).is_due(0.0)
+    assert not compaction_backlog(log, 0).is_compaction_due(0.0)
     put(log, ("a", "1"))
     put(log, ("b", "1"))
-    assert backlog(log, 0).is_due(0.5)
+    assert compaction_backlog(log, 0).is_compaction_due(0.5)
     compact(log)
-    assert not backlog(log, 10**9).is_due(0.0)
+    assert not compaction_backlog(log, 10**9).is_compaction_due(0.0)
     put(log, ("c", "1"))
-    found = backlog(log, 0)
+    found = compaction_backlog(log, 0)
     assert 0.3 < found.ratio < 0.4
-    assert (found.is_due(0.5), found.is_due(0.3)) == (False, True)
-    assert backlog(log, 11_001).is_due(0.5)
+    assert (found.is_compaction_due(0.5), found.is_compaction_due(0.3)) == (False, True)
+    assert compaction_backlog(log, 11_001).is_compaction_due(0.5)
 
 
 def test_compaction_removes_a_superseded_record_from_an_already_cleaned_segment() -> None:
@@ -300,7 +300,7 @@ def test_compacted_log_keeps_its_gaps_and_epochs_after_a_restart() -> None:
     again.check_invariants()
     assert content(again) == [(2, "a", "3"), (3, "b", "3")]
     assert again.epochs.entries == [(1, 0), (2, 1), (4, 2)]
-    assert (again.log_end_offset, again.gaps_below) == (4, 4)
+    assert (again.log_end_offset, again.compaction_gaps_below) == (4, 4)
 
 
 def test_epoch_start_offset_survives_a_crash_after_compaction_past_the_recovery_point() -> None:
@@ -398,7 +398,7 @@ def test_compaction_does_not_restore_concurrently_truncated_records() -> None:
     log = compacted_log()
     for number in range(4):
         put(log, ("k", str(number)))
-    work = Compaction(log, backlog(log, 0), 0, DAY_MS).steps()
+    work = Compaction(log, compaction_backlog(log, 0), 0, DAY_MS).run_in_steps()
     for _ in range(5):
         next(work)
     log.truncate_to(2)
@@ -421,7 +421,7 @@ def test_truncating_a_compacted_log_drops_later_offset_gaps_and_leader_epochs() 
     for each in (log, again):
         each.check_invariants()
         assert each.epochs.entries == [(1, 0), (5, 1)]
-        assert each.gaps_below == 1
+        assert each.compaction_gaps_below == 1
 
 
 def test_follower_replicates_a_compacted_log_and_recovers_it() -> None:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from minikafka.core.log.compaction import Compaction, backlog
+from minikafka.core.log.compaction import Compaction, compaction_backlog
 from minikafka.core.log.partition_log import PartitionLog
 from minikafka.core.log.storage import MemoryStorage
 from minikafka.core.records.batch_builder import build_batch
@@ -41,7 +41,7 @@ def compacted(
 ) -> list[tuple[bytes | None, bytes | None]]:
     """Compact what can be; return the data left."""
     log.advance_high_watermark(log.log_end_offset)
-    for _ in Compaction(log, backlog(log, now_ms), now_ms, expiry_ms).steps():
+    for _ in Compaction(log, compaction_backlog(log, now_ms), now_ms, expiry_ms).run_in_steps():
         log.check_invariants()
     log.check_invariants()
     return [
@@ -151,9 +151,9 @@ def test_fully_compacted_abort_is_not_reported_to_consumers() -> None:
     log = superseded(committed=False)
     transactions = log.producers.transactions
     compacted(log)
-    assert transactions.aborted_within(0, log.log_end_offset) == [(1, 0)]
+    assert transactions.aborted_transactions_between(0, log.log_end_offset) == [(1, 0)]
     compacted(log)
-    assert transactions.aborted_within(0, log.log_end_offset) == []
+    assert transactions.aborted_transactions_between(0, log.log_end_offset) == []
 
 
 def test_producer_state_is_recovered_after_markers_are_compacted() -> None:

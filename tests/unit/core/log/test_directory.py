@@ -7,7 +7,7 @@ from uuid import UUID
 import pytest
 
 from minikafka.core.log.checkpoint import DamagedFile, read_checkpoint
-from minikafka.core.log.directory import claim_directory
+from minikafka.core.log.directory import claim_directory_for_topic
 from minikafka.core.log.storage import MemoryStorage
 
 ONE, OTHER = UUID(int=1), UUID(int=2)
@@ -16,27 +16,27 @@ LOG = "orders-0"
 
 def test_directory_with_the_same_topic_id_keeps_its_files() -> None:
     storage = MemoryStorage()
-    claim_directory(storage, LOG, ONE)
+    claim_directory_for_topic(storage, LOG, ONE)
     storage.append(f"{LOG}/00000000000000000000.log", b"records")
-    claim_directory(storage, LOG, ONE)
+    claim_directory_for_topic(storage, LOG, ONE)
     assert storage.size(f"{LOG}/00000000000000000000.log") == 7
 
 
 def test_directory_with_another_topic_id_is_emptied() -> None:
     """A recreated topic must not serve the records of the deleted topic (KIP-516)."""
     storage = MemoryStorage()
-    claim_directory(storage, LOG, ONE)
+    claim_directory_for_topic(storage, LOG, ONE)
     storage.append(f"{LOG}/00000000000000000000.log", b"records")
-    claim_directory(storage, LOG, OTHER)
+    claim_directory_for_topic(storage, LOG, OTHER)
     assert storage.list(f"{LOG}/") == [f"{LOG}/partition.metadata"]
 
 
 def test_partition_metadata_file_survives_a_power_loss() -> None:
     storage = MemoryStorage()
-    claim_directory(storage, LOG, ONE)
+    claim_directory_for_topic(storage, LOG, ONE)
     storage.lose_unflushed()
     before = storage.list(f"{LOG}/")
-    claim_directory(storage, LOG, ONE)
+    claim_directory_for_topic(storage, LOG, ONE)
     assert storage.list(f"{LOG}/") == before
 
 
@@ -49,7 +49,7 @@ def test_unreadable_topic_id_deletes_nothing(text: bytes) -> None:
     with pytest.raises(
         DamagedFile, match=r"orders-0/partition\.metadata (is damaged|has version)"
     ):
-        claim_directory(storage, LOG, ONE)
+        claim_directory_for_topic(storage, LOG, ONE)
     assert storage.size(f"{LOG}/00000000000000000000.log") == 7
 
 
@@ -58,7 +58,7 @@ def test_partition_metadata_of_release_0_1_0_is_converted_to_kafkas_format() -> 
     storage = MemoryStorage()
     storage.append(f"{LOG}/partition.metadata", f"version: 0\ntopic_id: {ONE}".encode())
     storage.append(f"{LOG}/00000000000000000000.log", b"records")
-    claim_directory(storage, LOG, ONE)
+    claim_directory_for_topic(storage, LOG, ONE)
     assert read_checkpoint(storage, f"{LOG}/partition.metadata") == (
         "version: 0\ntopic_id: AAAAAAAAAAAAAAAAAAAAAQ\npartition: orders-0 4230660542"
     )

@@ -42,8 +42,8 @@ def test_empty_epoch_cache_returns_undefined_epoch_and_offset() -> None:
 
 def test_assigning_the_same_epoch_again_keeps_its_start_offset() -> None:
     cache = EpochCache()
-    assert cache.assign(3, 10)
-    assert not cache.assign(3, 12)
+    assert cache.assign_epoch_start(3, 10)
+    assert not cache.assign_epoch_start(3, 12)
     assert cache.entries == [(3, 10)]
 
 
@@ -63,14 +63,14 @@ def test_assign_removes_conflicting_epoch_entries(
 ) -> None:
     """Entries stay strictly increasing in epoch and offset (KAFKA-7897)."""
     cache = EpochCache(ENTRIES)
-    assert cache.assign(epoch, start)
+    assert cache.assign_epoch_start(epoch, start)
     assert cache.entries == entries
     assert cache.latest_epoch == entries[-1][0]
 
 
 def test_negative_epoch_raises_broker_bug() -> None:
     with pytest.raises(BrokerBug):
-        EpochCache().assign(-1, 0)
+        EpochCache().assign_epoch_start(-1, 0)
 
 
 @pytest.mark.parametrize(
@@ -121,7 +121,9 @@ def test_follower_truncates_by_epoch_not_by_high_watermark() -> None:
         log.append_as_follower(batches)
     answer = leader.epochs.end_offset_for(follower.last_epoch, leader.log_end_offset)
     assert answer == (0, 2)
-    PartitionFollower(follower, leader_id=1, leader_epoch=0).on_divergence(*answer)
+    PartitionFollower(follower, leader_id=1, leader_epoch=0).truncate_to_diverging_epoch(
+        *answer
+    )
     assert follower.log_end_offset == 2
 
 
@@ -136,7 +138,7 @@ def test_diverged_follower_converges_after_truncating_by_epoch() -> None:
     assert answer == (0, 1)
     follower.truncate_to(answer[1])
     follower.append_as_follower(leader.read(1, 999, 99, at_least_one=True).batches)
-    assert follower.all_bytes() == leader.all_bytes()
+    assert follower.concatenated_batch_bytes() == leader.concatenated_batch_bytes()
 
 
 def test_follower_truncates_to_the_end_of_the_largest_common_epoch() -> None:

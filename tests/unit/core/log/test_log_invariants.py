@@ -36,7 +36,7 @@ def _forget_epoch(log: PartitionLog) -> None:
 
 
 def _invent_epoch(log: PartitionLog) -> None:
-    log.epochs.assign(9, 5)
+    log.epochs.assign_epoch_start(9, 5)
 
 
 def _miscount(log: PartitionLog) -> None:

@@ -69,7 +69,7 @@ def test_log_append_time_overwrites_record_timestamps() -> None:
 def test_config_change_applies_to_the_next_append() -> None:
     log = open_log()
     append(log)
-    log.configure(log_config(message_timestamp_type="LogAppendTime", segment_bytes=80))
+    log.update_config(log_config(message_timestamp_type="LogAppendTime", segment_bytes=80))
     info = log.append_as_leader(batch_of(), 0, now_timestamp_ms=99)
     assert info.log_append_time_ms == 99
     assert len(log.segments) == 2
@@ -130,7 +130,7 @@ def test_end_of_a_segment_is_the_start_of_the_next() -> None:
     log = open_log(segment_bytes=2 * batch_of().size)
     for _ in range(5):
         append(log)
-    assert [log.end_of_segment(offset) for offset in range(6)] == [2, 2, 4, 4, 5, 5]
+    assert [log.segment_end_offset(offset) for offset in range(6)] == [2, 2, 4, 4, 5, 5]
 
 
 def test_follower_keeps_the_leaders_offsets_and_epochs() -> None:
@@ -139,7 +139,7 @@ def test_follower_keeps_the_leaders_offsets_and_epochs() -> None:
         append(leader, 3, epoch)
     follower.append_as_follower(leader.read(0, ALL, 9, at_least_one=True).batches)
     follower.check_invariants()
-    assert follower.all_bytes() == leader.all_bytes()
+    assert follower.concatenated_batch_bytes() == leader.concatenated_batch_bytes()
     assert follower.epochs.entries == [(0, 0), (2, 6)]
 
 
@@ -225,7 +225,7 @@ def test_truncation_at_the_log_end_drops_an_empty_epoch() -> None:
     """A leader that wrote nothing noted its epoch at the end (KAFKA-10706)."""
     log = open_log()
     append(log, 2, epoch=1)
-    log.epochs.assign(3, 2)
+    log.epochs.assign_epoch_start(3, 2)
     log.check_invariants()
     log.truncate_to(2)
     assert log.epochs.entries == [(1, 0)]

@@ -28,22 +28,22 @@ class Listener:
     def _note(self, what: str, number: int, log: PartitionLog) -> None:
         self.heard.append((what, number, log.log_end_offset, log.high_watermark))
 
-    def opened(self, log: PartitionLog) -> None:
+    def on_log_opened(self, log: PartitionLog) -> None:
         self._note("opened", log.config.segment_bytes, log)
 
-    def appended(self, log: PartitionLog, batches: Sequence[Batch]) -> None:
+    def on_batches_appended(self, log: PartitionLog, batches: Sequence[Batch]) -> None:
         self._note("appended", len(batches), log)
 
-    def truncated(self, log: PartitionLog, old_end: int) -> None:
+    def on_log_truncated(self, log: PartitionLog, old_end: int) -> None:
         self._note("truncated", old_end, log)
 
-    def watermark_moved(self, log: PartitionLog, old: int) -> None:
+    def on_high_watermark_advanced(self, log: PartitionLog, old: int) -> None:
         self._note("watermark", old, log)
 
-    def stray_logs_deleted(self, names: Sequence[str]) -> None:
+    def on_stray_logs_deleted(self, names: Sequence[str]) -> None:
         self.heard.append(("stray_logs_deleted", len(names), 0, 0))
 
-    def deleted(self, log: PartitionLog) -> None:
+    def on_log_deleted(self, log: PartitionLog) -> None:
         self._note("deleted", 0, log)
 
     def take(self) -> Heard:

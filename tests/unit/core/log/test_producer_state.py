@@ -32,29 +32,34 @@ def refusal(states: ProducerStates, batch: Batch, origin: AppendOrigin = CLIENT)
     """Return the code that a batch is refused with; nothing has changed."""
     before = repr(states)
     with pytest.raises(KafkaError) as refused:
-        states.validate(batch, origin)
+        states.validate_and_find_duplicate(batch, origin)
     assert repr(states) == before
     return ErrorCode(refused.value.code)
 
 
 def test_unknown_producer_may_start_at_any_sequence() -> None:
     """Its earlier records may have been deleted (KIP-360)."""
-    assert ProducerStates().validate(producer_batch(17, epoch=5), CLIENT) is None
+    assert (
+        ProducerStates().validate_and_find_duplicate(producer_batch(17, epoch=5), CLIENT)
+        is None
+    )
 
 
-@pytest.mark.parametrize("has_own_epochs", [True, False])
+@pytest.mark.parametrize("has_epoch_per_transaction", [True, False])
 def test_batches_cannot_overtake_the_first_one_awaiting_verification(
-    has_own_epochs: bool,
+    has_epoch_per_transaction: bool,
 ) -> None:
     """KIP-890."""
     states = ProducerStates()
     batches = [producer_batch(each, transactional=True) for each in range(3)]
     for batch in batches:
-        states.begin_verification(batch, 5, has_own_epochs=has_own_epochs)
+        states.begin_transaction_verification(
+            batch, 5, has_epoch_per_transaction=has_epoch_per_transaction
+        )
     for later in (batches[2], batches[1]):
         assert refusal(states, later) == ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER
     for offset, batch in enumerate(batches):
-        assert states.validate(batch, CLIENT) is None
+        assert states.validate_and_find_duplicate(batch, CLIENT) is None
         batch.base_offset, batch.last_offset = offset, offset
         states.apply_batch(batch)
     assert not states.verifications
@@ -65,18 +70,18 @@ def test_first_batch_of_a_transaction_must_have_sequence_0_under_kip_890() -> No
     batch = producer_batch(5, epoch=1, transactional=True)
     for known in ((), (marker(0, epoch=1),)):
         states = ProducerStates(known)
-        states.begin_verification(batch, 5, has_own_epochs=True)
+        states.begin_transaction_verification(batch, 5, has_epoch_per_transaction=True)
         assert refusal(states, batch) == ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER
     states = ProducerStates()
-    states.begin_verification(batch, 5, has_own_epochs=False)
-    assert states.validate(batch, CLIENT) is None
+    states.begin_transaction_verification(batch, 5, has_epoch_per_transaction=False)
+    assert states.validate_and_find_duplicate(batch, CLIENT) is None
 
 
 def test_verification_state_is_cleared_by_its_own_transactions_marker() -> None:
     """A marker of the next epoch belongs to the transaction before it, so it changes nothing."""
     states = ProducerStates([producer_batch(0, transactional=True)])
     first = producer_batch(0, epoch=1, transactional=True)
-    states.begin_verification(first, 5, has_own_epochs=True)
+    states.begin_transaction_verification(first, 5, has_epoch_per_transaction=True)
     states.apply_batch(marker(1, epoch=1))
     assert refusal(states, producer_batch(1, epoch=1)) is not None
     assert list(states.verifications) == [1]
@@ -86,7 +91,9 @@ def test_verification_state_is_cleared_by_its_own_transactions_marker() -> None:
 
 def test_verification_state_expires_after_producer_id_expiration() -> None:
     states = ProducerStates()
-    states.begin_verification(producer_batch(3, transactional=True), 5, has_own_epochs=False)
+    states.begin_transaction_verification(
+        producer_batch(3, transactional=True), 5, has_epoch_per_transaction=False
+    )
     states.remove_expired(104, 100)
     assert states.verifications
     states.remove_expired(105, 100)
@@ -97,14 +104,16 @@ def test_a_duplicate_is_recognized_during_a_verification() -> None:
     """The next transaction may begin before the response to the last batch arrives."""
     last = producer_batch(3, transactional=True)
     states = ProducerStates([last, marker(1)])
-    states.begin_verification(last, 5, has_own_epochs=False)
-    states.begin_verification(producer_batch(0, transactional=True), 5, has_own_epochs=False)
-    assert states.validate(last, CLIENT) is not None
+    states.begin_transaction_verification(last, 5, has_epoch_per_transaction=False)
+    states.begin_transaction_verification(
+        producer_batch(0, transactional=True), 5, has_epoch_per_transaction=False
+    )
+    assert states.validate_and_find_duplicate(last, CLIENT) is not None
 
 
 def test_batch_with_the_next_sequence_is_accepted() -> None:
     states = ProducerStates([producer_batch(0, 3)])
-    assert states.validate(producer_batch(3, offset=3), CLIENT) is None
+    assert states.validate_and_find_duplicate(producer_batch(3, offset=3), CLIENT) is None
     assert states.entries[1].last_sequence == 2
 
 
@@ -121,7 +130,7 @@ def test_last_five_batches_are_detected_as_duplicates(back: int) -> None:
     states = ProducerStates(batches)
     sent = producer_batch(12 - 2 * back, 2, offset=99)
     first = 12 - 2 * back
-    assert states.validate(sent, CLIENT) == BatchMetadata(
+    assert states.validate_and_find_duplicate(sent, CLIENT) == BatchMetadata(
         first, first + 1, first, first + 1, 6 - back
     )
 
@@ -146,7 +155,9 @@ def test_older_producer_epoch_is_rejected() -> None:
 
 def test_a_new_epoch_begins_with_sequence_0() -> None:
     states = ProducerStates([producer_batch(0, epoch=2)])
-    assert states.validate(producer_batch(0, epoch=3, offset=1), CLIENT) is None
+    assert (
+        states.validate_and_find_duplicate(producer_batch(0, epoch=3, offset=1), CLIENT) is None
+    )
     early = producer_batch(1, epoch=3, offset=1)
     assert refusal(states, early) == ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER
 
@@ -159,20 +170,23 @@ def test_new_producer_epoch_clears_the_duplicate_cache() -> None:
 def test_sequence_wraps_around_to_zero() -> None:
     assert last_sequence_of(producer_batch(SEQUENCE_MAX - 1, 4)) == 1
     states = ProducerStates([producer_batch(SEQUENCE_MAX - 1, 2)])
-    assert states.validate(producer_batch(0, offset=2), CLIENT) is None
+    assert states.validate_and_find_duplicate(producer_batch(0, offset=2), CLIENT) is None
     over = producer_batch(1, offset=2)
     assert refusal(states, over) == ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER
 
 
 def test_sequences_are_tracked_per_producer_id() -> None:
     states = ProducerStates([producer_batch(0, 3)])
-    assert states.validate(producer_batch(8, producer_id=2, offset=3), CLIENT) is None
+    assert (
+        states.validate_and_find_duplicate(producer_batch(8, producer_id=2, offset=3), CLIENT)
+        is None
+    )
 
 
 def test_coordinator_append_checks_the_epoch_but_not_the_sequence() -> None:
     states = ProducerStates([producer_batch(-1, epoch=2, transactional=True)])
     offsets = producer_batch(-1, epoch=2, offset=1, transactional=True)
-    assert states.validate(offsets, COORDINATOR) is None
+    assert states.validate_and_find_duplicate(offsets, COORDINATOR) is None
     late = producer_batch(-1, epoch=1, offset=1, transactional=True)
     assert refusal(states, late, COORDINATOR) == ErrorCode.INVALID_PRODUCER_EPOCH
 
@@ -200,7 +214,7 @@ def test_a_marker_of_a_new_epoch_fences_the_old_one() -> None:
     late = producer_batch(1, transactional=True, offset=2)
     assert refusal(states, late) == ErrorCode.INVALID_PRODUCER_EPOCH
     begin = producer_batch(0, epoch=1, transactional=True, offset=2)
-    assert states.validate(begin, CLIENT) is None
+    assert states.validate_and_find_duplicate(begin, CLIENT) is None
 
 
 def test_non_transactional_batch_during_a_transaction_is_rejected() -> None:
@@ -211,7 +225,7 @@ def test_non_transactional_batch_during_a_transaction_is_rejected() -> None:
 
 def test_marker_with_an_old_coordinator_or_producer_epoch_is_rejected() -> None:
     states = ProducerStates([producer_batch(0, transactional=True), marker(1, coordinator=4)])
-    assert states.validate(marker(2, coordinator=4), COORDINATOR) is None
+    assert states.validate_and_find_duplicate(marker(2, coordinator=4), COORDINATOR) is None
     stale = refusal(states, marker(2, coordinator=3), COORDINATOR)
     assert stale == ErrorCode.TRANSACTION_COORDINATOR_FENCED
     states.apply_batch(marker(2, coordinator=4, epoch=1))

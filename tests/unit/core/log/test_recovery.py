@@ -19,7 +19,7 @@ def test_reopened_log_has_the_same_batches_and_epochs() -> None:
     log.advance_high_watermark(7)
     again = open_log(storage, segment_bytes=200)
     again.check_invariants()
-    assert again.all_bytes() == log.all_bytes()
+    assert again.concatenated_batch_bytes() == log.concatenated_batch_bytes()
     assert again.epochs.entries == log.epochs.entries == [(0, 0), (3, 4)]
     assert [segment.name for segment in again.segments] == [item.name for item in log.segments]
     assert (again.high_watermark, again.log_end_offset) == (0, 10)

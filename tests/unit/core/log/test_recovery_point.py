@@ -170,5 +170,5 @@ def test_epoch_checkpoint_of_release_0_1_0_is_not_used_as_a_recovery_point() -> 
     storage = Disk()
     storage.append("orders-0/leader-epoch-checkpoint", b"5\n0 0\n3 4")
     log = _open(storage)
-    assert (log.gaps_below, log.log_end_offset) == (0, 0)
+    assert (log.compaction_gaps_below, log.log_end_offset) == (0, 0)
     assert storage.size("orders-0/leader-epoch-checkpoint") == 0

@@ -26,7 +26,7 @@ def test_restoring_a_log_snapshot_rolls_back_producer_and_transaction_state() ->
     append(log, 0)
     append(log, 1, transactional=True)
     log.advance_high_watermark(2)
-    saved = SavedStorage(storage, {log.name: log.save()})
+    saved = SavedStorage(storage, {log.name: log.snapshot_state()})
     append(log, 2, transactional=True)
     for _ in range(2):
         again = open_log(SavedStorage(saved, saved.logs))
@@ -42,7 +42,7 @@ def test_producer_may_skip_sequences_once_after_a_restore() -> None:
     storage = MemoryStorage()
     log = open_log(storage)
     append(log, 0)
-    saved = SavedStorage(storage, {log.name: log.save()})
+    saved = SavedStorage(storage, {log.name: log.snapshot_state()})
     for sequence in range(1, 9):
         append(log, sequence)
     again = open_log(SavedStorage(saved, saved.logs))
@@ -59,7 +59,7 @@ def test_saved_producer_state_is_used_once_and_only_for_the_same_topic_id() -> N
     log = open_log(storage)
     append(log, 0)
     log.advance_high_watermark(1)
-    saved = SavedStorage(storage, {log.name: log.save()})
+    saved = SavedStorage(storage, {log.name: log.snapshot_state()})
     files = SavedStorage(saved, saved.logs)
     assert [open_log(files).high_watermark, open_log(files).high_watermark] == [1, 0]
     files = SavedStorage(saved, saved.logs)

@@ -74,7 +74,7 @@ def test_truncation_updates_segment_size_offsets_and_max_timestamp() -> None:
     segment.truncate_to(14)
     assert (segment.next_offset, segment.max_timestamp_ms) == (13, 50)
     assert segment.size == sum(batch.size for batch in segment.batches)
-    segment.truncate(0)
+    segment.truncate_from_batch_index(0)
     assert (segment.next_offset, segment.max_timestamp_ms, segment.size) == (10, -1, 0)
 
 

@@ -11,17 +11,17 @@ def _segments(storage: MemoryStorage) -> Segments:
     """Segments at 0, 2 and 4, two records in each but the last, which is empty."""
     segments = Segments(storage, "t-0")
     for base_offset in (0, 2):
-        segments.add(base_offset)
+        segments.add_active_segment(base_offset)
         batch = follower_batch(base_offset, 2)
         storage.append(segments.active.name, batch.view)
         segments.active.append(batch)
-    segments.add(4)
+    segments.add_active_segment(4)
     return segments
 
 
 def test_offset_maps_to_the_segment_with_the_nearest_lower_base_offset() -> None:
     segments = _segments(MemoryStorage())
-    assert [segments.index_of(offset) for offset in (-1, 0, 1, 2, 3, 4, 99)] == [
+    assert [segments.segment_index_of(offset) for offset in (-1, 0, 1, 2, 3, 4, 99)] == [
         0,
         0,
         0,
@@ -42,7 +42,7 @@ def test_last_batch_header_skips_empty_segments() -> None:
     assert last is not None
     assert last.base_offset == 2
     empty = Segments(MemoryStorage(), "t-0")
-    empty.add(0)
+    empty.add_active_segment(0)
     assert empty.last_header is None
 
 
@@ -58,7 +58,7 @@ def test_truncation_deletes_later_segment_files() -> None:
 def test_restart_at_an_offset_leaves_one_empty_segment() -> None:
     storage = MemoryStorage()
     segments = _segments(storage)
-    segments.restart_at(50)
+    segments.restart_empty_at(50)
     assert storage.list("t-0/") == [segments.active.name]
     assert segments.active.next_offset == 50
 

@@ -10,7 +10,7 @@ from minikafka.core.base.config import BrokerConfig, LogConfig
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.log import set_aside
 from minikafka.core.log.damage.damage_scan import valid_batches
-from minikafka.core.log.directory import claim_directory
+from minikafka.core.log.directory import claim_directory_for_topic
 from minikafka.core.log.log_memory import LogMemory
 from minikafka.core.log.partition_log import PartitionLog
 from minikafka.core.log.storage import MemoryStorage
@@ -29,7 +29,7 @@ def storage(tmp_path):
 
 def filled_log(storage, name="t-0", memory=None):
     """Return a log with the committed offsets 0 to 9, three in each segment."""
-    claim_directory(storage, name, TOPIC)
+    claim_directory_for_topic(storage, name, TOPIC)
     config = LogConfig.resolve(BrokerConfig.parse(1, {}), {"internal.segment.bytes": "600"})
     place = TopicPartition("t", int(name[-1]))
     log = PartitionLog(place, TOPIC, config, storage, name=name, memory=memory)
@@ -79,7 +79,7 @@ def test_misplaced_partition_directory_is_backed_up_under_its_real_name(storage)
     filled_log(storage, "t-1")
     for name in storage.list("t-1/"):
         storage.rename(name, name.replace("t-1", "t-0"))
-    claim_directory(storage, "t-0", TOPIC)
+    claim_directory_for_topic(storage, "t-0", TOPIC)
     assert (storage.list("t-0/"), kept(storage, "t-1")) == (
         ["t-0/partition.metadata"],
         [*range(10)],
@@ -92,7 +92,7 @@ def test_damaged_partition_metadata_is_not_mistaken_for_another_partition(storag
     label = b"".join(storage.read("t-0/partition.metadata", 0, 1000))
     storage.truncate("t-0/partition.metadata", 0)
     storage.append("t-0/partition.metadata", label.replace(b"t-0", b"t-1"))
-    claim_directory(storage, "t-0", TOPIC)
+    claim_directory_for_topic(storage, "t-0", TOPIC)
     assert kept(storage, "t-1") == kept(storage) == []
 
 
@@ -101,7 +101,7 @@ def test_backup_files_expire_by_age_and_total_size(storage, monkeypatch):
     storage.append("set-aside/t-0/notes.txt", b"a user's file")
     for at_ms in (1, 2, 3):
         storage.append("t-0/file", bytes(10))
-        set_aside.set_aside(storage, "t-0", [("t-0/file", None)], at_ms)
+        set_aside.set_aside_file_tails(storage, "t-0", [("t-0/file", None)], at_ms)
 
     def left_at(now_ms):
         set_aside.delete_expired_set_aside_files(storage, now_ms)

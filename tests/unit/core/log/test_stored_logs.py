@@ -35,7 +35,9 @@ def _stopped(*, clean: bool = True) -> MemoryStorage:
     for log in logs:
         log.flush()
     if clean:
-        write_clean_shutdown(storage, 7, {log.name: log.extent for log in logs})
+        write_clean_shutdown(
+            storage, 7, {log.name: log.extent_for_clean_shutdown for log in logs}
+        )
     return storage
 
 
@@ -55,12 +57,12 @@ def test_clean_shutdown_preserves_broker_epoch_and_high_watermark() -> None:
     storage = _stopped()
     stored = StoredLogs(storage)
     assert stored.previous_broker_epoch == 7
-    segments = stored.take("orders-0", TOPIC_ID)
+    segments = stored.take_loaded_segments("orders-0", TOPIC_ID)
     log = PartitionLog(
         PARTITION, TOPIC_ID, log_config(), storage, name="orders-0", segments=segments
     )
     assert (log.high_watermark, log.log_end_offset) == (4, 6)
-    assert stored.take("orders-0", TOPIC_ID) is None
+    assert stored.take_loaded_segments("orders-0", TOPIC_ID) is None
     assert StoredLogs(storage).previous_broker_epoch == -1
 
 
@@ -132,7 +134,7 @@ def test_recorded_log_end_offset_survives_a_broker_run_that_never_opens_the_log(
     write_clean_shutdown(storage, 8, StoredLogs(storage).unopened)
     storage.delete(_segments(storage)[-1])
     stored = StoredLogs(storage)
-    segments = stored.take("orders-0", TOPIC_ID)
+    segments = stored.take_loaded_segments("orders-0", TOPIC_ID)
     assert segments is not None
     assert (segments.active.next_offset, stored.unopened) == (6, {})
 

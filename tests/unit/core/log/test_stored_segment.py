@@ -10,7 +10,7 @@ from minikafka.core.base.errors import ErrorCode
 from minikafka.core.log.log_memory import DamagedRecords, LogMemory
 from minikafka.core.log.partition_log import PartitionLog
 from minikafka.core.log.storage import MemoryStorage
-from minikafka.core.log.timestamps import max_timestamp, offset_for_timestamp
+from minikafka.core.log.timestamps import offset_for_timestamp, offset_of_max_timestamp
 from minikafka.core.records.batch import ATTRIBUTES_POSITION
 from tests.support.builders import PARTITION, TOPIC_ID, batch_of, log_config
 
@@ -48,10 +48,10 @@ def _looks(log: PartitionLog, draws: Random) -> list[object]:
         read = log.read(offset, size, end, at_least_one=at_least_one)
         assert read.size == sum(batch.size for batch in read.batches)
         seen.append([bytes(batch.view) for batch in read.batches])
-        seen.append(log.distance(offset, end))
+        seen.append(log.bytes_between_offsets(offset, end))
         time = draws.randint(0, 3_000)
         seen.append(offset_for_timestamp(log, time, log.log_end_offset))
-    seen.append(max_timestamp(log, log.log_end_offset))
+    seen.append(offset_of_max_timestamp(log, log.log_end_offset))
     return seen
 
 

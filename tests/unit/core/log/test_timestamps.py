@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from minikafka.core.log.partition_log import PartitionLog
-from minikafka.core.log.timestamps import max_timestamp, offset_for_timestamp
+from minikafka.core.log.timestamps import offset_for_timestamp, offset_of_max_timestamp
 from minikafka.core.records.compressors import Codec
 from tests.support.builders import batch_of, open_log
 
@@ -60,16 +60,16 @@ def test_timestamp_search_excludes_the_record_at_the_end_offset() -> None:
 @pytest.mark.parametrize("codec", list(Codec))
 def test_max_timestamp_returns_the_first_of_equal_records(codec: Codec) -> None:
     """KIP-734."""
-    assert max_timestamp(_log(codec), 6) == (40, 4, 2)
+    assert offset_of_max_timestamp(_log(codec), 6) == (40, 4, 2)
 
 
 def test_max_timestamp_beyond_the_readable_offset_returns_none() -> None:
     """Kafka looks for it in the whole log, and answers nothing if it may not be read."""
-    assert max_timestamp(_log(), 4) is None
+    assert offset_of_max_timestamp(_log(), 4) is None
 
 
 def test_empty_log_has_no_largest_timestamp() -> None:
-    assert max_timestamp(open_log(), 0) is None
+    assert offset_of_max_timestamp(open_log(), 0) is None
     assert offset_for_timestamp(open_log(), 0, 0) is None
 
 
@@ -78,4 +78,4 @@ def test_log_append_time_search_returns_the_first_offset_of_the_batch() -> None:
     for now in (100, 200):
         log.append_as_leader(batch_of(1, 2), 0, now_timestamp_ms=now)
     assert offset_for_timestamp(log, 101, 4) == (200, 2, 0)
-    assert max_timestamp(log, 4) == (200, 2, 0)
+    assert offset_of_max_timestamp(log, 4) == (200, 2, 0)

@@ -100,10 +100,10 @@ def test_aborted_transactions_overlapping_the_fetch_range_are_returned() -> None
     write(log, 3)  # 4
     end(log, 3)  # 5
     index = log.producers.transactions
-    assert index.aborted_within(0, 6) == [(1, 0), (3, 4)]
-    assert index.aborted_within(0, 4) == [(1, 0)]
-    assert index.aborted_within(2, 3) == [(1, 0)]
-    assert index.aborted_within(3, 6) == [(3, 4)]
+    assert index.aborted_transactions_between(0, 6) == [(1, 0), (3, 4)]
+    assert index.aborted_transactions_between(0, 4) == [(1, 0)]
+    assert index.aborted_transactions_between(2, 3) == [(1, 0)]
+    assert index.aborted_transactions_between(3, 6) == [(3, 4)]
 
 
 def test_aborted_transaction_is_found_if_its_marker_is_beyond_the_fetch_range() -> None:
@@ -114,8 +114,8 @@ def test_aborted_transaction_is_found_if_its_marker_is_beyond_the_fetch_range() 
     end(log, 1)  # 3
     index = log.producers.transactions
     assert index.aborted == [AbortedTransaction(2, 1, 2, 0), AbortedTransaction(1, 0, 3, 4)]
-    assert index.aborted_within(0, 2) == [(2, 1), (1, 0)]
-    assert index.aborted_within(0, 1) == [(1, 0)]
+    assert index.aborted_transactions_between(0, 2) == [(2, 1), (1, 0)]
+    assert index.aborted_transactions_between(0, 1) == [(1, 0)]
 
 
 def test_a_marker_without_a_transaction_changes_nothing() -> None:
@@ -187,8 +187,8 @@ def test_full_truncation_discards_open_transactions() -> None:
 def test_abort_applies_only_to_the_records_of_its_own_transaction() -> None:
     index = TransactionIndex()
     for producer_id, first, marker, committed in ((1, 0, 2, True), (1, 4, 6, False)):
-        index.begin(first)
-        index.end(producer_id, first, marker, committed=committed)
+        index.begin_transaction(first)
+        index.end_transaction(producer_id, first, marker, committed=committed)
     assert [index.is_aborted(1, offset) for offset in (0, 4, 5, 7)] == [
         False,
         True,

@@ -8,7 +8,7 @@ from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.metadata.assignments import (
     Assignment,
     begin_reassignment,
-    check_replicas,
+    check_manual_replica_assignment,
     maybe_complete_reassignment,
     revert_reassignment,
 )
@@ -52,12 +52,12 @@ def test_reassignment_stays_open_if_a_new_target_drops_an_adding_replica() -> No
     target, _ = maybe_complete_reassignment(
         moving, begin_reassignment(moving, (1, 3)), (1, 2, 3)
     )
-    assert Assignment.of(target) == Assignment((1, 3, 2), (2, 3), (2,))
+    assert Assignment.from_partition(target) == Assignment((1, 3, 2), (2, 3), (2,))
 
 
 def test_repeating_a_reassignment_changes_nothing() -> None:
     moving = _partition((1, 2, 4, 3), (1, 2, 3), adding=(4,), removing=(3,))
-    assert begin_reassignment(moving, (1, 2, 4)) == Assignment.of(moving)
+    assert begin_reassignment(moving, (1, 2, 4)) == Assignment.from_partition(moving)
 
 
 @pytest.mark.parametrize(
@@ -78,7 +78,7 @@ def test_reassignment_completes_when_the_added_replica_is_in_sync(
     moving = _partition((1, 2, 4, 3), (1, 2, 3), adding=(4,), removing=(3,))
     target, left = maybe_complete_reassignment(moving, None, isr)
     if ends:
-        assert Assignment.of(target) == Assignment((1, 2, 4))
+        assert Assignment.from_partition(target) == Assignment((1, 2, 4))
         assert set(left) == set(isr) - {3}
     else:
         assert (target, left) == (moving, isr)
@@ -91,7 +91,7 @@ def test_reassignment_to_fewer_replicas_waits_for_every_target(
     """Otherwise it would trade two in-sync replicas for one (KAFKA-15665)."""
     moving = _partition((1, 4, 2, 3), (2, 3), adding=(4,), removing=(2, 3))
     target, _ = maybe_complete_reassignment(moving, None, isr)
-    assert Assignment.of(target).in_progress is not ends
+    assert Assignment.from_partition(target).is_reassigning is not ends
 
 
 def test_isr_change_without_a_reassignment_keeps_the_replicas() -> None:
@@ -114,7 +114,7 @@ def test_assignment_needs_distinct_registered_brokers(replicas: tuple[int, ...])
     """Fenced brokers are allowed."""
     cluster = Cluster()
     cluster.fence(3)
-    check_replicas(cluster.image, (3, 1))
+    check_manual_replica_assignment(cluster.image, (3, 1))
     with pytest.raises(KafkaError) as raised:
-        check_replicas(cluster.image, replicas)
+        check_manual_replica_assignment(cluster.image, replicas)
     assert raised.value.code is ErrorCode.INVALID_REPLICA_ASSIGNMENT

@@ -180,7 +180,7 @@ def test_restart_clears_the_controlled_shutdown_state() -> None:
     cluster.heartbeat(2)
     cluster.heartbeat(1, want_shut_down=True)
     cluster.join(1, start=1)
-    assert cluster.image.is_active(1)
+    assert cluster.image.is_broker_active(1)
 
 
 def test_unregister_removes_the_broker_and_fails_the_second_time() -> None:

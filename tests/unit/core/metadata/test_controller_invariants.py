@@ -80,7 +80,7 @@ def _check_partition(image: MetadataImage, partition: PartitionImage) -> None:
     assert not elr or len(isr) < image.topic_config("t").min_insync_replicas
     assert len(partition.last_known_elr) == (not partition.has_leader)
     for replica in isr:
-        assert image.is_active(replica)
+        assert image.is_broker_active(replica)
 
 
 def _check_change(old: PartitionImage, new: PartitionImage, *, unclean: bool) -> None:

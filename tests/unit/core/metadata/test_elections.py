@@ -16,8 +16,8 @@ from minikafka.core.metadata.controller_commands import (
 )
 from minikafka.core.metadata.elections import (
     ElectionTimer,
-    preferred_elections,
-    unclean_elections,
+    preferred_election_records,
+    unclean_election_records,
 )
 from tests.unit.core.metadata.clusters import Cluster
 
@@ -144,23 +144,23 @@ def test_election_from_the_elr_is_not_counted_as_unclean() -> None:
 
 
 def test_periodic_elections_skip_partitions_without_an_eligible_new_leader() -> None:
-    [record] = preferred_elections(moved().image)
+    [record] = preferred_election_records(moved().image)
     assert (record.leader, record.leader_epoch) == (1, 2)
-    assert unclean_elections(moved().image) == []
-    assert preferred_elections(dead().image) == []
-    assert unclean_elections(dead().image) == []
+    assert unclean_election_records(moved().image) == []
+    assert preferred_election_records(dead().image) == []
+    assert unclean_election_records(dead().image) == []
 
 
 def test_election_timer_runs_leader_elections_once_per_interval() -> None:
     image = moved().image
-    timer = ElectionTimer(100, preferred_elections)
+    timer = ElectionTimer(100, preferred_election_records)
     held = [len(timer.run_if_due(image, now_ms)) for now_ms in (0, 99, 100, 150, 200)]
     assert held == [0, 0, 1, 0, 1]
 
 
 def test_election_timer_fires_again_immediately_after_a_full_batch() -> None:
     image = moved(partitions=elections.ELECTIONS_MAX + 1).image
-    timer = ElectionTimer(100, preferred_elections)
+    timer = ElectionTimer(100, preferred_election_records)
     timer.run_if_due(image, 0)
     assert len(timer.run_if_due(image, 100)) == elections.ELECTIONS_MAX
     assert timer.due_ms == 100

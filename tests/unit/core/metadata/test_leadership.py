@@ -11,9 +11,9 @@ from minikafka.core.metadata.controller_commands import NewTopic
 from minikafka.core.metadata.image_parts import PartitionImage
 from minikafka.core.metadata.leadership import (
     change_partition,
-    elect,
+    elect_leader,
     eligible_leader_replicas,
-    is_unclean,
+    is_unclean_election,
     last_known_leader,
     new_partition_record,
 )
@@ -75,27 +75,27 @@ def test_clean_election_takes_the_first_live_replica_in_sync(
     leader: int, isr: tuple[int, ...], alive: tuple[int, ...], elected: int
 ) -> None:
     """The current leader stays if it is still eligible."""
-    assert elect(_partition(leader, isr), isr, alive.__contains__) == (elected, False)
+    assert elect_leader(_partition(leader, isr), isr, alive.__contains__) == (elected, False)
 
 
 def test_election_is_unclean_only_if_no_isr_member_is_alive() -> None:
     alive = (2, 3).__contains__
-    assert elect(_partition(1, (1, 3)), (1, 3), alive, unclean=True) == (3, False)
-    assert elect(_partition(1, (1,)), (1,), alive, unclean=True) == (2, True)
+    assert elect_leader(_partition(1, (1, 3)), (1, 3), alive, unclean=True) == (3, False)
+    assert elect_leader(_partition(1, (1,)), (1,), alive, unclean=True) == (2, True)
 
 
 def test_preferred_election_moves_only_to_a_replica_in_sync() -> None:
     alive = (1, 2, 3).__contains__
-    assert elect(_partition(2, (1, 2)), (1, 2), alive, preferred=True) == (1, False)
-    assert elect(_partition(2, (2, 3)), (2, 3), alive, preferred=True) == (2, False)
+    assert elect_leader(_partition(2, (1, 2)), (1, 2), alive, preferred=True) == (1, False)
+    assert elect_leader(_partition(2, (2, 3)), (2, 3), alive, preferred=True) == (2, False)
 
 
 def test_elr_member_is_elected_only_if_the_isr_is_empty() -> None:
     alive = (1, 2, 3).__contains__
     gone = _partition(NO_LEADER, (), (2, 3))
-    assert elect(gone, (), alive, elr=(2, 3)) == (2, False)
-    assert elect(gone, (), (3,).__contains__, elr=(2, 3)) == (3, False)
-    assert elect(_partition(1, (1,), (2,)), (1,), (2,).__contains__, elr=(2,)) == (
+    assert elect_leader(gone, (), alive, elr=(2, 3)) == (2, False)
+    assert elect_leader(gone, (), (3,).__contains__, elr=(2, 3)) == (3, False)
+    assert elect_leader(_partition(1, (1,), (2,)), (1,), (2,).__contains__, elr=(2,)) == (
         NO_LEADER,
         False,
     )
@@ -120,13 +120,13 @@ def test_last_known_leader_is_elected_if_isr_and_elr_are_empty(
 ) -> None:
     """This election counts as unclean (KIP-966)."""
     partition = _partition(NO_LEADER, isr, elr, last)
-    assert elect(partition, isr, alive.__contains__, elr=elr) == elected
+    assert elect_leader(partition, isr, alive.__contains__, elr=elr) == elected
 
 
 def test_unclean_election_prefers_the_last_known_leader() -> None:
     partition = _partition(NO_LEADER, (), (), (3,))
-    assert elect(partition, (), (1, 3).__contains__, unclean=True) == (3, True)
-    assert elect(partition, (), (1,).__contains__, unclean=True) == (1, True)
+    assert elect_leader(partition, (), (1, 3).__contains__, unclean=True) == (3, True)
+    assert elect_leader(partition, (), (1,).__contains__, unclean=True) == (1, True)
 
 
 @pytest.mark.parametrize(
@@ -166,10 +166,10 @@ def test_last_known_leader_is_kept_while_the_partition_is_offline() -> None:
 
 def test_only_a_leader_from_outside_isr_and_elr_is_unclean() -> None:
     """KIP-966: an election from the ELR loses nothing."""
-    assert not is_unclean(_partition(1, (1, 2)), 2)
-    assert not is_unclean(_partition(NO_LEADER, (), (2,)), 2)
-    assert not is_unclean(_partition(1, (1,)), NO_LEADER)
-    assert is_unclean(_partition(NO_LEADER, (), (2,)), 3)
+    assert not is_unclean_election(_partition(1, (1, 2)), 2)
+    assert not is_unclean_election(_partition(NO_LEADER, (), (2,)), 2)
+    assert not is_unclean_election(_partition(1, (1,)), NO_LEADER)
+    assert is_unclean_election(_partition(NO_LEADER, (), (2,)), 3)
 
 
 def test_isr_change_moves_the_partition_epoch_only() -> None:

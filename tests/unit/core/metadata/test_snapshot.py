@@ -105,9 +105,9 @@ def test_image_difference_lists_created_removed_and_changed_entities() -> None:
 
 def test_same_images_have_no_difference() -> None:
     image = busy().image
-    assert delta_between(image, image).empty
+    assert delta_between(image, image).is_empty
     other = replace(image, topics=dict(image.topics), brokers=dict(image.brokers))
-    assert delta_between(image, other).empty
+    assert delta_between(image, other).is_empty
 
 
 def test_difference_lists_a_recreated_topic_as_removed_and_created() -> None:

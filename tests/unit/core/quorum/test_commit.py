@@ -38,25 +38,25 @@ def _tracker(*ends: tuple[int, int], epoch_start_offset: int = 0) -> CommitTrack
 def test_leader_commits_nothing_before_a_record_of_its_own_epoch() -> None:
     """Older records on a majority may still be overwritten (Raft, figure 8; KAFKA-12619)."""
     tracker = _tracker((1, 11), (2, 10), epoch_start_offset=10)
-    assert tracker.high_watermark(4) == 4
+    assert tracker.compute_high_watermark(4) == 4
     tracker.record_end_offset(2, 11)
-    assert tracker.high_watermark(4) == 11
+    assert tracker.compute_high_watermark(4) == 11
 
 
 def test_observers_do_not_advance_the_high_watermark() -> None:
     tracker = _tracker((1, 9), (7, 9), (8, 9), (9, 9))
-    assert tracker.high_watermark(0) == 0
+    assert tracker.compute_high_watermark(0) == 0
 
 
 def test_non_voter_leader_does_not_count_toward_the_majority() -> None:
     tracker = CommitTracker((2, 3, 4), 0)
     tracker.record_end_offset(1, 9)
     tracker.record_end_offset(2, 9)
-    assert tracker.high_watermark(0) == 0
+    assert tracker.compute_high_watermark(0) == 0
 
 
 def test_high_watermark_never_goes_back() -> None:
     tracker = _tracker((1, 9), (2, 8))
-    assert tracker.high_watermark(0) == 8
+    assert tracker.compute_high_watermark(0) == 8
     tracker.record_end_offset(2, 3)
-    assert tracker.high_watermark(8) == 8
+    assert tracker.compute_high_watermark(8) == 8

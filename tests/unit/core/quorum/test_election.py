@@ -241,7 +241,7 @@ def test_uncommitted_tail_of_a_deposed_leader_is_truncated() -> None:
     assert _led(net) in (2, 3)
     net.cut.clear()
     net.run(3 * TIMING.fetch_timeout_ms)
-    logs = {machine.log.all_bytes() for machine in net.machines.values()}
+    logs = {machine.log.concatenated_batch_bytes() for machine in net.machines.values()}
     assert len(logs) == 1
     assert b"only here" not in logs.pop()
 
@@ -281,7 +281,9 @@ def test_no_committed_record_is_lost_under_message_faults_and_crashes(
     net.append(leader.node_id)
     net.run(TIMING.fetch_timeout_ms)
     assert leader.high_watermark == leader.log.log_end_offset
-    assert len({machine.log.all_bytes() for machine in net.machines.values()}) == 1
+    assert (
+        len({machine.log.concatenated_batch_bytes() for machine in net.machines.values()}) == 1
+    )
 
 
 # --- disks are replaced, voters change, logs begin at snapshots ---

@@ -189,13 +189,13 @@ def test_observer_replicates_batches_and_high_watermark() -> None:
     leader, observer = _leader(), _machine(node_id=2)
     leader.append([b"a"], 0, 0)
     observer.start(0)
-    assert observer.on_leader(1, 1, 0) == [LeaderFound(1, 1)]
+    assert observer.on_leader_announced(1, 1, 0) == [LeaderFound(1, 1)]
     assert (observer.role, observer.leader_id) == (Role.FOLLOWER, 1)
     effects = observer.on_fetch_response(
         epoch=1, high_watermark=9, batches=_batches(leader), diverging=None, now_ms=0
     )
     assert effects == [HighWatermarkAdvanced(2)]
-    assert observer.log.all_bytes() == leader.log.all_bytes()
+    assert observer.log.concatenated_batch_bytes() == leader.log.concatenated_batch_bytes()
     assert observer.log.durable_end_offset == 2
     observer.check_invariants()
 
@@ -204,10 +204,10 @@ def test_later_leader_is_followed_and_an_earlier_one_ignored() -> None:
     storage = MemoryStorage()
     observer = _machine(storage, node_id=2)
     observer.start(0)
-    observer.on_leader(1, 5, 0)
-    assert observer.on_leader(1, 4, 0) == []
-    assert observer.on_leader(1, 5, 0) == []
-    assert observer.on_leader(-1, 6, 0) == [LeaderLost(6)]
+    observer.on_leader_announced(1, 5, 0)
+    assert observer.on_leader_announced(1, 4, 0) == []
+    assert observer.on_leader_announced(1, 5, 0) == []
+    assert observer.on_leader_announced(-1, 6, 0) == [LeaderLost(6)]
     assert (observer.epoch, observer.leader_id) == (6, -1)
     assert QuorumStateStore(storage, DIRECTORY).read() == ElectionState(6)
 
@@ -215,14 +215,14 @@ def test_later_leader_is_followed_and_an_earlier_one_ignored() -> None:
 def test_two_leaders_in_one_epoch_raise_broker_bug() -> None:
     observer = _machine(node_id=2)
     observer.start(0)
-    observer.on_leader(1, 5, 0)
+    observer.on_leader_announced(1, 5, 0)
     with pytest.raises(BrokerBug):
-        observer.on_leader(3, 5, 0)
+        observer.on_leader_announced(3, 5, 0)
 
 
 def test_leader_steps_down_for_a_leader_of_a_later_epoch() -> None:
     machine = _leader()
-    assert machine.on_leader(3, 2, 0) == [LeaderFound(2, 3)]
+    assert machine.on_leader_announced(3, 2, 0) == [LeaderFound(2, 3)]
     assert machine.role is Role.FOLLOWER
     with pytest.raises(KafkaError, match="NOT_CONTROLLER"):
         machine.append([b"a"], 0, 0)
@@ -232,7 +232,7 @@ def test_leader_steps_down_for_a_leader_of_a_later_epoch() -> None:
 def test_fetch_response_of_an_older_epoch_is_ignored() -> None:
     leader, observer = _leader(), _machine(node_id=2)
     observer.start(0)
-    observer.on_leader(1, 2, 0)
+    observer.on_leader_announced(1, 2, 0)
     effects = observer.on_fetch_response(
         epoch=1, high_watermark=1, batches=_batches(leader), diverging=None, now_ms=0
     )
@@ -243,7 +243,7 @@ def test_fetch_response_of_an_older_epoch_is_ignored() -> None:
 def _observer_with(log: PartitionLog, epoch: int) -> QuorumMachine:
     observer = _machine(node_id=2, log=log)
     observer.start(0)
-    observer.on_leader(1, epoch, 0)
+    observer.on_leader_announced(1, epoch, 0)
     return observer
 
 
@@ -275,10 +275,10 @@ def test_silent_leader_is_dropped_at_the_fetch_timeout() -> None:
     observer = _machine(node_id=2, fetch_timeout_ms=100)
     observer.start(0)
     assert observer.next_deadline_ms is None
-    observer.on_leader(1, 1, 0)
+    observer.on_leader_announced(1, 1, 0)
     observer.on_fetch_response(epoch=1, high_watermark=0, batches=[], diverging=None, now_ms=50)
     assert observer.next_deadline_ms == 150
     assert observer.tick(149) == []
     assert observer.tick(150) == [LeaderLost(1)]
     assert (observer.role, observer.leader_id) == (Role.UNATTACHED, -1)
-    assert observer.on_leader(1, 1, 200) == [LeaderFound(1, 1)]
+    assert observer.on_leader_announced(1, 1, 200) == [LeaderFound(1, 1)]

@@ -12,8 +12,8 @@ from minikafka.core.quorum.machine import QuorumMachine
 from minikafka.core.quorum.snapshots import (
     SnapshotId,
     SnapshotStore,
-    divergence,
     encode_snapshot,
+    find_log_divergence,
     snapshot_payloads,
 )
 from tests.support.builders import PARTITION, open_log, quorum_machine
@@ -112,7 +112,7 @@ def snapshotted(*ends: int, storage: MemoryStorage | None = None) -> QuorumMachi
     for end in ends:
         snapshot = SnapshotId(end, 1)
         machine.snapshots.write(snapshot, data_of(snapshot))
-    machine.clean(0, -1, 5)
+    machine.apply_retention(0, -1, 5)
     return machine
 
 
@@ -133,7 +133,7 @@ def test_metadata_retention_applies_size_and_age_limits(
     machine = leader()
     for end in (2, 3):
         machine.snapshots.write(SnapshotId(end, 1), data_of(SnapshotId(end, 1)))
-    machine.clean(max_bytes, max_age_ms, 100)
+    machine.apply_retention(max_bytes, max_age_ms, 100)
     assert machine.log.log_start_offset == start
 
 
@@ -153,19 +153,21 @@ def test_fetch_below_the_log_start_is_redirected_to_the_snapshot(
     fetch_offset: int, last_fetched_epoch: int, told: object
 ) -> None:
     machine = snapshotted(2, 3)
-    found = divergence(machine.log, machine.snapshots, fetch_offset, last_fetched_epoch)
+    found = find_log_divergence(
+        machine.log, machine.snapshots, fetch_offset, last_fetched_epoch
+    )
     assert found == told
 
 
 def test_follower_installs_a_snapshot_and_restarts_its_log_at_the_end_offset() -> None:
     follower = quorum_machine(2, (1,))
     follower.start(0)
-    follower.on_leader(1, 1, 0)
+    follower.on_leader_announced(1, 1, 0)
     snapshot = SnapshotId(3, 1)
-    assert follower.on_snapshot(snapshot, data_of(snapshot))
+    assert follower.install_snapshot(snapshot, data_of(snapshot))
     assert follower.take_effects() == [SnapshotInstalled(snapshot), HighWatermarkAdvanced(3)]
     assert (follower.log.log_start_offset, follower.log_end) == (3, (1, 3))
-    assert not follower.on_snapshot(snapshot, data_of(snapshot)), "it has it by now"
+    assert not follower.install_snapshot(snapshot, data_of(snapshot)), "it has it by now"
     follower.check_invariants()
 
 

@@ -10,7 +10,7 @@ from minikafka.core.base.errors import BrokerBug, ErrorCode, KafkaError
 from minikafka.core.base.ids import ZERO_ID
 from minikafka.core.quorum.voter_changes import (
     add_voter,
-    check_change,
+    check_voter_change_allowed,
     remove_voter,
     update_voter,
 )
@@ -65,7 +65,7 @@ def test_voter_history_trimming_keeps_the_set_at_the_log_start() -> None:
     history = VoterHistory(voters(1))
     for offset, ids in ((3, (1, 2)), (6, (1, 2, 3)), (9, (1, 2, 3, 4))):
         history.add(offset, voters(*ids))
-    history.forget_below(8)
+    history.drop_voter_sets_replaced_before(8)
     assert history.voters_before(8) == voters(1, 2, 3)
     assert history.latest == voters(1, 2, 3, 4)
 
@@ -92,10 +92,10 @@ def test_only_one_voter_may_change_at_a_time(
     history = VoterHistory(voters(1, 2))
     history.add(12, now)
     if code is None:
-        check_change(history, others, high_watermark, 10)
+        check_voter_change_allowed(history, others, high_watermark, 10)
         return
     with pytest.raises(KafkaError) as refused:
-        check_change(history, others, high_watermark, 10)
+        check_voter_change_allowed(history, others, high_watermark, 10)
     assert refused.value.code is code
 
 

@@ -26,7 +26,7 @@ def shape(log: PartitionLog) -> list[tuple[int, int]]:
 
 def test_follower_appends_records_and_adopts_the_high_watermark() -> None:
     follower = follower_with()
-    follower.on_records([follower_batch(0, 2), follower_batch(2, 2)], 3, 0)
+    follower.append_fetched_batches([follower_batch(0, 2), follower_batch(2, 2)], 3, 0)
     assert (follower.log.log_end_offset, follower.log.high_watermark) == (4, 3)
 
 
@@ -38,67 +38,69 @@ def test_follower_drops_uncommitted_records_below_a_new_leaders_log_start(
     log = follower_with(0, 0).log
     log.advance_high_watermark(watermark)
     follower = PartitionFollower(log, leader_id=1, leader_epoch=1)
-    follower.on_records([follower_batch(2, epoch=1)], 3, 2)
+    follower.append_fetched_batches([follower_batch(2, epoch=1)], 3, 2)
     assert (shape(log), log.segments[0].base_offset) == ([(2, 1)], first_file)
 
 
 def test_follower_high_watermark_is_capped_at_its_log_end() -> None:
     follower = follower_with()
-    follower.on_records([follower_batch(0, 2)], 9, 0)
+    follower.append_fetched_batches([follower_batch(0, 2)], 9, 0)
     assert follower.log.high_watermark == 2
 
 
 def test_follower_high_watermark_does_not_decrease() -> None:
     """A delayed response or a new leader can report a lower high watermark."""
     follower = follower_with(0, 0, 0)
-    follower.on_records([], 3, 0)
-    follower.on_records([], 1, 0)
+    follower.append_fetched_batches([], 3, 0)
+    follower.append_fetched_batches([], 1, 0)
     assert follower.log.high_watermark == 3
 
 
 def test_already_replicated_batches_are_skipped() -> None:
     follower = follower_with(0, 0)
-    follower.on_records([follower_batch(n) for n in range(4)], 0, 0)
+    follower.append_fetched_batches([follower_batch(n) for n in range(4)], 0, 0)
     assert shape(follower.log) == [(0, 0), (1, 0), (2, 0), (3, 0)]
 
 
 def test_response_without_new_batches_only_updates_the_high_watermark() -> None:
     follower = follower_with(0, 0)
-    follower.on_records([follower_batch(0), follower_batch(1)], 2, 0)
+    follower.append_fetched_batches([follower_batch(0), follower_batch(1)], 2, 0)
     assert (follower.log.log_end_offset, follower.log.high_watermark) == (2, 2)
 
 
 def test_response_that_starts_beyond_the_log_end_is_ignored() -> None:
     """It answers a fetch that was sent before a truncation."""
     follower = follower_with(0, 0)
-    follower.on_records([follower_batch(5)], 4, 0)
+    follower.append_fetched_batches([follower_batch(5)], 4, 0)
     assert (follower.log.log_end_offset, follower.log.high_watermark) == (2, 0)
 
 
 def test_compaction_gaps_are_accepted_only_below_the_leaders_high_watermark() -> None:
     follower = follower_with(0, 0)
-    follower.on_records([follower_batch(4), follower_batch(6, epoch=1)], 6, 0)
+    follower.append_fetched_batches([follower_batch(4), follower_batch(6, epoch=1)], 6, 0)
     assert shape(follower.log) == [(0, 0), (1, 0), (4, 0), (6, 1)]
     follower.log.check_invariants()
-    follower.on_records([follower_batch(7, epoch=1), follower_batch(9, epoch=1)], 8, 0)
+    follower.append_fetched_batches(
+        [follower_batch(7, epoch=1), follower_batch(9, epoch=1)], 8, 0
+    )
     assert follower.log.log_end_offset == 8
 
 
 def test_follower_adopts_the_leaders_log_start_offset_only_up_to_its_high_watermark() -> None:
     """DeleteRecords reaches the followers; never beyond what they know to be committed."""
     follower = follower_with(0, 0, 0, 0)
-    follower.on_records([], 3, 2)
+    follower.append_fetched_batches([], 3, 2)
     assert follower.log.log_start_offset == 2
-    follower.on_records([], 3, 4)
+    follower.append_fetched_batches([], 3, 4)
     assert follower.log.log_start_offset == 2
-    follower.on_records([], 4, 4)
+    follower.append_fetched_batches([], 4, 4)
     assert follower.log.log_start_offset == 4
 
 
 def test_follower_accepts_a_batch_that_straddles_the_leaders_log_start() -> None:
     follower = follower_with()
-    assert follower.on_out_of_range(5)
-    follower.on_records([follower_batch(3, 5), follower_batch(8, 1)], 9, 5)
+    assert follower.maybe_restart_at_leader_log_start(5)
+    follower.append_fetched_batches([follower_batch(3, 5), follower_batch(8, 1)], 9, 5)
     log = follower.log
     assert (log.log_start_offset, log.log_end_offset, log.high_watermark) == (5, 9, 9)
     log.check_invariants()
@@ -128,7 +130,7 @@ def test_follower_truncates_at_the_point_of_divergence(
     own: tuple[int, ...], told: tuple[int, int], left: tuple[int, ...]
 ) -> None:
     follower = follower_with(*own)
-    assert follower.on_divergence(*told) == len(left)
+    assert follower.truncate_to_diverging_epoch(*told) == len(left)
     assert shape(follower.log) == list(enumerate(left))
     assert follower.log.last_epoch == max(left, default=-1)
     follower.log.check_invariants()
@@ -136,16 +138,16 @@ def test_follower_truncates_at_the_point_of_divergence(
 
 def test_divergence_truncation_drops_an_epoch_without_records() -> None:
     follower = follower_with(0, 0)
-    follower.log.epochs.assign(3, 2)
+    follower.log.epochs.assign_epoch_start(3, 2)
     assert follower.log.last_epoch == 3
-    assert follower.on_divergence(0, 2) == 2
+    assert follower.truncate_to_diverging_epoch(0, 2) == 2
     assert follower.log.last_epoch == 0
 
 
 def test_truncation_lowers_the_high_watermark() -> None:
     follower = follower_with(0, 1, 1)
-    follower.on_records([], 3, 0)
-    follower.on_divergence(0, 1)
+    follower.append_fetched_batches([], 3, 0)
+    follower.truncate_to_diverging_epoch(0, 1)
     assert (follower.log.log_end_offset, follower.log.high_watermark) == (1, 1)
 
 
@@ -154,7 +156,7 @@ def test_truncation_lowers_the_high_watermark() -> None:
 
 def test_follower_behind_the_leaders_log_start_resets_its_log() -> None:
     follower = follower_with(0, 0)
-    assert follower.on_out_of_range(7)
+    assert follower.maybe_restart_at_leader_log_start(7)
     log = follower.log
     assert (log.log_start_offset, log.high_watermark, log.log_end_offset) == (7, 7, 7)
     assert shape(log) == []
@@ -165,5 +167,5 @@ def test_out_of_range_follower_keeps_its_log_unless_behind_the_leaders_log_start
     leader_log_start: int,
 ) -> None:
     follower = follower_with(0, 0)
-    assert not follower.on_out_of_range(leader_log_start)
+    assert not follower.maybe_restart_at_leader_log_start(leader_log_start)
     assert shape(follower.log) == [(0, 0), (1, 0)]

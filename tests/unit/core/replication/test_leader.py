@@ -107,9 +107,9 @@ def test_follower_with_a_stale_broker_epoch_is_not_proposed_for_the_isr() -> Non
     """It may have lost records in the restart since that fetch (KIP-903)."""
     leader = leader_of(isr=(1, 2))
     leader.on_follower_fetch(3, 0, 0, 99, 0)
-    assert leader.isr_change(0) is None
+    assert leader.isr_change_to_request(0) is None
     fetched(leader, 3, 0)
-    assert leader.isr_change(0) is not None
+    assert leader.isr_change_to_request(0) is not None
 
 
 def test_late_fetch_with_an_old_broker_epoch_is_ignored() -> None:
@@ -118,7 +118,7 @@ def test_late_fetch_with_an_old_broker_epoch_is_ignored() -> None:
     assert not leader.on_follower_fetch(3, 5, 0, 103, 10)
     leader.on_follower_fetch(3, 2, 0, 50, 20)
     assert leader.progress[3].log_end_offset == 5
-    wish = leader.isr_change(30)
+    wish = leader.isr_change_to_request(30)
     assert wish is not None
     assert 3 in wish.isr
 
@@ -218,11 +218,11 @@ def test_append_uses_the_current_leader_epoch() -> None:
 
 def test_isr_shrink_causes_not_enough_replicas_after_append() -> None:
     leader = leader_of(min_insync_replicas=2)
-    assert leader.acks_error() == ErrorCode.NONE
+    assert leader.acks_all_error_after_append() == ErrorCode.NONE
     leader.on_partition_changed((1,), 8, 0)
-    assert leader.acks_error() == ErrorCode.NOT_ENOUGH_REPLICAS_AFTER_APPEND
+    assert leader.acks_all_error_after_append() == ErrorCode.NOT_ENOUGH_REPLICAS_AFTER_APPEND
     leader.pending_isr = (1, 2)
-    assert leader.acks_error() == ErrorCode.NONE
+    assert leader.acks_all_error_after_append() == ErrorCode.NONE
 
 
 def test_min_isr_is_bounded_by_the_replicas() -> None:
@@ -255,8 +255,8 @@ def test_lagging_follower_is_proposed_for_isr_removal() -> None:
     leader = leader_of()
     write(leader, 1)
     fetched(leader, 2, 1, now_ms=LAG_MS)
-    assert leader.isr_change(LAG_MS) is None
-    wish = leader.isr_change(LAG_MS + 1)
+    assert leader.isr_change_to_request(LAG_MS) is None
+    wish = leader.isr_change_to_request(LAG_MS + 1)
     assert wish == IsrRequest((1, 2), (-1, 102), EPOCH, 7)
 
 
@@ -265,13 +265,13 @@ def test_idle_follower_stays_in_the_isr() -> None:
     leader = leader_of()
     fetched(leader, 2, 0)
     fetched(leader, 3, 0)
-    assert leader.isr_change(LAG_MS * 100) is None
+    assert leader.isr_change_to_request(LAG_MS * 100) is None
 
 
 def test_in_sync_follower_gets_a_full_lag_time_for_its_first_fetch() -> None:
     leader = leader_of(written=1, now_ms=50_000)
-    assert leader.isr_change(50_000 + LAG_MS) is None
-    wish = leader.isr_change(50_001 + LAG_MS)
+    assert leader.isr_change_to_request(50_000 + LAG_MS) is None
+    wish = leader.isr_change_to_request(50_001 + LAG_MS)
     assert wish is not None
     assert wish.isr == (1,)
 
@@ -282,9 +282,11 @@ def test_follower_joins_the_isr_only_after_reaching_high_watermark_and_epoch_sta
     fetched(leader, 2, 2)
     assert leader.log.high_watermark == 2
     fetched(leader, 3, 2)
-    assert leader.isr_change(0) is None, "at the watermark, below the start of the epoch"
+    assert leader.isr_change_to_request(0) is None, (
+        "at the watermark, below the start of the epoch"
+    )
     fetched(leader, 3, 4)
-    assert leader.isr_change(0) == IsrRequest((1, 2, 3), (-1, 102, 103), EPOCH, 7)
+    assert leader.isr_change_to_request(0) == IsrRequest((1, 2, 3), (-1, 102, 103), EPOCH, 7)
 
 
 def test_follower_below_the_watermark_does_not_join_the_isr() -> None:
@@ -293,12 +295,12 @@ def test_follower_below_the_watermark_does_not_join_the_isr() -> None:
     write(leader, 4)
     fetched(leader, 2, 4)
     fetched(leader, 3, 3)
-    assert leader.isr_change(0) is None
+    assert leader.isr_change_to_request(0) is None
 
 
 def test_follower_that_never_fetched_does_not_join_the_isr() -> None:
     """A follower must fetch before it joins the ISR, even if the log is empty."""
-    assert leader_of(isr=(1, 2)).isr_change(0) is None
+    assert leader_of(isr=(1, 2)).isr_change_to_request(0) is None
 
 
 def test_removed_follower_must_fetch_again_to_rejoin_the_isr() -> None:
@@ -307,25 +309,25 @@ def test_removed_follower_must_fetch_again_to_rejoin_the_isr() -> None:
     for follower in (2, 3):
         fetched(leader, follower, 0)
     write(leader, 1)
-    wish = leader.isr_change(LAG_MS + 1)
+    wish = leader.isr_change_to_request(LAG_MS + 1)
     assert wish is not None
     assert wish.isr == (1,)
     leader.on_partition_changed((1,), 8, LAG_MS + 1)
-    assert leader.isr_change(LAG_MS + 1) is None
+    assert leader.isr_change_to_request(LAG_MS + 1) is None
     fetched(leader, 3, 0, now_ms=LAG_MS + 2)
-    assert leader.isr_change(LAG_MS + 2) == IsrRequest((1, 3), (-1, 103), EPOCH, 8)
+    assert leader.isr_change_to_request(LAG_MS + 2) == IsrRequest((1, 3), (-1, 103), EPOCH, 8)
 
 
 def test_only_one_isr_change_is_in_flight() -> None:
     leader = leader_of(isr=(1,))
     fetched(leader, 2, 0)
-    wish = leader.isr_change(0)
+    wish = leader.isr_change_to_request(0)
     assert wish is not None
     leader.pending_isr = wish.isr
     fetched(leader, 3, 0)
-    assert leader.isr_change(0) is None
+    assert leader.isr_change_to_request(0) is None
     leader.on_partition_changed((1, 2), 8, 0)
-    following = leader.isr_change(0)
+    following = leader.isr_change_to_request(0)
     assert following is not None
     assert (following.isr, following.partition_epoch) == ((1, 2, 3), 8)
 
@@ -334,7 +336,7 @@ def test_proposed_isr_is_in_replica_assignment_order() -> None:
     leader = leader_of(isr=(3, 1))
     fetched(leader, 3, 0)
     fetched(leader, 2, 0)
-    wish = leader.isr_change(0)
+    wish = leader.isr_change_to_request(0)
     assert wish is not None
     assert wish.isr == (1, 2, 3)
 
@@ -372,9 +374,9 @@ def test_lag_of_an_idle_follower_counts_from_the_last_request_of_its_session(
     if leaves:
         leader.on_removed_from_fetch_session(session)
         session.fetched_ms = LAG_MS * 11
-    assert leader.isr_change(LAG_MS * 11) is None
+    assert leader.isr_change_to_request(LAG_MS * 11) is None
     write(leader, 1)
-    assert leader.isr_change(LAG_MS * 11) is None
-    wish = leader.isr_change(LAG_MS * 11 + 1)
+    assert leader.isr_change_to_request(LAG_MS * 11) is None
+    wish = leader.isr_change_to_request(LAG_MS * 11 + 1)
     assert wish is not None
     assert wish.isr == (1,)

@@ -13,11 +13,11 @@ def test_added_replica_joins_the_isr_once_it_has_caught_up() -> None:
     leader = leader_of(written=3)
     leader.on_partition_changed((1, 2, 3), 8, 0, (1, 2, 3, 4))
     with_four = (1, 2, 3, 4)
-    assert leader.isr_change(0) is None
+    assert leader.isr_change_to_request(0) is None
     assert not fetched(leader, 4, 1)
-    assert leader.isr_change(0) is None
+    assert leader.isr_change_to_request(0) is None
     fetched(leader, 4, 3)
-    wish = leader.isr_change(0)
+    wish = leader.isr_change_to_request(0)
     assert wish is not None
     assert (wish.isr, wish.partition_epoch) == (with_four, 8)
 
@@ -42,4 +42,4 @@ def test_readded_replica_starts_with_unknown_progress() -> None:
     leader.on_partition_changed((1, 2), 9, 0, (1, 2, 3))
     assert leader.progress[2].log_end_offset == 3
     assert leader.progress[3].log_end_offset == -1
-    assert leader.isr_change(0) is None
+    assert leader.isr_change_to_request(0) is None

@@ -6,7 +6,11 @@ import pytest
 
 from minikafka.core.base.config import ConfigError
 from minikafka.core.replication.leader import PartitionLeader
-from minikafka.core.replication.selector import RACK_AWARE, preferred_replica, selector_of
+from minikafka.core.replication.selector import (
+    RACK_AWARE,
+    preferred_read_replica,
+    validate_replica_selector_class,
+)
 from tests.unit.core.replication.test_leader import fetched, leader_of
 
 RACKS = {1: "a", 2: "b", 3: "b"}
@@ -16,7 +20,7 @@ def chosen(
     leader: PartitionLeader, rack: str, offset: int = 0, racks: dict[int, str] = RACKS
 ) -> int | None:
     """Return what Kafka's rack aware selector chooses."""
-    return preferred_replica(leader, rack, offset, racks)
+    return preferred_read_replica(leader, rack, offset, racks)
 
 
 def replicated(isr: tuple[int, ...] = (1, 2, 3)) -> PartitionLeader:
@@ -65,7 +69,7 @@ def test_dead_broker_is_not_chosen() -> None:
 
 
 def test_unknown_selector_is_refused() -> None:
-    assert selector_of(None) is None
-    assert selector_of(RACK_AWARE) == RACK_AWARE
+    assert validate_replica_selector_class(None) is None
+    assert validate_replica_selector_class(RACK_AWARE) == RACK_AWARE
     with pytest.raises(ConfigError, match=r"RackAwareReplicaSelector, not com\.example\.Mine"):
-        selector_of("com.example.Mine")
+        validate_replica_selector_class("com.example.Mine")

@@ -8,13 +8,13 @@ import pytest
 
 from minikafka.core.base.decisions import Decision, Moment
 from minikafka.core.base.errors import ErrorCode, KafkaError
-from minikafka.core.shares.share_coordinator import ShareCoordinator, WriteShare
+from minikafka.core.shares.share_coordinator import ShareCoordinator, WriteShareState
 from minikafka.core.shares.share_state_records import (
     ShareKey,
     ShareRecord,
     ShareSnapshot,
     ShareUpdate,
-    StoredShare,
+    StoredShareState,
 )
 from minikafka.core.shares.state_batches import StateBatch
 
@@ -47,18 +47,20 @@ class Desk:
 
     def begin(self, state_epoch: int = 1, start: int = 0) -> None:
         """Initialize the share-partition."""
-        self.do(self.machine.initialize(KEY, state_epoch, start, NOW))
+        self.do(self.machine.initialize_state(KEY, state_epoch, start, NOW))
 
     def write(
         self, *batches: StateBatch, leader: int = 0, state: int = 1, start: int = 0
     ) -> None:
         """Write as a leader."""
-        self.do(self.machine.write(WriteShare(KEY, state, leader, start, batches), NOW))
+        self.do(
+            self.machine.write_state(WriteShareState(KEY, state, leader, start, batches), NOW)
+        )
 
-    def read(self, leader: int = 0) -> StoredShare:
+    def read(self, leader: int = 0) -> StoredShareState:
         """Read as a leader."""
-        found = self.do(self.machine.read(KEY, leader, NOW))
-        assert isinstance(found, StoredShare)
+        found = self.do(self.machine.read_state(KEY, leader, NOW))
+        assert isinstance(found, StoredShareState)
         return found
 
     def load(self) -> ShareCoordinator:
@@ -92,8 +94,8 @@ def test_uninitialized_share_partition_is_rejected() -> None:
     desk = Desk()
     assert refusal(desk.read) is ErrorCode.INVALID_REQUEST
     assert refusal(desk.write) is ErrorCode.INVALID_REQUEST
-    assert desk.do(desk.machine.summary(KEY)) is None
-    assert desk.machine.delete(KEY).records == ()
+    assert desk.do(desk.machine.read_state_summary(KEY)) is None
+    assert desk.machine.delete_state(KEY).records == ()
 
 
 def test_read_with_a_newer_leader_epoch_fences_the_old_leader() -> None:
@@ -121,10 +123,10 @@ def test_unknown_partitions_are_refused() -> None:
     desk = Desk()
     other = ShareKey("g", TOPIC, 1)
     unknown = ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
-    assert refusal(lambda: desk.machine.initialize(other, 0, 0, NOW)) is unknown
-    assert refusal(lambda: desk.machine.summary(other)) is unknown
+    assert refusal(lambda: desk.machine.initialize_state(other, 0, 0, NOW)) is unknown
+    assert refusal(lambda: desk.machine.read_state_summary(other)) is unknown
     negative = ShareKey("g", TOPIC, -1)
-    assert refusal(lambda: desk.machine.delete(negative)) is ErrorCode.INVALID_REQUEST
+    assert refusal(lambda: desk.machine.delete_state(negative)) is ErrorCode.INVALID_REQUEST
 
 
 def test_snapshot_is_written_after_the_configured_number_of_updates() -> None:
@@ -144,18 +146,18 @@ def test_replay_restores_share_state_and_leader_epoch() -> None:
     desk.read(leader=5)
     desk.write(ACKED, leader=5)
     later = desk.load()
-    assert later.read(KEY, 5, NOW) == desk.machine.read(KEY, 5, NOW)
-    assert refusal(lambda: later.read(KEY, 4, NOW)) is ErrorCode.FENCED_LEADER_EPOCH
+    assert later.read_state(KEY, 5, NOW) == desk.machine.read_state(KEY, 5, NOW)
+    assert refusal(lambda: later.read_state(KEY, 4, NOW)) is ErrorCode.FENCED_LEADER_EPOCH
 
 
 def test_share_state_is_removed_by_delete_request_or_topic_deletion() -> None:
     desk = Desk()
     desk.begin()
-    desk.do(desk.machine.delete(KEY))
-    assert desk.do(desk.machine.summary(KEY)) is None
+    desk.do(desk.machine.delete_state(KEY))
+    assert desk.do(desk.machine.read_state_summary(KEY)) is None
     desk.begin()
     desk.do(desk.machine.on_topics_removed([TOPIC]))
-    assert desk.load().summary(KEY).result is None
+    assert desk.load().read_state_summary(KEY).result is None
 
 
 @pytest.mark.parametrize("updates_per_snapshot", [500, 0])

@@ -136,9 +136,9 @@ def test_record_is_archived_at_the_delivery_count_limit() -> None:
 def test_expired_lock_releases_the_record() -> None:
     share = SharePartition(0, limits=LIMITS)
     acquire(share, "a", (0, 1))
-    assert share.expire(LOCK_MS - 1) == []
+    assert share.release_expired_locks(LOCK_MS - 1) == []
     assert share.next_deadline_ms() == LOCK_MS
-    assert share.expire(LOCK_MS) == [StateBatch(0, 1, 0, 1)]
+    assert share.release_expired_locks(LOCK_MS) == [StateBatch(0, 1, 0, 1)]
     assert share.next_deadline_ms() is None
     assert acquire(share, "b", (0, 1), now_ms=LOCK_MS) == [(0, 1, 2)]
     assert refusal(share, "a", 0, 1, ACCEPT) is ErrorCode.INVALID_RECORD_STATE
@@ -148,14 +148,17 @@ def test_locks_expire_on_the_unacknowledged_part_of_a_batch() -> None:
     share = SharePartition(0, limits=LIMITS)
     acquire(share, "a", (0, 3))
     say(share, "a", 0, 1, ACCEPT)
-    assert share.expire(LOCK_MS) == [StateBatch(2, 2, 0, 1), StateBatch(3, 3, 0, 1)]
+    assert share.release_expired_locks(LOCK_MS) == [
+        StateBatch(2, 2, 0, 1),
+        StateBatch(3, 3, 0, 1),
+    ]
 
 
 def test_lock_expiry_at_the_delivery_limit_archives_the_record() -> None:
     share = SharePartition(0, limits=LIMITS)
     for round_ in range(3):
         acquire(share, "a", (0, 0), now_ms=round_ * LOCK_MS)
-        batches = share.expire((round_ + 1) * LOCK_MS)
+        batches = share.release_expired_locks((round_ + 1) * LOCK_MS)
     assert batches == [StateBatch(0, 0, 4, 3)]
     share.advance_start_offset()
     assert share.start_offset == 1
@@ -166,7 +169,7 @@ def test_the_records_of_a_session_that_ended_are_delivered_again() -> None:
     share = SharePartition(0, limits=LIMITS)
     acquire(share, "a", (0, 3))
     say(share, "a", 0, 1, ACCEPT)
-    transition = share.release("a")
+    transition = share.release_acquired_records("a")
     assert transition.batches == [StateBatch(2, 2, 0, 1), StateBatch(3, 3, 0, 1)]
     share.complete_transition(transition, ok=True)
     assert acquire(share, "b", (0, 3)) == [(2, 3, 2)]
@@ -177,7 +180,7 @@ def test_record_is_unavailable_while_its_acknowledgement_is_being_written() -> N
     acquire(share, "a", (0, 0))
     transition = share.acknowledge("a", [AcknowledgementBatch(0, 0, (RELEASE,))])
     assert acquire(share, "b", (0, 0), at=0) == []
-    assert share.expire(LOCK_MS) == []
+    assert share.release_expired_locks(LOCK_MS) == []
     assert refusal(share, "a", 0, 0, ACCEPT) is ErrorCode.INVALID_RECORD_STATE
     share.complete_transition(transition, ok=True)
     assert acquire(share, "b", (0, 0)) == [(0, 0, 2)]
@@ -189,7 +192,7 @@ def test_failed_state_write_rolls_back_the_acknowledgement() -> None:
     transition = share.acknowledge("a", [AcknowledgementBatch(0, 1, (ACCEPT,))])
     share.complete_transition(transition, ok=False)
     assert share.start_offset == 0
-    assert share.expire(LOCK_MS) == [StateBatch(0, 1, 0, 1)]
+    assert share.release_expired_locks(LOCK_MS) == [StateBatch(0, 1, 0, 1)]
 
 
 def test_acknowledgement_of_several_batches_is_atomic() -> None:
@@ -243,12 +246,12 @@ def test_start_offset_follows_the_log_start_offset() -> None:
     """Deleted records count as complete, and a member can still acknowledge their batch."""
     share = SharePartition(0, limits=LIMITS)
     acquire(share, "a", (0, 9))
-    share.on_log_start(5)
+    share.on_log_start_advanced(5)
     share.check_invariants()
     assert share.start_offset == 5
     say(share, "a", 0, 9, ACCEPT)
     assert share.start_offset == 10
-    share.on_log_start(30)
+    share.on_log_start_advanced(30)
     assert share.next_fetch_offset() == 30
 
 
@@ -326,7 +329,10 @@ def test_renewal_restarts_the_lock_timeout() -> None:
     renewal = AcknowledgementBatch(0, 1, (RENEW,))
     assert share.acknowledge("a", [renewal], now_ms=LOCK_MS - 1).batches == []
     share.check_invariants()
-    assert share.expire(LOCK_MS) == [StateBatch(2, 2, 0, 1), StateBatch(3, 3, 0, 1)]
+    assert share.release_expired_locks(LOCK_MS) == [
+        StateBatch(2, 2, 0, 1),
+        StateBatch(3, 3, 0, 1),
+    ]
     assert share.next_deadline_ms() == 2 * LOCK_MS - 1
     say(share, "a", 0, 1, ACCEPT)
     assert share.next_deadline_ms() is None
@@ -357,7 +363,7 @@ def test_a_rejected_record_is_archived_after_it_was_written_to_the_dead_letter_t
     share.complete_transition(transition, ok=True)
     [dead] = share.take_dead_letters()
     assert dead[:4] == (0, 0, 1, REJECTED)
-    assert (share.start_offset, share.complete_count) == (0, 2)
+    assert (share.start_offset, share.delivery_complete_count) == (0, 2)
     assert acquire(share, "b", (0, 2), at=0) == []
     assert share.archive_dead_letters(dead) == [StateBatch(0, 0, 4, 1)]
     share.advance_start_offset()
@@ -369,11 +375,11 @@ def test_record_at_the_delivery_limit_goes_to_the_dead_letter_topic(way: str) ->
     share = SharePartition(0, [StateBatch(0, 0, 0, 1)], DEAD)
     acquire(share, "a", (0, 0))
     if way == "lock":
-        assert share.expire(LOCK_MS) == [StateBatch(0, 0, 3, 2)]
+        assert share.release_expired_locks(LOCK_MS) == [StateBatch(0, 0, 3, 2)]
     elif way == "release":
         say(share, "a", 0, 0, RELEASE)
     else:
-        share.complete_transition(share.release("a"), ok=True)
+        share.complete_transition(share.release_acquired_records("a"), ok=True)
     [dead] = share.take_dead_letters()
     assert dead[:4] == (0, 0, 2, DELIVERED_TOO_OFTEN)
 
@@ -384,7 +390,7 @@ def test_unpersisted_rejection_produces_no_dead_letter() -> None:
     transition = share.acknowledge("a", [AcknowledgementBatch(0, 0, (REJECT,))])
     share.complete_transition(transition, ok=False)
     assert share.take_dead_letters() == []
-    assert share.lock_holder(0) == ("a", LOCK_MS)
+    assert share.lock_holder_and_deadline(0) == ("a", LOCK_MS)
 
 
 @pytest.mark.parametrize(("count", "reason"), [(1, REJECTED), (2, DELIVERED_TOO_OFTEN)])

@@ -12,7 +12,7 @@ from minikafka.core.shares.share_state_records import (
     ShareRecord,
     ShareSnapshot,
     ShareUpdate,
-    StoredShare,
+    StoredShareState,
     StoredUpdate,
     decode_share_record,
     encode_share_record,
@@ -28,12 +28,12 @@ SNAPSHOT = (
 # Made with the generated classes of Apache Kafka 4.4.0 (ShareCoordinatorRecordSerde).
 KAFKAS: list[tuple[ShareRecord, str, str | None]] = [
     (
-        ShareSnapshot(KEY, StoredShare(1, 2, 3, 4, 5, 6, (StateBatch(7, 8, 2, 1),))),
+        ShareSnapshot(KEY, StoredShareState(1, 2, 3, 4, 5, 6, (StateBatch(7, 8, 2, 1),))),
         SNAPSHOT_KEY,
         SNAPSHOT,
     ),
     (
-        ShareSnapshot(KEY, StoredShare(1, 2, 3, 4, 5, 6, (StateBatch(7, 8, 2, 1),), 9)),
+        ShareSnapshot(KEY, StoredShareState(1, 2, 3, 4, 5, 6, (StateBatch(7, 8, 2, 1),), 9)),
         SNAPSHOT_KEY,
         SNAPSHOT[:-2] + "01000400000009",
     ),

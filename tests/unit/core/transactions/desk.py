@@ -140,7 +140,7 @@ class Desk:
     def complete(self) -> PendingMarkers:
         """Complete the pending transaction as if its markers were written."""
         owed = self.owed()
-        self.do(self.machine.complete(owed, self.now))
+        self.do(self.machine.complete_transaction(owed, self.now))
         return owed
 
     def tick(self, later_ms: int) -> int:
@@ -155,7 +155,7 @@ class Desk:
     @property
     def known(self) -> TransactionMetadata:
         """Return the metadata of the transactional id."""
-        return self.machine.describe(ID)
+        return self.machine.describe_transaction(ID)
 
 
 def refusal(call: object) -> ErrorCode:

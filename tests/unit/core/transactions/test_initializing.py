@@ -6,7 +6,7 @@ import pytest
 from msgspec.structs import replace
 
 from minikafka.core.base.errors import ErrorCode, KafkaError
-from minikafka.core.transactions.initializing import initialize
+from minikafka.core.transactions.initializing import init_producer_id
 from minikafka.core.transactions.metadata import (
     EPOCH_MAX,
     PREPARED,
@@ -36,7 +36,7 @@ def take(
     identity = None if expected is None else ProducerIdentity(*expected)
     command = InitProducerId("x", 2_000, identity)
     try:
-        return initialize(
+        return init_producer_id(
             known,
             command,
             new_id,

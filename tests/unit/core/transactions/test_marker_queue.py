@@ -6,7 +6,11 @@ import pytest
 
 from minikafka.core.base.errors import ErrorCode
 from minikafka.core.base.ids import NO_LEADER, TopicPartition
-from minikafka.core.transactions.marker_queue import MarkerOutcome, group_by_leader, outcome_of
+from minikafka.core.transactions.marker_queue import (
+    MarkerOutcome,
+    group_by_leader,
+    marker_outcome_for_error,
+)
 
 PARTITIONS = [TopicPartition("t", index) for index in range(5)]
 
@@ -38,4 +42,4 @@ def test_markers_are_grouped_by_partition_leader() -> None:
 def test_marker_write_is_retried_unless_fenced_or_unsupported(
     error: ErrorCode, outcome: MarkerOutcome
 ) -> None:
-    assert outcome_of(error) is outcome
+    assert marker_outcome_for_error(error) is outcome

@@ -31,7 +31,7 @@ KAFKAS = {
 
 def test_transaction_states_and_transitions_match_kafka() -> None:
     ours = {
-        state.text: (int(state), {former.text for former in PREVIOUS[state]})
+        state.wire_name: (int(state), {former.wire_name for former in PREVIOUS[state]})
         for state in TransactionState
     }
     assert ours == KAFKAS

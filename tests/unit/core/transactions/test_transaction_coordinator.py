@@ -49,7 +49,7 @@ def test_described_transaction_omits_partitions_whose_marker_is_already_written(
     assert desk.known.topic_partitions == (P0, P1)
     owed = desk.owed()
     desk.machine.set_partitions_awaiting_markers(owed, (P1,))
-    desk.do(desk.machine.complete(owed, desk.now))
+    desk.do(desk.machine.complete_transaction(owed, desk.now))
     assert desk.known.topic_partitions == ()
 
 
@@ -134,7 +134,7 @@ def test_prepared_transaction_is_completed_after_failover(
     assert desk.owed() == first
     assert first.committed is committed
     assert refusal(lambda: desk.end(producer, committed=not committed)) is BUSY
-    desk.do(desk.machine.complete(first, desk.now))
+    desk.do(desk.machine.complete_transaction(first, desk.now))
     desk.fail_over()
     assert desk.machine.take_pending_markers() == ()
 
@@ -343,9 +343,9 @@ def test_completing_a_transaction_again_writes_no_record() -> None:
     desk.end(producer)
     owed = desk.complete()
     length = len(desk.log)
-    desk.do(desk.machine.complete(owed, desk.now))
+    desk.do(desk.machine.complete_transaction(owed, desk.now))
     desk.add(producer)
-    desk.do(desk.machine.complete(owed, desk.now))
+    desk.do(desk.machine.complete_transaction(owed, desk.now))
     assert len(desk.log) == length + 1
 
 
@@ -370,5 +370,8 @@ def test_list_transactions_filters_by_producer_state_and_duration() -> None:
 
 def test_describing_an_unknown_or_empty_transactional_id_fails() -> None:
     machine = Desk().machine
-    assert refusal(lambda: machine.describe("x")) is ErrorCode.TRANSACTIONAL_ID_NOT_FOUND
-    assert refusal(lambda: machine.describe("")) is ErrorCode.INVALID_REQUEST
+    assert (
+        refusal(lambda: machine.describe_transaction("x"))
+        is ErrorCode.TRANSACTIONAL_ID_NOT_FOUND
+    )
+    assert refusal(lambda: machine.describe_transaction("")) is ErrorCode.INVALID_REQUEST

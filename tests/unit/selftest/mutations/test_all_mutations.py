@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 
 from minikafka.core.base.config import BrokerConfig
-from minikafka.core.quorum.duties import LeaderDuties
+from minikafka.core.quorum.duties import QuorumLeader
 from minikafka.core.quorum.machine import QuorumMachine
 from minikafka.core.replication.follower import PartitionFollower
 from minikafka.selftest.faults.all_kinds import KINDS
@@ -17,19 +17,22 @@ from minikafka.selftest.mutations.all_mutations import MUTATIONS, mutated
 
 
 def test_mutation_is_undone_when_its_context_exits() -> None:
-    before = PartitionFollower.on_records
+    before = PartitionFollower.append_fetched_batches
     with mutated("follower-skips-batch"):
-        assert PartitionFollower.on_records is not before
-    assert PartitionFollower.on_records is before
+        assert PartitionFollower.append_fetched_batches is not before
+    assert PartitionFollower.append_fetched_batches is before
 
 
 def test_mutation_of_an_inherited_method_leaves_no_override() -> None:
     """An undone patch leaves no override that would hide a later patch of the base class."""
     with mutated("leader-unflushed"):
-        assert "_commit" in vars(QuorumMachine)
-    assert "_commit" not in vars(QuorumMachine)
+        assert "_maybe_advance_high_watermark" in vars(QuorumMachine)
+    assert "_maybe_advance_high_watermark" not in vars(QuorumMachine)
     with mutated("removed-leader"):
-        assert QuorumMachine._commit is LeaderDuties._commit
+        assert (
+            QuorumMachine._maybe_advance_high_watermark
+            is QuorumLeader._maybe_advance_high_watermark
+        )
 
 
 def test_unknown_planted_bug_is_refused() -> None:

@@ -62,7 +62,7 @@ class GroupCell:
         """Let the rules look at a command that was not refused."""
         event = CommandEvent(1, self._groups(), self.offsets, command, now.ms, True)
         self._run("commanded", event)
-        self.offsets.record_command(command, self.desk.coordinator.groups(), now.ms)
+        self.offsets.record_command(command, self.desk.coordinator.classic_groups(), now.ms)
 
     def look(
         self, decision: Decision[Any] | None = None, answer: Deferred[Any] | None = None
@@ -82,7 +82,7 @@ class GroupCell:
             self.model,
         )
         self._run("coordinated", event)
-        self.offsets.snapshot_groups(self.desk.coordinator.groups(), now_ms)
+        self.offsets.snapshot_groups(self.desk.coordinator.classic_groups(), now_ms)
         self.offsets.consumers.snapshot_groups(
             consumer_and_streams_groups(self.desk.coordinator.table), now_ms
         )

@@ -21,7 +21,7 @@ from tests.unit.core.log.test_compaction import compacted_log, put
 def wrong(log: PartitionLog, now_ms: int = 0) -> list[str]:
     """Return the names of the rules that removing the first segment breaks."""
     source = log.segments[0]
-    assert log.replace([source], [])
+    assert log.replace_compacted_segments([source], [])
     clock = cast("Any", SimpleNamespace(wall_ms=lambda: now_ms))
     return broken(CompactedLog(1, log, [source], [], clock))
 
@@ -57,7 +57,7 @@ def test_tombstone_removed_before_its_delete_horizon_is_reported_as_violation_s4
         marked = rebuild_with_records(
             batch, decode_records(batch), now_timestamp_ms=0, delete_horizon_ms=100
         )
-        assert log.replace([log.segments[0]], [marked])
+        assert log.replace_compacted_segments([log.segments[0]], [marked])
         assert wrong(log, now_ms) == expected
 
 
@@ -73,7 +73,7 @@ def test_too_early_delete_horizon_is_reported_as_violation_s4() -> None:
             now_timestamp_ms=0,
             delete_horizon_ms=86_400_000,
         )
-        assert log.replace([source], [marked])
+        assert log.replace_compacted_segments([source], [marked])
         clock = cast("Any", SimpleNamespace(wall_ms=lambda now_ms=now_ms: now_ms))
         event = CompactedLog(1, log, [source], [marked], clock)
         assert broken(event) == expected
@@ -86,7 +86,7 @@ def test_compaction_changing_unrelated_batches_is_reported_as_violation_s4() -> 
     source, chain = log.segments[0], BatchHashChain(log)
     for batch in log.batches():
         chain.append(batch)
-    assert log.replace([source], [])
+    assert log.replace_compacted_segments([source], [])
     clock = cast("Any", SimpleNamespace(wall_ms=lambda: 0))
     event = CompactedLog(1, log, [source], [], clock, chain)
     chain.mark_compacted(0, source.next_offset, ())
@@ -101,7 +101,7 @@ def test_fetched_batches_that_skip_a_removed_tombstone_are_detected() -> None:
     put(log, ("a", None))
     put(log, ("b", "1"))
     source, batches = log.segments[1], list(log.batches())
-    log.replace([source], [])
+    log.replace_compacted_segments([source], [])
     forgotten = [
         record.offset for _, record in newest_records_lost_in_compaction(log, [source])
     ]

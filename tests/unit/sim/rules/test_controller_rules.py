@@ -12,7 +12,7 @@ from msgspec import structs
 
 from minikafka.core.base.config import BrokerConfig
 from minikafka.core.base.ids import NO_LEADER
-from minikafka.core.log.directory import claim_directory
+from minikafka.core.log.directory import claim_directory_for_topic
 from minikafka.core.log.storage import MemoryStorage
 from minikafka.core.metadata.image import MetadataImage
 from minikafka.core.metadata.image_parts import BrokerImage, PartitionImage, TopicImage
@@ -159,7 +159,7 @@ def test_two_brokers_that_lead_in_one_epoch_are_reported_as_violation_c4() -> No
     """C4 checks which brokers act as leaders, as well as the controller's records."""
     partition = PartitionModel("t-0", internal=False)
     log: Any = SimpleNamespace(topic_id=ID, name="t-0", storage=MemoryStorage())
-    claim_directory(log.storage, "t-0", ID)
+    claim_directory_for_topic(log.storage, "t-0", ID)
 
     def led(broker: int, epoch: int) -> list[str]:
         event = ReplicaEvent(broker, log, partition, BatchHashChain(log), epoch)
@@ -307,7 +307,7 @@ def test_reused_topic_id_is_reported_as_violation_c11() -> None:
 def test_leader_in_another_topics_directory_is_reported_as_violation_c11() -> None:
     """A leader must not serve a directory that belongs to another topic id."""
     storage = MemoryStorage()
-    claim_directory(storage, "t-0", UUID(int=7))
+    claim_directory_for_topic(storage, "t-0", UUID(int=7))
     log = cast("Any", SimpleNamespace(topic_id=ID, name="t-0", storage=storage))
     event = ReplicaEvent(1, log, PartitionModel("t-0", internal=False), BatchHashChain(log), 0)
     broken = [name for name, rule in REGISTERED["led"] if name[0] == "C" and rule(event)]

@@ -149,7 +149,7 @@ def test_replicas_with_different_bytes_or_epoch_caches_are_reported_as_violation
         bytes_differ = name(check_replicas_equal(s))
         batches[0] = sound
         log.epochs.clear()
-        log.epochs.assign(5, 0)
+        log.epochs.assign_epoch_start(5, 0)
         return bytes_differ, name(check_replicas_equal(s))
 
     assert found(scenario) == ("R21", "R21")
@@ -183,7 +183,7 @@ def test_compacted_replicas_may_differ_only_after_tolerated_data_loss() -> None:
         log = s.invariants.model.brokers[2].replicas.partition(("c", 0)).log
         log._observer = None  # the rules of compaction would end the run
         log.roll()
-        assert log.replace(log.segments[:1], [])
+        assert log.replace_compacted_segments(log.segments[:1], [])
         s.invariants.model.get_or_create_partition(
             log
         ).unclean_count = 1  # an election without a loss
@@ -273,7 +273,7 @@ def test_simulation_waits_for_the_repair_of_damage_after_the_last_fault() -> Non
             living = s.invariants.model.brokers[follower.id].replicas.partition(("damaged", 0))
             assert living is not None
             with pytest.raises(DamagedRecords):
-                living.log.all_bytes()
+                living.log.concatenated_batch_bytes()
 
         await Trial(s, profile, shape, 60).run(strike, 1, changes_voters=False)
         assert (check_disks_repaired(s), follower.host.incarnation.number) == (None, 1)

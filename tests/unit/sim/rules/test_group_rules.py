@@ -114,7 +114,7 @@ def test_member_evicted_before_its_session_timeout_is_reported_as_violation_g6()
     _, second = cell.stable(None, None)
     cell.desk.advance(SESSION_MS - 1)
     cell.desk.heartbeat(second)
-    cell.desk.group().remove(second.member_id)
+    cell.desk.group().remove_member(second.member_id)
     cell.look()
     assert "G6" in cell.wrong
 

@@ -23,7 +23,7 @@ def test_follower_copy_of_a_compacted_log_is_checked_against_the_leaders_log() -
         follower.crash("power")
         follower.replace_disk()
         sources = log.segments[:1]
-        assert log.replace(sources, sources[0].batches[-1:])
+        assert log.replace_compacted_segments(sources, sources[0].batches[-1:])
         s.invariants.model.get_or_create_partition(log).committed.clear()
         follower.restart()
         await s.converged()

@@ -82,7 +82,7 @@ class World:
             internal=False,
         )
         brokers = {
-            broker: SimpleNamespace(broker_epoch=10 + broker, active=True)
+            broker: SimpleNamespace(broker_epoch=10 + broker, is_active=True)
             for broker in (1, 2, 3)
         }
         self.image: Any = SimpleNamespace(
@@ -222,7 +222,7 @@ def test_joining_the_isr_below_the_epoch_start_offset_is_reported_as_violation_r
     world.record(PartitionImage(1, 0, 0, (1, 2, 3), (1, 2)))
     world.leader.leader_epoch_start_offset = 2
     assert world.considered(1, 2, 3) == []
-    world.image.brokers[3].active = False
+    world.image.brokers[3].is_active = False
     assert world.considered(1, 2, 3) == ["R9"]
 
 

@@ -21,7 +21,7 @@ from minikafka.core.shares.share_state_records import (
     ShareRecord,
     ShareSnapshot,
     ShareUpdate,
-    StoredShare,
+    StoredShareState,
     StoredUpdate,
 )
 from minikafka.core.shares.state_batches import StateBatch
@@ -174,10 +174,10 @@ def test_normal_share_group_lifecycle_violates_no_invariant() -> None:
     cell.say("a", 2, REJECT)
     cell.give("b", 1, 1)
     cell.now_ms += LOCK_MS
-    expired = cell.share.expire(cell.now_ms)
+    expired = cell.share.release_expired_locks(cell.now_ms)
     cell.fold(ShareUpdate(KEY, cell.change(*expired)))
     cell.give("a", 1, 3)
-    transition = cell.share.release("a")
+    transition = cell.share.release_acquired_records("a")
     cell.share.complete_transition(transition, ok=True)
     cell.end("a")
     cell.give("b", 1, 3)
@@ -237,7 +237,7 @@ def test_record_acquired_by_two_members_is_reported_as_violation_g12() -> None:
     cell = ShareCell()
     cell.give("a", 0, 0)
     cell.now_ms += LOCK_MS - 1
-    cell.share.expire(cell.now_ms + 1)
+    cell.share.release_expired_locks(cell.now_ms + 1)
     cell.give("b", 0, 0)
     assert cell.wrong == ["G12"]
 
@@ -248,7 +248,7 @@ def test_record_may_be_redelivered_after_acknowledgement_new_session_or_new_lead
 ) -> None:
     cell = ShareCell()
     cell.give("a", 0, 0)
-    cell.share.expire(LOCK_MS)
+    cell.share.release_expired_locks(LOCK_MS)
     match way:
         case "spoke":
             cell.model.shares.release_acquisition_locks(KEY, [0])
@@ -279,7 +279,7 @@ def test_record_lock_invariant_skips_share_groups_with_unobserved_members() -> N
     cell = ShareCell()
     cell.model.shares.outspoken.clear()
     cell.give("a", 0, 0)
-    cell.share.expire(LOCK_MS)
+    cell.share.release_expired_locks(LOCK_MS)
     cell.give("b", 0, 0)
     assert cell.wrong == []
 
@@ -334,7 +334,7 @@ def test_unpersisted_acknowledgement_is_reported_as_violation_g14(kind: int) -> 
     [
         ShareUpdate(KEY, StoredUpdate(0, 2, 5)),
         ShareUpdate(KEY, StoredUpdate(0, 3, 4)),
-        ShareSnapshot(KEY, StoredShare(1, 0, 3, 5, 0, 0)),
+        ShareSnapshot(KEY, StoredShareState(1, 0, 3, 5, 0, 0)),
         ShareUpdate(KEY, StoredUpdate(0, 3, 5, (StateBatch(6, 6, 0, 2),))),
     ],
     ids=["leader epoch", "start offset", "state epoch", "what was done"],
@@ -344,7 +344,7 @@ def test_regressing_share_partition_state_is_reported_as_violation_g14(
 ) -> None:
     cell = ShareCell()
     done = StateBatch(6, 6, 2, 1)
-    cell.fold(ShareSnapshot(KEY, StoredShare(0, 1, 3, 5, 0, 0, (done,))))
+    cell.fold(ShareSnapshot(KEY, StoredShareState(0, 1, 3, 5, 0, 0, (done,))))
     cell.model.shares.get_or_create_share_partition(KEY).confirmed[6] = "a has said is done"
     cell.written()
     assert cell.wrong == []
@@ -355,9 +355,9 @@ def test_regressing_share_partition_state_is_reported_as_violation_g14(
 
 def test_share_state_may_regress_after_deletion_or_a_new_state_epoch() -> None:
     cell = ShareCell()
-    cell.fold(ShareSnapshot(KEY, StoredShare(0, 1, 3, 5, 0, 0)))
-    cell.fold(ShareSnapshot(KEY, StoredShare(1, 2, 3, 0, 0, 0)))
+    cell.fold(ShareSnapshot(KEY, StoredShareState(0, 1, 3, 5, 0, 0)))
+    cell.fold(ShareSnapshot(KEY, StoredShareState(1, 2, 3, 0, 0, 0)))
     cell.fold(ShareSnapshot(KEY, None))
-    cell.fold(ShareSnapshot(KEY, StoredShare(0, 1, 0, -1, 0, 0)))
+    cell.fold(ShareSnapshot(KEY, StoredShareState(0, 1, 0, -1, 0, 0)))
     cell.written()
     assert cell.wrong == []

@@ -71,7 +71,7 @@ def test_join_of_a_missing_group_with_a_member_id_gets_unknown_member_id() -> No
     desk = Desk()
     answer = desk.join("c-1").result()
     assert (answer.error, answer.member_id) == (ErrorCode.UNKNOWN_MEMBER_ID, "c-1")
-    assert desk.coordinator.group("g") is None
+    assert desk.coordinator.classic_group("g") is None
 
 
 def test_first_join_writes_an_empty_generation_zero_record() -> None:
@@ -92,7 +92,7 @@ def test_group_is_not_created_if_its_first_write_fails() -> None:
     desk.refuse = ErrorCode.COORDINATOR_NOT_AVAILABLE
     answer = desk.join().result()
     assert answer.error == ErrorCode.COORDINATOR_NOT_AVAILABLE
-    assert desk.coordinator.group("g") is None
+    assert desk.coordinator.classic_group("g") is None
     desk.refuse = None
     desk.stable(None)
 

@@ -12,7 +12,7 @@ from msgspec.structs import replace
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import TopicId
 from minikafka.core.groups.assignable_topics import Partitions
-from minikafka.core.groups.consumer.consumer_change import reconcile
+from minikafka.core.groups.consumer.consumer_change import reconcile_member
 from minikafka.core.groups.state.consumer_group import ConsumerMember, MemberState
 
 T, U = UUID(int=1), UUID(int=2)
@@ -43,7 +43,9 @@ def step(
     epoch: int = 5,
 ) -> ConsumerMember:
     """Reconcile the member once; `others` are the partitions that other members own."""
-    return reconcile(of, epoch, target, lambda topic, number: (topic, number) in others, owned)
+    return reconcile_member(
+        of, epoch, target, lambda topic, number: (topic, number) in others, owned
+    )
 
 
 def test_member_at_its_target_assignment_is_unchanged() -> None:
@@ -142,7 +144,7 @@ def test_unsubscribed_topics_are_revoked_before_the_next_target_assignment(
     """The target is as old as the member's epoch, because assignments have an interval."""
     begin = member({T: (0, 1), U: (0,)}, epoch=5)
     owned: Partitions = {T: (0, 1)} if acknowledges else {T: (0, 1), U: (0,)}
-    got = reconcile(begin, 5, {T: (0, 1)}, lambda topic, number: True, owned, (T,))
+    got = reconcile_member(begin, 5, {T: (0, 1)}, lambda topic, number: True, owned, (T,))
     assert (got.epoch, got.assigned) == (5, {T: (0, 1)})
     assert got.state is (STABLE if acknowledges else UNREVOKED)
     assert got.pending_revocation == ({} if acknowledges else {U: (0,)})

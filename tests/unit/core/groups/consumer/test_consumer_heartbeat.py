@@ -309,7 +309,7 @@ def test_empty_classic_group_becomes_a_consumer_group_and_keeps_its_offsets() ->
     member = desk.join_new("a")
     assert member.has == {"t": (0, 1, 2, 3)}
     assert desk.committed() == 7
-    assert desk.coordinator.group("g") is None
+    assert desk.coordinator.classic_group("g") is None
 
 
 def test_offsets_only_classic_group_stays_replaced_after_failover() -> None:
@@ -317,7 +317,7 @@ def test_offsets_only_classic_group_stays_replaced_after_failover() -> None:
     desk.commit(7)
     desk.join_new("a")
     desk.fail_over()
-    assert desk.coordinator.group("g") is None
+    assert desk.coordinator.classic_group("g") is None
     assert desk.committed() == 7
 
 

@@ -19,7 +19,10 @@ from minikafka.core.groups.group_commands import (
     ShareHeartbeat,
     ShareHeartbeatAnswer,
 )
-from minikafka.core.groups.share.share_state import end_state_initialization, state_to_delete
+from minikafka.core.groups.share.share_state import (
+    end_state_initialization,
+    partitions_to_delete_with_group,
+)
 from minikafka.core.groups.state.group_timers import RETRY_MS
 from tests.unit.core.groups.consumer_desk import ConsumerDesk, topic_id
 from tests.unit.core.groups.desk import protocols
@@ -228,13 +231,13 @@ def test_only_an_empty_group_is_deleted() -> None:
     desk = ShareDesk()
     desk.enter("a")
     desk.begin(ALL)
-    assert state_to_delete(desk.coordinator.table, "g") == {}
+    assert partitions_to_delete_with_group(desk.coordinator.table, "g") == {}
     [(_, code)] = desk.run(lambda coordinator, now: coordinator.delete_groups(["g"]))
     assert code is ErrorCode.NON_EMPTY_GROUP
     desk.beat("a", -1)
-    assert state_to_delete(desk.coordinator.table, "g") == ALL
+    assert partitions_to_delete_with_group(desk.coordinator.table, "g") == ALL
     desk.run(lambda coordinator, now: coordinator.on_topics_removed(["t"], [T]))
-    assert state_to_delete(desk.coordinator.table, "g") == {}
+    assert partitions_to_delete_with_group(desk.coordinator.table, "g") == {}
     [listed] = desk.coordinator.list_groups()
     assert (listed.state, listed.group_type) == ("Empty", "share")
     [(_, code)] = desk.run(lambda coordinator, now: coordinator.delete_groups(["g"]))

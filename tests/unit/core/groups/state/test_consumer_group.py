@@ -118,7 +118,7 @@ def test_tombstones_delete_the_group_when_replayed() -> None:
     desk.advance(0)
     first.beat()
     group = desk.consumers()
-    assert folded(*desk.consumer_log(), *group.tombstones()) == {}
+    assert folded(*desk.consumer_log(), *group.group_tombstones()) == {}
 
 
 def test_kafka_4_0_partition_metadata_is_deleted_at_the_next_heartbeat() -> None:
@@ -151,7 +151,7 @@ def test_replayed_group_equals_the_original() -> None:
 def test_offset_fetch_validates_member_id_and_epoch() -> None:
     desk = ConsumerDesk()
     desk.join_new("a")
-    check = desk.coordinator.check_fetch
+    check = desk.coordinator.check_offset_fetch
     check("g", None, -1)
     check("g", "a", 2)
     check("none", "a", 2)

@@ -13,7 +13,7 @@ def limits(**config: str | int) -> ConsumerLimits:
     given = {
         f"group.consumer.{name.replace('_', '.')}": value for name, value in config.items()
     }
-    return ConsumerLimits.of(BrokerConfig.parse(1, given))
+    return ConsumerLimits.from_config(BrokerConfig.parse(1, given))
 
 
 def test_consumer_group_defaults_match_kafka() -> None:
@@ -70,4 +70,4 @@ def test_classic_protocol_cannot_be_disabled() -> None:
     """Kafka does not start either."""
     config = {"group.coordinator.rebalance.protocols": "consumer"}
     with pytest.raises(ConfigError, match="must contain classic"):
-        GroupLimits.of(BrokerConfig.parse(1, config))
+        GroupLimits.from_config(BrokerConfig.parse(1, config))

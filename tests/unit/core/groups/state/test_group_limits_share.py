@@ -9,7 +9,7 @@ from minikafka.core.groups.state.group_limits import ShareGroupLimits
 
 
 def test_share_group_defaults_match_kafka() -> None:
-    limits = ShareGroupLimits.of(BrokerConfig.parse(1, {}))
+    limits = ShareGroupLimits.from_config(BrokerConfig.parse(1, {}))
     assert (limits.session_timeout_ms, limits.heartbeat_interval_ms) == (45_000, 5_000)
     assert limits.max_size == 200
 
@@ -27,4 +27,4 @@ def test_share_group_defaults_match_kafka() -> None:
 )
 def test_inconsistent_share_group_configs_are_rejected(config: dict[str, str | int]) -> None:
     with pytest.raises(ConfigError):
-        ShareGroupLimits.of(BrokerConfig.parse(1, config))
+        ShareGroupLimits.from_config(BrokerConfig.parse(1, config))

@@ -19,7 +19,7 @@ def noting(seen: list[str], name: str) -> Action:
 
 def due(timers: Timers, now_ms: int) -> None:
     """Fire all timers that are due."""
-    while (action := timers.take_due(now_ms)) is not None:
+    while (action := timers.pop_due_action(now_ms)) is not None:
         action(Moment(now_ms, now_ms))
 
 
@@ -66,7 +66,7 @@ def test_timer_is_retried_after_a_failed_write_unless_rescheduled() -> None:
     timers = Timers()
 
     def fail_at(now_ms: int) -> None:
-        action = timers.take_due(now_ms)
+        action = timers.pop_due_action(now_ms)
         assert action is not None
         on_commit = action(Moment(now_ms, 0)).on_commit
         assert on_commit is not None
@@ -76,7 +76,7 @@ def test_timer_is_retried_after_a_failed_write_unless_rescheduled() -> None:
     fail_at(5)
     assert timers.next_deadline_ms() == 5 + RETRY_MS
     fail_at(5 + RETRY_MS)
-    action = timers.take_due(5 + 2 * RETRY_MS)
+    action = timers.pop_due_action(5 + 2 * RETRY_MS)
     assert action is not None
     decision = action(Moment(5 + 2 * RETRY_MS, 0))
     timers.schedule(("k",), 9_999, noting([], "other"))
@@ -89,7 +89,7 @@ def test_timer_is_not_retried_after_a_successful_or_empty_write() -> None:
     timers = Timers()
     timers.schedule_until_committed(("k",), 5, lambda now: Decision(("record",), None))
     timers.schedule_until_committed(("n",), 5, lambda now: NOTHING)
-    action = timers.take_due(5)
+    action = timers.pop_due_action(5)
     assert action is not None
     decision = action(Moment(5, 0))
     assert decision.replays

@@ -11,7 +11,7 @@ from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.log.checking.verification import verify_and_repair
 from minikafka.core.log.checkpoint import DamagedFile
 from minikafka.core.log.clean_shutdown import write_clean_shutdown
-from minikafka.core.log.directory import claim_directory
+from minikafka.core.log.directory import claim_directory_for_topic
 from minikafka.core.log.log_memory import DamagedRecords, LogMemory
 from minikafka.core.log.partition_log import PartitionLog
 from minikafka.core.log.producer_state import AppendOrigin
@@ -47,8 +47,8 @@ class Disk:
         """Open the log as a starting broker does."""
         memory = LogMemory(2000, 150, 1500) if self._is_large else LogMemory(1 << 20)
         stored = StoredLogs(self.storage, memory)
-        claim_directory(self.storage, NAME, TOPIC)
-        segments = stored.take(NAME, TOPIC)
+        claim_directory_for_topic(self.storage, NAME, TOPIC)
+        segments = stored.take_loaded_segments(NAME, TOPIC)
         config = log_config(segment_bytes=1200)
         self.log = PartitionLog(
             PARTITION, TOPIC, config, self.storage, name=NAME, segments=segments, memory=memory
@@ -72,7 +72,7 @@ class Disk:
         """Shut down cleanly."""
         self.log.flush()
         self.log.save_recovery_point()
-        write_clean_shutdown(self.storage, 1, {NAME: self.log.extent})
+        write_clean_shutdown(self.storage, 1, {NAME: self.log.extent_for_clean_shutdown})
 
     def files(self, *suffixes: str) -> list[str]:
         """Return the files of the log that are not empty."""
@@ -101,11 +101,11 @@ def state(log: PartitionLog) -> tuple[object, ...]:
     """Return all that readers and producers can notice."""
     entries = log.producers.entries
     return (
-        log.all_bytes(),
+        log.concatenated_batch_bytes(),
         log.epochs.entries,
         log.producers.transactions.aborted,
         {key: (each.last_sequence, each.transaction_start) for key, each in entries.items()},
-        [each.latest_ms for each in log.segments],
+        [each.largest_timestamp_ms for each in log.segments],
         [log.read(at, 1, 48, at_least_one=True).batches[0].crc for at in range(48)],
     )
 
@@ -114,7 +114,7 @@ def heal(log: PartitionLog, good: list[Batch]) -> None:
     """Fill each hole from a good copy."""
     for hole in log.holes:
         inside = [each for each in good if hole.start <= each.base_offset < hole.end]
-        log.fill(hole, inside, hole.start, hole.end)
+        log.fill_hole(hole, inside, hole.start, hole.end)
 
 
 @pytest.mark.parametrize("is_large", [False, True])
@@ -139,7 +139,7 @@ def test_flipped_bit_makes_one_batch_unreadable_until_it_is_repaired_from_a_repl
             disk.stop()
         elif hit is inside[-1] or 12 <= at < 16:
             at = draws.choice((3, 10, 16, 18, 70))
-        position = segment.position_of(hit.base_offset)
+        position = segment.file_position_of(hit.base_offset)
         disk.flip(segment.name, position + at, draws.randrange(8))
         damaged = disk.content(segment.name)[position : position + hit.size]
         log = disk.verified()
@@ -254,7 +254,7 @@ def test_corrupt_epoch_at_a_segment_end_does_not_invalidate_the_next_segment(
     first = disk.log.segments[0]
     if is_clean:
         disk.stop()
-    disk.flip(FIRST, first.position_of(first.next_offset - 1) + 13)
+    disk.flip(FIRST, first.file_position_of(first.next_offset - 1) + 13)
     [hole] = disk.start().holes
     assert (hole.end, hole.end - hole.start <= 2) == (first.next_offset, True)
     heal(disk.log, good)
@@ -295,14 +295,14 @@ def test_corrupt_topic_id_or_log_start_file_deletes_no_records() -> None:
             disk, name = Disk(is_large=False), f"{NAME}/{file}"
             disk.fill()
             disk.log.advance_log_start(2)
-            whole = disk.log.all_bytes()
+            whole = disk.log.concatenated_batch_bytes()
             disk.flip(name, position % disk.storage.size(name))
             try:
                 disk.start()
             except DamagedFile as error:
                 disk.storage.delete(error.name)
                 disk.start()
-            assert disk.log.all_bytes().endswith(whole)
+            assert disk.log.concatenated_batch_bytes().endswith(whole)
 
 
 def test_recovery_does_not_mistake_a_record_value_for_a_batch() -> None:

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from minikafka.core.log.damage.holes import (
     clip_holes_to_log_range,
-    close_holes,
     hole_file_name,
     is_placeholder,
-    placeholders,
+    mark_hole_range_filled,
+    placeholder_batches,
     read_holes,
 )
 from minikafka.core.log.epoch_cache import EpochCache
@@ -25,7 +25,7 @@ def test_damaged_offset_ranges_are_updated_on_overlap_repair_and_truncation() ->
         return [(hole.start, hole.end) for hole in read_holes(storage, "t-0")]
 
     assert offsets() == [(2, 9), (9, 12), (20, 30)]
-    close_holes(storage, "t-0", 2, 7)
+    mark_hole_range_filled(storage, "t-0", 2, 7)
     assert offsets() == [(7, 9), (9, 12), (20, 30)]
     clip_holes_to_log_range(storage, "t-0", 10, 25)
     assert offsets() == [(9, 12), (20, 25)]
@@ -34,7 +34,7 @@ def test_damaged_offset_ranges_are_updated_on_overlap_repair_and_truncation() ->
 
 def test_placeholder_batches_for_a_damaged_range_preserve_its_leader_epochs() -> None:
     """Followers need the epochs to detect divergence."""
-    found = list(placeholders(3, 12, EpochCache([(0, 0), (2, 5), (3, 12)])))
+    found = list(placeholder_batches(3, 12, EpochCache([(0, 0), (2, 5), (3, 12)])))
     assert [(each.base_offset, each.next_offset, each.leader_epoch) for each in found] == [
         (3, 5, 0),
         (5, 12, 2),
