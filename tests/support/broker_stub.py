@@ -171,6 +171,14 @@ class BrokerStub:
             on_role=self._on_role,
             on_isr_wanted=lambda partition: None,
         )
+        self._create_coordinators()
+        self.controller_changed = Condition(self)
+        self.quorum = StubQuorum(self)
+        self.commit(self.controller.activate(self.clock.monotonic_ms()))
+        for broker_id in brokers:
+            self.join(broker_id)
+
+    def _create_coordinators(self) -> None:
         services = self.services = cast("BrokerServices", self)
         self.producer_ids = SimpleNamespace(generate_producer_id=self._next_producer_id)
         self.groups = GroupCoordinatorRegistry(services, self.replicas)
@@ -188,11 +196,6 @@ class BrokerStub:
         self.transaction_verifier = TransactionVerifier(
             cast("Channels", self), self.transactions
         )
-        self.controller_changed = Condition(self)
-        self.quorum = StubQuorum(self)
-        self.commit(self.controller.activate(self.clock.monotonic_ms()))
-        for broker_id in brokers:
-            self.join(broker_id)
 
     def _on_role(self, partition: Partition) -> None:
         self.groups.on_partition_role_change(partition)
