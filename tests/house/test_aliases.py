@@ -15,11 +15,7 @@ ALIASES = {
     rf"{SIMULATION}\.until\b": ("await s.until(done)", "wait_until"),
     rf"{SIMULATION}\.bootstrap\b": ("self._simulation.bootstrap", "bootstrap_servers"),
     r"\.heal\((?!\))": ("network.heal(*pair)", "reconnect"),
-    # A `Node` is no public class, and has a method of this name.
-    r"(?<!node)(?<!running_node\(self\.id\))\.shut_down\b": (
-        "await leader.shut_down()",
-        "stop",
-    ),
+    r"\.shut_down\b": ("await leader.shut_down()", "stop"),
     r"\.power_off\b|/power-off\b|--power\b": ("minikafka crash 2 --power", "the mode power"),
     r"\.boot\(\w|\bbroker\([^()]*\)\.start\b": ("kafka.broker(2).start()", "restart"),
     r"/brokers/[^/\s]+/start\b": ("POST /v1/brokers/2/start", "restart"),

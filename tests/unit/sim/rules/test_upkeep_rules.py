@@ -34,8 +34,8 @@ def wrong(
         size_bytes=size,
         config=SimpleNamespace(
             **{
-                "deleted": True,
-                "compacted": False,
+                "has_delete_policy": True,
+                "has_compact_policy": False,
                 "retention_ms": -1,
                 "retention_bytes": -1,
                 **config,
