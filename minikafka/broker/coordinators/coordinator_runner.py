@@ -329,7 +329,8 @@ class CoordinatorRunner(Watcher, Generic[C]):
         if decision.on_commit is None or decision.replays:
             self.coordinator.replay(decision.records)
         self._wait_for_commit(decision, end_offset, answer)
-        # If the leader is the only in-sync replica, this commits the records and calls `on_wake`.
+        # If the leader is the only in-sync replica, this commits the records and calls
+        # `on_condition_changed`.
         self._replicas.on_appended(self.partition, -1)
 
     def _wait_for_commit(

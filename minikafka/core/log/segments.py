@@ -205,7 +205,7 @@ class Segments:
         return None
 
     def set_aside_batches_from(self, offset: Offset, now_ms: int) -> str:
-        """Keep the batches that reach `offset` or follow it; return the result of `set_aside`.
+        """Keep the batches from `offset` on; return the result of `set_aside_file_tails`.
 
         Later files are moved, so the caller must remove these batches from the log next.
         """

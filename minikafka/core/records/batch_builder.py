@@ -40,7 +40,7 @@ def build_batch(
     transactional: bool = False,
     log_append_time_ms: int | None = None,
 ) -> Batch:
-    """Return a batch of `records` in a new buffer, which `stamp` may change.
+    """Return a batch of `records` in a new buffer that the caller may change.
 
     Args:
         records: at least one. Offsets follow `base_offset` without gaps; the records' own

@@ -62,7 +62,7 @@ def build_marker(
     marker: EndTransactionMarker,
     timestamp_ms: int,
 ) -> Batch:
-    """Return the marker of a transaction, in a new buffer, which `stamp` may change."""
+    """Return the marker of a transaction, in a new buffer that the caller may change."""
     key = _KEY.pack(_VERSION, _COMMIT if marker.committed else _ABORT)
     value = _VALUE.pack(_VERSION, marker.coordinator_epoch)
     return build_batch(
