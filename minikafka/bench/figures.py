@@ -40,10 +40,10 @@ _COMPARISONS = {
 }
 
 
-def parse_expected_bounds(expected: float | str) -> list[tuple[str, float]]:
+def parse_expect_comparisons(expected: float | str) -> list[tuple[str, float]]:
     """Return the comparisons of a line of `[expect]`; raise ValueError.
 
-    >>> parse_expected_bounds(3), parse_expected_bounds(">= 1, <2.5")
+    >>> parse_expect_comparisons(3), parse_expect_comparisons(">= 1, <2.5")
     ([('<=', 3.0)], [('>=', 1.0), ('<', 2.5)])
     """
     form = re.compile(r"\s*(<=|>=|<|>|==|)\s*(-?[0-9.]+(e[+-]?\d+)?|inf)\s*")
@@ -124,7 +124,7 @@ def unmet_expectations(experiment: Experiment, row: ExperimentRow) -> list[str]:
         value = metric_value(row, path)
         (owner, name) = _resolve_metric_path(row, path)
         unknown = owner.unknown if name in _FROM_LOGS.split() else 0
-        for sign, bound in parse_expected_bounds(expected):
+        for sign, bound in parse_expect_comparisons(expected):
             holds, words = _COMPARISONS[sign]
             if value is None or not holds(value, bound) or unknown:
                 actual = (

@@ -50,7 +50,7 @@ def describe_api(routes: Sequence[Route]) -> dict[str, Any]:
     bodies = (kind for route in routes for kind in (route.answer, route.body) if kind)
     kinds = list(dict.fromkeys((ErrorBody, *bodies)))
     references, components = msgspec.json.schema_components(
-        kinds, schema_hook=_blob_schema, ref_template=_REFERENCE
+        kinds, schema_hook=_json_schema_hook_for_bytes, ref_template=_REFERENCE
     )
     schemas = dict(zip(kinds, references, strict=True))
     paths: dict[str, dict[str, Any]] = {}
@@ -80,7 +80,7 @@ def describe_api(routes: Sequence[Route]) -> dict[str, Any]:
     return described
 
 
-def _blob_schema(value_type: type) -> dict[str, Any]:
+def _json_schema_hook_for_bytes(value_type: type) -> dict[str, Any]:
     if value_type is not Blob:
         raise NotImplementedError
     return {"$ref": _REFERENCE.format(name="Bytes")}

@@ -516,7 +516,7 @@ class _Handlers:
             raise invalid_subject(scope)
         return scope
 
-    def _defaults_to_global(self) -> bool:
+    def _falls_back_to_global_setting(self) -> bool:
         return (
             self._query_flag("defaultToGlobal")
             or self._config_or_mode_subject() == f":{GLOBAL_CONTEXT}:"
@@ -528,7 +528,7 @@ class _Handlers:
         commands = self._commands
         config = (
             commands.effective_config(scope)
-            if self._defaults_to_global()
+            if self._falls_back_to_global_setting()
             else commands.explicit_config(scope)
         )
         if config is None:
@@ -576,7 +576,7 @@ class _Handlers:
         commands = self._commands
         mode = (
             commands.effective_mode(scope)
-            if self._defaults_to_global()
+            if self._falls_back_to_global_setting()
             else commands.explicit_mode(scope)
         )
         if mode is None:

@@ -485,7 +485,7 @@ def _draw_default_cluster(profile: Profile, draws: Random) -> TrialSetup:
         1 if number and draws.random() < 0.5 else "all" for number in range(profile.producers)
     )
     brokers = draws.choice((3, 3, 3, 4))
-    racks, config = _draw_racks(draws, brokers)
+    racks, config = _draw_racks_and_replica_selector(draws, brokers)
     return TrialSetup(
         brokers,
         topics,
@@ -497,7 +497,7 @@ def _draw_default_cluster(profile: Profile, draws: Random) -> TrialSetup:
     )
 
 
-def _draw_racks(
+def _draw_racks_and_replica_selector(
     draws: Random, brokers: int
 ) -> tuple[tuple[str, ...] | None, dict[str, ConfigInput]]:
     """Draw whether brokers have racks; return the racks and their config (KIP-392)."""
@@ -515,7 +515,7 @@ def _draw_fully_randomized_cluster(profile: Profile, draws: Random) -> TrialSetu
     replication_factor = draws.randint(1, brokers)
     acks_choices: tuple[Acks, ...] = ("all", "all", 1, 0)
     unclean = draws.random() < 0.3
-    racks, rack_config = _draw_racks(draws, brokers)
+    racks, rack_config = _draw_racks_and_replica_selector(draws, brokers)
     config: dict[str, ConfigInput] = {
         **rack_config,
         **_draw_timeouts(draws),

@@ -18,7 +18,7 @@ from minikafka.bench.experiment import (
     Experiment,
     ProducerPlan,
 )
-from minikafka.bench.figures import check_metric_is_measured, parse_expected_bounds
+from minikafka.bench.figures import check_metric_is_measured, parse_expect_comparisons
 from minikafka.bench.file.config_checks import check_broker_configs, check_topic_configs
 from minikafka.bench.file.fault_checks import check_faults
 from minikafka.bench.file.tables import BadValue, KeyPath, attribute_errors_to, spelling_hint
@@ -63,7 +63,7 @@ def check_experiment(
             check_metric_is_measured(figure, experiment)
     for figure, bound in experiment.expect.items():
         with attribute_errors_to(("expect", figure)):
-            parse_expected_bounds(bound)
+            parse_expect_comparisons(bound)
             check_metric_is_measured(figure, experiment)
 
 

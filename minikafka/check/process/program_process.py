@@ -22,7 +22,7 @@ class ProcessTree(ChildProcess):
     line_bytes_max = 1 << 20
     _mains: Sequence[psutil.Process] = ()
 
-    def identify_program_by_connections(self, ports: Collection[int]) -> None:
+    def mark_connected_processes_as_main(self, ports: Collection[int]) -> None:
         """Find the processes that are the program, and not a shell or another wrapper.
 
         They are connected to one of the ports, or are the parent of such a process and run the
@@ -45,7 +45,7 @@ class ProcessTree(ChildProcess):
 
     @property
     def is_program_found(self) -> bool:
-        """True if `identify_program_by_connections` has identified the program's processes."""
+        """True if `mark_connected_processes_as_main` has identified the program's processes."""
         return bool(self._mains)
 
     @property

@@ -147,7 +147,7 @@ class ProgramSupervisor:
     def _find_program_process(self, instance: _Instance) -> None:
         instance.find_at_s = self.clock.now() + FIND_S
         if not instance.tree.is_program_found and self._view.connected_s is not None:
-            instance.tree.identify_program_by_connections(self._context.ports)
+            instance.tree.mark_connected_processes_as_main(self._context.ports)
 
     def _update_work_clock(self) -> None:
         self.clock.advance_excluding_cpu_waits(

@@ -111,7 +111,7 @@ async def rewind_logs_to_snapshot(
     Hold the servers for clients first.
     """
     for node in brokers.nodes.values():
-        _end_client_requests_and_sessions(node, keep_clients)
+        _reset_client_state_as_after_restart(node, keep_clients)
     changed = changed_partitions(saved.marks, log_offsets_by_broker(brokers.nodes))
     changed.update(_classic_group_partitions(brokers))
     continued_logs.find_newest_replicas(
@@ -140,7 +140,7 @@ async def rewind_logs_to_snapshot(
     return controller.image.offset
 
 
-def _end_client_requests_and_sessions(node: Node, keep_clients: bool) -> None:
+def _reset_client_state_as_after_restart(node: Node, keep_clients: bool) -> None:
     """End the requests of clients, and forget what a restarted broker would not know."""
     broker = node.broker
     broker.purgatory.expire_all(ParkedFetch)

@@ -55,7 +55,7 @@ def _bug_that_keeps_the_epoch_of_a_leader_elected_again() -> list[Patch]:
 
 
 @patch_by_wrapping(leadership, "elect_leader")
-def _elect_that_elects_uncleanly_without_need(
+def _elect_uncleanly_without_need(
     original: Any, partition: Any, isr: Any, is_alive: Any, **more: Any
 ) -> tuple[int, bool]:
     leader, unclean = original(partition, isr, is_alive, **more)
@@ -102,7 +102,7 @@ CONTROLLER_MUTATIONS: dict[str, Mutation] = {
     "M22": Mutation(
         "the controller elects a replica outside the ISR although a member of the ISR is alive",
         ("C6",),
-        _elect_that_elects_uncleanly_without_need,
+        _elect_uncleanly_without_need,
         ("kill",),
         ancestor="definition of unclean.leader.election.enable",
         tier=1,

@@ -84,7 +84,7 @@ def _init_that_resets_delivery_counts_on_load(
 
 
 @patch_by_wrapping(SharePartition, "release_expired_locks")
-def _expire_that_expires_locks_early(original: Any, self: Any, now_ms: int) -> Any:
+def _expire_locks_early(original: Any, self: Any, now_ms: int) -> Any:
     return original(self, now_ms + 2_000)
 
 
@@ -139,7 +139,7 @@ SHARE_MUTATIONS: dict[str, Mutation] = {
     "share-lock-early": _shares(
         "a lock that times out releases the locks of the next two seconds too",
         ("G12",),
-        _expire_that_expires_locks_early,
+        _expire_locks_early,
     ),
     "share-renewal-ignored": _shares(
         "a renewed lock ends when the original lock would have ended",

@@ -338,11 +338,11 @@ class _SmallestTestSearch:
             minimize_failing_items(
                 config,
                 lambda parts: self._adopt_first_failing(
-                    [*map(self._best_test_with_config, parts)]
+                    [*map(self._copy_best_test_with_config, parts)]
                 ),
             )
 
-    def _best_test_with_config(self, items: Sequence[tuple[str, object]]) -> GeneratedTest:
+    def _copy_best_test_with_config(self, items: Sequence[tuple[str, object]]) -> GeneratedTest:
         others = {name: value for name, value in self.best.cluster.items() if name != "config"}
         return replace(
             self.best, cluster={**others, "config": dict(items)} if items else others

@@ -115,7 +115,7 @@ def _end_of_valid_batches(
     """Return the location after the valid batches that begin at `location`."""
     before_jump = None
     for batch in read_valid_batches(storage, name, location.position):
-        if not _is_next_batch(batch, location, expected):
+        if not _batch_continues_segment(batch, location, expected):
             # If the last batch jumped ahead and this one goes back, the last one is wrong.
             goes_back = (
                 batch.base_offset < location.offset or batch.leader_epoch < location.epoch
@@ -197,7 +197,7 @@ def _is_at_next_batch_or_end(
     header = batch_header_at(storage, name, location.position)
     if header is None:
         return location.position == storage.size(name)
-    return _is_next_batch(header, location, expected)
+    return _batch_continues_segment(header, location, expected)
 
 
 def _header_if_complete_last_batch(
@@ -216,7 +216,9 @@ def _header_if_complete_last_batch(
     return header if crc32c(memoryview(rest)[ATTRIBUTES_POSITION:]) == header.crc else None
 
 
-def _is_next_batch(batch: Batch, location: FileLocation, expected: SegmentFileBounds) -> bool:
+def _batch_continues_segment(
+    batch: Batch, location: FileLocation, expected: SegmentFileBounds
+) -> bool:
     first = batch.base_offset
     is_next = first == location.offset or first <= expected.compaction_gaps_below
     return is_next and _is_plausible_later_batch(batch, location, expected)
