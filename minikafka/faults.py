@@ -425,7 +425,7 @@ class NetworkPartition(_Between, frozen=True):
 
 
 class SetLink(_Between, frozen=True):
-    """Add latency to links, or limit their bandwidth.
+    """Slow down the network between brokers, or between brokers and clients.
 
     A simulation also takes `loss`; see `SimNetwork.set_link`.
 

@@ -278,8 +278,8 @@ Runs = Annotated[
         _RUNS,
         "N",
         "Test the application N times, each on a new cluster with another random "
-        "seed. Default: 100 for a simulated application; for a program, enough to "
-        "cover the standard faults.",
+        "seed. Default: 100 for MODULE:APP; for a PROGRAM, as many runs as it takes to "
+        "try every fault that applies to it.",
     ),
 ]
 Seed = Annotated[

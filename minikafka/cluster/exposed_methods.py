@@ -77,7 +77,7 @@ class WaitForRecords(WaitCall, frozen=True):
 
     Args:
         topic: name of the topic.
-        count: number of records in all partitions together.
+        count: the minimum number of records in the whole topic, including existing ones.
     """
 
     name = "wait_for_records"

@@ -171,7 +171,7 @@ class Waits:
 
         Args:
             topic: name of the topic. It need not exist yet.
-            count: number of records in all partitions together.
+            count: the minimum number of records in the whole topic, including existing ones.
             timeout: seconds to wait; see `wait_until` for the default.
 
         Raises:
