@@ -135,7 +135,7 @@ def test_following_the_advice_for_a_damaged_checkpoint_or_metadata_file_keeps_al
     assert outcome(scenario) == VALUES
 
 
-def test_broker_starts_after_a_foreign_segment_is_removed_as_advised():
+def test_broker_starts_after_a_segment_of_another_log_is_removed_as_its_error_advises():
     """Its offsets are too far from the log's to be a hole."""
 
     async def scenario(s):

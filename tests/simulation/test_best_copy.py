@@ -256,7 +256,9 @@ def test_accidental_file_change_on_the_last_broker_to_start_loses_no_data(tmp_pa
 @pytest.mark.parametrize(
     "options", [{}, {"version": "3.9"}, {"config": {"unclean.leader.election.enable": True}}]
 )
-def test_empty_voter_does_not_elect_a_controller_with_stale_metadata(order, options):
+def test_voter_with_a_wiped_disk_does_not_help_elect_a_controller_with_stale_metadata(
+    order, options
+):
     """Broker 1 was down when the topic was created, so only broker 2 has it."""
 
     async def scenario(s):
@@ -275,7 +277,9 @@ def test_empty_voter_does_not_elect_a_controller_with_stale_metadata(order, opti
 
 
 @pytest.mark.parametrize("compares", [True, False])
-def test_restarted_empty_replica_causes_no_loss_if_replica_comparison_is_enabled(compares):
+def test_electing_a_wiped_replica_loses_records_only_if_replica_comparison_is_disabled(
+    compares,
+):
     """The empty broker is elected and stopped before the other replica returns."""
 
     async def scenario(s):

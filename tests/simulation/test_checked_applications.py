@@ -59,7 +59,7 @@ ALSO: dict[str, Found] = {
 
 
 @pytest.mark.long
-def test_check_names_the_cause_of_each_known_application_bug() -> None:
+def test_application_checker_names_the_cause_of_each_known_bug() -> None:
     """No other cause may be reported, except for duplicates after a fault."""
     enough = {f"{FAULTY}:{name}": mistake for name, mistake in MISTAKES.items()}
     for application, found in all_found(enough, RUNS).items():
@@ -69,7 +69,7 @@ def test_check_names_the_cause_of_each_known_application_bug() -> None:
 
 
 @pytest.mark.long
-def test_check_reports_no_loss_for_correct_applications() -> None:
+def test_application_checker_reports_no_loss_for_correct_applications() -> None:
     names = ("commits_after", "commits_finished", "commits_own_partition", "waits_at_end")
     allowed = dict.fromkeys(names, AT_LEAST_ONCE) | {"exactly_once": set()}
     found = all_found({f"{CORRECT}:{name}": None for name in allowed}, runs=3)
@@ -78,7 +78,7 @@ def test_check_reports_no_loss_for_correct_applications() -> None:
 
 
 @pytest.mark.long
-def test_check_blames_unsafe_output_topic_settings_for_lost_records() -> None:
+def test_application_checker_blames_unsafe_output_topic_settings_for_lost_records() -> None:
     """The applications differ only in the topic that they create."""
     causes = {
         "has_one_replica": AnomalyCause.ONE_REPLICA,
@@ -101,7 +101,7 @@ def test_check_blames_unsafe_output_topic_settings_for_lost_records() -> None:
     ("application", "transactions", "ignores_copies"),
     [("reads_uncommitted", True, False), ("deduplicates_in_memory", False, True)],
 )
-def test_check_detects_whether_an_application_uses_transactions_or_deduplicates(
+def test_application_checker_recognizes_the_use_of_transactions_or_deduplication(
     application: str, transactions: bool, ignores_copies: bool
 ) -> None:
     options = CheckOptions(application=f"{FAULTY}:{application}", records=10)
@@ -151,7 +151,7 @@ async def app(scope, receive, send):
 
 @pytest.mark.long
 @pytest.mark.parametrize("name", ["main", "app"])
-def test_check_finds_record_loss_in_a_service_with_a_hard_coded_broker_address(
+def test_application_checker_finds_record_loss_despite_a_hard_coded_broker_address(
     name: str,
     tmp_path: Path,
     monkeypatch: pytest.MonkeyPatch,

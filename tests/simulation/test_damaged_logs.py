@@ -167,7 +167,7 @@ def test_unrepairable_log_range_is_logged_once_by_leader_and_follower(
 
 @pytest.mark.parametrize("position", [90, 20], ids=["records", "header"])
 @pytest.mark.parametrize("batches", [(1, 0), (0, 1), (1, 2, 0)])
-def test_repair_accepts_good_copies_of_adjacent_damaged_batches_with_different_epochs(
+def test_adjacent_corrupt_batches_of_different_leader_epochs_are_repaired_from_a_replica(
     batches: tuple[int, ...], position: int
 ) -> None:
 

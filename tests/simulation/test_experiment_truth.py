@@ -101,7 +101,9 @@ config = { "retention.ms" = 1000, "segment.ms" = 300 }"""
         ),
     ],
 )
-def test_experiment_reports_the_true_cause_of_an_anomaly_and_a_fix_that_works(text, kinds):
+def test_experiment_reports_why_records_were_lost_or_duplicated_and_a_fix_that_works(
+    text, kinds
+):
     truth = Truth(experiment_of(text))
     assert [*truth.differences(), *failed_cures(text, truth.row)] == []
     assert [each.kind for each in truth.row.causes] == kinds
@@ -148,7 +150,7 @@ faults = [
 
 @pytest.mark.long
 @pytest.mark.parametrize("state", PAUSES)
-def test_experiment_explains_a_traffic_pause_by_the_state_of_the_cluster(state):
+def test_experiment_report_names_the_cluster_state_that_stalled_client_traffic(state):
     truth = Truth(experiment_of(PAUSES[state]))
     assert truth.differences() == []
     causes = " ".join(stall.cause for stall in truth.row.stalls)
@@ -166,7 +168,7 @@ def test_experiment_explains_a_traffic_pause_by_the_state_of_the_cluster(state):
         ("broker 2 had been replaced", "waited for its ISR to shrink"),
     ],
 )
-def test_simulator_detects_an_experiment_misreporting_the_cause_of_a_pause(
+def test_simulator_detects_an_experiment_misreporting_why_client_traffic_stalled(
     monkeypatch, state, wrong
 ):
     monkeypatch.setattr(pauses.PauseCauses, "_explain_unavailability", lambda *_: wrong)
@@ -174,7 +176,9 @@ def test_simulator_detects_an_experiment_misreporting_the_cause_of_a_pause(
 
 
 @pytest.mark.long
-def test_simulator_detects_losses_counted_before_replication_finishes(monkeypatch):
+def test_simulator_detects_an_experiment_misreporting_still_replicating_records_as_lost(
+    monkeypatch,
+):
     """This planted bug reports records above the high watermark as lost."""
 
     async def settle(self):
@@ -185,7 +189,7 @@ def test_simulator_detects_losses_counted_before_replication_finishes(monkeypatc
 
 
 @pytest.mark.long
-def test_simulator_detects_an_experiment_misreporting_the_cause_of_a_loss(monkeypatch):
+def test_simulator_detects_an_experiment_misreporting_why_records_were_lost(monkeypatch):
     """This planted bug blames an unclean election for every change of the leader."""
     election = causes.LeaderChange
     monkeypatch.setattr(

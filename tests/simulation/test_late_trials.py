@@ -15,6 +15,6 @@ def trials(seeds: range) -> list[str]:
 
 
 @pytest.mark.long
-def test_delayed_metadata_and_markers_violate_no_invariant() -> None:
+def test_delayed_metadata_and_transaction_markers_violate_no_invariant() -> None:
     """The model follows the commits of metadata, which no broker has applied yet."""
     assert trials(range(2)) == ["ok", "ok"]

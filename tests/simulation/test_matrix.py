@@ -32,14 +32,14 @@ def letters(settings: str, fault: str, seed: int = 0) -> str:
         ("acks=all,enable.idempotence=true", "response-lost", ""),
     ],
 )
-def test_fault_matrix_gives_the_expected_outcome_for_selected_settings_and_faults(
+def test_fault_matrix_shows_which_settings_cause_loss_duplicates_or_unavailability(
     settings: str, fault: str, expected: str
 ) -> None:
     assert letters(settings, fault) == expected
 
 
 @pytest.mark.long
-def test_fault_matrix_explains_the_record_with_the_worst_outcome() -> None:
+def test_fault_matrix_cell_lists_what_happened_to_a_lost_record_in_time_order() -> None:
     """It has the record's acknowledgement and its fate, among the other steps in order of time."""
     outcome = json.loads(
         run_cell(select_matrix_cells(["acks=1"], ["leader-power-loss"])[0], 0).text

@@ -12,7 +12,7 @@ pytestmark = pytest.mark.long
 
 @pytest.mark.parametrize("interval_ms", [100, 2_000])
 @pytest.mark.parametrize(("latency", "fenced"), [(0.2, False), (1.2, True)])
-def test_broker_is_fenced_only_if_a_round_trip_exceeds_two_seconds(
+def test_broker_is_fenced_only_if_its_round_trip_to_the_controller_exceeds_two_seconds(
     interval_ms: int, latency: float, fenced: bool
 ) -> None:
     """A short session gives the same outcome as Kafka's default, also after a restart."""

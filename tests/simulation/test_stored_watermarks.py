@@ -53,7 +53,7 @@ def test_sole_replica_below_min_isr_serves_what_was_committed(config, is_damaged
         ([(3, 0), (4, 5)], 7, 0),
     ],
 )
-def test_checkpointed_high_watermark_does_not_cover_records_of_a_later_epoch(
+def test_high_watermark_checkpoint_is_ignored_if_a_later_epoch_replaced_records_below_it(
     epochs, log_end, expected
 ):
     """An unclean election can replace records between the checkpoint and the crash."""

@@ -15,7 +15,7 @@ from minikafka.selftest.profiles import (
 from minikafka.sim import chaos
 
 
-def test_randomized_swarm_profile_generates_valid_clusters() -> None:
+def test_random_cluster_setups_have_valid_configs_and_replication_factors() -> None:
     sizes = set()
     for seed in range(200):
         shape = draw_trial_setup(PROFILES["swarm"], Random(seed), None)
@@ -27,7 +27,7 @@ def test_randomized_swarm_profile_generates_valid_clusters() -> None:
     assert len(sizes) == 12
 
 
-def test_planted_bug_overrides_the_random_config_and_faults() -> None:
+def test_config_and_faults_required_by_a_planted_bug_replace_the_random_ones() -> None:
     mutation = Mutation(
         "", (), list, kinds=("kill",), config={"min.insync.replicas": 3}, acks=1
     )
@@ -69,7 +69,7 @@ def test_run_for_a_planted_bug_has_consumer_groups_only_if_the_bug_needs_them() 
     assert add_random_consumer_groups(PROFILES["groups"], 1, meant, shape).groups
 
 
-def test_only_the_last_generated_consumer_group_gets_a_random_group_protocol() -> None:
+def test_generated_groups_are_classic_except_the_last_whose_protocol_is_random() -> None:
     protocols: dict[str, int] = {}
     for seed in range(100):
         shape = draw_trial_setup(PROFILES["groups"], Random(seed), None)
@@ -85,7 +85,7 @@ def test_only_the_last_generated_consumer_group_gets_a_random_group_protocol() -
     assert min(protocols.values()) > 10
 
 
-def test_planted_bug_selects_the_group_protocol() -> None:
+def test_generated_group_uses_the_protocol_that_the_planted_bug_requires() -> None:
     shape = draw_trial_setup(PROFILES["groups"], Random(1), None)
     for seed in range(20):
         classic = Mutation("", (), list, groups=True)

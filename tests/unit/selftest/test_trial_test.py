@@ -21,7 +21,7 @@ def test_every_shrinking_edit_produces_a_test_that_compiles(profile: str) -> Non
         assert not {"acks", "consumers", "groups", "transactions"} & set(test.clients)
 
 
-def test_removing_a_broker_also_removes_its_faults() -> None:
+def test_shrinking_a_test_by_one_broker_drops_the_faults_that_involve_that_broker() -> None:
     """A test with three brokers cannot kill the fourth."""
     test = next(
         found

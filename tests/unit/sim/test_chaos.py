@@ -97,7 +97,9 @@ def test_chaos_kills_only_one_broker_at_a_time() -> None:
 
 
 @pytest.mark.long
-def test_fault_that_withholds_sync_group_keeps_retrying_while_its_topic_is_unknown() -> None:
+def test_faulty_member_that_never_sends_sync_group_keeps_running_if_its_topic_is_unknown() -> (
+    None
+):
     """After a full restart, brokers have no metadata until a controller is elected."""
 
     async def scenario(simulation: Simulation) -> bool:

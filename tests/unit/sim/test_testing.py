@@ -124,7 +124,7 @@ def test_pytest_does_not_collect_the_decorator_as_a_test() -> None:
 
 
 @pytest.mark.realtime
-def test_sim_test_fails_if_a_sometimes_assertion_holds_in_none_of_its_runs() -> None:
+def test_sim_test_fails_if_a_condition_expected_in_some_run_holds_in_none() -> None:
     """A call that no run executes counts, too; a single seed is a replay and need not reach it."""
     assert failure(sim_scenarios.reaches_some) == (
         "none of 2 runs reached: a high seed, a late minute. "

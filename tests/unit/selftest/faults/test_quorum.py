@@ -38,7 +38,7 @@ class Node:
         (Node(3, (2, 3, 1), 45), False),
     ],
 )
-def test_quorum_is_stuck_if_the_last_voter_lacks_the_record_that_removed_the_other(
+def test_two_voter_quorum_cannot_elect_if_its_ex_leader_never_replicated_its_own_removal(
     third: Node, stands_still: bool
 ) -> None:
     """Brokers 2 and 3 were the voters before the change."""

@@ -243,7 +243,7 @@ ALSO: dict[Callable[[History], None], set[str]] = {
 
 
 @pytest.mark.parametrize(("name", "plant"), PLANTS, ids=lambda it: getattr(it, "__name__", it))
-def test_planted_anomaly_is_found_under_its_name(
+def test_history_checker_reports_an_injected_anomaly_and_no_unrelated_one(
     name: str, plant: Callable[[History], None]
 ) -> None:
     """The planted anomaly is found, and no unrelated anomaly is reported."""
@@ -266,7 +266,7 @@ def test_planted_anomaly_is_found_under_its_name(
         (_replace, AllowedAnomalies(loss_allowed=True)),
     ],
 )
-def test_anomaly_allowed_by_the_rules_is_not_reported(
+def test_duplicates_reordering_and_loss_are_not_reported_if_configured_as_allowed(
     plant: Callable[[History], None], rules: AllowedAnomalies
 ) -> None:
     history = clean()
@@ -317,7 +317,7 @@ def test_lost_acks_1_write_is_reported_unless_the_rules_allow_it() -> None:
     assert _names(history, AllowedAnomalies(acks1_loss_allowed=False)) == {"lost-write"}
 
 
-def test_partition_without_a_final_read_reports_no_lost_writes() -> None:
+def test_lost_writes_are_not_reported_for_a_partition_whose_final_log_is_unknown() -> None:
     history = clean()
     del history.final["t", 1]
     assert _names(history) == set()

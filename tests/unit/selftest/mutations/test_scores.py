@@ -69,7 +69,7 @@ def test_search_result_round_trips_through_a_dict() -> None:
     assert SearchResult.from_dict(found.as_dict()) == found
 
 
-def test_score_document_lists_undetected_bugs_with_reasons() -> None:
+def test_mutation_testing_report_lists_undetected_bugs_with_reasons() -> None:
     mutations = {
         "a": Mutation("one", ("R1",), list, kinds=("kill",), tier=1),
         "b": Mutation("other", ("R2",), list, survives="nobody asks"),

@@ -54,7 +54,7 @@ def test_members_share_all_partitions_and_commit_what_they_read(static: bool) ->
 
 
 @pytest.mark.parametrize(("ahead_s", "state"), [(20, "Stable"), (31_536_000, "Assigning")])
-def test_group_may_stay_unstable_if_clock_skew_postpones_its_next_assignment(
+def test_group_stays_in_assigning_state_only_if_the_broker_clock_jumps_far_back(
     ahead_s, state
 ) -> None:
     """The assignment interval counts from the stored time, as in Kafka."""

@@ -84,7 +84,7 @@ def test_fetched_offset_below_an_acknowledged_commit_is_reported_as_a_violation(
     assert world.wrong == ["G4"]
 
 
-def test_unanswered_commit_may_take_effect_after_later_commits() -> None:
+def test_committed_offset_may_go_back_after_an_unanswered_commit_or_an_offset_reset() -> None:
     """An unanswered commit may apply after later ones, and a reset may restart the group."""
     world = World()
     world.views.record_unconfirmed_commit(PLACE, 3)

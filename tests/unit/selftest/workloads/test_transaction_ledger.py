@@ -70,7 +70,7 @@ def test_ledger_checks_that_transactions_are_atomic_and_match_their_outcome(
     assert text is None if wrong is None else text is not None and wrong in text
 
 
-def test_ledger_detects_duplicate_misplaced_and_unknown_values() -> None:
+def test_value_that_is_duplicated_in_the_wrong_partition_or_never_sent_is_a_violation() -> None:
     made = ledger(asked=True)
     assert (
         made.find_violation_in_final_logs([written(PLACE, b"x", b"x"), written(OTHER, b"y")])
@@ -86,7 +86,7 @@ def test_ledger_detects_duplicate_misplaced_and_unknown_values() -> None:
     )
 
 
-def test_ledger_detects_reads_of_changed_unknown_or_aborted_records() -> None:
+def test_reading_a_changed_never_sent_or_aborted_record_is_a_violation() -> None:
     made = ledger(asked=True)
     assert made.record_read_and_find_violation(PLACE, [(0, b"x")]) is None
     assert made.record_read_and_find_violation(PLACE, [(0, b"x")]) is None

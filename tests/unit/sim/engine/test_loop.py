@@ -104,7 +104,7 @@ def test_busy_loop_that_never_advances_the_clock_is_a_livelock() -> None:
     assert "the clock stands" in str(outcome.error)
 
 
-def test_time_limit_ends_a_run() -> None:
+def test_endless_run_fails_at_its_virtual_time_limit() -> None:
     async def main(loop: SimLoop) -> None:
         while True:
             await asyncio.sleep(1)
@@ -221,7 +221,9 @@ def test_unhandled_exceptions_are_recorded_with_their_host() -> None:
 
 
 @pytest.mark.parametrize("is_task", [False, True])
-def test_unretrieved_exception_belongs_to_the_host_of_its_future(is_task: bool) -> None:
+def test_unretrieved_exception_is_attributed_to_the_host_that_created_the_future(
+    is_task: bool,
+) -> None:
     """Another host drops the last reference."""
 
     async def main(loop: SimLoop) -> None:

@@ -66,7 +66,7 @@ def test_current_date_comes_from_the_virtual_clock() -> None:
     assert outcome.value == (datetime.date(2025, 1, 1), 2025)
 
 
-def test_date_created_before_a_run_passes_isinstance_during_it() -> None:
+def test_real_datetime_passes_isinstance_while_the_datetime_classes_are_patched() -> None:
     outcome = run(
         lambda: isinstance(EPOCH, datetime.datetime) and isinstance(EPOCH, datetime.date)
     )

@@ -141,7 +141,7 @@ def test_network_partition_delays_data_until_it_heals() -> None:
     assert 6.0 <= seen[0][0] < 12.0
 
 
-def test_later_segment_waits_for_the_retransmission_of_a_lost_one() -> None:
+def test_later_tcp_segment_waits_for_the_retransmission_of_a_lost_one() -> None:
     async def main(loop: SimLoop) -> list[tuple[float, object]]:
         async def send() -> None:
             await asyncio.sleep(1)
@@ -322,7 +322,7 @@ def test_refusing_new_connections_is_reversible_and_keeps_open_ones() -> None:
     assert value(main) == b"x"
 
 
-def test_lossy_link_is_slow_and_loses_nothing() -> None:
+def test_packet_loss_delays_data_but_all_of_it_arrives_in_order() -> None:
     """A lost segment is retransmitted: it comes late, and in order."""
 
     async def main(loop: SimLoop) -> tuple[bytes, float]:

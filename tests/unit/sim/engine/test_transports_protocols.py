@@ -226,7 +226,9 @@ def test_error_while_receiving_ends_the_connection(
     run(main)
 
 
-def test_empty_receive_buffer_closes_the_connection_with_an_error(run: Run) -> None:
+def test_protocol_that_provides_a_zero_length_buffer_is_disconnected_with_an_error(
+    run: Run,
+) -> None:
     async def main() -> None:
         heard = hear()
         near, far = Recorder(), BufferedRecorder(buffer_bytes=0)

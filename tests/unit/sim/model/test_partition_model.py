@@ -36,7 +36,7 @@ def test_same_batches_have_the_same_hashes() -> None:
     assert one.matches_through(other.entries[-1])
 
 
-def test_same_batch_after_a_different_prefix_has_a_different_hash() -> None:
+def test_chained_hash_of_a_batch_differs_if_an_earlier_batch_differs() -> None:
     one, other = chain(batch(0, value=b"a"), batch(1)), chain(batch(0, value=b"b"), batch(1))
     assert not one.matches_through(other.entries[-1])
 
@@ -47,7 +47,7 @@ def test_truncation_inside_a_batch_removes_the_whole_batch() -> None:
     assert log.end == 1
 
 
-def test_truncation_does_not_report_batches_already_removed_by_compaction() -> None:
+def test_truncate_returns_the_dropped_batches_except_those_already_compacted_away() -> None:
     log = chain(batch(0), batch(1), batch(2))
     log.mark_compacted(0, 2, [1])
     assert [entry.base_offset for entry in log.truncate(0)] == [1, 2]
@@ -55,7 +55,7 @@ def test_truncation_does_not_report_batches_already_removed_by_compaction() -> N
     assert [entry.base_offset for entry in log.truncate(0)] == [1]
 
 
-def test_model_of_a_reopened_log_restores_the_entries_removed_by_compaction() -> None:
+def test_rebuilt_hash_chain_fills_compaction_gaps_from_the_previous_chain() -> None:
     expected = PartitionModel("t-0", internal=False, compacted_below=2)
     old, found = chain(batch(0), batch(1), batch(2)), chain()
     assert [entry.base_offset for entry in expected.append_to_chain(found, batch(1), old)] == [
@@ -89,7 +89,7 @@ def test_batch_in_the_log_model_is_found_by_any_of_its_offsets() -> None:
     assert log.entry_at(4) is None
 
 
-def test_entry_below_the_log_start_offset_does_not_count_as_missing() -> None:
+def test_log_still_matches_a_full_copy_after_retention_deletes_its_first_batch() -> None:
     """Retention may have deleted it."""
     whole = chain(batch(0), batch(1))
     rest = BatchHashChain(cast("Any", None), root=1, root_hash=whole.entries[0].prefix_hash)
@@ -98,7 +98,7 @@ def test_entry_below_the_log_start_offset_does_not_count_as_missing() -> None:
     assert rest.matches_through(whole.entries[1])
 
 
-def test_tolerated_data_loss_removes_committed_and_consumed_offsets_from_the_model() -> None:
+def test_model_forgets_that_lost_batches_were_committed_and_read_and_counts_them() -> None:
     """A permitted loss is counted, and the lost offsets may be written again."""
     expected = PartitionModel("t-0", internal=False)
     log = chain(batch(0), batch(1), batch(2))
@@ -111,7 +111,7 @@ def test_tolerated_data_loss_removes_committed_and_consumed_offsets_from_the_mod
     assert expected.generation == 7
 
 
-def test_records_committed_only_by_a_deposed_leader_count_as_a_tolerated_loss() -> None:
+def test_model_permits_the_loss_of_records_committed_only_by_a_deposed_leader() -> None:
     """The old leader has not yet learned of the unclean election that replaced it."""
     one, other = chain(batch(0), batch(1)), chain(batch(0), batch(1, epoch=2, value=b"w"))
     expected = PartitionModel("t-0", internal=False)

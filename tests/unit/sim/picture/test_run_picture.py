@@ -35,7 +35,7 @@ def stored(at_s: float, broker: int, start: int, epoch: int, **more: Any) -> Clu
     return ClusterStep(at_s, "stored", broker, **{**fields, **more})
 
 
-def test_run_diagram_selects_the_lost_record_by_default() -> None:
+def test_html_diagram_of_a_run_preselects_the_record_that_was_lost() -> None:
     """It was acknowledged, and a follower of a new leader removed it."""
     steps = [
         stored(1.0, 1, 6, 0),
@@ -58,12 +58,12 @@ def test_run_diagram_selects_the_lost_record_by_default() -> None:
     assert model(render_run_as_html(steps[:1], ""))["record"] == [0, 6]
 
 
-def test_picture_is_drawn_for_a_run_without_records() -> None:
+def test_html_diagram_is_rendered_for_a_run_without_records() -> None:
     assert model(render_run_as_html([], "Empty"))["record"] is None
     assert model(render_run_as_html([build_fault_step(0.0, Heal())], ""))["steps"]
 
 
-def test_picture_escapes_user_text_and_loads_no_external_resources() -> None:
+def test_html_diagram_escapes_user_text_and_loads_no_external_resources() -> None:
     evil = "</script><script>alert(1)</script>"
     page = render_run_as_html([build_fault_step(0.0, Crash(evil))], evil, text=evil)
     assert evil not in page
@@ -75,7 +75,7 @@ def test_picture_escapes_user_text_and_loads_no_external_resources() -> None:
 
 @pytest.mark.long
 @pytest.mark.realtime
-def test_trial_command_and_sim_test_write_a_picture_file(
+def test_picture_option_of_trial_command_and_sim_test_writes_an_html_diagram(
     tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
     trial = ["trial", "--seed=1", "--seconds=1", "--profile=calm"]

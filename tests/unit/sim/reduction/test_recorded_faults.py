@@ -57,7 +57,7 @@ def test_fault_is_recorded_as_a_list_of_timed_steps() -> None:
 
 
 @pytest.mark.long
-def test_fault_that_uses_clients_is_recorded_as_one_function_call() -> None:
+def test_voter_change_fault_is_recorded_as_a_single_call_of_its_function() -> None:
     for faults in (recorded(changed_voters), recorded(changed_voters, whole=True)):
         (step,) = faults[0].steps
         assert step.fault == FaultFunctionCall(changed_voters.__module__, "changed_voters", 0)

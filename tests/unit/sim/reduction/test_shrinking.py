@@ -54,7 +54,7 @@ def test_shrinking_keeps_only_the_fault_that_makes_the_test_fail(tmp_path: Path)
 
 
 @pytest.mark.long
-def test_shrinking_with_a_run_budget_is_independent_of_the_job_count() -> None:
+def test_shrinking_limited_to_four_runs_gives_the_same_test_serially_and_in_parallel() -> None:
     scenario: Any = sim_scenarios.keeps_torn_batches
     job = scenario.simulation.build_worker_job()
     failed = report(job, 73)

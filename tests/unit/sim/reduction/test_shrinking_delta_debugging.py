@@ -50,7 +50,9 @@ def test_minimizing_200_items_to_three_takes_fewer_than_60_runs() -> None:
     assert failure.count < 60
 
 
-def test_result_is_minimal_even_if_the_failure_is_not_monotonic() -> None:
+def test_minimized_list_has_no_removable_item_even_if_extra_items_can_hide_the_failure() -> (
+    None
+):
     def first(lists: Sequence[Sequence[int]]) -> int | None:
         return next((at for at, items in enumerate(lists) if sum(items) % 7 == 3), None)
 

@@ -79,7 +79,7 @@ def test_too_early_delete_horizon_is_reported_as_violation_s4() -> None:
         assert broken(event) == expected
 
 
-def test_compaction_changing_unrelated_batches_is_reported_as_violation_s4() -> None:
+def test_log_differing_from_the_model_after_compaction_is_reported_as_violation_s4() -> None:
     log = compacted_log()
     put(log, ("a", "1"))
     put(log, ("a", "2"))
@@ -95,7 +95,7 @@ def test_compaction_changing_unrelated_batches_is_reported_as_violation_s4() -> 
     assert broken(event) == ["S4"]
 
 
-def test_fetched_batches_that_skip_a_removed_tombstone_are_detected() -> None:
+def test_lacks_any_offset_is_true_only_if_the_fetched_range_omits_a_removed_tombstone() -> None:
     log = compacted_log()
     put(log, ("a", "1"))
     put(log, ("a", None))

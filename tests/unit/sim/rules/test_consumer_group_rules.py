@@ -88,7 +88,9 @@ def test_normal_consumer_group_lifecycle_violates_no_invariant() -> None:
     assert cell.wrong == []
 
 
-def test_static_member_that_left_temporarily_may_expire_with_its_session() -> None:
+def test_static_member_that_left_may_expire_a_session_timeout_after_its_last_heartbeat() -> (
+    None
+):
     """The session counts from its last heartbeat."""
     cell = ConsumerCell("a")
     away = cell.table.join_new("s", instance_id="i")
@@ -233,7 +235,7 @@ def test_expired_offset_of_a_subscribed_topic_is_reported_as_violation_g8() -> N
     assert cell.wrong == ["G8"]
 
 
-def test_heartbeat_response_with_uncommitted_assignment_is_reported_as_violation_g10() -> None:
+def test_sending_a_member_an_unpersisted_assignment_is_reported_as_violation_g10() -> None:
     """An epoch, or partitions, that no later coordinator would know of."""
     cell = ConsumerCell()
     epoch = cell.readers[0].epoch
@@ -244,7 +246,7 @@ def test_heartbeat_response_with_uncommitted_assignment_is_reported_as_violation
     assert cell.wrong == ["G10", "G10"]
 
 
-def test_heartbeat_responses_are_not_checked_after_tolerated_data_loss() -> None:
+def test_wrong_member_epoch_is_no_violation_if_the_offsets_topic_may_have_lost_data() -> None:
     """An unclean election may have lost any record."""
     cell = ConsumerCell()
     cell.offsets.may_have_lost = True

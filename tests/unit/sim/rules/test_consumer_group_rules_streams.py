@@ -120,7 +120,7 @@ def test_decreasing_streams_group_or_member_epoch_is_reported_as_violation_g1() 
     assert cell.wrong == ["G1", "G1"]
 
 
-def test_loaded_group_that_lacks_a_logged_task_is_reported_as_violation_g1() -> None:
+def test_task_assignment_lost_in_a_coordinator_failover_is_reported_as_violation_g1() -> None:
     cell = StreamsCell()
     cell.fail_over()
     cell.change("a", assigned=NO_TASKS)
@@ -177,7 +177,7 @@ def test_expired_offset_of_a_source_topic_is_reported_as_violation_g8() -> None:
     assert cell.wrong == ["G8"]
 
 
-def test_heartbeat_response_with_uncommitted_tasks_is_reported_as_violation_g10() -> None:
+def test_sending_a_member_an_unpersisted_task_assignment_is_reported_as_violation_g10() -> None:
     """A later coordinator would not have them."""
     cell = StreamsCell()
     epoch = cell.threads[0].epoch
@@ -188,7 +188,7 @@ def test_heartbeat_response_with_uncommitted_tasks_is_reported_as_violation_g10(
     assert cell.wrong == ["G10", "G10"]
 
 
-def test_describing_an_uncommitted_member_epoch_is_reported_as_violation_g10() -> None:
+def test_unpersisted_member_epoch_in_a_describe_response_is_reported_as_violation_g10() -> None:
     cell = StreamsCell()
     for epoch in (cell.threads[0].epoch, 99):
         assert cell.wrong == []

@@ -140,7 +140,7 @@ def test_overlapping_producer_id_blocks_are_reported_as_violation_c10() -> None:
     assert given(1999) == ["C10"]
 
 
-def test_controller_error_responses_are_not_checked() -> None:
+def test_controller_error_responses_violate_no_invariant() -> None:
     for key in (
         ApiKey.ALTER_PARTITION,
         ApiKey.BROKER_REGISTRATION,

@@ -207,7 +207,7 @@ def test_unclean_election_is_recorded_in_the_model_with_its_reason() -> None:
     assert partition.unclean_elections == {6: "a request for an unclean election"}
 
 
-def test_unclean_election_is_recorded_even_if_its_leader_is_removed_immediately() -> None:
+def test_model_counts_an_unclean_election_even_if_the_winner_loses_leadership_at_once() -> None:
     """Brokers apply both records at once, so their images never show the election."""
     model = ClusterModel()
     partition = model.partitions[ID, 0] = PartitionModel("t-0", internal=False)
@@ -228,9 +228,7 @@ def registered(broker_epoch: int = 50, incarnation: int = 9) -> BrokerRegistered
     return BrokerRegistered(2, broker_epoch, UUID(int=incarnation), "h", 1, None, True)
 
 
-def test_registration_of_a_fenced_broker_or_the_same_incarnation_violates_no_invariant() -> (
-    None
-):
+def test_broker_may_register_again_if_it_is_fenced_or_has_the_same_incarnation_id() -> None:
     gone = image(state(1, (1, 3)), fenced=(2,))
     assert wrong(other(registered(), gone)) == []
     assert wrong(other(registered(2, incarnation=2), image(state(1, (1, 2))))) == []
@@ -281,7 +279,7 @@ def test_unclean_shutdown_mark_is_cleared_when_the_broker_rejoins_the_isr() -> N
     ("isr", "replicas", "broken"),
     [((1, 3), (1, 3), False), ((1,), (1, 3), True), ((1, 2), (1, 2), False)],
 )
-def test_reassignment_that_ends_too_early_is_reported_as_violation_c9(
+def test_reassignment_ending_before_its_targets_are_in_sync_is_reported_as_violation_c9(
     isr: tuple[int, ...], replicas: tuple[int, ...], broken: bool
 ) -> None:
     """All target replicas must be in sync, unless the reassignment is cancelled."""
@@ -290,7 +288,7 @@ def test_reassignment_that_ends_too_early_is_reported_as_violation_c9(
     assert ("C9" in wrong(ended)) is broken
 
 
-def test_reverted_reassignment_is_not_checked_as_a_completed_one() -> None:
+def test_reverted_reassignment_may_end_with_a_replica_out_of_sync() -> None:
     """A reverted move keeps its adding replicas until they are removed (KIP-455)."""
     back = state(1, (1,), adding=(3,), removing=(3,))
     given_up = change(back, 1, (1,), replicas=(1, 2), leader_epoch=6)
@@ -304,7 +302,9 @@ def test_reused_topic_id_is_reported_as_violation_c11() -> None:
     assert wrong(other(TopicCreated("t", ID), image(state(1, (1,))), ClusterModel())) == ["C11"]
 
 
-def test_leader_in_another_topics_directory_is_reported_as_violation_c11() -> None:
+def test_leader_using_a_log_directory_of_another_topic_id_is_reported_as_violation_c11() -> (
+    None
+):
     """A leader must not serve a directory that belongs to another topic id."""
     storage = MemoryStorage()
     claim_directory_for_topic(storage, "t-0", UUID(int=7))
@@ -336,7 +336,7 @@ def test_last_known_leader_may_lead_after_the_last_elr_member_restarts_uncleanly
     assert wrong(replace(recorded, after_batch=settled)) == broken
 
 
-def test_start_counts_as_unclean_only_after_an_unclean_shutdown() -> None:
+def test_model_marks_a_broker_start_as_unclean_only_after_an_unclean_shutdown() -> None:
     model = ClusterModel()
     partition = model.partitions[ID, 0] = PartitionModel("t-0", internal=False)
     partition.chains[1] = BatchHashChain(cast("Any", None), 7)

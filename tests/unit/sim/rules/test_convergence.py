@@ -95,7 +95,9 @@ def test_restarted_broker_that_has_not_registered_again_is_reported_as_violation
     assert found(scenario) == ("L2", "L2")
 
 
-def test_recently_changed_controller_is_reported_as_violation_l1() -> None:
+def test_controller_that_is_not_yet_stable_after_faults_end_is_reported_as_violation_l1() -> (
+    None
+):
     """L1 requires a stable controller."""
 
     async def scenario(s: Simulation) -> Any:
@@ -255,7 +257,7 @@ def test_corruption_missed_at_startup_is_repaired_in_the_background() -> None:
     assert run(scenario, seed=1, topics={"t": 1}, config=config).error is None
 
 
-def test_simulation_waits_for_the_repair_of_damage_after_the_last_fault() -> None:
+def test_simulation_does_not_end_until_a_corrupt_log_segment_is_repaired() -> None:
     """The broker repairs the file that a reader has found damaged."""
     profile = dataclasses.replace(PROFILES["calm"], consumers=0)
     shape = dataclasses.replace(

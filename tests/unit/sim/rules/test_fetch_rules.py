@@ -46,7 +46,9 @@ def test_decreasing_latest_offset_is_reported_as_violation_r8() -> None:
     assert broken(scenario) == "R8"
 
 
-def test_latest_offset_served_too_early_by_a_new_leader_is_reported_as_violation_r8() -> None:
+def test_latest_offset_below_the_leader_epoch_start_offset_is_reported_as_violation_r8() -> (
+    None
+):
     """A new leader does not know yet what was committed before it (KIP-207)."""
 
     async def scenario(s: Simulation) -> None:
@@ -84,7 +86,7 @@ def test_records_sent_to_a_follower_with_a_wrong_epoch_are_reported_as_violation
     assert broken(scenario) == "R16"
 
 
-def test_unknown_last_fetched_epoch_at_the_log_start_violates_no_invariant() -> None:
+def test_follower_at_the_log_start_may_fetch_with_a_last_epoch_unknown_to_the_leader() -> None:
     """A follower may have led in an epoch in which nobody wrote, which its leader has forgotten."""
 
     async def scenario(s: Simulation) -> None:

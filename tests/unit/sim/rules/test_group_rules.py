@@ -119,7 +119,7 @@ def test_member_evicted_before_its_session_timeout_is_reported_as_violation_g6()
     assert "G6" in cell.wrong
 
 
-def test_late_response_to_a_static_member_does_not_renew_its_session() -> None:
+def test_delayed_join_group_response_does_not_renew_the_session_of_a_static_member() -> None:
     """The session starts with the JoinGroup, also if a rebalance begins before the commit."""
     cell = GroupCell()
     _, other = cell.stable("i", None)

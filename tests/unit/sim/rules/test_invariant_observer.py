@@ -9,7 +9,7 @@ from tests.support.rule_runs import broken, led
 
 
 @pytest.mark.long
-def test_follower_copy_of_a_compacted_log_is_checked_against_the_leaders_log() -> None:
+def test_empty_follower_replicating_a_compacted_log_violates_no_invariant() -> None:
     """A copy of a compacted log is valid even if the committed records were since abandoned."""
 
     async def scenario(s: Simulation) -> None:

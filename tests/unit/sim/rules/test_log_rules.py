@@ -165,7 +165,7 @@ def lost(reason: str | None, min_isr: int = 1, *failed: int) -> tuple[World, Rep
         ("its topic", 2, (), True),
     ],
 )
-def test_loss_in_an_unclean_election_is_tolerated_only_after_enough_broker_failures(
+def test_electing_the_last_known_leader_may_lose_data_only_if_min_isr_replicas_failed(
     reason: str | None, min_isr: int, failed: tuple[int, ...], permitted: bool
 ) -> None:
     """A permitted loss cuts the committed log back to the leader's, and is counted."""
@@ -193,7 +193,7 @@ def test_losing_the_first_segment_is_tolerated_only_after_an_unclean_election(
     ]
 
 
-def test_data_loss_is_tolerated_after_fewer_failures_once_replicas_are_removed() -> None:
+def test_fewer_broker_failures_may_lose_data_once_the_replication_factor_is_reduced() -> None:
     """A partition that was moved to fewer brokers outlives fewer failures from then on."""
     world, event = lost(LAST_KNOWN_LEADER, 3, 1, 2)
     assert wrong("led", event) == ["R3"]
@@ -201,7 +201,7 @@ def test_data_loss_is_tolerated_after_fewer_failures_once_replicas_are_removed()
     assert wrong("led", event) == []
 
 
-def test_data_loss_is_a_violation_if_the_new_leader_has_other_isr_members() -> None:
+def test_unclean_election_may_lose_data_only_if_the_new_leader_is_alone_in_the_isr() -> None:
     """After an unclean election, the leader is the only member of the ISR."""
     _, event = lost("its topic")
     assert wrong("led", event._replace(isr=(2, 3))) == ["R3"]
@@ -243,7 +243,7 @@ def test_truncating_committed_records_is_reported_as_violation_r13() -> None:
     assert not broken("R13", "truncated", event)
 
 
-def test_quorum_node_in_an_old_epoch_may_truncate_records_committed_later() -> None:
+def test_stale_quorum_node_may_truncate_records_committed_in_a_later_epoch() -> None:
     """It was not part of their majority. It must keep the records committed before."""
     world = World()
     world.expected.internal = True
@@ -258,7 +258,7 @@ def test_quorum_node_in_an_old_epoch_may_truncate_records_committed_later() -> N
         assert broken("R13", "truncated", event) is expected
 
 
-def test_unclean_leaders_log_becomes_the_committed_log() -> None:
+def test_model_cuts_its_committed_records_back_to_an_uncleanly_elected_leaders_log() -> None:
     world = World()
     full = world.log(1, batch(0), batch(1))
     world.expected.committed = list(full.entries)
@@ -357,7 +357,9 @@ def test_recovery_dropping_intact_batches_is_reported_as_violation_s3() -> None:
     assert wrong("opened", opened(world, 1, old)) == []
 
 
-def test_truncating_more_than_the_tolerated_data_loss_is_reported_as_violation_r13() -> None:
+def test_truncating_more_committed_records_than_were_lost_is_reported_as_violation_r13() -> (
+    None
+):
     world = World()
     chain = world.log(1, batch(0), batch(1), batch(2))
     world.expected.committed = list(chain.entries)

@@ -121,7 +121,7 @@ def test_loading_offsets_that_differ_from_the_log_is_reported_as_violation_g4() 
 
 
 @pytest.mark.parametrize("broken", [True, False])
-def test_success_response_before_the_record_is_committed_is_reported_as_violation_g4(
+def test_coordinator_acknowledging_an_unreplicated_write_is_reported_as_violation_g4(
     broken: bool,
 ) -> None:
     """A success must wait for the commit; an error promises nothing, so it need not wait."""
@@ -136,7 +136,7 @@ def test_success_response_before_the_record_is_committed_is_reported_as_violatio
     assert cell.wrong == ["G4"] * broken
 
 
-def test_acknowledged_offset_that_is_not_committed_is_reported_as_violation_g4() -> None:
+def test_acknowledged_offset_commit_missing_from_the_log_is_reported_as_violation_g4() -> None:
     """Its consumer will not commit it again."""
     cell = GroupCell()
     acknowledged(cell, 5)

@@ -228,7 +228,9 @@ def test_snapshot_that_a_crash_has_torn_is_reported_as_violation_k14(kept: int) 
     assert wrong("opened", event) == ["K14"]
 
 
-def test_log_that_begins_with_a_snapshot_that_is_gone_is_reported_as_violation_k14() -> None:
+def test_trimmed_metadata_log_opened_without_its_snapshot_is_reported_as_violation_k14() -> (
+    None
+):
     """As after a power loss before it was durable."""
     log = open_log(MemoryStorage())
     log.truncate_fully(3)

@@ -194,7 +194,9 @@ def test_watermark_advance_based_on_a_stale_broker_epoch_is_reported_as_violatio
     assert world.moved() == ["R6"]
 
 
-def test_treating_lost_records_as_replicated_is_reported_as_violations_r6_and_r9() -> None:
+def test_treating_a_follower_that_lost_data_as_in_sync_is_reported_as_violations_r6_and_r9() -> (
+    None
+):
     """The running process has fetched, so its leader could know what it lacks."""
     world = World()
     world.log(3, batch(0), batch(1))

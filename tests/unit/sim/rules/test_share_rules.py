@@ -209,7 +209,7 @@ def test_redelivery_of_a_record_persisted_as_acknowledged_is_reported_as_violati
 
 
 @pytest.mark.parametrize("why", ["lost", "deposed", "taken over", "state lost"])
-def test_redelivery_is_not_checked_for_a_deposed_leader_or_after_tolerated_loss(
+def test_accepted_record_may_be_redelivered_by_a_deposed_leader_or_after_data_loss(
     why: str,
 ) -> None:
     cell = ShareCell()
@@ -243,7 +243,7 @@ def test_record_acquired_by_two_members_is_reported_as_violation_g12() -> None:
 
 
 @pytest.mark.parametrize("way", ["spoke", "session", "leader"])
-def test_record_may_be_redelivered_after_acknowledgement_new_session_or_new_leader(
+def test_acquired_record_may_go_to_another_member_after_release_new_session_or_new_leader(
     way: str,
 ) -> None:
     cell = ShareCell()
@@ -261,7 +261,7 @@ def test_record_may_be_redelivered_after_acknowledgement_new_session_or_new_lead
 
 
 @pytest.mark.parametrize("epoch", [1, 2, 3, None])
-def test_response_to_an_outdated_share_session_request_is_not_checked(
+def test_duplicate_delivery_is_a_violation_only_in_the_current_share_session_epoch(
     epoch: int | None,
 ) -> None:
     cell = ShareCell()
@@ -274,7 +274,7 @@ def test_response_to_an_outdated_share_session_request_is_not_checked(
     assert cell.wrong == (["G12", "G15"] if epoch == 2 else [])
 
 
-def test_record_lock_invariant_skips_share_groups_with_unobserved_members() -> None:
+def test_acquired_record_may_be_redelivered_if_the_model_cannot_see_acknowledgements() -> None:
     """The model cannot know which acknowledgements are in flight."""
     cell = ShareCell()
     cell.model.shares.outspoken.clear()
@@ -306,7 +306,7 @@ def test_delivery_count_not_incremented_or_over_the_limit_is_reported_as_violati
 
 
 @pytest.mark.parametrize(("count", "wrong"), [(LIMIT + 1, []), (LIMIT + 2, ["G13"])])
-def test_deliveries_within_a_groups_raised_limit_violate_no_invariant(
+def test_delivery_count_invariant_uses_the_groups_limit_instead_of_the_brokers(
     count: int, wrong: list[str]
 ) -> None:
     """`share.delivery.count.limit` overrides the config of the broker."""

@@ -193,7 +193,9 @@ def test_completed_transaction_with_a_missing_marker_is_reported_as_violation_t3
 
 
 @pytest.mark.parametrize("case", ["elsewhere", "fenced", "complete", "marked"])
-def test_batch_outside_its_transaction_is_reported_as_violation_t5(case: str) -> None:
+def test_transactional_batch_without_an_ongoing_transaction_is_reported_as_violation_t5(
+    case: str,
+) -> None:
     """It would start a hanging transaction."""
 
     async def scenario(s: Simulation) -> None:
@@ -212,7 +214,7 @@ def test_batch_outside_its_transaction_is_reported_as_violation_t5(case: str) ->
     assert broken(scenario) == "T5"
 
 
-def test_batch_after_a_lost_unreplicated_marker_violates_no_invariant() -> None:
+def test_batch_appended_after_its_commit_marker_was_lost_violates_no_invariant() -> None:
     """The coordinator writes the marker again, after the batch."""
 
     async def scenario(s: Simulation) -> None:

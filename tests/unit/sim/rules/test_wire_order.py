@@ -184,7 +184,9 @@ def test_acks_parsed_from_a_truncated_produce_request_are_correct_or_none() -> N
 
 
 @pytest.mark.parametrize("length", [-(2**31), -4, -1, 0, 3, 7])
-def test_connection_with_an_invalid_request_frame_is_not_checked(length: int) -> None:
+def test_response_order_is_not_checked_after_a_request_with_an_invalid_length(
+    length: int,
+) -> None:
     junk = length.to_bytes(4, signed=True) + bytes(40)
     assert violations(junk, described(1)) == []
     assert violations(junk, described(1), (1,)) == []
@@ -212,7 +214,7 @@ def test_response_order_is_tracked_per_connection() -> None:
     assert found == []
 
 
-def test_connections_to_non_kafka_ports_are_not_checked() -> None:
+def test_response_order_is_not_checked_on_non_kafka_ports() -> None:
     found: list[str] = []
     order = ResponseOrderChecker(lambda name, text: found.append(name), ports=(PORT,))
     order.on_connect(4, 80)
@@ -221,7 +223,7 @@ def test_connections_to_non_kafka_ports_are_not_checked() -> None:
     assert found == []
 
 
-def test_large_frame_body_is_skipped_quickly() -> None:
+def test_response_order_checker_handles_a_fragmented_50_mb_request_in_under_a_second() -> None:
     """Bytes behind the head are counted: neither joined nor copied at each write."""
     order = ResponseOrderChecker(lambda name, text: None, ports=(PORT,))
     order.on_connect(1, PORT)

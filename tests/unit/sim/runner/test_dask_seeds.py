@@ -59,7 +59,7 @@ def test_trials_command_runs_on_dask(
 
 @pytest.mark.parametrize("application", ["shop:main", "shop:reader", "shop:clean"])
 @pytest.mark.long
-def test_check_report_is_the_same_on_dask_and_locally(
+def test_check_command_prints_the_same_report_on_dask_and_locally(
     application: str,
     scheduler: str,
     capsys: pytest.CaptureFixture[str],
@@ -94,7 +94,7 @@ def test_invalid_job_is_rejected_on_dask(scheduler: str) -> None:
         (["--scheduler", "nowhere"], "--scheduler must look like HOST:PORT, not 'nowhere'"),
     ],
 )
-def test_invalid_engine_options_get_specific_errors(
+def test_invalid_engine_or_scheduler_option_fails_with_a_message_saying_what_to_fix(
     options: list[str], message: str, capsys: pytest.CaptureFixture[str]
 ) -> None:
     assert main(["trials", "--seeds", "0:1", *options]) != 0
@@ -110,7 +110,7 @@ def test_error_names_an_unreachable_dask_scheduler(capsys: pytest.CaptureFixture
 
 
 @pytest.mark.long
-def test_check_of_an_external_program_runs_on_dask(
+def test_check_command_on_dask_finds_records_lost_by_an_external_program(
     scheduler: str, capsys: pytest.CaptureFixture[str]
 ) -> None:
     """A worker starts the cluster and the processes of each run."""

@@ -43,7 +43,7 @@ def test_report_summary_line_has_the_documented_format() -> None:
     )
 
 
-def test_report_lists_versions_on_one_line() -> None:
+def test_report_lists_python_and_library_versions_on_one_line() -> None:
     """A replay needs them besides the seed."""
     report = Report(1, versions={"python": "3.11.7", "aiokafka": "0.14.0"})
     assert report.format_versions() == "python 3.11.7, aiokafka 0.14.0"

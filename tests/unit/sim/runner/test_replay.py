@@ -46,7 +46,7 @@ def test_nondeterministic_replay_shows_the_first_differing_event() -> None:
     assert first != second
 
 
-def test_differing_hashes_are_reported_even_without_a_trace() -> None:
+def test_replay_with_a_different_hash_is_not_identical_even_if_it_left_no_trace() -> None:
     again = replayed("leaking_hash")
     assert not again.identical
     assert "left no trace" in again.describe_outcome()

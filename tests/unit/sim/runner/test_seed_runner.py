@@ -113,7 +113,9 @@ def test_closing_the_report_iterator_early_ends_all_worker_processes(fifo: str) 
 
 @pytest.mark.long
 @pytest.mark.parametrize("signal_", [signal.SIGINT, signal.SIGKILL])
-def test_death_of_the_caller_ends_every_run(fifo: str, signal_: signal.Signals) -> None:
+def test_killing_the_parent_process_ends_the_processes_that_run_its_seeds(
+    fifo: str, signal_: signal.Signals
+) -> None:
     with (
         subprocess.Popen(
             [sys.executable, "-c", SCRIPT, fifo], stderr=subprocess.DEVNULL

@@ -222,7 +222,7 @@ def test_non_kafka_traffic_is_shown_by_its_size() -> None:
     assert texts(events) == ["c0 -> b2  18 bytes", "b2 -> c0  16 bytes", "c0 -> b2  1 bytes"]
 
 
-def test_incomplete_frame_is_shown_at_its_last_write() -> None:
+def test_timeline_shows_an_incomplete_frame_at_the_time_its_last_bytes_were_sent() -> None:
     events = written((0, produce(1)[:30]))
     events += [TraceEvent(2 * 10**9, "fault", "crash c0 power")]
     assert texts(events) == [

@@ -41,7 +41,7 @@ def test_object_addresses_do_not_depend_on_earlier_seeds() -> None:
     assert len({report.hash for report in among.values()}) == 1
 
 
-def test_worker_scans_for_random_instances_before_running_any_seed() -> None:
+def test_worker_locates_random_number_generators_before_running_any_seed() -> None:
     """A search looks through all objects, which takes longer than many a run."""
     import_module("minikafka.sim.scenario")  # so that the template has searched, too
     assert reports("finds_generators", range(1))[0].hash == "True"

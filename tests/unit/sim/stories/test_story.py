@@ -91,7 +91,7 @@ def test_first_lost_record_is_identified_from_the_recorded_events() -> None:
     assert find_ack_of_lost_record([each._replace(text="") for each in LIFE]) is None
 
 
-def test_event_history_of_a_down_broker_starts_at_its_final_outage() -> None:
+def test_event_history_of_a_down_broker_omits_crashes_that_it_recovered_from() -> None:
     """Restarts that worked come before the outage; further failures add nothing."""
     steps = [
         build_fault_step(1.0, Crash(1)),

@@ -73,7 +73,9 @@ def test_same_seed_gives_the_same_trace_hash_with_aiokafka() -> None:
         (aiokafka.AIOKafkaProducer, "_PRODUCER_CLIENT_ID_SEQUENCE"),
     ],
 )
-def test_patched_aiokafka_attributes_exist_and_are_restored(owner: Any, name: str) -> None:
+def test_aiokafka_attributes_that_the_simulator_patches_exist_and_are_restored(
+    owner: Any, name: str
+) -> None:
     """A release of aiokafka that moves one of them must not go unnoticed."""
     before = getattr(owner, name)
     during: list[Any] = []
