@@ -92,7 +92,9 @@ async def test_controller_operation_on_another_broker_gets_not_controller() -> N
         assert broker(cluster, 1).image.offset == offset
 
 
-async def test_metadata_wait_returns_true_on_a_match_and_false_on_timeout() -> None:
+async def test_waiting_for_a_metadata_condition_returns_true_once_it_holds_and_false_on_timeout() -> (
+    None
+):
     async with AsyncCluster(brokers=2, config=SHORT) as cluster:
         follower = broker(cluster, 2)
         deadline_ms = follower.clock.monotonic_ms() + 5_000

@@ -61,7 +61,9 @@ class Watched(LocalHosting):
         return replace(super().prepare_broker_environment(broker, listeners), observer=observer)
 
 
-async def test_observer_sees_log_opening_start_and_metadata_in_order() -> None:
+async def test_observer_sees_a_log_opened_then_the_broker_created_then_metadata_in_offset_order() -> (
+    None
+):
     hosting = Watched()
     async with AsyncCluster(1, hosting=hosting) as cluster:
         await cluster.create_topic("orders")
@@ -91,7 +93,9 @@ async def test_observer_is_notified_once_when_its_broker_becomes_a_partition_lea
         assert len(led[1]) + len(led[2]) == 5
 
 
-async def test_observer_sees_responses_to_clients_and_brokers() -> None:
+async def test_observer_is_told_each_response_and_whether_a_client_or_a_broker_sent_the_request() -> (
+    None
+):
     """A client behind a socket, one in this process, another broker; acks=0 gets None."""
     hosting = Watched()
     async with AsyncCluster(2, hosting=hosting, seed=0) as cluster:

@@ -47,7 +47,9 @@ def push(
     return ErrorCode.NONE
 
 
-def test_matching_metrics_subscriptions_are_merged() -> None:
+def test_client_matching_several_subscriptions_gets_all_their_metrics_and_the_shortest_interval() -> (
+    None
+):
     """The shortest interval and all metrics; `*` stands for all."""
     state = telemetry(
         a={"metrics": "a.,b.", "interval.ms": "500"},
@@ -76,7 +78,9 @@ def test_telemetry_requests_within_the_push_interval_are_throttled() -> None:
     assert (again.instance_id, again.last_get_ms) == (found.instance_id, 1001)
 
 
-def test_invalid_telemetry_pushes_get_specific_errors() -> None:
+def test_push_telemetry_rejects_bad_compression_oversized_payloads_and_terminated_clients() -> (
+    None
+):
     state = telemetry(a={"interval.ms": "100"})
     found = state.get_subscription(None, CLIENT, 0)
     assert push(state, found, 100, codec=9) is ErrorCode.UNSUPPORTED_COMPRESSION_TYPE
@@ -91,7 +95,9 @@ def test_invalid_telemetry_pushes_get_specific_errors() -> None:
 
 
 @pytest.mark.long
-def test_telemetry_pushes_are_stored_decompressed_up_to_a_limit() -> None:
+def test_pushed_metrics_are_stored_decompressed_and_the_oldest_are_dropped_at_the_size_limit() -> (
+    None
+):
     """The oldest push is dropped first."""
     size = client_telemetry.PUSHED_BYTES_MAX // 2
     state = ClientTelemetry(1, size, random.Random(1))

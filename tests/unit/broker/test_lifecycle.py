@@ -267,7 +267,9 @@ async def test_disabled_controlled_shutdown_sends_no_heartbeat() -> None:
     assert host.count(ApiKey.BROKER_HEARTBEAT) == before
 
 
-async def test_controlled_shutdown_gives_up_after_a_session_without_responses() -> None:
+async def test_controlled_shutdown_gives_up_if_the_controller_is_unreachable_for_a_session_timeout() -> (
+    None
+):
     """By then the controller fences the broker anyway."""
     host = Host(broker_session_timeout_ms=100)
     await running(host, lambda: host.lifecycle.is_unfenced)

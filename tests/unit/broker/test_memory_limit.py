@@ -12,7 +12,7 @@ from minikafka.core.log.log_memory import BATCH_BYTES
 from minikafka.core.log.storage import MemoryStorage
 
 
-def test_memory_limit_warns_once_and_then_rejects_writes(
+def test_one_warning_is_logged_near_the_memory_limit_and_writes_are_rejected_at_the_limit(
     caplog: pytest.LogCaptureFixture,
 ) -> None:
     """After records are deleted, the broker accepts others."""

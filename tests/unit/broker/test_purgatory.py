@@ -167,7 +167,7 @@ def test_completed_requests_are_purged_before_their_deadline() -> None:
     assert largest < 1_000
 
 
-def test_purge_keeps_pending_requests() -> None:
+def test_pending_requests_still_expire_after_completed_ones_are_purged() -> None:
     room = Room()
     patient = [room.enter(f"p{number}", 5_000 + number) for number in range(3)]
     other = Condition()
@@ -180,7 +180,7 @@ def test_purge_keeps_pending_requests() -> None:
     assert all(waiting.done for waiting in patient)
 
 
-def test_watcher_added_during_a_wakeup_waits_for_the_next_one() -> None:
+def test_watcher_added_while_watchers_are_being_notified_is_not_called_in_that_round() -> None:
     room = Room()
 
     class Again(Watcher):
@@ -195,7 +195,9 @@ def test_watcher_added_during_a_wakeup_waits_for_the_next_one() -> None:
     assert Again.heard == 1
 
 
-def test_request_added_during_an_expiry_also_expires() -> None:
+def test_request_added_by_another_requests_expiry_callback_expires_at_its_own_deadline() -> (
+    None
+):
     room = Room()
 
     class Twice(Waiting):

@@ -37,7 +37,9 @@ async def test_auto_creation_goes_through_the_controller_with_broker_defaults(
     [{"default.replication.factor": 3}, {"request.timeout.ms": 0}],
     ids=["topic refused", "request refused"],
 )
-async def test_failed_auto_creation_raises_no_error(config: dict[str, int]) -> None:
+async def test_topic_auto_creation_rejected_by_the_controller_creates_nothing_and_does_not_raise(
+    config: dict[str, int],
+) -> None:
     stub = BrokerStub(brokers=(1,), config=dict(config))
     await create_missing_topics(["t"], context_of(stub))
     assert stub.image.topics == {}

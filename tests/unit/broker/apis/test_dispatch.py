@@ -74,7 +74,7 @@ async def test_inter_broker_request_from_an_in_process_client_is_rejected(api_ke
 
 
 @pytest.mark.parametrize("closed", [False, True])
-async def test_response_on_a_closed_connection_is_not_reported_to_the_observer(
+async def test_response_observer_is_not_called_for_a_request_on_a_closed_connection(
     closed: bool,
 ) -> None:
     stub = BrokerStub()

@@ -161,7 +161,7 @@ async def test_not_enough_replicas_error_includes_the_log_start_offset() -> None
     ],
     ids=["crc", "cut off", "null", "too large"],
 )
-async def test_corrupt_or_oversized_batch_error_has_only_an_error_code(
+async def test_corrupt_or_oversized_batch_error_has_no_error_message_or_log_start_offset(
     records: memoryview | None, code: ErrorCode
 ) -> None:
     """No message and no log start offset, as in Kafka."""
@@ -335,7 +335,9 @@ async def test_out_of_order_sequence_and_old_producer_epoch_are_rejected(
     assert result == ProducePartitionResult(0, code, log_start_offset=0)
 
 
-async def test_produce_over_the_memory_limit_fails_and_names_the_config() -> None:
+async def test_produce_over_the_memory_limit_gets_policy_violation_naming_log_memory_max_bytes() -> (
+    None
+):
     """The client reports the message to the application, and does not send the batch again."""
     stub = await stub_with()
     stub.memory_limit = MemoryLimit(1, MemoryStorage(), 0)

@@ -108,7 +108,9 @@ async def test_fetch_of_an_unknown_partition_returns_an_empty_aborted_transactio
     assert partitions_of(response) == [FetchPartitionResponse(9, code, aborted_transactions=[])]
 
 
-async def test_fetch_of_an_unknown_topic_id_lists_no_aborted_transactions() -> None:
+async def test_fetch_of_an_unknown_topic_id_returns_an_empty_aborted_transactions_list() -> (
+    None
+):
     stub = await FetchStub.with_records()
     response = send(stub, FetchTopic(None, ABSENT_ID, [part()]), version=BY_ID)
     (told,) = partitions_of(response)

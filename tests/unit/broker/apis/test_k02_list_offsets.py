@@ -71,7 +71,7 @@ async def test_consumer_sees_nothing_beyond_the_high_watermark(
     [(LATEST, (-1, 5, 0)), (MAX_TIMESTAMP, (5000, 4, 0)), (3001, (4000, 3, 0))],
 )
 @pytest.mark.parametrize("replica_id", [2, DEBUGGING])
-async def test_replica_lookup_sees_offsets_up_to_the_log_end(
+async def test_list_offsets_from_a_replica_sees_offsets_up_to_the_log_end(
     replica_id: int, timestamp: int, want: tuple[int, int, int]
 ) -> None:
     (found,) = await look_up(await stub_with_records(), timestamp, replica_id=replica_id)
@@ -152,7 +152,7 @@ async def test_latest_offset_is_unavailable_until_a_new_leaders_high_watermark_c
 
 
 @pytest.mark.parametrize(("timestamp", "offset"), [(EARLIEST, 0), (1000, 0), (2500, 1)])
-async def test_new_leader_still_returns_offsets_below_its_high_watermark(
+async def test_new_leader_with_a_lagging_high_watermark_still_lists_offsets_below_it(
     timestamp: int, offset: int
 ) -> None:
     (found,) = await look_up(await new_leader_behind(), timestamp)

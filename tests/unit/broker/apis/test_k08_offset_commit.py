@@ -87,7 +87,7 @@ async def test_unknown_partition_error_takes_precedence_over_a_group_error() -> 
 @pytest.mark.parametrize(
     ("version", "want"), [(8, ErrorCode.ILLEGAL_GENERATION), (9, ErrorCode.GROUP_ID_NOT_FOUND)]
 )
-async def test_unknown_group_error_code_depends_on_the_version(
+async def test_commit_to_an_unknown_group_gets_illegal_generation_in_v8_and_group_id_not_found_in_v9(
     version: int, want: ErrorCode
 ) -> None:
     """Clients understand GROUP_ID_NOT_FOUND from version 9 (KIP-848)."""

@@ -43,7 +43,7 @@ async def test_first_group_lookup_creates_the_offsets_topic() -> None:
         ({"offsets.topic.replication.factor": 3}, ErrorCode.COORDINATOR_NOT_AVAILABLE),
     ],
 )
-async def test_offsets_topic_replication_factor_is_capped_unless_configured(
+async def test_offsets_topic_replication_factor_is_capped_at_the_broker_count_unless_configured(
     config: dict[str, int], want: ErrorCode
 ) -> None:
     stub = BrokerStub(brokers=(1,), config=dict(config))

@@ -23,7 +23,7 @@ async def stub_with_topics(**config: str) -> BrokerStub:
 
 
 @pytest.mark.parametrize("version", [1, 3, 5])
-async def test_delete_by_name_reports_unknown_and_duplicate_topics_separately(
+async def test_delete_by_name_rejects_unknown_and_duplicate_topics_and_deletes_the_others(
     version: int,
 ) -> None:
     stub = await stub_with_topics()
@@ -39,7 +39,9 @@ async def test_delete_by_name_reports_unknown_and_duplicate_topics_separately(
     assert sorted(stub.image.topics) == ["b"]
 
 
-async def test_delete_by_topic_id_rejects_unknown_and_ambiguous_entries() -> None:
+async def test_delete_topics_rejects_unknown_ids_and_entries_with_both_or_neither_of_name_and_id() -> (
+    None
+):
     """From version 6 on a topic is named by name or by id, never by both or neither."""
     stub = await stub_with_topics()
     asked = [

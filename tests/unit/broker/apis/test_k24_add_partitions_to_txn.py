@@ -60,7 +60,9 @@ async def test_several_transactions_are_verified_in_one_request() -> None:
 
 
 @pytest.mark.parametrize("verify_only", [True, False])
-async def test_unknown_partitions_are_checked_before_the_producer_id(verify_only: bool) -> None:
+async def test_unknown_partition_error_takes_precedence_over_an_unknown_producer_id(
+    verify_only: bool,
+) -> None:
     stub = await transacting()
     transaction = {
         "transactional_id": "stranger",

@@ -80,7 +80,7 @@ async def test_transactional_offset_is_visible_only_after_the_commit_marker(
     stub.close()
 
 
-async def test_txn_offset_commit_version_5_adds_the_group_implicitly() -> None:
+async def test_txn_offset_commit_version_5_succeeds_without_add_offsets_to_txn() -> None:
     """See KIP-890."""
     stub, producer = await offering()
     assert await commit(stub, producer, 5, 5) is ErrorCode.NONE
@@ -128,7 +128,7 @@ async def test_txn_offset_commit_from_a_former_member_is_rejected() -> None:
     ("version", "refusal"),
     [(5, ErrorCode.ILLEGAL_GENERATION), (6, ErrorCode.GROUP_ID_NOT_FOUND)],
 )
-async def test_unknown_group_error_code_depends_on_the_version(
+async def test_commit_to_an_unknown_group_gets_illegal_generation_in_v5_and_group_id_not_found_in_v6(
     version: int, refusal: ErrorCode
 ) -> None:
     """Producers know GROUP_ID_NOT_FOUND since KIP-1319."""

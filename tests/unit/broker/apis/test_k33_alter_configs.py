@@ -42,7 +42,7 @@ async def test_alter_configs_resets_omitted_configs(controller_id: int) -> None:
     stub.close()
 
 
-async def test_alter_configs_returns_a_separate_error_for_each_resource() -> None:
+async def test_alter_configs_rejects_invalid_resources_and_still_alters_the_valid_one() -> None:
     """Loggers cannot be replaced, and min.insync.replicas of all brokers cannot be removed."""
     stub = BrokerStub()
     await stub.create("t", [[1]])

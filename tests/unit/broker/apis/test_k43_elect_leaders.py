@@ -47,7 +47,9 @@ async def moved() -> BrokerStub:
 
 
 @pytest.mark.parametrize("version", [0, 1, 2])
-async def test_elect_leaders_returns_a_separate_error_for_each_partition(version: int) -> None:
+async def test_elect_leaders_reports_for_each_partition_why_no_leader_was_elected(
+    version: int,
+) -> None:
     answer = await elect(await moved(), ("b", [0, 1, 9]), ("nope", [0]), version=version)
     assert codes(answer) == {
         "b": [

@@ -44,7 +44,7 @@ async def test_newly_registered_broker_is_fenced_and_gets_a_new_epoch(version: i
     ("version", "clean", "elr"),
     [(4, True, (3,)), (3, True, (3,)), (4, False, ()), (2, True, ())],
 )
-async def test_broker_stays_in_the_elr_only_with_its_correct_previous_epoch(
+async def test_reregistering_broker_stays_in_the_elr_only_if_it_sends_its_previous_broker_epoch(
     version: int, clean: bool, elr: tuple[int, ...]
 ) -> None:
     """That epoch proves a clean shutdown; versions below 3 cannot send it (KIP-966)."""

@@ -52,7 +52,9 @@ async def test_current_and_target_assignments_are_described_during_reconciliatio
 
 
 @pytest.mark.parametrize("version", VERSIONS)
-async def test_classic_unknown_and_empty_group_ids_get_separate_errors(version: int) -> None:
+async def test_classic_or_unknown_group_gets_group_id_not_found_and_an_empty_id_invalid_group_id(
+    version: int,
+) -> None:
     stub = await coordinating()
     await stable(stub)
     groups = await describe(stub, version, "g", "none", "")

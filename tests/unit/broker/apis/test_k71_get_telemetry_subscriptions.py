@@ -16,7 +16,9 @@ SUBSCRIPTION = {
 }
 
 
-async def test_metrics_subscription_enables_the_telemetry_apis_and_pushes() -> None:
+async def test_broker_advertises_telemetry_apis_and_accepts_metrics_once_a_subscription_exists() -> (
+    None
+):
     """A broker without subscriptions does not list the requests, and asks for nothing."""
     stub = BrokerStub()
     before = await stub.ask(

@@ -59,7 +59,7 @@ async def test_limit_ends_the_page_and_the_cursor_names_the_next_partition(
     assert page(await describe(await stub_with_topics(), *names, limit=limit)) == want
 
 
-async def test_broker_partition_size_limit_caps_the_page() -> None:
+async def test_max_request_partition_size_limit_caps_the_partitions_per_response() -> None:
     stub = await stub_with_topics(max_request_partition_size_limit=2)
     assert page(await describe(stub)) == ([("a", [0]), ("b", [0])], ("b", 1))
 

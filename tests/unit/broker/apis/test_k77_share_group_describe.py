@@ -40,7 +40,9 @@ async def test_share_group_members_and_assignments_are_described(version: int) -
 
 
 @pytest.mark.parametrize("version", VERSIONS)
-async def test_unknown_and_empty_group_ids_get_separate_errors(version: int) -> None:
+async def test_unknown_group_gets_group_id_not_found_and_an_empty_id_invalid_group_id(
+    version: int,
+) -> None:
     stub = await sharing()
     answer = await stub.ask(
         ApiKey.SHARE_GROUP_DESCRIBE,

@@ -215,7 +215,9 @@ async def test_share_session_limit_is_enforced() -> None:
     stub.close()
 
 
-async def test_share_fetch_returns_partition_level_errors() -> None:
+async def test_share_fetch_gets_a_partition_error_for_an_unknown_group_or_partition_or_a_non_leader() -> (
+    None
+):
     stub = await reading()
     await stub.create("away", [[2]])
     unread = await fetch(stub, 0, OTHER, group_id="never", max_wait=1_000)

@@ -16,7 +16,7 @@ from tests.support.replica_cell import Cell
 TOPIC = TopicPartition("t", 0)
 
 
-def test_leader_hint_comes_from_the_brokers_metadata() -> None:
+def test_current_leader_returns_leader_id_and_epoch_or_none_for_an_unknown_partition() -> None:
     cell = Cell()
     cell.create(replicas=(2, 3))
     assert current_leader(cell[1].image, TOPIC) == (2, 0)

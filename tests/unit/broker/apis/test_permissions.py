@@ -131,7 +131,7 @@ async def test_missing_cluster_permission_fails_the_whole_request(
 
 
 @pytest.mark.parametrize("readable", ["t", "none"])
-async def test_fetch_with_an_unauthorized_topic_still_waits_for_the_others(
+async def test_fetch_with_an_unauthorized_topic_still_waits_for_records_of_authorized_topics(
     readable: str,
 ) -> None:
     """The response has both when a record arrives, or at once if no partition can be read."""

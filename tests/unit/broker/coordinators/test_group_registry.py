@@ -29,7 +29,9 @@ async def test_group_with_the_minimum_int_hash_maps_to_partition_0() -> None:
     stub.close()
 
 
-async def test_group_mapping_uses_the_actual_offsets_topic_partition_count() -> None:
+async def test_group_id_is_hashed_over_the_actual_partition_count_once_the_offsets_topic_exists() -> (
+    None
+):
     """`offsets.topic.num.partitions` applies only until the topic exists."""
     stub = BrokerStub()
     assert stub.groups.partition_for("g") == 103 % 50

@@ -5,7 +5,9 @@ from __future__ import annotations
 from minikafka.broker.coordinators.group_registry import MEMBERS_MAX, ConnectedMembers
 
 
-def test_disconnect_forgets_the_members_last_seen_on_that_connection() -> None:
+def test_closing_a_connection_marks_only_group_members_that_last_used_it_as_disconnected() -> (
+    None
+):
     members = ConnectedMembers()
     members.record_connection("g", "first", 1)
     members.record_connection("g", "second", 1)
@@ -16,7 +18,7 @@ def test_disconnect_forgets_the_members_last_seen_on_that_connection() -> None:
     assert ("g", "second") in members
 
 
-def test_in_process_member_is_not_tracked_as_connected() -> None:
+def test_group_member_without_a_network_connection_does_not_count_as_connected() -> None:
     """A member without a connection is not tracked, so a clock advance expires its session."""
     members = ConnectedMembers()
     members.record_connection("g", "m", 0)

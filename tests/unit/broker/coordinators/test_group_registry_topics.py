@@ -8,7 +8,9 @@ from minikafka.core.metadata.image_parts import MetadataDelta
 from tests.support.broker_stub import BrokerStub
 
 
-async def test_group_topic_view_reports_created_and_deleted_topics() -> None:
+async def test_updating_the_coordinators_topic_metadata_returns_the_created_and_deleted_topics() -> (
+    None
+):
     stub = BrokerStub()
     topics = GroupTopics()
     before = stub.image
@@ -29,7 +31,7 @@ async def test_group_topic_view_reports_created_and_deleted_topics() -> None:
     stub.close()
 
 
-async def test_fencing_a_broker_does_not_change_the_group_topic_view() -> None:
+async def test_fencing_a_broker_is_not_a_topic_change_for_the_group_coordinator() -> None:
     """A group cares for partitions and racks; the hash is not computed again."""
     stub = BrokerStub()
     topics = GroupTopics()

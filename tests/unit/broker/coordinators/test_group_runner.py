@@ -78,7 +78,9 @@ async def test_offsets_of_one_commit_are_written_in_one_batch() -> None:
     assert {each.timestamp_ms for each in records} == {stub.clock.wall_ms()}
 
 
-async def test_coordinator_answers_commits_and_reads_in_offsets_log_order() -> None:
+async def test_offset_commits_and_reads_awaiting_replication_are_answered_in_arrival_order() -> (
+    None
+):
     """Reads are answered in log order too, because they may have seen uncommitted state."""
     stub = await coordinating(replicas=(1, 2))
     order: list[str] = []
@@ -119,7 +121,7 @@ async def test_commit_under_min_isr_gets_coordinator_not_available() -> None:
 
 
 @pytest.mark.realtime
-async def test_write_that_is_not_committed_in_time_fails_and_may_be_seen_later() -> None:
+async def test_timed_out_offset_commit_fails_but_takes_effect_once_it_is_replicated() -> None:
     """offsets.commit.timeout.ms; an indefinite failure, like any of acks=all."""
     stub = await coordinating(replicas=(1, 2), **{"offsets.commit.timeout.ms": 10})
     answer = commit(stub, 5)
@@ -190,7 +192,9 @@ async def test_isr_change_does_not_reload_the_coordinator() -> None:
 
 
 @pytest.mark.realtime
-async def test_group_timers_fire_without_further_requests() -> None:
+async def test_join_completes_after_the_initial_rebalance_delay_without_further_requests() -> (
+    None
+):
     stub = await coordinating(**{"group.initial.rebalance.delay.ms": 5})
     waiting = joining(stub, 3)
     await asyncio.sleep(0)
@@ -211,7 +215,9 @@ async def test_group_timers_fire_without_further_requests() -> None:
         (ErrorCode.ILLEGAL_GENERATION, ErrorCode.ILLEGAL_GENERATION),
     ],
 )
-def test_log_errors_are_mapped_to_coordinator_errors(code: ErrorCode, want: ErrorCode) -> None:
+def test_offsets_log_append_errors_are_mapped_to_coordinator_error_codes(
+    code: ErrorCode, want: ErrorCode
+) -> None:
     """A consumer knows nothing of the partition behind its group."""
     assert append_error_to_coordinator_error(code) == want
 
@@ -231,7 +237,9 @@ class Looking:
         self.heard.append("decided" if decision is not None else "heard from the log")
 
 
-async def test_observer_is_notified_of_group_commands_their_results_and_log_commits() -> None:
+async def test_observer_is_notified_of_an_accepted_offset_commit_but_not_of_a_rejected_one() -> (
+    None
+):
     stub = await coordinating(replicas=(1, 2))
     looking = Looking()
     partition = hosted(stub)

@@ -108,7 +108,7 @@ async def test_concurrent_callers_share_producer_id_blocks() -> None:
     [KafkaError(ErrorCode.REQUEST_TIMED_OUT), ErrorCode.STALE_BROKER_EPOCH],
     ids=["not reached", "refused"],
 )
-async def test_failed_block_request_fails_its_waiters_but_not_later_callers(
+async def test_failed_allocate_producer_ids_request_fails_waiting_callers_but_not_later_ones(
     failure: KafkaError | ErrorCode,
 ) -> None:
     source = Source()

@@ -116,7 +116,9 @@ async def test_transaction_verification_precedes_record_validation() -> None:
     stub.close()
 
 
-async def test_later_batches_are_rejected_until_a_rejected_batch_is_retried() -> None:
+async def test_next_batch_gets_out_of_order_sequence_until_the_one_that_failed_verification_is_resent() -> (
+    None
+):
     """The producer could never write the refused one otherwise (KIP-890)."""
     stub = await transacting()
     _, *ids = await init(stub)
@@ -173,7 +175,9 @@ async def test_missing_coordinator_gets_retriable_not_enough_replicas() -> None:
     stub.close()
 
 
-async def test_marker_written_during_verification_invalidates_it() -> None:
+async def test_verification_fails_with_invalid_txn_state_if_an_abort_marker_is_written_meanwhile() -> (
+    None
+):
     """Otherwise the batch would start a hanging transaction."""
     stub = await transacting()
     partition = stub.hosted("t")
@@ -195,7 +199,9 @@ def lead(stub: BrokerStub, leader: int) -> None:
     stub.replay((PartitionChanged(topic.topic_id, 0, now.isr, leader, *epochs),))
 
 
-async def test_marker_replicated_from_another_leader_invalidates_verification() -> None:
+async def test_verification_fails_with_invalid_txn_state_if_an_abort_marker_is_replicated_meanwhile() -> (
+    None
+):
     """The leader changes twice while the coordinator is asked, and the transaction ends."""
     stub = await transacting()
     await stub.create("moved", [[1, 2]])
@@ -212,7 +218,7 @@ async def test_marker_replicated_from_another_leader_invalidates_verification() 
 
 
 @pytest.mark.parametrize("version", [11, 12])
-async def test_broker_elected_during_verification_does_not_append_the_unverified_batch(
+async def test_broker_that_becomes_partition_leader_mid_produce_rejects_the_unverified_batch(
     version: int,
 ) -> None:
     """The batch could start a hanging transaction."""

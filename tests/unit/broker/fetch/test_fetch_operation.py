@@ -213,7 +213,9 @@ def test_fetch_session_rotates_through_partitions_when_max_bytes_is_small(
     assert not waiting.done
 
 
-def test_fetch_session_moves_only_partitions_with_records_to_the_end(cell: Cell) -> None:
+def test_partitions_that_returned_records_come_last_in_the_sessions_next_fetch_response(
+    cell: Cell,
+) -> None:
     cell[1].produce(b"a")
     session = fetch(cell, asked(0), session_epoch=0).result().session_id
     first = fetch(cell, asked(9, index=1), session_id=session, session_epoch=1)
@@ -222,7 +224,9 @@ def test_fetch_session_moves_only_partitions_with_records_to_the_end(cell: Cell)
     assert sizes(again.result()) == [(1, 0), (0, 1)]
 
 
-def test_next_session_request_completes_the_delayed_fetch_as_empty(cell: Cell) -> None:
+def test_waiting_fetch_returns_empty_when_the_next_fetch_of_its_session_arrives(
+    cell: Cell,
+) -> None:
     session = fetch(cell, asked(0), session_epoch=0, min_bytes=0).result().session_id
     parked = fetch(cell, session_id=session, session_epoch=1)
     assert not parked.done

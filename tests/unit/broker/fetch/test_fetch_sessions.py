@@ -132,7 +132,9 @@ def test_forgotten_partition_is_dropped_from_the_session(cell: Cell) -> None:
     assert len(cell[1].partition(index=3).log_end_moved.watchers) == 0
 
 
-def test_next_session_request_completes_the_delayed_fetch_as_empty(cell: Cell) -> None:
+def test_waiting_fetch_returns_empty_when_the_next_fetch_of_its_session_arrives(
+    cell: Cell,
+) -> None:
     fetcher = Fetcher(cell)
     first = fetcher.go_on()
     second = fetcher.go_on()

@@ -80,7 +80,9 @@ def test_follower_fetch_from_a_non_replica_is_rejected(cell: Cell) -> None:
     assert find_partition(cell[1].replicas, target(replica=2), from_replica=True).leader
 
 
-def test_cached_partition_is_not_used_after_topic_deletion(cell: Cell) -> None:
+def test_repeated_fetch_after_topic_deletion_gets_unknown_topic_or_partition(
+    cell: Cell,
+) -> None:
     made = target(current_leader_epoch=0)
     found = find_partition(cell[1].replicas, made, from_replica=False)
     assert find_partition(cell[1].replicas, made, from_replica=False) is found
@@ -90,7 +92,9 @@ def test_cached_partition_is_not_used_after_topic_deletion(cell: Cell) -> None:
     assert refused(cell, made) == ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
 
 
-def test_cached_partition_with_an_old_leader_epoch_is_fenced(cell: Cell) -> None:
+def test_repeated_fetch_after_leadership_is_lost_and_regained_gets_fenced_leader_epoch(
+    cell: Cell,
+) -> None:
     made = target(current_leader_epoch=0)
     find_partition(cell[1].replicas, made, from_replica=False)
     for epoch, leader in ((1, 2), (2, 1)):
@@ -114,7 +118,9 @@ def test_consumer_fetch_stops_at_a_segment_boundary(cell: Cell) -> None:
     assert [batch.base_offset for batch in follower.batches] == [0, 1]
 
 
-def test_only_stale_metadata_errors_can_delay_a_follower_fetch() -> None:
+def test_only_not_leader_and_unknown_topic_or_leader_epoch_count_as_stale_metadata_errors() -> (
+    None
+):
     worth = {code for code in ErrorCode if is_stale_metadata_error(code)}
     assert worth == {
         ErrorCode.UNKNOWN_TOPIC_ID,
@@ -172,7 +178,9 @@ def test_aborted_transactions_is_a_list_only_for_read_committed(cell: Cell) -> N
 # --- quiet ---
 
 
-def test_partition_is_idle_until_its_offsets_or_leader_epoch_change(cell: Cell) -> None:
+def test_follower_fetch_counts_as_caught_up_until_partition_offsets_or_the_leader_epoch_differ(
+    cell: Cell,
+) -> None:
     made = target(replica=2)
     assert not is_caught_up(made, from_replica=True), "never looked at"
     told = read(cell, made, from_replica=True)
@@ -201,7 +209,9 @@ def test_partition_is_idle_until_its_offsets_or_leader_epoch_change(cell: Cell) 
     assert not is_caught_up(made, from_replica=True), "an error is owed"
 
 
-def test_partition_is_not_idle_until_the_leader_records_the_follower_offset(cell: Cell) -> None:
+def test_follower_fetch_does_not_count_as_caught_up_until_the_leader_has_stored_its_offset(
+    cell: Cell,
+) -> None:
     """Otherwise a new leader's high watermark would not advance."""
     made = target(replica=2, current_leader_epoch=-1)
     told = read(cell, made, from_replica=True)

@@ -53,7 +53,9 @@ async def test_responses_keep_request_order_when_completed_out_of_order(
 
 
 @both
-async def test_response_is_never_delivered_synchronously(transport: Transport) -> None:
+async def test_response_is_not_delivered_before_the_call_that_sends_the_request_returns(
+    transport: Transport,
+) -> None:
     """A response never arrives during the call, so the caller can update its state first."""
     async with ends(transport) as pair:
         assert not pair.ask(1).done
@@ -331,7 +333,9 @@ async def test_peer_close_fails_pending_requests_and_the_next_one_reconnects() -
         await again.stop()
 
 
-async def test_request_on_a_closing_connection_fails_cleanly() -> None:
+async def test_request_on_a_closing_connection_fails_with_channel_closed_and_no_unhandled_exception() -> (
+    None
+):
     """asyncio calls `connection_lost` only in a later turn of the loop."""
     async with ends("tcp", timeout_ms=60_000) as pair:
         pair.ask(1)

@@ -135,7 +135,7 @@ def test_large_frame_is_received_without_copying() -> None:
     assert peer.frames[0].obj is place.obj
 
 
-def test_frames_do_not_share_memory() -> None:
+def test_each_received_frame_has_its_own_buffer_that_later_reads_do_not_overwrite() -> None:
     """A frame belongs to its receiver: later reads must not write to it."""
     peer = Peer()
     peer.send(framed(b"first", b"second"))
@@ -179,7 +179,7 @@ def test_responses_are_sent_in_request_order(order: list[int]) -> None:
     assert b"".join(peer.transport.writes) == b"".join(b"answer%d;" % n for n in range(6))
 
 
-def test_responses_to_one_socket_read_share_one_write() -> None:
+def test_requests_received_in_one_socket_read_are_answered_in_one_socket_write() -> None:
     peer = Peer(answer_at_once=True)
     peer.send(framed(*(b"%d" % n for n in range(10))))
     assert peer.transport.writes == [b"0123456789"]
@@ -336,7 +336,7 @@ def test_muted_connection_stops_reading_when_its_buffer_is_full() -> None:
     assert peer.transport.calls == ["pause", "resume"]
 
 
-def test_delayed_request_waits_until_the_connection_is_unmuted() -> None:
+def test_call_when_unmuted_defers_callbacks_while_muted_and_keeps_their_order() -> None:
     """A slow link may deliver it while another request is under way."""
     peer = Peer()
     order: list[str] = []
@@ -350,7 +350,7 @@ def test_delayed_request_waits_until_the_connection_is_unmuted() -> None:
     assert order == ["first", "second", "third"]
 
 
-def test_dropped_response_closes_the_connection_after_earlier_responses() -> None:
+def test_closing_instead_of_responding_first_sends_the_responses_to_earlier_requests() -> None:
     peer = Peer()
     peer.send(framed(b"a", b"b", b"c"))
     first, lost, last = peer.slots
@@ -392,7 +392,9 @@ def test_responses_to_pipelined_requests_share_socket_writes() -> None:
     assert len(peer.transport.writes) < 100
 
 
-def test_response_is_written_before_the_next_request_closes_the_connection() -> None:
+def test_buffered_response_is_sent_before_an_invalid_frame_length_closes_the_connection() -> (
+    None
+):
     """Its write was still waiting for further responses."""
     peer = SerialPeer()
     peer.send(framed(b"valid") + b"\xff" * 4)

@@ -101,7 +101,7 @@ def test_lowering_latency_does_not_reorder_messages() -> None:
     assert wire.numbers() == [1, 2]
 
 
-def test_partition_holds_messages_already_in_flight() -> None:
+def test_network_partition_holds_back_in_flight_messages_until_it_is_healed() -> None:
     wire = Wire()
     wire.links.apply_link_fault(SetLink((1,), (2,), latency=0.1))
     wire.send(1, 2)

@@ -24,7 +24,7 @@ from tests.unit.broker.net.answerers import VERSION, ends
         ("tcp", 1, MemoryChannel),
     ],
 )
-async def test_channel_uses_the_configured_transport_except_to_the_broker_itself(
+async def test_channel_to_another_broker_uses_the_configured_transport_and_to_itself_is_in_memory(
     transport: str, target: int, kind: type
 ) -> None:
     network = Network(asyncio.get_running_loop(), transport)  # type: ignore[arg-type]

@@ -40,7 +40,7 @@ async def listening(echo: Echo, frame_bytes_max: int = 100) -> Server:
     return server
 
 
-async def test_frames_are_answered_over_a_socket() -> None:
+async def test_server_answers_requests_over_tcp_and_numbers_its_connections_from_1() -> None:
     """Each connection has a number of its own, from 1."""
     echo = Echo()
     server = await listening(echo)
@@ -118,7 +118,7 @@ async def test_stop_closes_every_connection_and_the_port() -> None:
     writer.close()
 
 
-async def test_lost_connections_are_forgotten() -> None:
+async def test_server_stops_tracking_connections_that_their_clients_have_closed() -> None:
     """The server keeps no record of a connection that its client has closed."""
     server = await listening(Echo())
     for _ in range(3):
@@ -277,7 +277,7 @@ async def test_file_descriptor_exhaustion_is_logged_once(
     ]
 
 
-async def test_stop_works_if_remove_reader_and_setsockopt_fail(
+async def test_server_stop_closes_connections_even_if_remove_reader_and_setsockopt_raise(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     """The loop of Windows has no readers, and macOS refuses SO_LINGER after a reset."""
@@ -311,7 +311,9 @@ async def test_stop_does_not_hang_on_a_half_initialized_connection(
 
 
 @pytest.mark.skipif(sys.platform != "linux", reason="only Linux can shut a listener down")
-async def test_port_closes_although_another_process_has_the_socket() -> None:
+async def test_stopped_server_refuses_connections_even_if_a_duplicate_of_its_socket_is_still_open() -> (
+    None
+):
     """A child has the socket for a moment after the fork; here a copy stands for it."""
     server = await listening(Echo())
     assert server._server is not None

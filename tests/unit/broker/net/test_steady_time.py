@@ -17,7 +17,7 @@ def steady() -> tuple[ManualLoop, SteadyTime]:
     return loop, SteadyTime(loop.as_loop)
 
 
-def test_event_loop_stall_advances_cluster_time_by_a_bounded_amount() -> None:
+def test_long_event_loop_stall_barely_advances_steady_time_and_fires_no_timer() -> None:
     loop, time = steady()
     began = time.time()
     called: list[float] = []
@@ -28,7 +28,7 @@ def test_event_loop_stall_advances_cluster_time_by_a_bounded_amount() -> None:
     assert time.time() - began == pytest.approx(STEP_S)
 
 
-def test_busy_event_loop_does_not_advance_cluster_time_past_due_timers() -> None:
+def test_time_spent_in_one_long_event_loop_turn_barely_counts_towards_a_timers_delay() -> None:
     loop, time = steady()
     began = time.time()
     called: list[float] = []
@@ -83,7 +83,9 @@ def test_cancelled_timers_do_not_accumulate() -> None:
     assert len(time._heap) < 200
 
 
-async def test_failing_timer_is_reported_and_does_not_stop_the_others() -> None:
+async def test_timer_exception_goes_to_the_loops_exception_handler_and_other_timers_still_fire() -> (
+    None
+):
     """The loop's exception handler gets the error."""
     loop = asyncio.get_running_loop()
     reported: list[dict[str, Any]] = []

@@ -42,7 +42,9 @@ def test_no_metadata_is_published_before_the_broker_registers() -> None:
     assert host.applied == []
 
 
-def test_publishing_waits_for_the_registration_record() -> None:
+def test_metadata_is_not_published_until_it_contains_the_brokers_own_registration_record() -> (
+    None
+):
     """The response can arrive first. The broker epoch is the offset of the record."""
     host = Host()
     host.broker_epoch = 9
@@ -52,7 +54,9 @@ def test_publishing_waits_for_the_registration_record() -> None:
     assert host.offsets() == [10]
 
 
-def test_late_registration_response_starts_metadata_publishing() -> None:
+def test_metadata_received_before_the_registration_response_is_published_once_that_arrives() -> (
+    None
+):
     host = Host()
     host.publisher.publish(image(10), CHANGE)
     host.broker_epoch = 9

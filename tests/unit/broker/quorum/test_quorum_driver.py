@@ -145,7 +145,9 @@ async def test_single_voter_becomes_controller_on_start() -> None:
     assert host.driver.controller is None
 
 
-async def test_metadata_change_is_published_before_the_response() -> None:
+async def test_controller_operation_returns_only_after_its_metadata_change_is_published() -> (
+    None
+):
     host = Host()
     assert await host.driver.run_controller_operation(writing("1234")) == "1234"
     assert host.published[-1] is host.metadata.image
@@ -164,7 +166,9 @@ def creating_wide_topic(controller: object, now_ms: int) -> Decision[None]:
     return Decision((TopicCreated("wide", topic_id), *partitions), None)
 
 
-async def test_metadata_records_of_a_large_topic_are_applied_in_several_steps() -> None:
+async def test_large_topic_creation_is_applied_in_chunks_so_other_controller_operations_can_run() -> (
+    None
+):
     """Its image comes with the last part; heartbeats are answered between the parts."""
     host = Host(request_timeout_ms=60_000)
     creation = asyncio.ensure_future(host.driver.run_controller_operation(creating_wide_topic))

@@ -21,7 +21,7 @@ def answered(error: ErrorCode) -> VoteAnswer:
     return parse_vote_response(build_response(ApiKey.VOTE, VOTE_VERSION, shape))
 
 
-def test_fenced_vote_response_reveals_the_current_leader() -> None:
+def test_current_leader_is_read_from_a_vote_response_with_fenced_leader_epoch() -> None:
     """A removed voter has no other source, because the leader contacts only voters."""
     assert answered(ErrorCode.FENCED_LEADER_EPOCH) == VoteAnswer(6, 1, False)
 

@@ -112,7 +112,9 @@ async def test_acks_all_is_refused_once_the_isr_is_under_the_minimum() -> None:
 
 @pytest.mark.parametrize("seed", [CONTROLLER_LEADS, OBSERVER_LEADS])
 @pytest.mark.realtime
-async def test_fenced_broker_leaves_the_isr_at_once_and_comes_back(seed: int) -> None:
+async def test_fenced_broker_leaves_the_isr_at_once_and_rejoins_after_the_network_heals(
+    seed: int,
+) -> None:
     """Neither change waits for `replica.lag.time.max.ms`."""
     config = {**SHORT, "replica.lag.time.max.ms": 600_000, "broker.session.timeout.ms": 300}
     async with AsyncCluster(brokers=3, config=config, seed=seed) as cluster:
@@ -207,7 +209,7 @@ def test_rejected_isr_change_is_cleared_and_can_be_proposed_again(code: ErrorCod
 @pytest.mark.parametrize(
     "code", [ErrorCode.FENCED_LEADER_EPOCH, ErrorCode.INVALID_UPDATE_VERSION]
 )
-def test_isr_change_with_a_stale_epoch_stays_pending(
+def test_isr_change_rejected_for_a_stale_epoch_keeps_the_maximal_isr_and_is_not_resent(
     code: ErrorCode,
 ) -> None:
     """An earlier attempt may have succeeded, so the maximal ISR applies until metadata arrives."""
@@ -260,7 +262,7 @@ def test_isr_change_confirmed_by_metadata_is_not_resent() -> None:
     assert len(controller.asked) == 1
 
 
-def test_isr_change_is_not_resent_after_close() -> None:
+def test_failed_alter_partition_request_is_not_retried_after_its_sender_is_closed() -> None:
     controller = Controller()
     controller.changes.maybe_request_change(controller.partition)
     controller.answers[-1].set_exception(ChannelClosed("cut"))

@@ -130,7 +130,7 @@ def test_idle_producers_expire_after_producer_id_expiration_ms() -> None:
     cell.close()
 
 
-def test_expiry_of_producers_follows_the_dynamic_config() -> None:
+def test_changed_producer_id_expiration_ms_takes_effect_without_a_restart() -> None:
     """producer.id.expiration.ms is one of those that change without a restart (KIP-226)."""
     cell = Cell()
     cell.create()

@@ -83,7 +83,9 @@ def test_follower_uses_one_fetch_session_for_all_partitions_of_a_leader(cell: Ce
     assert set(named) == {7}
 
 
-def test_partition_added_while_a_fetch_waits_is_followed_at_once(cell: Cell) -> None:
+def test_new_partition_is_replicated_without_waiting_for_the_current_long_poll_to_end(
+    cell: Cell,
+) -> None:
     """The new topic does not wait for the end of the long poll."""
     cell.create("old", number=0)
     cell.loop.run()
@@ -138,7 +140,7 @@ def test_two_topics_fetched_before_the_leader_knows_them_replicate_without_backo
     assert [answer.done for answer in answers] == [True, True]
 
 
-def test_new_leader_records_the_offsets_of_follower_fetches_that_arrived_early(
+def test_leader_learns_the_offsets_of_followers_that_fetched_before_it_knew_the_partition(
     cell: Cell,
 ) -> None:
     cell.create(run=False)

@@ -100,7 +100,7 @@ class Following:
         return [p.fetch_offset for topic in self.last.topics for p in topic.partitions]
 
 
-def test_first_fetch_is_a_full_fetch_without_max_wait() -> None:
+def test_first_follower_fetch_is_a_full_fetch_with_max_wait_ms_0() -> None:
     """It names everything with its epochs, and the broker epoch for the ISR (KIP-903)."""
     following = Following()
     request = following.last
@@ -206,7 +206,9 @@ def test_diverging_epoch_truncates_and_fetches_from_the_new_log_end() -> None:
     assert following.last.topics[0].partitions[0].last_fetched_epoch == 1
 
 
-def test_truncation_below_the_high_watermark_counts_as_lost_records() -> None:
+def test_follower_truncating_below_its_high_watermark_increases_the_records_lost_counter() -> (
+    None
+):
     """It was committed, and an unclean leader lacks it."""
     following = Following()
     log = following.partition.log

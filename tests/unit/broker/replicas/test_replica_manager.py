@@ -63,7 +63,7 @@ def test_leaderless_partition_keeps_its_log_and_rejects_requests(cell: Cell) -> 
         assert refused(member, "t", 0) == ErrorCode.NOT_LEADER_OR_FOLLOWER
 
 
-def test_isr_change_keeps_the_leader_state(cell: Cell) -> None:
+def test_isr_change_updates_the_partitions_leader_state_in_place(cell: Cell) -> None:
     before = cell[1].partition().leader
     cell.change(leader=1, leader_epoch=0, isr=(1, 2), partition_epoch=1)
     after = cell[1].partition().leader
@@ -72,7 +72,9 @@ def test_isr_change_keeps_the_leader_state(cell: Cell) -> None:
     assert (after.isr, after.partition_epoch) == ((1, 2), 1)
 
 
-def test_isr_update_rechecks_caught_up_followers_immediately(cell: Cell) -> None:
+def test_leader_immediately_asks_to_expand_a_new_isr_that_omits_a_caught_up_follower(
+    cell: Cell,
+) -> None:
     """An incremental fetch omits an unchanged offset, so it would not trigger the check."""
     leader = cell[1]
     leader.wishes.clear()
@@ -105,7 +107,7 @@ def test_non_replica_broker_returns_not_leader_or_follower() -> None:
         (("t", -1), ErrorCode.UNKNOWN_TOPIC_OR_PARTITION),
     ],
 )
-def test_lookup_of_an_unknown_topic_or_partition_raises_the_matching_error(
+def test_lookup_of_a_missing_topic_or_partition_raises_unknown_topic_or_partition(
     cell: Cell, arguments: tuple[str, int], code: ErrorCode
 ) -> None:
     assert refused(cell[1], *arguments) == code

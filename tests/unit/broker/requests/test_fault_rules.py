@@ -38,7 +38,7 @@ def met(table: FaultRules, count: int, **request: Any) -> str:
         ({"nth": 3, "times": 2}, "--xx--"),
     ],
 )
-def test_times_and_nth_options_select_the_requests_that_fail(
+def test_fault_rule_fires_from_the_nth_request_for_the_given_number_of_times(
     trigger: dict[str, int], pattern: str
 ) -> None:
     table = rules()
@@ -99,7 +99,7 @@ def test_only_one_error_rule_fires_per_request() -> None:
     assert table.active == ()
 
 
-def test_nth_option_counts_requests_failed_by_other_rules() -> None:
+def test_fault_rule_for_the_nth_request_also_counts_requests_dropped_by_other_rules() -> None:
     """Rules for the second and third request fail those two, not the second and fourth."""
     table = rules()
     for nth in (2, 3):
@@ -119,7 +119,7 @@ def test_rules_for_different_partitions_apply_to_the_same_request() -> None:
     ]
 
 
-def test_removing_a_hold_rule_releases_its_requests() -> None:
+def test_removing_a_fault_rule_releases_the_requests_it_was_holding_back() -> None:
     table, woken = rules(), []
     with table.add(FaultRule(hold=True)) as fault:
         fault.on_release.append(lambda: woken.append(True))

@@ -105,7 +105,9 @@ def sent(key: ApiKey, version: int) -> Any:
 
 
 @pytest.mark.parametrize(("key", "version"), VERSIONS)
-def test_injected_error_affects_only_its_own_response_entry(key: ApiKey, version: int) -> None:
+def test_error_injected_for_one_resource_is_not_set_on_the_other_resources_in_the_response(
+    key: ApiKey, version: int
+) -> None:
     parts = list(resources_named_in(sent(key, version)))
     assert len(parts) >= 2
     wrong, code = parts[1], ErrorCode.NOT_LEADER_OR_FOLLOWER
@@ -134,7 +136,9 @@ def codes_in(value: Any) -> list[int]:
 
 
 @pytest.mark.parametrize(("key", "version"), VERSIONS)
-def test_removing_one_request_entry_keeps_the_others(key: ApiKey, version: int) -> None:
+def test_removing_one_resource_from_a_request_leaves_an_encodable_request_with_the_others(
+    key: ApiKey, version: int
+) -> None:
     """A part that fails is removed from the request before the request runs."""
     request = sent(key, version)
     parts = list(resources_named_in(request))
@@ -145,7 +149,9 @@ def test_removing_one_request_entry_keeps_the_others(key: ApiKey, version: int) 
     assert encode_request(key, version, 1, "c", rest)
 
 
-def test_produce_response_has_no_transaction_level_error_field() -> None:
+def test_produce_response_has_an_error_field_for_a_partition_but_not_for_a_transactional_id() -> (
+    None
+):
     """Produce has errors only for partitions, so a rule without a topic fails each of them."""
     partition = ResourceRef(transactional_id="t", topic="a", partition=0)
     assert has_error_field_for(ApiKey.PRODUCE, 9, [partition])

@@ -32,7 +32,7 @@ class Refused(Persister):
 
 
 @pytest.mark.parametrize(("wanted_for", "attempts"), [(0, 1), (2, 3), (99, 5)])
-async def test_share_state_write_is_retried_only_while_it_is_still_needed(
+async def test_failed_share_state_write_is_retried_until_the_caller_gives_up_or_five_attempts_fail(
     wanted_for: int, attempts: int
 ) -> None:
     """Otherwise a former leader would write stale state."""

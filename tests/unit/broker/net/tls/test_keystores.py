@@ -126,7 +126,9 @@ def test_pem_parsing_tolerates_encodings_comments_and_whitespace(
     assert read_truststore(configs) == trusted
 
 
-def test_damaged_or_ambiguous_stores_are_rejected(tmp_path: Path) -> None:
+def test_malformed_pem_or_conflicting_keystore_and_truststore_configs_raise_a_config_error(
+    tmp_path: Path,
+) -> None:
     """A certificate must never be skipped silently."""
     files = TlsFiles(tmp_path)
     key, text = files.issue("broker", "localhost"), files.ca_file.read_text()

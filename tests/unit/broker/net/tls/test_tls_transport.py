@@ -127,7 +127,7 @@ async def test_client_without_a_certificate_gets_an_alert(
     assert "TLS failed: peer did not return a certificate" in caplog.text
 
 
-async def test_client_that_does_not_trust_the_broker_is_reported(
+async def test_broker_logs_the_cause_when_a_client_does_not_trust_its_certificate(
     tmp_path: Path, caplog: pytest.LogCaptureFixture
 ) -> None:
     """The log has the reason that the client sent."""
