@@ -230,7 +230,9 @@ def test_simulation_rejects_invalid_link_faults(network):
     assert sim.run(scenario, seed=1, voters=1).error is None
 
 
-def test_simulation_accepts_legacy_network_fault_calls_and_logs_ineffective_ones(caplog):
+def test_simulated_network_faults_accept_legacy_arguments_and_warn_if_they_have_no_effect(
+    caplog,
+):
     async def scenario(s):
         s.host("shop")
         for name, arguments in RELEASED_IN_SIMULATION:

@@ -144,7 +144,9 @@ def test_shared_folder_is_deleted_when_its_last_user_releases_it(tmp_path: Path)
     assert system.acquire_shared_folder_lock(folder) is None
 
 
-def test_write_to_a_closed_pipe_is_recognized(tmp_path: Path) -> None:
+def test_broken_pipe_error_is_distinguished_from_an_invalid_argument_error_on_a_file(
+    tmp_path: Path,
+) -> None:
     """Windows reports it as an invalid argument."""
     reader, writer = os.pipe()
     os.close(reader)

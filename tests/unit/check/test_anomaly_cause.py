@@ -77,7 +77,7 @@ def test_cause_of_a_loss_is_inferred_from_what_the_brokers_saw(
 @pytest.mark.parametrize(
     "steps", [[RECEIVED, SENT, COMMITTED, STORED], [RECEIVED, COMMITTED, SENT, STORED]]
 )
-def test_result_dropped_as_a_duplicate_is_blamed_on_renumbered_sequences(
+def test_loss_is_blamed_on_reused_producer_sequences_if_another_record_has_the_acked_offset(
     steps: list[RunStep],
 ) -> None:
     """The result of another record is where this one's was acknowledged."""

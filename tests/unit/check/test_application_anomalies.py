@@ -118,7 +118,7 @@ def test_loss_is_blamed_on_an_unchecked_send_error() -> None:
 
 
 @pytest.mark.parametrize(("commits", "anomaly"), [([COMMITTED], "lost"), ([], "stuck")])
-def test_record_set_aside_for_retry_counts_as_lost_only_once_it_is_committed(
+def test_record_left_in_a_retry_topic_is_lost_if_its_offset_is_committed_and_otherwise_stuck(
     commits: list[tuple[StepKind, object]], anomaly: str
 ) -> None:
     """Otherwise the next process receives it again."""
@@ -177,7 +177,7 @@ KILLED, SIGNALLED = ("killed", None), ("signalled", None)
         ([KILLED], [], AnomalyCause.FROM_BEGINNING),
     ],
 )
-def test_avoidable_duplicate_is_not_blamed_on_a_process_kill(
+def test_duplicate_from_a_missing_or_off_by_one_commit_is_not_blamed_on_a_process_kill(
     end: list[tuple[StepKind, object]], commits: list[int], cause: AnomalyCause
 ) -> None:
     """Each cause is shown once, so the repeats after a kill would hide those of a mistake."""
@@ -232,7 +232,7 @@ def test_behavior_also_seen_without_faults_is_not_reported_as_an_anomaly() -> No
         ([("stopped", None), ("started", None), RECEIVED], AnomalyCause.TAKEN_FOR_DONE),
     ],
 )
-def test_dropped_write_is_blamed_only_on_the_process_that_saw_the_failure(
+def test_loss_is_blamed_on_an_ignored_write_error_unless_the_process_restarted_after_it(
     restart: list[tuple[StepKind, object]], cause: AnomalyCause
 ) -> None:
     """A process that ends after the failure does the right thing, and its successor does not."""
@@ -253,7 +253,7 @@ def test_dropped_write_is_blamed_only_on_the_process_that_saw_the_failure(
         ([("signalled", None), COMMITTED, ("killed", None)], False),
     ],
 )
-def test_auto_commit_timer_is_not_blamed_for_a_possible_commit_on_close(
+def test_loss_is_not_blamed_on_the_auto_commit_timer_if_the_consumer_may_have_been_closing(
     given: list[tuple[StepKind, object]], is_timed: bool
 ) -> None:
     """A consumer with auto-commit also commits when an error or SIGTERM closes it."""

@@ -34,7 +34,9 @@ def baseline(*runs: ObservedRun, **options: Any) -> Baseline:
     return derive_baseline(CheckOptions(program=("worker",), **options), ["orders"], runs)
 
 
-def test_results_without_a_record_id_are_either_compared_or_reported_as_ignored() -> None:
+def test_results_without_a_record_id_are_compared_by_default_only_if_fault_free_runs_agree() -> (
+    None
+):
     """A header that the command prints from the start is no result."""
     rows = run(["id|count", *INPUTS, "north|20", "south|30"], COMMAND)
     rows.before = rows.results[:1]
@@ -84,7 +86,7 @@ def test_fault_free_run_reports_how_many_records_have_a_result() -> None:
         ([run(INPUTS)], {"ignore": ("time",)}, "no result has the field time"),
     ],
 )
-def test_uncheckable_program_is_refused_with_the_reason(
+def test_check_aborts_with_the_reason_if_the_fault_free_run_yields_no_usable_results(
     runs: list[ObservedRun], options: dict[str, Any], message: str
 ) -> None:
     with pytest.raises(CheckImpossible, match=message):
@@ -106,7 +108,9 @@ def test_timestamps_and_uuids_are_ignored_when_results_are_compared(word: str) -
     assert len(found.missing_and_extra_results(of_day(3, cents=6).results)[0]) == 50
 
 
-def test_values_that_cannot_be_decoded_never_pass_as_checked() -> None:
+def test_undecodable_results_that_vary_between_runs_abort_the_check_unless_bytes_are_ignored() -> (
+    None
+):
     """Equal bytes can be compared. Otherwise the user must leave the values out."""
 
     def binary(stamp: str, reason: str = NO_SCHEMA) -> ObservedRun:
@@ -127,7 +131,7 @@ def test_fault_free_runs_with_very_different_result_counts_are_refused() -> None
         baseline(run(INPUTS), run(list(INPUTS)[:30]))
 
 
-def test_undecodable_results_with_unreadable_ids_are_compared_by_their_whole_value() -> None:
+def test_missing_binary_result_is_noticed_even_if_its_record_id_cannot_be_extracted() -> None:
     """The byte behind an id is a letter in half of the results."""
     plain = run(f"\x0e{name}{'x' if n % 2 else '!'}" for n, name in enumerate(INPUTS))
     binary = replace(plain, results=[replace(r, undecoded=NO_SCHEMA) for r in plain.results])
@@ -146,7 +150,7 @@ def test_undecodable_results_with_unreadable_ids_are_compared_by_their_whole_val
         ('ERROR relation "orders" does not exist', False),
     ],
 )
-def test_input_option_is_suggested_only_if_the_programs_error_concerns_its_input(
+def test_custom_input_is_suggested_after_a_parse_error_but_not_after_a_database_error(
     errors: int, options: dict[str, Any], line: str, is_of_input: bool
 ) -> None:
     """Other records would not help a program whose database is missing."""

@@ -97,7 +97,7 @@ def test_replay_command_is_shell_quoted_and_omits_pyproject_options() -> None:
         ({"program": None, "application": "a:b", "env": "A={via:1}"}, "needs a real process"),
     ],
 )
-def test_invalid_sink_or_request_option_is_rejected(
+def test_malformed_or_conflicting_proxy_http_request_and_output_options_are_rejected(
     given: dict[str, object], complaint: str
 ) -> None:
     with pytest.raises(ValueError, match=complaint):

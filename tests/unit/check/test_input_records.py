@@ -159,7 +159,9 @@ PLACE = '"topic": "orders", "partition": 1, "offset": 7'
         ("{" + PLACE + ', "key": null, "value": "", "headers": ["ab"]}', "the header 'ab'"),
     ],
 )
-def test_damaged_input_is_refused(tmp_path: Path, text: str, message: str) -> None:
+def test_input_file_with_broken_json_or_an_incomplete_record_dump_is_rejected(
+    tmp_path: Path, text: str, message: str
+) -> None:
     """A broken document is not read as lines, nor a dump that has lost bytes as records."""
     (tmp_path / "in").write_text(text)
     with pytest.raises(CheckImpossible, match=message):

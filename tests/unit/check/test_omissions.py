@@ -95,7 +95,7 @@ def changed(value):
     damage=st.sampled_from(["change", "remove", "double"]),
     data=st.data(),
 )
-def test_corrupted_result_field_is_named_in_a_finding_or_a_remark(
+def test_corrupted_result_field_fails_the_check_unless_the_report_lists_it_as_ignored(
     columns, ids, is_reversed, place, copies, damage, data
 ):
     # Without ids, the check refuses a program whose rows depend on the order of the input.
@@ -123,7 +123,9 @@ def test_corrupted_result_field_is_named_in_a_finding_or_a_remark(
         (NUMBERS, {"amount": "sequence", "serial": "sequence"}),
     ],
 )
-def test_sequential_result_field_is_ignored_only_if_it_follows_processing_order(order, ignored):
+def test_auto_increment_field_is_ignored_in_comparisons_unless_shown_to_depend_on_the_input(
+    order, ignored
+):
     baseline = baseline_for(["amount", "serial", "price", "tries"], order=order)
     assert baseline.ignored == ignored
     assert baseline.remarks[0].endswith(f"[{ignored['serial']}]")
@@ -141,14 +143,14 @@ def test_counter_that_skips_values_and_ends_too_high_is_reported_as_double_count
 
 
 @pytest.mark.parametrize("ids", IDS)
-def test_fault_scenarios_share_a_run_only_if_each_result_names_one_input_record(ids):
+def test_fault_scenarios_can_be_batched_in_one_run_only_if_each_result_has_one_record_id(ids):
     first = observed(rows_of(["price"], ids, NUMBERS, 0))
     assert can_combine_episodes_in_one_run(baseline_for(["price"], ids), first) == (
         ids == "each"
     )
 
 
-def test_expected_results_end_at_the_first_record_on_which_fault_free_runs_disagree():
+def test_baseline_is_truncated_at_the_first_record_whose_results_differ_in_fault_free_runs():
     longer = range(1, 15)
     rows = rows_of(["price"], "each", longer, 0)
     runs = [observed(rows, longer), observed(rows[:11] + rows[12:], longer)]
@@ -158,6 +160,6 @@ def test_expected_results_end_at_the_first_record_on_which_fault_free_runs_disag
     assert list(baseline.counts) == list(runs[0].inputs)[:11]
 
 
-def test_reference_documents_each_reason_for_ignoring_a_field():
+def test_docs_list_every_reason_for_excluding_a_result_field_from_comparison():
     text = (ROOT / "docs" / "reference-check.md").read_text("utf-8")
     assert [rule for rule in REASONS if f"`{rule}`" not in text] == []

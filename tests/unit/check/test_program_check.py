@@ -51,7 +51,9 @@ def test_fault_that_never_triggered_is_reported_as_not_covered() -> None:
         check._final_verdict()
 
 
-def test_missing_results_of_untracked_http_requests_make_the_check_inconclusive() -> None:
+def test_missing_results_are_inconclusive_if_the_check_did_not_send_the_http_requests_itself() -> (
+    None
+):
     """The requests behind its missing results may never have been accepted."""
     run = PlayedEpisode("lose-response", 0, faults=["a kill"])
     assert len(check_after(run, MISSING)._final_verdict().findings) == 1

@@ -15,7 +15,9 @@ from minikafka.harness.registry_client import RegistryClient
 from minikafka.schema_registry.record_encoding import add_schema_id
 
 
-async def test_logged_errors_do_not_count_as_results() -> None:
+async def test_traceback_lines_on_stdout_are_counted_as_errors_instead_of_processing_results() -> (
+    None
+):
     """Error lines and their details are skipped, unless the error word comes from the input."""
     log = LogResults(LOGS["stdout"], [b"level FATAL"])
     for line in ("Traceback:", "  save(order-1)", "KeyError: order-1", "", "FATAL order-2"):

@@ -154,7 +154,9 @@ def test_dead_letter_exempts_only_its_own_record_from_being_reported_as_lost() -
     assert [each[0] for each in judged(faulty, calm, **options)] == ["different"]
 
 
-def test_expected_dead_letters_and_duplicates_do_not_hide_a_wrong_value() -> None:
+def test_reset_running_total_is_reported_as_lost_state_despite_dead_letters_and_duplicates() -> (
+    None
+):
     """The run has the dead letter that each run has, one repeat, and a total that began again."""
 
     def totals(*pairs: tuple[int, int]) -> ObservedRun:

@@ -17,7 +17,9 @@ from tests.support.recorded_checks import CHECKS, options_of, recorded_runs
 
 
 @pytest.mark.parametrize("name", CHECKS)
-def test_recorded_run_gets_its_expected_verdict(name: str) -> None:
+def test_saved_runs_of_sample_programs_yield_the_expected_findings_and_none_without_faults(
+    name: str,
+) -> None:
     """The run without faults has no finding, and each story shows what happened."""
     check, (calm, faulty) = CHECKS[name], recorded_runs(name)
     baseline = derive_baseline(options_of(name), ["orders"], [calm])
@@ -44,7 +46,9 @@ def test_finding_reports_the_time_of_the_event_that_caused_it(
     assert kind in kinds if kind else finding.fatal_s is None
 
 
-def test_topic_counts_as_a_retry_topic_only_if_some_records_bypass_it() -> None:
+def test_intermediate_topic_is_not_treated_as_a_retry_topic_if_all_records_pass_through_it() -> (
+    None
+):
     """If all records go through a second topic, every fault meets the consumer of that topic."""
     calm, _ = recorded_runs("retry-topic")
     assert not derive_baseline(options_of("retry-topic"), ["orders"], [calm]).detours
@@ -152,7 +156,7 @@ def test_options_can_exclude_aggregates_without_a_record_id_from_the_comparison(
     assert not causes_of_rows(COMMAND, "a|10", "a|10", "a|11", **options)
 
 
-def test_aggregate_result_may_differ_if_the_run_has_extra_input() -> None:
+def test_changed_aggregate_is_not_reported_as_wrong_if_the_run_consumed_extra_records() -> None:
     assert not causes_of_rows(COMMAND, "a|10", "a|10", "a|11 order-11")
 
 
@@ -167,7 +171,7 @@ def test_aggregate_result_may_differ_if_the_run_has_extra_input() -> None:
         ("fault", AnomalyCause.SENT_AGAIN, True),  # the producer is idempotent
     ],
 )
-def test_kind_of_fault_determines_whether_a_duplicate_counts_as_avoidable(
+def test_duplicate_counts_as_unavoidable_after_a_kill_but_avoidable_after_a_rebalance(
     kind, cause, is_avoidable
 ):
     calm, faulty = recorded_runs("commit-last")

@@ -55,7 +55,7 @@ def test_at_least_once_accepts_no_anomaly_other_than_duplicates(anomaly: str) ->
     assert len(verdict(finding, at_least_once=True).findings) == 1
 
 
-def test_program_output_in_a_finding_is_masked_and_omitted_from_json() -> None:
+def test_program_output_in_a_finding_has_passwords_masked_and_is_omitted_from_json() -> None:
     """Only the page of `--report` shows it."""
     output = ["connected to postgresql://app:hunter2@db/shop"]
     found = verdict(Finding("lost", "order-1", 0, [], "why", [], fatal_s=1.0, output=output))
@@ -64,14 +64,18 @@ def test_program_output_in_a_finding_is_masked_and_omitted_from_json() -> None:
 
 
 @pytest.mark.parametrize(("anomaly", "kind"), [("duplicated", "repeated"), ("lost", "lost")])
-def test_finding_json_uses_the_same_kind_names_as_bench(anomaly: str, kind: str) -> None:
+def test_finding_json_labels_a_duplicate_as_repeated_and_keeps_the_legacy_anomaly_field(
+    anomaly: str, kind: str
+) -> None:
     """The released key keeps its value."""
     fields = Finding(anomaly, "order-1", 0, [], "why", []).as_dict()
     assert (fields["kind"], fields["anomaly"]) == (kind, anomaly)
 
 
 @pytest.mark.parametrize(("repeats", "failing"), [("none", 2), ("unavoidable", 1), ("any", 0)])
-def test_only_an_avoidable_duplicate_is_reported_with_its_event_history(repeats, failing):
+def test_report_shows_the_event_history_of_avoidable_duplicates_but_not_of_unavoidable_ones(
+    repeats, failing
+):
     findings = [
         Finding("duplicated", "order-1", 0, ["a bug"], AnomalyCause.REBALANCED, []),
         Finding(

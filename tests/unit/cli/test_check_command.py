@@ -47,7 +47,7 @@ def test_finding_is_printed_with_its_replay_command(capsys: pytest.CaptureFixtur
 
 
 @pytest.mark.parametrize(("given", "dropped"), [("A=3", ["B"]), ("C=3", ["A, B"]), ("", [])])
-def test_env_option_warns_about_the_pyproject_variables_that_it_drops(
+def test_env_option_warns_that_variables_configured_in_pyproject_will_no_longer_be_set(
     given: str,
     dropped: list[str],
     tmp_path: Path,
@@ -134,7 +134,7 @@ def test_check_without_findings_exits_with_0(capsys: pytest.CaptureFixture[str])
         (["shop:main", "--topic", "a", "--output", "a"], "--output a is also an input topic"),
     ],
 )
-def test_uncheckable_application_exits_with_2(
+def test_check_exits_with_2_for_invalid_options_or_an_application_that_it_cannot_test(
     arguments: list[str], complaint: str, capsys: pytest.CaptureFixture[str]
 ) -> None:
     """Exit code 1 is for findings alone."""
@@ -146,7 +146,7 @@ def test_uncheckable_application_exits_with_2(
     ("application", "summary"),
     [("shop:main", "2 records lost in 1 run"), ("shop:clean", "no finding so far")],
 )
-def test_interrupted_check_shows_its_runs_and_never_passes(
+def test_check_interrupted_by_sigint_prints_a_partial_summary_and_exits_with_130(
     application: str,
     summary: str,
     tmp_path: Path,

@@ -79,7 +79,9 @@ async def test_regular_file_is_read_to_its_end(tmp_path: Path) -> None:
 @pytest.mark.parametrize(
     ("form", "line"), [("value", b"v"), ("key", b"k\tv"), ("full", b"2:7\t1700\tk\tv")]
 )
-def test_each_output_format_prints_its_fields(form: str, line: bytes) -> None:
+def test_record_is_printed_as_value_only_with_its_key_or_with_its_offset_and_timestamp_too(
+    form: str, line: bytes
+) -> None:
     assert FORMATS[form](RECORD) == line
 
 

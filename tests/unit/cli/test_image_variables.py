@@ -36,14 +36,18 @@ def write(root: Path, name: str, text: str) -> str:
         ("KAFKA_CFG_LISTENER_NAME_SASL_SSL_X", "listener.name.sasl_ssl.x"),
     ],
 )
-def test_variable_names_map_to_config_names(variable: str, name: str, tmp_path: Path) -> None:
+def test_kafka_environment_variable_names_are_translated_to_broker_config_names(
+    variable: str, name: str, tmp_path: Path
+) -> None:
     """Underscores are dots, underscores or hyphens; other variables do not count."""
     assert parse_container_environment(
         {variable: " 5 ", "NUM_PARTITIONS": "7"}, tmp_path
     ).config == {name: "5"}
 
 
-def test_kafka_variable_overrides_cfg_variable_and_mounted_file(tmp_path: Path) -> None:
+def test_kafka_env_variable_takes_precedence_over_kafka_cfg_variable_and_server_properties(
+    tmp_path: Path,
+) -> None:
     write(tmp_path, "mnt/shared/config/server.properties", "\ufeffa=file\r\nb=file\r\n")
     variables = {"KAFKA_B": "plain", "KAFKA_CFG_B": "cfg", "CLUSTER_ID": "c"}
     image = parse_container_environment(variables, tmp_path)
@@ -80,7 +84,9 @@ def test_listeners_default_to_the_advertised_ports_except_with_bitnami_variables
     assert config["offsets.topic.replication.factor"] == "1"
 
 
-def test_initial_controllers_are_the_voters(tmp_path: Path) -> None:
+def test_initial_controllers_env_variable_sets_the_quorum_voters_without_directory_ids(
+    tmp_path: Path,
+) -> None:
     """The ids of their directories are left out."""
     variables = {"KAFKA_INITIAL_CONTROLLERS": "0@a:9093:bcd-_1,1@b:9093:2fg"}
     assert parse_container_environment(variables, tmp_path).voters == ["0@a:9093", "1@b:9093"]

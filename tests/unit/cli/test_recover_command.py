@@ -8,7 +8,9 @@ from minikafka.cluster.nodes.file_storage import FileStorage
 from tests.unit.core.log.test_set_aside import filled_log
 
 
-def test_records_are_printed_in_order_also_after_damaged_bytes(tmp_path, capfd):
+def test_recover_prints_truncated_records_in_offset_order_and_skips_corrupt_bytes(
+    tmp_path, capfd
+):
     """The directory may contain those of several brokers."""
     (data := tmp_path / "my data" / "1").mkdir(parents=True)
     (data / "meta.properties").touch()
@@ -29,7 +31,7 @@ def test_records_are_printed_in_order_also_after_damaged_bytes(tmp_path, capfd):
     assert capfd.readouterr() == ("", "No records of other are set aside.\n")
 
 
-def test_directory_without_a_broker_is_refused(tmp_path, capfd):
+def test_recover_exits_with_2_if_the_directory_contains_no_broker_data(tmp_path, capfd):
     """A mistyped path must not look like a broker that has lost nothing."""
     assert main(["recover", str(tmp_path / "missing")]) == 2
     assert "has no data of a broker" in capfd.readouterr().err

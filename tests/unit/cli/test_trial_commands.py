@@ -114,7 +114,7 @@ def test_json_option_prints_the_whole_trial_report(
     assert report["violations"] == ["R1"]
 
 
-def test_in_process_option_runs_the_simulation_without_a_worker_or_a_replay(
+def test_in_process_option_simulates_in_the_current_process_and_does_not_rerun_a_failure(
     quick: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
     """`--in-process` runs in this process, and replays nothing."""
@@ -216,7 +216,9 @@ def test_worker_startup_failure_prints_a_one_line_error(
     assert printed.err.count("\n") == 1
 
 
-def test_write_option_cannot_be_combined_with_json(capsys: pytest.CaptureFixture[str]) -> None:
+def test_option_to_write_a_regression_test_is_rejected_together_with_json_output(
+    capsys: pytest.CaptureFixture[str],
+) -> None:
     """`--write` includes `--shrink`, whose result is for people."""
     assert main(["trial", "--seed", "7", "--json", "--write", "test_it.py"]) == 2
     assert "--shrink prints text: leave out --json" in capsys.readouterr().err

@@ -18,7 +18,7 @@ from minikafka.cli.typer_commands import check_click_version
         ("0.18.0", "8.5.1", 0, 0),
     ],
 )
-def test_only_incompatible_typer_and_click_versions_are_reported(
+def test_cli_complains_about_the_click_version_only_if_it_is_incompatible_with_typer(
     monkeypatch: pytest.MonkeyPatch,
     capsys: pytest.CaptureFixture[str],
     typer: str,

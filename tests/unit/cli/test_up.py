@@ -14,7 +14,7 @@ from minikafka.cli.up_options import UpOptions
 from minikafka.core.wire.versions import SERVED, ApiKey
 
 
-async def test_preloading_yields_to_the_event_loop_after_each_request_schema(
+async def test_preloading_request_schemas_at_startup_lets_other_tasks_run_between_schemas(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     """Each costs some milliseconds, and requests may come in between."""

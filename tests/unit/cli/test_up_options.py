@@ -24,7 +24,7 @@ LINES = [
 
 
 @pytest.mark.parametrize("arguments", LINES, ids=" ".join)
-def test_fast_parser_agrees_with_typer(
+def test_fast_argument_parser_yields_the_same_up_command_options_as_typer(
     arguments: list[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     seen: list[UpOptions] = []

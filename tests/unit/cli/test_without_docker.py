@@ -46,7 +46,7 @@ def test_no_broker_advertises_the_port_of_another(port: int) -> None:
         ({}, {"security": "ssl"}),
     ],
 )
-def test_advertised_port_setting_is_ignored_if_listeners_are_configured_otherwise(
+def test_advertised_port_is_ignored_if_not_numeric_or_if_listeners_port_or_security_are_set(
     more: dict[str, str], options: dict[str, Any]
 ) -> None:
     """It stays in the config, so it is listed as a setting without effect."""

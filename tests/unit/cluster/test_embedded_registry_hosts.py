@@ -32,7 +32,7 @@ def test_registry_serves_only_the_allowed_host_names(kafka: Cluster) -> None:
         ("registry", True, TypeError, "hosts must be a list of strings"),
     ],
 )
-def test_hosts_argument_is_rejected_if_invalid_or_without_a_schema_registry(
+def test_allowed_hosts_list_is_rejected_if_malformed_or_if_the_schema_registry_is_disabled(
     hosts, has_registry, error, message
 ) -> None:
     """The message names the fix."""

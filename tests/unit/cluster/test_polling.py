@@ -121,7 +121,7 @@ def test_timeout_outside_an_event_loop_gets_no_blocked_loop_hint() -> None:
     assert add_blocked_loop_hint(error) is error
 
 
-async def test_cancelled_waiter_is_forgotten() -> None:
+async def test_cancelling_a_wait_for_a_cluster_change_removes_it_from_the_waiter_list() -> None:
     """Cancelling a wait leaves nothing for the next change to wake."""
     changes = ChangeNotifier()
     task = asyncio.get_running_loop().create_task(changes.wait(5.0))

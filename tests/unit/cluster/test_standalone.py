@@ -156,7 +156,7 @@ async def test_broker_with_a_wrong_cluster_id_reports_why_it_cannot_register() -
     await voter.stop()
 
 
-async def test_disk_write_error_is_raised_by_the_brokers_failed_future(
+async def test_full_disk_during_shutdown_is_exposed_as_the_cause_of_the_brokers_failure(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     broker = StandaloneBroker(alone(data=tmp_path))

@@ -65,7 +65,9 @@ def test_input_option_rejects_a_file_name_that_lacks_the_at_sign_prefix(tmp_path
 
 
 @pytest.mark.parametrize("name", ["existing", "missing.jsonl"])
-def test_value_that_may_be_a_file_name_is_kept_with_a_warning(tmp_path, caplog, name) -> None:
+def test_input_value_that_looks_like_a_file_name_is_used_literally_with_a_warning(
+    tmp_path, caplog, name
+) -> None:
     (tmp_path / "existing").write_text("tea")
     (source,) = read_input_option(f"orders={name}", {}, tmp_path)
     assert source.template == name

@@ -94,7 +94,7 @@ def test_every_console_file_is_served() -> None:
     assert {"/" if n == "index.html" else f"/console/{n}" for n in names} == set(PAGES)
 
 
-def test_a_page_load_is_small() -> None:
+def test_total_size_of_the_web_console_files_stays_below_the_limit() -> None:
     """The limit holds for all files together."""
     assert sum(len(page.body) for page in PAGES.values()) < LOAD_BYTES_MAX
 

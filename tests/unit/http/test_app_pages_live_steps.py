@@ -50,7 +50,7 @@ def after(events: Sequence[tuple[str, dict[str, Any]]], expression: str) -> Any:
     return json.loads(done.stdout)
 
 
-def test_history_shows_a_record_being_stored_replicated_and_committed() -> None:
+def test_console_timeline_shows_a_record_being_stored_replicated_and_committed() -> None:
     events = [
         ("hello", HELLO),
         ("offsets", offsets(5, b1=5, b2=5, b3=5)),
@@ -90,7 +90,9 @@ def test_history_describes_a_leader_failover() -> None:
 
 
 @pytest.mark.long
-def test_history_keeps_a_bounded_number_of_steps() -> None:
+def test_console_timeline_is_bounded_but_keeps_the_newest_events_and_the_last_election() -> (
+    None
+):
     """The newest steps stay, and the last state of what has not changed since."""
     script = """(() => {
         for (let at = 10; at < 50_000; at += 1) {

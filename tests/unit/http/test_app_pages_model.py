@@ -66,7 +66,7 @@ def test_lag_is_the_distance_to_the_leaders_end() -> None:
     assert after(events, lag) == [0, 2, None]
 
 
-def test_rate_needs_an_interval_of_at_least_a_second() -> None:
+def test_records_per_second_is_zero_until_offset_samples_span_at_least_a_second() -> None:
     """A shorter interval would give an inexact rate."""
     rate = "model.rate()"
     assert after([HELLO, offsets(0, b1=0), offsets(500, b1=50)], rate) == 0
@@ -93,7 +93,7 @@ def test_console_model_tracks_each_cut_link_and_clears_all_on_heal() -> None:
     assert after([HELLO, cut, ("heal", {"time_ms": 2})], "[...model.cuts]") == []
 
 
-def test_console_model_applies_server_events() -> None:
+def test_console_updates_leader_isr_controller_and_topic_list_from_server_events() -> None:
     brokers = tuple(BrokerState(each, "up", False, "h", 9, None) for each in (1, 2))
     states = {1: ReplicaState(0, 5, 4, 4), 2: ReplicaState(0, 4, 4, 4)}
     partition = PartitionState("orders", 0, 1, 3, 0, (1, 2), frozenset({1}), (), states)

@@ -40,7 +40,9 @@ def test_operation_ids_are_unique_identifiers() -> None:
     assert all(name.isidentifier() for name in names)
 
 
-def test_schema_references_and_definitions_match() -> None:
+def test_every_referenced_openapi_schema_is_defined_and_every_defined_one_is_referenced() -> (
+    None
+):
     used = {each.removeprefix("#/components/schemas/") for each in references(DOCUMENT)}
     assert used == set(DOCUMENT["components"]["schemas"])
 

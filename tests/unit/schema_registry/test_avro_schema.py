@@ -78,7 +78,7 @@ def test_invalid_schema_is_refused_with_a_reason(text, reason):
         parse(text)
 
 
-def test_stored_schema_skips_name_validation():
+def test_already_registered_avro_schema_is_parsed_even_if_its_record_name_is_invalid():
     """Older releases of the registry accepted names that are refused today."""
     assert parse('{"type":"record","name":"1A","fields":[]}', is_new=False)
 
@@ -124,7 +124,7 @@ def test_reader_writer_incompatibilities_are_reported_by_kind(written, read, pro
     assert [text.split("'")[1] for text in found] == problems
 
 
-def test_recursive_types_are_compared_once():
+def test_compatibility_check_of_a_recursive_type_terminates_and_reports_a_change_once():
     """The comparison ends, and finds a change inside the recursion."""
     tree = record(field("next", ["null", "User"]), field("n", "{}"))
     old, new = (parse(tree.replace('"{}"', kind)) for kind in ('"long"', '"int"'))

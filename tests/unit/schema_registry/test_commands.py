@@ -178,7 +178,7 @@ def test_schema_guid_matches_confluent(schema, guid):
     assert schema.guid == guid
 
 
-def test_records_written_by_confluent_are_replayed():
+def test_registry_state_is_rebuilt_from_schemas_topic_records_in_confluent_format():
     records = [
         (b'{"keytype":"NOOP","magic":0}', None),
         (

@@ -38,7 +38,7 @@ def test_pattern_that_java_refuses_is_refused(pattern):
 
 
 @pytest.mark.parametrize("pattern", [r"(a)\1", "(?<=a)b", "a++"])
-def test_pattern_that_needs_backtracking_is_accepted_but_not_evaluated(pattern):
+def test_regex_that_needs_backtracking_compiles_but_raises_an_error_when_matched(pattern):
     """The registry gives no verdict that could be wrong."""
     valid = JavaPattern(pattern)
     with pytest.raises(InvalidSchema, match="cannot be compared"):

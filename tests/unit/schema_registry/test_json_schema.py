@@ -80,7 +80,7 @@ def test_incompatible_change_reports_its_json_path():
     assert change.path == "#/properties/a/properties/b"
 
 
-def test_change_inside_a_recursive_schema_is_detected():
+def test_type_change_inside_a_recursive_schema_is_reported_as_incompatible():
 
     def tree(value):
         node = thing({"next": {"$ref": "#/definitions/node"}, "value": value})
@@ -106,7 +106,7 @@ def test_invalid_schema_is_refused_with_a_reason(text, reason):
         parse_json_schema(text, {})
 
 
-def test_change_in_a_referenced_schema_is_detected():
+def test_type_change_in_a_referenced_schema_is_reported_as_incompatible():
     text = json.dumps(thing({"home": {"$ref": "address.json"}}))
     old, new = (
         parse_json_schema(text, {"address.json": json.dumps(each)}) for each in (TEXT, NUMBER)

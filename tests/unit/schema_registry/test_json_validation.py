@@ -48,7 +48,7 @@ def written(schema: Any, text: str, *, is_bounded: bool = True) -> str:
     ],
     ids=lambda each: str(each)[:30],
 )  # fmt: skip
-def test_values_are_validated_with_the_registrys_json_schema_dialect(
+def test_json_values_are_validated_against_keywords_of_both_old_and_new_schema_drafts(
     schema: Any, fits: str, misfits: str
 ) -> None:
     assert written(schema, fits) == fits

@@ -143,7 +143,9 @@ def parse(text, **options):
         ('edition = "2023";', "editions are not supported"),
     ],
 )
-def test_protobuf_rules_are_enforced_only_for_new_schemas(text, reason):
+def test_semantically_invalid_protobuf_schema_is_rejected_unless_it_is_already_registered(
+    text, reason
+):
     with pytest.raises(InvalidSchema, match=reason):
         parse(text)
     assert parse(text, is_new=False).text
@@ -193,7 +195,7 @@ def test_descriptor_preserves_defaults_extensions_and_tags():
     assert pool.FindExtensionByName("z").default_value == -1
 
 
-def test_nested_message_keeps_its_index_after_a_map_entry():
+def test_descriptor_round_trip_preserves_the_order_of_map_entry_and_nested_message_types():
     """A record names its message by position, and protoc counts the entries of maps."""
     text = message("map<string, int32> counts = 1; message Item {}")
     file = FileDescriptorProto.FromString(b64decode(parse(text).text_in_format("serialized")))

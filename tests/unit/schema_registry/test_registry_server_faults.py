@@ -24,7 +24,7 @@ async def register(cluster, subject="a"):
 
 
 @pytest.mark.realtime
-async def test_injected_errors_fail_the_given_number_of_requests_without_effect():
+async def test_injected_registry_error_rejects_the_next_n_registrations_without_storing_them():
     steps = [faults.FailSchemaRegistry(429, times=2), faults.HealSchemaRegistry()]
     async with AsyncCluster(1, schema_registry=True) as cluster:
         seen = []
@@ -88,7 +88,9 @@ def test_invalid_fault_arguments_are_rejected(arguments, message):
 
 @pytest.mark.parametrize("has_registry", [True, False])
 @pytest.mark.realtime
-async def test_cli_fails_and_heals_the_schema_registry(has_registry, capsys):
+async def test_cli_commands_start_and_stop_error_injection_in_the_schema_registry(
+    has_registry, capsys
+):
     """A cluster without a registry refuses in one line."""
     async with (
         AsyncCluster(1, schema_registry=has_registry) as cluster,

@@ -105,7 +105,7 @@ def test_context_in_the_url_scopes_subjects_ids_and_config(api):
     assert (api("DELETE /contexts/.shop"), api("GET /contexts")) == (None, ["."])
 
 
-def test_alias_resolves_to_its_subject_except_for_config(api):
+def test_subject_alias_is_followed_by_version_endpoints_but_not_by_the_config_endpoint(api):
     api("PUT /config/short", {"alias": "a/long"})
     api("POST /subjects/short/versions", INT)
     assert api("GET /subjects") == ["a/long"]
@@ -129,7 +129,7 @@ def test_metadata_lookup_returns_the_latest_matching_version(api):
     assert api("GET /subjects/a/metadata?key=major&value=3") == 40403
 
 
-def test_import_mode_preserves_other_subjects_and_referenced_versions(api):
+def test_switching_to_import_mode_does_not_purge_other_subjects_or_referenced_versions(api):
     api("POST /subjects/user.name/versions", INT)
     assert api("PUT /mode/user", {"mode": "IMPORT"}) == {"mode": "IMPORT"}
     api("DELETE /subjects/user.name")
@@ -179,7 +179,7 @@ def test_reregistering_a_stored_schema_returns_its_id_even_in_read_only_mode(api
     assert api("POST /subjects/a/versions", PROTO) == 42205
 
 
-def test_invalid_stored_values_do_not_break_requests(api):
+def test_registry_serves_requests_despite_malformed_metadata_in_the_schemas_topic(api):
     """Earlier releases stored any metadata and any config."""
     value = {
         **INT,

@@ -96,7 +96,7 @@ def test_container_calls_that_need_docker_raise_a_clear_error(tmp_path):
         ("mirror:5000/kafka", NEWEST_RELEASE),
     ],
 )
-def test_image_tag_selects_the_release(image, release):
+def test_docker_image_tag_determines_the_emulated_kafka_version(image, release):
     assert kafka_release_of_image(image) == release
 
 

@@ -118,7 +118,7 @@ def test_experiment_file_error_names_its_line_and_the_fix(right, wrong, line, wo
     assert words in message
 
 
-def test_error_in_an_override_names_the_set_option():
+def test_error_for_an_invalid_command_line_override_starts_with_the_option_and_its_key():
     assert refusal(changes={"cluster.broker": 1}).startswith("--set cluster.broker: ")
     assert refusal(changes={"producers.rate": "x"}).startswith("--set producers.rate: ")
 
@@ -132,7 +132,7 @@ def test_broken_toml_names_its_line():
     assert "line 4" in refusal(FILE.replace("brokers = 3", "brokers 3"))
 
 
-def test_confluent_kafka_settings_are_validated_and_virtual_time_is_refused():
+def test_confluent_kafka_experiment_is_rejected_with_a_misspelled_setting_or_in_virtual_time():
     pytest.importorskip("confluent_kafka")
     confluent = {"producers.client": "confluent-kafka"}
     assert rows(changes=confluent)
@@ -192,13 +192,15 @@ def test_built_in_experiments_are_valid(name):
 
 
 @pytest.mark.parametrize("name", FAULT_KINDS)
-def test_fault_arguments_do_not_collide_unexpectedly_with_experiment_file_keys(name):
+def test_only_pause_and_drop_idle_faults_have_an_argument_named_like_an_experiment_file_key(
+    name,
+):
     """A key of the entry itself must not hide an argument."""
     hidden = set(FAULT_KINDS[name].__struct_fields__) & set(FaultStep.__struct_fields__)
     assert hidden == {"pause": {"seconds"}, "drop_idle": {"after"}}.get(name, set())
 
 
-def test_drop_idle_fault_receives_its_after_setting_from_the_file():
+def test_experiment_file_passes_the_idle_timeout_to_the_fault_that_drops_idle_connections():
     text = FILE.replace('"isolate"', '"drop_idle"').replace(
         'broker = "leader of orders-0"', "after = 9"
     )

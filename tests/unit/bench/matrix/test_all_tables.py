@@ -32,7 +32,9 @@ def test_fault_matrix_cell_is_found_by_its_key() -> None:
         assert find_cell_by_row_and_column(cell.key) is cell
 
 
-def test_settings_filter_selects_the_matching_rows() -> None:
+def test_filtering_the_fault_matrix_by_kafka_settings_selects_only_rows_with_those_settings() -> (
+    None
+):
     cells = select_matrix_cells(["acks=all, min.insync.replicas=2"], ["leader-killed"])
     assert cells
     assert all("acks=all, min.insync.replicas=2" in cell.row.title for cell in cells)
@@ -49,7 +51,7 @@ def test_settings_filter_selects_the_matching_rows() -> None:
         ("lose-response", "response-lost"),
     ],
 )
-def test_plain_fault_name_selects_the_matrix_column_that_targets_the_leader(
+def test_short_fault_name_such_as_kill_selects_the_same_matrix_cells_as_the_full_column_name(
     fault: str, column: str
 ) -> None:
     """The matrix takes the names that the cluster, `check` and `bench` use."""

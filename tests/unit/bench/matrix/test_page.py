@@ -21,7 +21,9 @@ def test_matrix_page_is_reproducible_from_stored_results() -> None:
     assert render_page(results_from_json(results_to_json(results()))) == render_page(results())
 
 
-def test_page_explains_each_fault_and_each_loss() -> None:
+def test_fault_matrix_page_describes_each_fault_and_gives_the_reason_for_each_data_loss() -> (
+    None
+):
     """Each fault has its description, and each cell with a loss has its reason beside its fault."""
     lines = render_page(results()).splitlines()
     losses = [result.cell for result in results() if "L" in result.first_seeds]

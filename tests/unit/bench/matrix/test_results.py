@@ -64,7 +64,9 @@ def test_cell_summary_says_how_many_runs_had_each_outcome() -> None:
     )
 
 
-def test_run_report_lists_the_events_the_result_and_the_reason() -> None:
+def test_run_report_lists_the_timeline_the_number_of_lost_records_and_why_they_were_lost() -> (
+    None
+):
     [cell, *_] = select_matrix_cells(["acks=1"], ["leader-killed"])
     outcome = {"story": [(0.5, "it is killed"), (1.25, "it is gone")], "counts": {"L": 2}}
     assert describe_run(cell, outcome) == [

@@ -48,7 +48,9 @@ def stored_at(numbers, offset=0):
 
 
 @given(acked=RUNS, stored=RUNS)
-def test_range_based_counts_match_a_record_by_record_count(acked, stored):
+def test_ledger_finds_the_same_lost_duplicated_and_reordered_records_as_a_naive_count(
+    acked, stored
+):
     ranges, log, numbers = NumberRanges(), StoredRecords(), numbers_of(stored)
     for first, count in acked:
         ranges.add(first, count)

@@ -34,7 +34,7 @@ def run():
     return run
 
 
-async def test_committed_input_record_without_an_output_is_detected(run):
+async def test_input_record_is_flagged_if_its_offset_is_committed_before_its_output_exists(run):
     assert run.rule.committed_records_lacking_results() == ["order-0"]
     assert await run.rule.has_commit_without_result()
 

@@ -57,7 +57,7 @@ def test_each_fault_scenario_can_be_selected_by_its_name():
         faults.episode_named("error-middle+rebalanse")
 
 
-def test_default_scenarios_vary_the_failing_write_and_combine_it_with_other_faults():
+def test_default_scenarios_fail_the_first_middle_and_last_write_and_include_double_faults():
     default = {episode.name for episode in choice(RECEIVER).default_episodes()}
     assert default >= {"http-503", "error-start", "error-middle", "error-last"}
     assert default >= {
@@ -80,7 +80,7 @@ def test_error_injection_is_listed_as_untested_if_the_database_protocol_is_unkno
 
 @pytest.mark.parametrize("capacity", [1, 2, 16])
 @pytest.mark.parametrize("jobs", [1, 8])
-def test_each_fault_scenario_is_assigned_to_one_run_within_size_and_order_limits(
+def test_fault_scenarios_are_each_scheduled_once_without_exceeding_the_capacity_of_a_run(
     capacity, jobs
 ):
     episodes = choice("invoices", RECEIVER).default_episodes()
@@ -158,7 +158,7 @@ def test_database_faults_are_scheduled_for_a_proxied_server_and_for_sqlite() -> 
         (RECEIVER, {"servers": ["10.0.0.1:6379"]}, "also uses 10.0.0.1:6379"),
     ],
 )
-def test_uncontrollable_result_store_is_listed_as_untested_with_the_reason(
+def test_database_that_bypasses_the_fault_proxy_is_listed_as_untested_with_the_reason(
     place: str, given: dict[str, Any], reason: str
 ) -> None:
     """The verdict says so under "Not covered", with the option that helps."""
@@ -182,7 +182,9 @@ def test_program_must_survive_bad_input_only_if_that_fault_is_requested() -> Non
         assert choice("invoices", fault=(name,)).do_findings_fail_check(Episode(name))
 
 
-def test_slow_write_fault_is_used_only_if_the_check_creates_the_output_topic() -> None:
+def test_slow_write_fault_is_skipped_if_the_program_creates_or_consumes_its_output_topic() -> (
+    None
+):
     """Only a write to another broker can pass the slow one."""
     assert "slow-result" in names(choice("invoices"))
     assert "slow-result" not in names(choice("invoices", created={"invoices": {}}))

@@ -46,7 +46,7 @@ async def search_with(names, *, loses="", crashes=""):
     return search, log
 
 
-async def test_record_loss_is_reported_at_once_and_variants_of_its_scenario_are_skipped():
+async def test_record_loss_is_reported_at_once_and_scenarios_that_extend_the_failed_one_are_skipped():
     names = ["error-middle", "error-middle+rebalance", "hold-last", "refuse"]
     search, log = await search_with(names, loses="error-middle")
     assert log == [["error-middle"], "Lost: order-1 (error-middle)", ["hold-last", "refuse"]]

@@ -93,7 +93,9 @@ def test_only_non_retriable_produce_errors_are_recorded_as_refused_writes() -> N
     assert kinds(steps) == ["sent", "fault", "refused"]
 
 
-def test_late_request_of_a_killed_process_is_recorded_before_the_kill() -> None:
+def test_offset_commit_arriving_after_its_process_was_killed_is_ordered_before_the_kill() -> (
+    None
+):
     """The broker may read it from the socket after the kill."""
     steps, view = fresh()
     steps.add_step("received", position=Position("orders", 0, 0))
@@ -121,7 +123,9 @@ def test_transactional_offsets_count_as_committed_once_the_transaction_commits()
     assert steps.committed == {("orders", 0): 1}
 
 
-def test_repeated_redelivery_resets_the_idle_timer_only_while_retries_are_expected() -> None:
+def test_refetching_the_same_record_counts_as_activity_only_while_retries_are_expected() -> (
+    None
+):
     """It may wait for a lock. A record that cannot be parsed is not awaited."""
     steps, view = fresh()
     for _ in range(DELIVERIES_MAX + 1):

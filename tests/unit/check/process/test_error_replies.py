@@ -37,7 +37,7 @@ def test_no_error_is_injected_into_postgres_transaction_control_or_partial_messa
     assert POSTGRES.rewrite_request_to_fail(data) is None
 
 
-def test_error_injection_replaces_only_the_statement_of_a_postgres_pipeline():
+def test_postgres_error_is_injected_by_replacing_the_statement_and_keeping_bind_and_commit():
     assert POSTGRES.rewrite_request_to_fail(INSERT) == message(
         b"Q", b"EXECUTE minikafka_fault\0"
     )
@@ -45,14 +45,14 @@ def test_error_injection_replaces_only_the_statement_of_a_postgres_pipeline():
     assert spoiled == BIND + message(b"E", b"minikafka_fault" + bytes(5)) + PREPARED_COMMIT
 
 
-def test_only_the_injected_postgres_error_is_rewritten_as_a_deadlock_error():
+def test_injected_postgres_error_looks_like_a_deadlock_and_real_errors_pass_unchanged():
     real = message(b"E", b"SERROR\0C23505\0Mduplicate key\0\0")
     provoked = message(b"E", b'SERROR\0C34000\0Mportal "minikafka_fault" does not exist\0\0')
     deadlock = message(b"E", b"SERROR\0VERROR\0C40P01\0Mdeadlock detected\0\0")
     assert POSTGRES.make_error_response_realistic(real + provoked) == real + deadlock
 
 
-def test_error_injection_replaces_only_the_write_of_a_redis_transaction():
+def test_redis_error_is_injected_by_replacing_the_set_command_and_keeping_multi_and_exec():
     write = command(b"SET", b"order-1", b"a\r\n*1")
     transaction = command(b"MULTI") + write + command(b"EXEC")
     assert REDIS.rewrite_request_to_fail(transaction) == transaction.replace(

@@ -84,7 +84,7 @@ async def test_relay_delays_one_write_while_forwarding_later_ones(
     assert (await slow, store.rows) == (b"" if discards else b"OK", rows)
 
 
-async def test_injected_database_outage_affects_the_checked_program_but_not_user_commands(
+async def test_injected_database_outage_blocks_the_programs_proxy_port_but_not_the_command_port(
     store: Store,
 ) -> None:
     """The commands of the user have a port of their own."""
@@ -113,7 +113,9 @@ async def test_relay_drops_the_response_after_the_server_has_stored_the_write(
     assert store.rows == [b"begin", b"commit", b"next"]
 
 
-async def test_relay_fault_skips_traffic_that_contains_no_record_id(store: Store) -> None:
+async def test_connection_cut_spares_a_health_check_and_hits_the_next_write_of_a_record(
+    store: Store,
+) -> None:
     """A health check does not use it up, if the ids of records can be seen in the data."""
     store.relay.names_record = lambda data: b"order" in data
     await store.write(b"order-1")

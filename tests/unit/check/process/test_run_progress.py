@@ -55,7 +55,7 @@ def test_record_of_an_aborted_transaction_is_not_awaited() -> None:
     assert run.records_lacking_results() == []
 
 
-def test_idle_timeout_shrinks_once_offsets_are_committed_past_a_missing_result() -> None:
+def test_wait_for_a_missing_result_is_shortened_once_its_input_offset_is_committed() -> None:
     """Until the next process reads on behind it, the result may still come."""
     steps, view, run = progress("order-2")
     run.canaries = ["order-2"]
@@ -68,7 +68,7 @@ def test_idle_timeout_shrinks_once_offsets_are_committed_past_a_missing_result()
     assert run.idle_timeout_s() == SETTLE_S
 
 
-def test_run_waits_longer_for_a_late_result_only_until_it_arrives() -> None:
+def test_grace_period_for_late_results_applies_only_while_a_result_is_missing() -> None:
     """`--late` costs no time in a run that has all its results."""
     assert progress("order-2", late_s=45)[2].idle_timeout_s() == 45
     assert progress(*INPUTS, late_s=45)[2].idle_timeout_s() == SHORT_S

@@ -32,7 +32,9 @@ def test_project_modules_are_reimported_but_libraries_are_not() -> None:
     assert sys.modules["pytest"] is pytest
 
 
-def test_module_that_cannot_be_imported_twice_is_kept(project: Path) -> None:
+def test_reimport_returns_the_already_loaded_module_if_importing_it_again_raises(
+    project: Path,
+) -> None:
     """It may register something in a library."""
     worker = sys.modules["shop_worker"]
     (project / "shop_worker.py").write_text("raise ValueError('registered twice')  # changed\n")

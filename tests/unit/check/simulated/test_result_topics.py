@@ -11,7 +11,7 @@ from minikafka.check.simulated.result_topics import (
 )
 
 
-def test_durability_settings_omit_unrelated_topic_configs() -> None:
+def test_durability_settings_include_replication_factor_and_min_isr_but_not_retention() -> None:
     """Brokers call the replication factor a default."""
     configs = {
         "default.replication.factor": "1",

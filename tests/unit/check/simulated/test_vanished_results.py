@@ -36,7 +36,7 @@ def test_explanation_of_a_lost_result_shows_the_leader_crash_and_the_next_electi
     assert all(step.records == ("order-1",) for step in steps[2:])
 
 
-def test_no_broker_events_are_added_for_a_result_that_is_still_in_the_log() -> None:
+def test_event_history_omits_broker_events_if_the_acknowledged_result_was_not_lost() -> None:
     """A consumer can read it."""
     results = {"order-1": [Position("invoices", 0, 4)]}
     run = ApplicationRun([ACKNOWLEDGED], {}, results)

@@ -20,7 +20,7 @@ def sent(cluster, topic, user="app"):
     return errors[0] and errors[0].code()
 
 
-def test_first_acl_enables_the_authorizer_until_an_earlier_snapshot_is_restored():
+def test_adding_an_acl_turns_authorization_on_and_restoring_an_older_snapshot_turns_it_off():
     users = {"app": "secret", "other": "secret"}
     with Cluster(1, security="sasl_plaintext", users=users) as cluster:
         for topic in ("orders", "orders-eu", "audit"):

@@ -17,7 +17,7 @@ from minikafka.cluster.client.cluster_connections import parse_bootstrap_servers
         ("[::1]", [("::1", 9092)]),
     ],
 )
-def test_addresses_are_read_as_kafka_tools_read_them(
+def test_bootstrap_servers_are_split_at_commas_and_default_to_port_9092(
     text: str, expected: list[tuple[str, int]]
 ) -> None:
     """Several addresses are separated by commas; the port may be left out."""

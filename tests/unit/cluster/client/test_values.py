@@ -86,7 +86,7 @@ class Model:
         (UUID(int=1), b"00000000-0000-0000-0000-000000000001"),
     ],
 )
-def test_object_encodes_to_the_same_bytes_as_a_value_key_or_header(
+def test_python_object_is_serialized_identically_in_record_values_keys_and_headers(
     given: object, encoded: bytes
 ) -> None:
     """Each of these is one value, alone and in a list."""
@@ -169,7 +169,9 @@ def test_named_tuple_is_produced_as_one_record() -> None:
     ]
 
 
-def test_iterable_object_with_fields_is_produced_as_one_record_per_item() -> None:
+def test_iterable_dataclass_is_produced_as_one_record_per_item_unless_it_yields_its_fields() -> (
+    None
+):
     """An object that can be iterated is one record only if it yields its own fields."""
 
     @dataclass

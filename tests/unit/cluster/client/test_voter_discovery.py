@@ -15,7 +15,7 @@ pytestmark = pytest.mark.realtime
 VOTERS = {1: ("127.0.0.1", 9093)}
 
 
-async def test_servers_are_asked_until_one_knows_the_voters(
+async def test_voter_discovery_retries_each_server_in_turn_until_one_returns_the_quorum_voters(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     """One server has failed, one knows no voters yet, and later it does."""

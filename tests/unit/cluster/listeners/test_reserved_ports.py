@@ -35,7 +35,9 @@ async def test_port_of_a_crashed_broker_refuses_connections_and_stays_reserved()
 
 
 @pytest.mark.parametrize("host", ["127.0.0.1", "", "localhost", "192.0.2.1"])
-def test_port_is_reserved_if_the_host_is_an_address_of_this_machine(host: str) -> None:
+def test_ephemeral_port_is_reserved_in_advance_only_for_a_local_ip_or_wildcard_listener(
+    host: str,
+) -> None:
     """A name may have several addresses; the first server then picks a port."""
     ports = ReservedPorts()
     listener = ClientListener(host, 0)

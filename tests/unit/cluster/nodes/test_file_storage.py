@@ -110,7 +110,7 @@ def test_failed_append_leaves_no_partial_data(
     assert b"".join(storage.read("a-0/1", 0, 100)) == b"whole!"
 
 
-def test_parent_directories_are_fsynced_only_once(
+def test_only_the_first_fsync_of_a_new_file_also_fsyncs_its_parent_directories(
     storage: FileStorage, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     flushed: list[str] = []
@@ -176,7 +176,9 @@ def test_killed_process_loses_nothing_it_has_written(tmp_path: Path) -> None:
     storage.close()
 
 
-def test_torn_batch_is_cut_off(storage: FileStorage, tmp_path: Path) -> None:
+def test_partially_written_batch_is_truncated_from_the_segment_when_the_log_is_reopened(
+    storage: FileStorage, tmp_path: Path
+) -> None:
     """A partly written batch is removed from the file when the log opens."""
     log = open_log(storage)
     append(log, 2)

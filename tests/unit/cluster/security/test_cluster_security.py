@@ -137,7 +137,9 @@ def test_jaas_file_has_a_section_for_each_listener(tmp_path: Path) -> None:
         ),
     ],
 )
-def test_unenforceable_sasl_config_is_refused(config: Any, cause: str) -> None:
+def test_invalid_or_unsupported_sasl_config_raises_a_config_error(
+    config: Any, cause: str
+) -> None:
     with pytest.raises(ConfigError, match=cause):
         AsyncCluster(1, config, security="sasl_plaintext")
 
@@ -153,7 +155,9 @@ def test_unenforceable_sasl_config_is_refused(config: Any, cause: str) -> None:
         ({"ssl.cipher.suites": "TLS_RSA_WITH_NOTHING"}, "has no suite"),
     ],
 )
-def test_unenforceable_tls_config_fails_the_start(config: Any, cause: str) -> None:
+def test_invalid_or_unsupported_tls_config_raises_a_config_error_at_cluster_start(
+    config: Any, cause: str
+) -> None:
     with pytest.raises(ConfigError, match=cause), Cluster(1, config, security="ssl"):
         pass
 

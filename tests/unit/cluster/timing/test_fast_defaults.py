@@ -5,7 +5,9 @@ from __future__ import annotations
 from minikafka.cluster.timing.fast_defaults import faster_timing_defaults
 
 
-def test_explicit_config_disables_the_related_fast_defaults() -> None:
+def test_setting_the_broker_heartbeat_interval_disables_the_shortened_session_timeout_default() -> (
+    None
+):
     """A user's heartbeat interval could exceed the shortened session timeout."""
     assert faster_timing_defaults({})["broker.session.timeout.ms"] == 600
     kept = faster_timing_defaults({"broker.heartbeat.interval.ms": 5_000})

@@ -46,7 +46,7 @@ def test_topics_are_shown_with_leader_isr_and_records() -> None:
     ]
 
 
-def test_internal_topic_appears_only_if_it_has_a_problem() -> None:
+def test_cluster_summary_hides_the_offsets_topic_unless_it_has_leaderless_partitions() -> None:
     """Fifty partitions of __consumer_offsets are one line, and only if groups stand still."""
     assert "__consumer_offsets" not in text(topic("__consumer_offsets", 50, isr=2))
     line = "__consumer_offsets: 50 partitions, 50 without a leader"
