@@ -63,7 +63,7 @@ def pause_on_screen(page: Any, row: int) -> tuple[str, float]:
     return label["text"], (bar["right"] - bar["left"]) / pixels * seconds
 
 
-def test_report_shows_experiment_variants_side_by_side_with_their_pauses(
+def test_report_shows_experiment_variants_side_by_side_with_their_write_outages_to_scale(
     page: Any, show: Show, shot: Callable[[str], None]
 ) -> None:
     """The label of a pause and its width against the axis both give its length."""
@@ -118,7 +118,9 @@ def test_chart_labels_neither_overlap_nor_overflow_the_chart(
     shot(f"report-crowded-{width}")
 
 
-def test_markup_in_user_text_is_not_rendered(page: Any, show: Show) -> None:
+def test_html_in_the_experiment_title_and_source_is_escaped_in_the_report(
+    page: Any, show: Show
+) -> None:
     text = '"></pre></svg><img src=x onerror=alert(1)><script>alert(2)</script>&lt;'
     results = results_of(paused_row(2, lost=1, text=text), text=text)
     show(results)
@@ -128,7 +130,9 @@ def test_markup_in_user_text_is_not_rendered(page: Any, show: Show) -> None:
     assert f"aiokafka{text}" in page.inner_text("table.results")
 
 
-def test_row_with_a_loss_is_highlighted_and_values_show_on_hover(page: Any, show: Show) -> None:
+def test_report_highlights_the_variant_that_lost_records_and_shows_chart_values_on_hover(
+    page: Any, show: Show
+) -> None:
     show(results_of(paused_row(4.2, lost=7), paused_row(0.3)))
     assert [len(boxes(page, f"#row-{row} .screen .harms .gone")) for row in (1, 2)] == [1, 0]
     assert page.locator(".badge").all_inner_texts() == ["7 lost", "none lost"] * 2

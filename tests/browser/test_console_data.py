@@ -327,7 +327,7 @@ def test_topic_config_is_edited_and_reset_in_the_console(
     page.wait_for_selector("#configs tr:has-text('node.id') td:text-is('2')")
 
 
-def test_events_and_lag_survive_a_reload(
+def test_event_timeline_and_consumer_lag_history_survive_a_page_reload(
     page: Any, kafka: Cluster, up: Up, shot: Callable[[str], None]
 ) -> None:
     """The server keeps both."""

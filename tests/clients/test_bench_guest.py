@@ -165,7 +165,9 @@ def cases():
 
 
 @pytest.mark.parametrize(("phase", "name"), list(cases()))
-def test_interrupted_run_restores_the_cluster_or_reports_what_is_left(host, phase, name):
+def test_interrupted_benchmark_undoes_its_cluster_changes_or_names_the_fault_still_active(
+    host, phase, name
+):
     """Only a second interruption, during the repairs, may leave something behind."""
     host.reach(phase)
     command, number = psutil.Process(host.process.pid), getattr(signal, name.split()[0])
@@ -183,7 +185,7 @@ def test_interrupted_run_restores_the_cluster_or_reports_what_is_left(host, phas
 
 
 @pytest.mark.long
-def test_failed_fault_cleanup_reports_its_command_without_passwords(host):
+def test_benchmark_prints_a_failed_broker_restart_command_without_its_password(host):
     """The other changes are undone as far as the missing broker permits."""
     host.start(down_s=0.1, restart=f"echo no such container; exit 1; : PASSWORD={PASSWORD}")
     output = host.finish()
@@ -195,7 +197,7 @@ def test_failed_fault_cleanup_reports_its_command_without_passwords(host):
 
 
 @pytest.mark.long
-def test_custom_link_fault_command_accepts_arguments_that_the_built_in_fault_rejects(host):
+def test_benchmark_skips_built_in_argument_checks_for_a_link_fault_run_by_a_shell_command(host):
     (host.folder / "a.toml").write_text(LINK_FILE.format(host.cluster.bootstrap_servers))
     command = [sys.executable, "-m", "minikafka", "bench", "run", "a.toml"]
     done = subprocess.run(command, cwd=host.folder, capture_output=True, text=True, check=False)

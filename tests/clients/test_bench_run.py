@@ -121,7 +121,7 @@ how = "reset"
 
 
 @pytest.mark.long
-def test_lag_includes_records_whose_acknowledgement_is_late(run):
+def test_consumer_lag_counts_records_that_are_in_the_log_but_not_yet_acknowledged(run):
     """A batch of 20 is in the log for 0.3 s before it is processed, and acknowledged after 1 s."""
     faults = "".join(
         f'[[faults]]\nat = 5\nseconds = 4\ndo = "set_link"\noneway = true\na = "all"\n{rest}\n'
@@ -166,7 +166,9 @@ def test_benchmark_loses_no_record_in_a_leader_crash_with_each_client_library(
 
 
 @pytest.mark.long
-def test_external_producer_is_measured_by_log_offsets(run, tmp_path):
+def test_benchmark_counts_the_records_of_an_external_producer_program_from_log_offsets(
+    run, tmp_path
+):
     """Its exit code and last output are in a note."""
     (tmp_path / "shop.py").write_text(
         "import asyncio, os, pathlib, aiokafka\n"
@@ -194,7 +196,7 @@ def test_external_producer_is_measured_by_log_offsets(run, tmp_path):
 
 
 @pytest.mark.long
-def test_run_on_an_existing_cluster_uses_fault_commands_and_spares_existing_topics(
+def test_benchmark_of_an_existing_cluster_injects_faults_by_shell_and_refuses_existing_topics(
     run, tmp_path, capsys
 ):
     with Cluster(3, transport="tcp") as cluster:
@@ -225,7 +227,7 @@ def test_bench_lists_and_shows_its_experiment_files(capsys):
 
 
 @pytest.mark.long
-def test_fault_that_did_not_take_place_is_reported(run, capsys):
+def test_benchmark_report_says_why_a_scheduled_fault_was_never_injected(run, capsys):
     """The load can end before a fault or a repetition, and a rule can meet no request."""
     faults = """faults = [
         { do = "fail_next", api = "EndTxn", error = "NOT_COORDINATOR" },
@@ -243,7 +245,7 @@ def test_fault_that_did_not_take_place_is_reported(run, capsys):
     assert "producer-1 has acks=1, the default of aiokafka." in output
 
 
-def test_rack_crash_hits_all_its_brokers_and_the_pause_is_explained(run):
+def test_rack_crash_kills_all_its_brokers_and_the_report_blames_min_insync_replicas(run):
     """A lower bound in [expect] fails the run."""
     head = """seconds = 16
     cluster = { brokers = 3, voters = 1, racks = ["a", "b", "b"] }

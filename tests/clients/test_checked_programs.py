@@ -58,14 +58,14 @@ def test_check_names_the_cause_of_each_known_bug(mistake: str) -> None:
 
 
 @pytest.mark.long
-def test_check_finds_auto_commit_hidden_behind_manual_commits() -> None:
+def test_check_finds_record_loss_if_auto_commit_is_left_on_beside_manual_commits() -> None:
     """Without faults, the program commits each record before auto-commit gets to it."""
     findings = found([*PYTHON, "also-auto-commit"], fault="kill", seed=3)
     assert "lost" in {anomaly for anomaly, _ in findings}
 
 
 @pytest.mark.long
-def test_check_finds_a_rare_commit_before_processing() -> None:
+def test_check_finds_record_loss_if_a_program_only_rarely_commits_before_processing() -> None:
     """The program commits too much only if one more record waits in its last partition."""
     findings = found([*PYTHON, "commits-backlog"], fault="kill", seed=6, records=50)
     assert "lost" in {anomaly for anomaly, _ in findings}
@@ -107,7 +107,7 @@ def test_fault_scenario_exposes_a_bug_in_the_programs_error_handling(design, epi
 
 
 @pytest.mark.long
-def test_steady_input_scenario_is_refused_if_results_are_too_slow_to_read():
+def test_check_refuses_the_steady_input_scenario_if_the_results_command_is_too_slow():
     options = {
         **SERVICE,
         "results": f"sleep 0.2; {SERVICE['results']}",
@@ -170,7 +170,7 @@ SERVICE = {
     ],
 )
 @pytest.mark.long
-def test_check_judges_results_in_a_database_or_sent_over_http(
+def test_check_finds_bugs_in_a_program_that_writes_to_a_database_or_an_http_endpoint(
     mistake: str, options: dict[str, Any], findings: set[Any]
 ) -> None:
     program = [
@@ -188,7 +188,9 @@ def test_check_judges_results_in_a_database_or_sent_over_http(
 
 
 @pytest.mark.long
-def test_check_finds_a_write_dropped_while_a_relayed_server_is_down(tmp_path: Path) -> None:
+def test_check_finds_record_loss_if_a_program_drops_writes_while_its_data_store_is_down(
+    tmp_path: Path,
+) -> None:
     """The check knows nothing about the server but its address."""
     rows = tmp_path / "rows"
 
@@ -211,7 +213,7 @@ def test_check_finds_a_write_dropped_while_a_relayed_server_is_down(tmp_path: Pa
 
 
 @pytest.mark.long
-def test_check_finds_state_lost_with_the_programs_disk() -> None:
+def test_check_finds_wrong_results_after_a_program_loses_its_state_on_disk() -> None:
     options = {"topic": "orders:1", "env": "DATABASE={dir}/db", "fault": "lost-disk"}
     named = found([*OTHER, "counts_in_a_file"], **options)
     assert named == {("different", AnomalyCause.STATE_LOST)}
@@ -235,7 +237,7 @@ HTTPServer(("127.0.0.1", int(os.environ["PORT"])), Orders).serve_forever()
 """
 
 
-def test_check_finds_an_accepted_http_request_without_a_result() -> None:
+def test_check_finds_loss_if_a_service_accepts_an_http_request_whose_produce_failed() -> None:
     """The service waits for the broker, but does not look at its answer."""
     options = {"request": "POST http://127.0.0.1:{free_port}/", "env": "PORT={free_port}"}
     named = found([sys.executable, "-c", SERVER], topic=None, fault="refuse", **options)
@@ -270,7 +272,7 @@ def test_check_reports_a_stuck_record_if_a_shell_wrapper_hides_a_crash_loop() ->
 
 
 @pytest.mark.long
-def test_batch_program_that_exits_at_the_end_of_its_input_is_checked() -> None:
+def test_check_finds_record_loss_in_a_batch_program_that_exits_at_end_of_input() -> None:
     named = found([sys.executable, "-c", BATCH], topic="orders:1", fault="kill", records=30)
     assert {anomaly for anomaly, _ in named} == {"lost"}
 
@@ -285,7 +287,7 @@ def test_batch_program_that_exits_at_the_end_of_its_input_is_checked() -> None:
     ],
 )
 @pytest.mark.long
-def test_check_is_inconclusive_if_the_fault_free_run_is_unusable(
+def test_check_raises_value_error_if_it_cannot_get_valid_results_even_without_faults(
     options: dict[str, Any], complaint: str
 ) -> None:
     """A verdict that may be wrong is worse than none."""

@@ -67,7 +67,7 @@ def test_closed_connection_records_why_it_closed(run):
 
 
 @in_both
-def test_silently_dropped_connection_keeps_its_original_close_reason(run):
+def test_close_reason_of_a_silently_dropped_connection_is_not_overwritten_by_a_later_close(run):
     """The client's close after its timeout is not the cause."""
 
     async def body(cluster):
@@ -116,7 +116,7 @@ def test_failed_login_is_recorded_as_the_close_reason():
 
 
 @pytest.mark.long
-async def test_connection_log_evicts_only_closed_connections():
+async def test_full_connection_history_drops_the_oldest_closed_connections_and_keeps_open_ones():
     """An old connection that is open stays, and a restore empties the list unless it keeps it."""
     async with AsyncCluster(1) as cluster:
         snapshot, old = await cluster.snapshot(), await connected(cluster, "old")

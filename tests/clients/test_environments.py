@@ -80,7 +80,7 @@ def passes(folder: Path, *arguments: str, **variables: str) -> str:
         pytest.param("fork", 4, marks=UNIX),
     ],
 )
-def test_failover_works_with_patched_time_event_loops_and_fork(
+def test_failover_tests_pass_under_time_mocking_uvloop_gevent_eventlet_and_fork(
     environment: str, tests: int, tmp_path: Path
 ) -> None:
     (tmp_path / "test_shop.py").write_bytes(PROJECT.read_bytes())
@@ -121,7 +121,7 @@ def test_freezing_time_with_freezegun_imports_no_broker_module() -> None:
 
 
 @pytest.mark.long
-def test_callers_gevent_hub_is_created_before_a_system_thread_starts() -> None:
+def test_creating_a_native_thread_under_gevent_first_initializes_the_callers_hub() -> None:
     """Two threads that create their first hub of gevent at the same moment block each other."""
     code = """
 from gevent import monkey; monkey.patch_all()

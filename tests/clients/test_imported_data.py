@@ -69,7 +69,9 @@ async def test_disk_backed_brokers_keep_imported_topics_across_restarts(
             assert without_open_transactions(await contents(bootstrap)) == stored
 
 
-async def test_refused_import_leaves_an_empty_directory(tmp_path: Path) -> None:
+async def test_broker_can_import_other_data_after_refusing_to_import_a_damaged_segment(
+    tmp_path: Path,
+) -> None:
     """The next start can import something else."""
     unpack_kafka_data(tmp_path)
     segment = tmp_path / CLEAN / "orders-0" / f"{4:020}.log"

@@ -57,7 +57,7 @@ def incident(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
         ("no-import", "fix", ["BAD .* cannot run", "ok .* passes", "0 of 1 .*: 0 with an"]),
     ],
 )
-def test_incident_counts_as_reproduced_only_if_the_old_client_shows_its_symptom(
+def test_known_client_bug_counts_as_reproduced_only_if_the_old_release_fails_as_described(
     old: str, fixed: str, lines: list[str], incident: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
     """Another error does not count, although its traceback quotes the symptom."""

@@ -71,7 +71,9 @@ async def test_metadata_delay_hides_a_new_topic_at_first():
     ("config", "ask", "expected"),
     [(MARKERS, stable_offsets, (0, 2)), (METADATA, listed_topics, ([], ["orders"]))],
 )
-def test_marker_and_metadata_delays_work_in_a_simulation(brokers, config, ask, expected):
+def test_transaction_markers_and_metadata_updates_can_be_delayed_in_a_simulation(
+    brokers, config, ask, expected
+):
 
     async def scenario(s):
         return await ask(s.cluster, lambda: asyncio.sleep(1))
@@ -80,7 +82,7 @@ def test_marker_and_metadata_delays_work_in_a_simulation(brokers, config, ask, e
     assert (result.error, result.value) == (None, expected)
 
 
-def test_cluster_methods_wait_until_their_delayed_metadata_change_is_applied():
+def test_admin_methods_return_only_once_their_change_is_visible_despite_a_metadata_delay():
     """Only clients see the delay."""
 
     async def scenario(s):

@@ -53,7 +53,7 @@ def test_load_balancer_distributes_connections_round_robin_over_running_brokers(
 
 
 @pytest.mark.long
-def test_librdkafka_bootstraps_again_over_tls():
+def test_librdkafka_rebootstraps_over_tls_via_the_load_balancer_after_a_broker_changes_port():
     """All addresses that the client has learnt are gone (KIP-899)."""
     with Cluster(1, security="ssl") as cluster:
         cluster.create_topic("orders")

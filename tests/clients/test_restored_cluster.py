@@ -169,7 +169,7 @@ each_app = pytest.mark.parametrize(
 
 @pytest.mark.long
 @each_app
-def test_running_client_continues_after_a_restore_that_keeps_clients(
+def test_client_stays_connected_and_reads_only_new_records_after_a_restore_with_keep_clients(
     kafka: Cluster, application: Callable[[str], App]
 ) -> None:
     """It keeps its connections, and gets exactly the new records, at offsets that are new."""
@@ -244,7 +244,7 @@ def test_abandoned_consumer_does_not_block_a_new_group_member_after_a_restore(
 
 
 @pytest.mark.long
-def test_slow_new_member_joins_while_an_abandoned_consumer_is_removed(
+def test_new_consumer_replaces_an_unclosed_one_after_a_restore_even_if_join_group_is_slow(
     kafka: Cluster,
 ) -> None:
     snapshot = kafka.snapshot()
@@ -258,7 +258,7 @@ def test_slow_new_member_joins_while_an_abandoned_consumer_is_removed(
             assert app.read(LAST[-1]) == LAST
 
 
-def test_running_consumer_that_loses_its_topic_causes_a_warning(kafka: Cluster) -> None:
+def test_restore_warns_if_it_removes_the_topic_of_a_running_consumer(kafka: Cluster) -> None:
     """The topic of the next test would begin at offset 0."""
     with closing(Confluent(kafka.bootstrap_servers)) as app:
         app.write(FIRST)

@@ -199,7 +199,9 @@ WITH_REFERENCE = {
 
 @pytest.mark.parametrize("kind", WITH_REFERENCE)
 @pytest.mark.parametrize("option", ["use.latest.version", "normalize.schemas"])
-def test_serializer_uses_a_deployed_schema_with_a_reference(cluster, client, kind, option):
+def test_serializer_round_trips_with_a_preregistered_schema_that_references_another(
+    cluster, client, kind, option
+):
     """A deployment registers the texts, and the application registers nothing."""
     name, inner, outer = WITH_REFERENCE[kind]
     schema = registry.Schema(outer, kind, [registry.SchemaReference(name, name, 1)])

@@ -42,7 +42,9 @@ def run(tmp_path, *arguments):
         for name in FILES
     ],
 )
-def test_shipped_experiment_runs_all_its_rows_and_faults(tmp_path, name):
+def test_bundled_experiment_stores_records_and_injects_every_fault_in_each_variant(
+    tmp_path, name
+):
     rows = run(tmp_path, "run", FILES[name], *([] if name in ON_SOCKETS else ["--virtual"]))
     assert len(rows) > 1
     assert [row["not_covered"] for row in rows] == [{}] * len(rows)

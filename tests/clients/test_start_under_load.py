@@ -52,7 +52,7 @@ def start_beside_clients(project: Project, port: int, options: str) -> None:
 
 
 @pytest.mark.long
-def test_declared_topics_and_input_are_ready_before_the_first_client_writes(
+def test_startup_creates_and_preloads_topics_before_waiting_clients_can_write(
     tmp_path: Path,
 ) -> None:
     with project_in(tmp_path / "shop") as project, consecutive_ports(3) as port:
@@ -60,7 +60,7 @@ def test_declared_topics_and_input_are_ready_before_the_first_client_writes(
 
 
 @pytest.mark.nightly
-def test_declared_topics_and_input_precede_client_writes_in_fifty_starts(
+def test_startup_creates_and_preloads_topics_before_clients_can_write_fifty_times_in_a_row(
     tmp_path: Path,
 ) -> None:
     for number in range(50):

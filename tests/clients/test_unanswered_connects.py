@@ -92,7 +92,9 @@ def test_drop_connects_fault_works_for_wildcard_and_named_listen_hosts(host):
     on_sockets(body, brokers=1, host=host)
 
 
-def test_drop_connects_fault_accepts_but_stays_silent_outside_linux(monkeypatch):
+def test_drop_connects_fault_outside_linux_accepts_connections_but_answers_only_after_heal(
+    monkeypatch,
+):
     """The request is answered after `heal`, and not after the end of a pause."""
     monkeypatch.setattr(ListenBacklogFiller, "is_supported", lambda _: False)
 

@@ -17,7 +17,7 @@ pytestmark = pytest.mark.nightly
 SCRIPT = Path(__file__).with_name("working_day") / "day.sh"
 
 
-def test_daily_cli_workflow_passes_after_a_uv_tool_install(
+def test_script_of_everyday_cli_commands_passes_after_a_uv_tool_install(
     repository: Path, tmp_path: Path
 ) -> None:
     """The script uses the default ports, so it gets a network of its own."""

@@ -62,7 +62,7 @@ async def test_forwarded_request_is_authorized_with_the_clients_principal_and_ho
             assert await codes(cluster) == [expected] * 3
 
 
-async def test_acls_survive_a_snapshot_of_the_cluster() -> None:
+async def test_restoring_a_snapshot_brings_back_deleted_acls() -> None:
     """A restored cluster has the permissions of its snapshot."""
     async with AsyncCluster(2, {"authorizer.class.name": AUTHORIZER}) as cluster:
         await cluster.client().call(1, ApiKey.CREATE_ACLS, 3, creation(OWN_HOST))

@@ -196,7 +196,7 @@ def free_port_before_a_taken_one() -> tuple[int, socket.socket]:
         return port, taken
 
 
-async def test_port_in_use_leaves_nothing_running() -> None:
+async def test_start_on_a_port_in_use_raises_os_error_and_leaks_no_task_or_socket() -> None:
     """Start raises the socket's error, and what had come up is gone."""
     port, taken = free_port_before_a_taken_one()
     cluster = AsyncCluster(brokers=2, port=port)

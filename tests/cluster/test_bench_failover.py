@@ -106,7 +106,9 @@ def test_controller_failure_does_not_shrink_the_partition_leaders_isr(failover, 
 
 
 @pytest.mark.long
-def test_failover_json_report_contains_no_spurious_lag(failover, tmp_path):
+def test_json_report_shows_no_injected_follower_lag_if_the_fault_cuts_the_followers_off(
+    failover, tmp_path
+):
     """The followers of a leader that is alone are cut off, not delayed."""
     failover("aiokafka", "--fault=alone", "--acks=1", "--lag=150", virtual=True)
     assert json.loads((tmp_path / "o.json").read_text("utf-8"))["lag_ms"] == 0
@@ -122,14 +124,18 @@ def test_cut_fault_is_an_alias_of_the_isolate_fault(failover):
 
 
 @pytest.mark.long
-def test_config_option_pins_a_setting_that_the_benchmark_would_vary(failover):
+def test_min_insync_replicas_given_with_the_config_option_overrides_the_benchmark_default(
+    failover,
+):
     """`--config` is not overridden by the default of `--min-insync-replicas`."""
     options = ("--fault=pause", "--acks=all", "--lag=0", "--config=min.insync.replicas=1")
     (row,) = failover("aiokafka", *options, virtual=True)
     assert row["setting"]["min_insync_replicas"] == 1
 
 
-def test_command_writes_table_json_and_chart(failover, tmp_path, capsys):
+def test_failover_benchmark_prints_a_table_and_writes_a_json_report_and_an_svg_chart(
+    failover, tmp_path, capsys
+):
     """A pipe gets plain lines; the JSON has the keys of earlier releases."""
     options = ("--fault=pause", "--idempotence=on", "--config=broker.session.timeout.ms=1500")
     # With some seeds, the client waits for the paused broker twice, and a `send` times out.

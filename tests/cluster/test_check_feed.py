@@ -17,7 +17,7 @@ from minikafka.harness.record_reader import InputRecord
 @pytest.mark.parametrize(
     ("policy", "offsets"), [("delete", [95, 295, 0]), ("compact", [0, 0, 0])]
 )
-async def test_input_is_written_in_batches_after_an_advanced_log_start_offset(
+async def test_check_writes_input_records_in_batches_from_each_partitions_log_start_offset(
     policy: str, offsets: list[int]
 ) -> None:
     """A consumer that reads from the start gets the input, and nothing else."""
@@ -50,7 +50,7 @@ if os.path.getsize(sys.argv[1]) == 4:
 
 @pytest.mark.long
 @pytest.mark.client
-async def test_input_topic_is_detected_for_a_program_that_exits_when_idle() -> None:
+async def test_check_discovers_the_input_topic_of_a_program_that_exits_when_idle() -> None:
     """Such a program may end before it asks for its offsets, or directly afterwards."""
     pytest.importorskip("confluent_kafka", reason="confluent-kafka is not installed")
     options = CheckOptions(program=(sys.executable, "-c", BRIEF, "{dir}/starts"))

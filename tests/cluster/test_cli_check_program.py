@@ -87,7 +87,7 @@ def test_check_accepts_removed_api_versions_only_when_emulating_an_old_release(
     assert complaint in capsys.readouterr().err
 
 
-def test_last_output_of_a_program_that_ends_is_shown(
+def test_check_prints_the_stderr_of_a_program_that_exits_prematurely(
     capsys: pytest.CaptureFixture[str],
 ) -> None:
     """Its own error says more than its exit code."""

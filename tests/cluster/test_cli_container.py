@@ -112,7 +112,7 @@ def test_single_node_without_a_volume_is_in_memory(
         ("1@a:9093,2@b:9093", ("orders",), "", None),
     ],
 )
-def test_container_chooses_cluster_or_single_node_mode_from_its_voters_and_volume(
+def test_container_runs_a_whole_cluster_or_one_broker_depending_on_voters_and_stored_data(
     voters: str,
     topics: tuple[str, ...],
     file: str,
@@ -146,7 +146,7 @@ def test_container_chooses_cluster_or_single_node_mode_from_its_voters_and_volum
         ({}, "3.3", "UNKNOWN_TOPIC_OR_PARTITION"),
     ],
 )
-def test_auto_created_topic_error_differs_between_zookeeper_and_kraft(
+def test_auto_creation_returns_leader_not_available_on_zookeeper_and_unknown_topic_on_kraft(
     variables: dict[str, str], version: str | None, error: str
 ) -> None:
     """Programs that were written for a broker with ZooKeeper retry only after its error."""

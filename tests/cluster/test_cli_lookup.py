@@ -49,7 +49,7 @@ def subjects(url: str) -> list[str]:
         return json.load(response)
 
 
-def test_default_http_addresses_are_refused_if_they_belong_to_another_cluster(
+def test_cli_refuses_the_default_http_api_and_registry_if_they_serve_another_cluster(
     default: Cluster,
     tmp_path: Path,
     monkeypatch: pytest.MonkeyPatch,
@@ -77,7 +77,7 @@ def test_brokers_and_registry_are_discovered_from_the_http_url_in_the_environmen
 
 
 @pytest.mark.long
-def test_options_override_the_environment_which_overrides_the_project(
+def test_cli_picks_its_cluster_from_options_then_environment_then_the_working_directory(
     default: Cluster, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     with project_in(tmp_path / "shop") as shop:
@@ -116,7 +116,7 @@ def test_wait_command_retries_until_the_http_api_is_reachable(
         assert main([*command, "--timeout", "60"]) == 0
 
 
-def test_cli_bootstraps_from_the_next_port_only_if_broker_2_listens_there(
+def test_cli_falls_back_from_the_default_port_to_the_next_only_if_broker_2_listens_there(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     with consecutive_ports(3) as port:

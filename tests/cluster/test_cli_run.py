@@ -32,7 +32,7 @@ def run(*arguments: str, **more: str) -> subprocess.CompletedProcess[str]:
 
 
 @pytest.mark.long
-def test_run_passes_addresses_streams_and_the_exit_code_through() -> None:
+def test_run_gives_its_child_broker_addresses_and_stdio_and_returns_its_exit_code() -> None:
     """Only the command writes to stdout, and its options are its own."""
     program = (
         "import json, os, socket, sys, urllib.request as u;"
@@ -52,7 +52,7 @@ def test_run_passes_addresses_streams_and_the_exit_code_through() -> None:
 
 
 @pytest.mark.long
-def test_signals_reach_the_command_while_the_cluster_runs() -> None:
+def test_run_forwards_signals_to_its_child_and_keeps_the_cluster_up_for_its_handlers() -> None:
     """The command can use the cluster in its handler; a signal that ends it gives 128 + number."""
     program = (
         "import os, signal, socket, sys, time\n"
@@ -87,7 +87,7 @@ def test_missing_program_exits_with_127() -> None:
 
 
 @pytest.mark.long
-def test_preloaded_input_can_be_consumed_with_the_exported_sasl_settings(
+def test_child_of_run_consumes_records_preloaded_from_a_file_with_and_without_sasl(
     tmp_path: Path,
 ) -> None:
     """Lines keep their order beyond one batch, and consumed records keep all that they have."""
@@ -113,7 +113,7 @@ def test_preloaded_input_can_be_consumed_with_the_exported_sasl_settings(
 
 
 @pytest.mark.long
-def test_run_with_from_env_gives_the_command_a_listener_reachable_from_the_host() -> None:
+def test_run_configured_by_env_variables_gives_its_child_the_host_facing_listener() -> None:
     """One node with the id 0, whose first listener is for other containers."""
     inside, outside = free_ports(2)
     done = subprocess.run(
@@ -166,7 +166,7 @@ def test_invalid_run_option_gives_a_one_line_error(
     assert message in line
 
 
-def test_background_process_ends_with_the_command() -> None:
+def test_run_ends_the_background_processes_of_its_child_when_the_child_exits() -> None:
     """It has the pipe of standard output, so `run` returns only when the process has ended."""
     done = run("--brokers", "1", "--", "sh", "-c", "sleep 1000 & echo started")
     assert (done.returncode, done.stdout) == (0, "started\n")
@@ -174,7 +174,7 @@ def test_background_process_ends_with_the_command() -> None:
 
 @pytest.mark.long
 @pytest.mark.parametrize("advertised", ["localhost", "kafka"])
-def test_compose_file_works_without_the_network_of_docker(
+def test_listeners_with_a_docker_compose_hostname_work_outside_docker(
     advertised: str, capfd: pytest.CaptureFixture[str]
 ) -> None:
     """The listener has the name of the container, and another port than the published one."""

@@ -124,7 +124,9 @@ def test_registry_failure_is_reported_without_the_password(cluster, cli, stdin):
 
 
 @pytest.mark.parametrize("form", ["value", "key", "full", "json"])
-def test_decoded_text_cannot_control_the_terminal(form, cluster, client, cli, monkeypatch):
+def test_consume_prints_no_control_characters_from_records_to_a_terminal(
+    form, cluster, client, cli, monkeypatch
+):
     """Data with an unknown schema stays as it is, with one note."""
     monkeypatch.setattr("minikafka.cli.consume_command.is_stdout_terminal", lambda: True)
     topic = f"terminal-{form}"

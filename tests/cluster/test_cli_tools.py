@@ -185,7 +185,7 @@ def test_consume_exits_quietly_on_ctrl_c_or_a_closed_pipe(how: str, cluster: Clu
 
 
 @pytest.mark.parametrize("security", ["ssl", "sasl_plaintext"])
-def test_plaintext_command_on_a_secured_listener_suggests_a_plaintext_one(
+def test_cli_without_credentials_fails_on_an_ssl_or_sasl_listener_and_suggests_plaintext(
     security: str, capfd: pytest.CaptureFixture[str]
 ) -> None:
     with Cluster(1, security=security) as secured:
@@ -226,7 +226,7 @@ def test_json_output_of_consume_round_trips_through_produce(
     assert contents(cluster, copy) == contents(cluster, source)
 
 
-def test_dumped_partition_number_is_reused_only_when_producing_to_the_same_topic(
+def test_produce_honors_the_partition_in_a_json_line_only_if_the_line_names_the_same_topic(
     cluster: Cluster, cli: Cli, stdin: Callable[[bytes], None]
 ) -> None:
     cluster.create_topic("placed", partitions=5)
@@ -253,7 +253,7 @@ def test_dumped_partition_number_is_reused_only_when_producing_to_the_same_topic
         ("value", b'{"key": 1, "value": 2}\n', 0, "add --format json"),
     ],
 )
-def test_produce_warns_or_fails_on_input_in_the_wrong_format_or_past_retention(
+def test_produce_warns_or_fails_on_malformed_lines_or_timestamps_older_than_the_retention(
     cli: Cli, stdin: Callable[[bytes], None], form: str, data: bytes, code: int, message: str
 ) -> None:
     stdin(data)

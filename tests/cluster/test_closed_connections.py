@@ -50,7 +50,7 @@ def send_until_closed(cluster: Cluster, data: bytes) -> None:
         ({"security": "sasl_plaintext"}, frame(ApiKey.METADATA, 4), "Metadata", "during SASL handshake"),
     ],
 )  # fmt: skip
-def test_reason_for_closing_a_connection_is_recorded_and_reported_once(
+def test_close_reason_is_in_the_request_history_and_only_once_in_the_failure_report(
     options: dict[str, str], data: bytes, api: str, reason: str
 ) -> None:
     """A client that connects again does not fill the report."""
@@ -89,7 +89,7 @@ def test_connection_over_the_per_ip_limit_is_closed_and_recorded() -> None:
 
 
 @pytest.mark.client
-def test_rejected_acks_0_produce_is_recorded_once() -> None:
+def test_rejected_acks_0_produce_appears_once_in_the_request_history() -> None:
     """With acks=0, the closed connection is the only sign of an error."""
     with Cluster(1) as cluster:
         cluster.create_topic("orders", config={"max.message.bytes": 100})

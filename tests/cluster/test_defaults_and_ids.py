@@ -19,7 +19,7 @@ def changed(config: BrokerConfig) -> set[str]:
     }
 
 
-def test_defaults_kafka_option_overrides_no_broker_config() -> None:
+def test_cluster_with_defaults_set_to_kafka_uses_apache_kafkas_default_broker_configs() -> None:
     """Only the given config differs, in a cluster and in a simulation."""
     given = {"num.partitions": 2}
     assert changed(AsyncCluster(1, given, defaults="Kafka")._brokers.configs[1]) == {
@@ -54,7 +54,7 @@ def test_each_of_kafkas_default_values_is_accepted() -> None:
 
 @pytest.mark.parametrize("kind", ["consumer", "share", "streams"])
 @pytest.mark.parametrize(("rest", "kafkas"), [("heartbeat", 5000), ("assignment", 1000)])
-def test_setting_a_minimum_group_interval_resets_that_interval_to_kafkas_default(
+def test_group_heartbeat_or_assignment_interval_uses_kafkas_default_if_its_minimum_is_set(
     kind: str, rest: str, kafkas: int
 ) -> None:
     """A cluster starts with each bound that Kafka accepts."""

@@ -59,7 +59,7 @@ def test_unmet(kafka, n):
 
 
 @pytest.mark.long
-def test_existing_cluster_disables_xdist_and_skips_unsatisfiable_markers(
+def test_kafka_bootstrap_option_disables_xdist_and_skips_tests_that_need_a_different_cluster(
     pytester: pytest.Pytester,
 ) -> None:
     """Workers would share the cluster's topics."""
@@ -87,7 +87,7 @@ def test_last(): ...
 
 
 @pytest.mark.long
-def test_no_cleanup_follows_a_test_without_the_fixture(
+def test_leftover_topic_is_reported_at_session_end_not_after_tests_that_use_no_cluster(
     pytester: pytest.Pytester, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """A topic of another program fails no such test. The session's end has the warning."""
@@ -120,7 +120,9 @@ def pytest_runtest_protocol(item, nextitem):
 
 @pytest.mark.long
 @pytest.mark.skipif(sys.platform == "win32", reason="Windows has no fork")
-def test_forked_test_without_the_fixture_passes(pytester: pytest.Pytester) -> None:
+def test_forked_test_that_uses_no_cluster_passes_while_the_parent_runs_a_session_cluster(
+    pytester: pytest.Pytester,
+) -> None:
     """The cluster of the session stays in the parent, as it does with pytest-forked."""
     pytester.makeconftest(FORKED)
     pytester.makepyfile(
@@ -168,7 +170,9 @@ def test_kafka_command_config_connects_to_a_secured_cluster(pytester: pytest.Pyt
         result.stdout.fnmatch_lines(["*name a file with the settings*--kafka-command-config*"])
 
 
-def test_nested_pytest_run_keeps_imported_modules(pytester: pytest.Pytester) -> None:
+def test_in_process_pytester_run_leaves_its_imports_but_not_its_tests_in_sys_modules(
+    pytester: pytest.Pytester,
+) -> None:
     """Later tests would otherwise get a second copy of each."""
     pytester.makepyfile(test_it="import sched\ndef test_it(): pass")
     sys.modules.pop("sched", None)

@@ -227,7 +227,7 @@ async def test_isolated_controller_is_replaced_and_stays_replaced_after_heal() -
         assert cluster.controller() == second
 
 
-async def test_fault_with_an_invalid_broker_state_or_mode_is_refused() -> None:
+async def test_broker_faults_reject_an_unknown_broker_wrong_state_or_bad_crash_mode() -> None:
     async with cluster_of("memory") as cluster:
         await cluster.crash(3, "power")
         with pytest.raises(RuntimeError, match="broker 3 is not running"):

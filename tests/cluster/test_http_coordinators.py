@@ -111,7 +111,7 @@ async def test_transactions_are_shown_as_their_coordinator_sees_them() -> None:
         assert one["coordinator"] == 1
 
 
-async def test_transaction_list_reports_a_paused_broker_as_unanswered() -> None:
+async def test_transaction_list_names_a_paused_broker_that_did_not_respond() -> None:
     async with serving(1) as api:
         api.cluster.pause(1)
         answer = fits(await api.get("/v1/transactions"), "transactions")

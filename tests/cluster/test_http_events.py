@@ -61,7 +61,7 @@ async def test_leader_election_is_streamed_as_events() -> None:
         assert (await wait_for(stream, "heal"))["time_ms"] >= elected["time_ms"]
 
 
-async def test_offsets_option_streams_replica_offsets_instead_of_watermarks() -> None:
+async def test_event_stream_with_offsets_true_sends_offsets_instead_of_watermarks() -> None:
     async with serving(3) as api:
         await api.cluster.create_topic("orders")
         async with (
@@ -102,7 +102,7 @@ async def test_faults_injected_from_python_appear_in_the_http_event_stream() -> 
         assert sorted(cuts) == [[1, 2], [2, 1], [2, 3], [3, 2]]
 
 
-async def test_event_stream_replays_past_events_before_its_hello_event() -> None:
+async def test_event_stream_begins_with_past_events_only_if_they_are_requested() -> None:
     """Only if they are asked for. No client has to listen while they happen."""
     async with serving(1) as api:
         await api.get("/v1/cluster")

@@ -179,7 +179,9 @@ async def test_malformed_http_gets_400_and_is_neither_echoed_nor_logged(
         ("GET /v1/topics?%FF HTTP/1.1", 400),
     ],
 )
-async def test_unusual_request_lines_get_the_right_status(line: str, status: int) -> None:
+async def test_malformed_or_unusual_http_request_line_gets_its_expected_status_code(
+    line: str, status: int
+) -> None:
     async with serving() as api:
         answer = await raw(api, request(line))
     assert answer.partition(b" ")[2].startswith(str(status).encode()), answer
@@ -291,7 +293,7 @@ async def test_bug_in_a_handler_is_500_and_reported_to_the_loop(
     assert [type(each["exception"]) for each in reported] == [ZeroDivisionError]
 
 
-async def test_error_outside_of_a_handler_is_500_and_reported_too(
+async def test_exception_while_decoding_a_request_is_500_and_reaches_the_loops_exception_handler(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     """Whatever fails while a request is read or a response is written."""

@@ -172,7 +172,7 @@ async def test_read_committed_search_omits_aborted_and_open_transactions() -> No
             await producer.abort_transaction()
 
 
-async def test_partition_without_a_leader_is_named_and_the_others_are_read() -> None:
+async def test_search_lists_an_unavailable_partition_and_reads_the_others() -> None:
     """A search uses up no fault either."""
     async with serving(3) as api:
         await api.cluster.create_topic("orders", partitions=3, replication_factor=1)

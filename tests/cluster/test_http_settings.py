@@ -56,7 +56,7 @@ async def test_group_offset_reset_supports_each_strategy_and_clamps_to_the_log_r
 
 
 @pytest.mark.client
-async def test_consumer_resumes_at_the_reset_offset_and_blocks_further_resets() -> None:
+async def test_offset_reset_works_for_an_empty_group_and_is_409_for_an_active_one() -> None:
     """Kafka allows a reset only for a group without members."""
     from aiokafka import AIOKafkaConsumer
 
@@ -73,7 +73,7 @@ async def test_consumer_resumes_at_the_reset_offset_and_blocks_further_resets() 
 
 
 @pytest.mark.long
-async def test_lag_is_sampled_without_an_event_listener() -> None:
+async def test_consumer_lag_history_is_collected_without_an_event_stream_subscriber() -> None:
     async with serving() as api:
         await write(api)
         lags: list[int] = []
@@ -154,7 +154,7 @@ async def test_acls_are_listed() -> None:
 
 
 @pytest.mark.long
-async def test_each_broker_fault_button_works_in_the_broker_states_that_offer_it() -> None:
+async def test_each_broker_fault_route_succeeds_in_every_broker_state_listed_for_it() -> None:
     """The buttons have the names of `minikafka.faults`."""
     async with serving(4) as api:
         faults = (await api.get("/v1/broker-faults")).value["faults"]

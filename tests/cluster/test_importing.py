@@ -172,7 +172,7 @@ async def test_import_accepts_trailing_zeros_of_a_preallocated_segment(
 
 
 @pytest.mark.parametrize("name", ["orders-0/partition.metadata", "log-start-offset-checkpoint"])
-async def test_import_keeps_all_records_after_a_damaged_file_is_deleted_as_advised(
+async def test_import_says_to_delete_a_damaged_metadata_file_and_then_imports_all_records(
     data: Path, name: str
 ) -> None:
     """The message names the file."""

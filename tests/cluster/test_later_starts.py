@@ -116,7 +116,7 @@ def test_start_without_the_metadata_log_fails_until_the_log_is_restored(tmp_path
 @pytest.mark.parametrize(
     "moved", ["broker-1", "broker-1/orders-0", f"broker-1/orders-0/{0:020}.log"]
 )
-def test_files_behind_a_symlink_are_read_and_deleted(tmp_path, moved):
+def test_topic_stored_behind_a_symlink_can_be_read_deleted_and_recreated(tmp_path, moved):
     """While the target is missing, the start is refused."""
     data, target = tmp_path / "data", tmp_path / "elsewhere"
     filled(data, 1)
@@ -174,7 +174,7 @@ def test_restart_warns_about_options_that_stored_data_overrides(tmp_path, caplog
     assert "__consumer_offsets was created with 5" in note
 
 
-def test_start_after_ten_days_suggests_configs_that_keep_records_and_offsets(
+def test_restart_after_ten_days_logs_the_retention_configs_that_keep_records_and_offsets(
     tmp_path, caplog, monkeypatch
 ):
     """The test passes the configs that the notes name, and lets the brokers check often."""
@@ -277,7 +277,7 @@ for day in (1, 2):
 
 
 @pytest.mark.long
-def test_pytest_marker_reuses_a_data_folder(pytester):
+def test_tests_with_the_same_data_folder_in_their_kafka_marker_share_stored_records(pytester):
     """It refuses a stored topic with other settings, and a folder for the session's cluster."""
     pytester.makepyfile("""
         import pytest

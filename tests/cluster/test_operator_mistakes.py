@@ -108,7 +108,9 @@ def own_ports():
         for n in range(len(MISTAKES) * 6)
     ],
 )
-def test_operator_mistake_on_one_broker_loses_no_acknowledged_record(seed, tmp_path, own_ports):
+def test_mishandling_one_stopped_brokers_data_directory_loses_no_acknowledged_record(
+    seed, tmp_path, own_ports
+):
     draws = Random(seed)
     mistake = list(MISTAKES)[seed % len(MISTAKES)]
     stops = draws.sample(REPLICAS, 3)

@@ -287,7 +287,7 @@ async def test_held_request_is_processed_when_its_fault_rule_is_removed() -> Non
         await other.close()
 
 
-async def test_throttled_client_gets_its_response_before_its_next_request_is_delayed() -> None:
+async def test_throttle_fault_sets_throttle_time_ms_and_delays_the_next_request() -> None:
     """The response has the throttle time, and the broker reads nothing more meanwhile."""
     async with one_broker() as (cluster, client):
         loop = asyncio.get_running_loop()
@@ -337,7 +337,7 @@ def test_synchronous_cluster_injects_faults_and_records_requests() -> None:
         assert len(cluster.faults) == 0
 
 
-async def test_recorded_request_keeps_small_batches_and_omits_large_ones() -> None:
+async def test_request_history_keeps_small_record_batches_and_omits_large_ones() -> None:
     async with one_broker() as (cluster, client):
         await produce(client, 0)
         large = [ProducePartition(1, batch_of(value=b"x" * 50_000).view)]

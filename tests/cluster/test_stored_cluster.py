@@ -46,7 +46,9 @@ def test_reopened_cluster_keeps_its_topics_and_brokers(tmp_path: Path) -> None:
         assert second.add_broker() == 6
 
 
-def test_power_loss_and_disk_replacement_affect_the_stored_files(tmp_path: Path) -> None:
+def test_power_loss_drops_unflushed_records_and_disk_replacement_deletes_partition_folders(
+    tmp_path: Path,
+) -> None:
     with Cluster(2, data=tmp_path) as cluster:
         for topic, config in (("flushed", {"flush.messages": 1}), ("cached", {})):
             cluster.create_topic(topic, replication_factor=1, config=config)
@@ -127,7 +129,7 @@ def test_imported_data_and_certificate_authority_survive_a_restart(tmp_path: Pat
 
 
 @pytest.mark.long
-def test_input_option_does_not_reload_a_stored_topic_on_restart(
+def test_input_file_is_loaded_again_on_restart_only_if_its_first_load_was_unfinished(
     tmp_path: Path, capfd: pytest.CaptureFixture[str]
 ) -> None:
     """`--input` is reloaded only if it was unfinished; `--topic` changes no stored topic."""
@@ -160,7 +162,9 @@ def test_input_option_does_not_reload_a_stored_topic_on_restart(
 @pytest.mark.parametrize(
     "advice", ["restore cluster.json", "restore broker-2", "empty broker-2"]
 )
-def test_following_the_advice_for_a_damaged_folder_loses_no_record(tmp_path, advice):
+def test_repairing_a_data_folder_as_the_startup_error_suggests_loses_no_record(
+    tmp_path, advice
+):
     """The backup is older than the last record, which at least two replicas have."""
     data, backup = tmp_path / "data", tmp_path / "backup"
     action, name = advice.split()

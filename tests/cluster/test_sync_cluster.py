@@ -75,7 +75,7 @@ def test_call_on_a_closed_cluster_raises() -> None:
         cluster.create_topic("orders")
 
 
-def test_handles_obtained_before_the_cluster_starts_work_afterwards() -> None:
+def test_clock_network_and_broker_objects_obtained_before_start_work_afterwards() -> None:
     """A program may keep the clock, the network and a broker of a cluster that is not started."""
     cluster = Cluster(1)
     clock, network, broker = cluster.clock, cluster.network, cluster.broker(1)

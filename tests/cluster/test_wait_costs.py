@@ -60,7 +60,7 @@ async def test_wait_for_records_reads_each_batch_once(kafka, observer, reads):
 
 @pytest.mark.kafka(topics=["orders"])
 @pytest.mark.parametrize("is_blocking", [True, False])
-async def test_wait_until_decodes_each_batch_once_and_then_releases_it(
+async def test_decoded_records_are_cached_only_for_the_duration_of_wait_until(
     kafka, async_kafka, is_blocking
 ):
     cluster = kafka if is_blocking else async_kafka
@@ -109,7 +109,9 @@ def test_wait_consumed_reads_only_unconsumed_records_and_each_only_once(
 
 
 @pytest.mark.kafka(topics=["orders"])
-def test_failed_wait_does_not_read_a_large_topic(kafka, observer, reads):
+def test_wait_for_records_times_out_without_reading_all_of_a_large_topic(
+    kafka, observer, reads
+):
     kafka.produce("orders", [bytes(log_progress.CHECK_BYTES_MAX // 3)] * 20)
     with pytest.raises(TimeoutError, match=r"(?s)has at most 20 records.*, at most 20 records"):
         observer.wait_for_records("orders", 21, timeout=0.1)
@@ -118,7 +120,9 @@ def test_failed_wait_does_not_read_a_large_topic(kafka, observer, reads):
 
 
 @pytest.mark.kafka(topics=["orders"])
-async def test_waits_do_not_count_markers_or_aborted_records(kafka, observer):
+async def test_wait_consumed_and_wait_for_records_ignore_transaction_markers_and_aborted_records(
+    kafka, observer
+):
     large = bytes(600_000)  # a read returns one such batch, so it splits the transactions
     servers = kafka.bootstrap_servers
     async with AIOKafkaProducer(bootstrap_servers=servers, transactional_id="t") as producer:
@@ -134,7 +138,7 @@ async def test_waits_do_not_count_markers_or_aborted_records(kafka, observer):
     assert [len(record.value) for record in records] == [600_000, 600_000, 1]
 
 
-async def test_wait_forgets_the_records_of_a_deleted_topic():
+async def test_wait_for_records_returns_only_new_records_if_the_topic_is_recreated_meanwhile():
     async with AsyncCluster(1) as cluster:
         await cluster.create_topic("orders")
         await cluster.produce("orders", b"old")

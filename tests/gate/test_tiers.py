@@ -27,7 +27,7 @@ def passed(project, *options):
     return {f"{report.nodeid.split('/')[1]} {report.head_line[5:]}" for report in reports}
 
 
-def test_each_gate_test_belongs_to_exactly_one_tier(project):
+def test_folder_and_marker_put_each_non_nightly_test_in_exactly_one_tier(project):
     """A test's own marker can move it to a later tier than that of its folder."""
     for folder in ("unit", "cluster", "house", "release"):
         plant(project.path, f"tests/{folder}/test_in_{folder}.py", MIXED)
@@ -51,7 +51,9 @@ def test_files_of_other_tiers_are_not_imported(project):
     project.runpytest_inprocess("tests", "--tier", "test").assert_outcomes(passed=1)
 
 
-def test_indirectly_applied_tier_marker_is_an_error_instead_of_hiding_its_test(project):
+def test_tier_marker_applied_through_getattr_is_an_error_since_its_tier_would_miss_the_test(
+    project,
+):
     """The run of the test's own tier skips the file, so another run has to complain."""
     text = "import pytest\n@getattr(pytest.mark, 'long')\ndef test_hidden(): pass"
     plant(project.path, "tests/unit/test_hidden.py", text)

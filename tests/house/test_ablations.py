@@ -100,11 +100,11 @@ def test_invariant_without_a_violating_test_is_reported(
     assert [each.partition(",")[0] for each in found] == ([complaint] if complaint else [])
 
 
-def test_every_protocol_rule_has_a_planted_bug_that_disables_it() -> None:
+def test_every_documented_safety_rule_has_a_code_mutation_that_disables_it() -> None:
     assert rules_without_ablation(ROOT) == []
 
 
-def test_ablation_tables_name_only_existing_planted_bugs() -> None:
+def test_every_code_mutation_listed_for_a_safety_rule_exists() -> None:
     used = [each for found in ABLATIONS.values() for each in found]
     assert all(ABLATIONS.values())
     assert [name for name in (*used, *EXPLORED) if name not in MUTATIONS] == []
@@ -161,7 +161,9 @@ def test_protocol_rule_without_an_id_or_a_planted_bug_is_reported(
     assert found == ([complaint] if complaint else [])
 
 
-def test_planted_bug_for_an_unstated_rule_is_reported(tmp_path: Path) -> None:
+def test_code_mutation_for_a_safety_rule_that_no_docstring_states_is_reported(
+    tmp_path: Path,
+) -> None:
     plant(
         tmp_path,
         "minikafka/core/log/a.py",

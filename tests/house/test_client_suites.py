@@ -69,7 +69,7 @@ def test_incomplete_client_checkout_exits_with_2_and_suggests_a_fix(
     assert advice in error
 
 
-def test_client_test_is_a_difference_only_if_it_passes_on_kafka_and_fails_here() -> None:
+def test_client_test_is_an_incompatibility_only_if_it_passes_on_kafka_and_fails_here() -> None:
     """A test that ran on one side only says nothing yet."""
     assert differences(RESULTS) == ["b"]
 

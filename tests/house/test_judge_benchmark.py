@@ -21,7 +21,7 @@ def designs() -> list[Design]:
     return [design_of(0, number) for number in range(100)]
 
 
-def test_generated_services_cover_every_design_choice_and_mistake(
+def test_generated_sample_services_include_every_correct_option_and_every_known_bug(
     designs: list[Design],
 ) -> None:
     """Two thirds of them are wrong, with exactly one mistake."""
@@ -39,7 +39,7 @@ def test_generated_service_is_reproducible_from_its_seed_and_number(
     assert design_of(0, 7) == designs[7] != design_of(1, 7)
 
 
-def test_buggy_service_differs_from_a_correct_one_in_one_design_choice(
+def test_generated_buggy_service_becomes_correct_when_its_one_faulty_option_is_reset(
     designs: list[Design],
 ) -> None:
     for design in designs:
@@ -67,7 +67,7 @@ def test_buggy_service_differs_from_a_correct_one_in_one_design_choice(
         ({"repeats": "forbidden", "sink": "redis", "state": "guarded-counter"}, True),
     ],
 )
-def test_some_design_choices_are_mistakes_only_in_combination(
+def test_whether_an_option_like_auto_commit_is_a_bug_depends_on_the_services_other_options(
     values: dict[str, Any], is_right: bool
 ) -> None:
     """Auto-commit depends on the client, and repeats depend on the write."""
@@ -87,7 +87,7 @@ def test_some_design_choices_are_mistakes_only_in_combination(
         ("latest", 1, ["RETRY"], "misnamed"),
     ],
 )
-def test_benchmark_scores_a_verdict_by_its_exit_code_and_causes(
+def test_check_result_is_scored_by_comparing_its_exit_code_and_causes_with_the_known_bug(
     start: str, exit_code: int, causes: list[str], outcome: str
 ) -> None:
     """A finding counts only with a true cause, and a check without a verdict never counts."""

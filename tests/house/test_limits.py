@@ -36,7 +36,7 @@ def replaced_limits(root: Path) -> list[str]:
     ]
 
 
-def test_no_test_patches_a_timeout_or_a_limit() -> None:
+def test_no_test_monkeypatches_a_timeout_or_limit_constant() -> None:
     """The gate tests the values that users get."""
     assert replaced_limits(ROOT) == []
 
@@ -50,5 +50,7 @@ def test_no_test_patches_a_timeout_or_a_limit() -> None:
         ("monkeypatch.setattr(system, 'IS_WINDOWS', True)", 0),
     ],
 )
-def test_patched_timeout_or_limit_is_reported(text: str, count: int, tmp_path: Path) -> None:
+def test_lint_flags_a_test_that_monkeypatches_a_timeout_or_limit_constant(
+    text: str, count: int, tmp_path: Path
+) -> None:
     assert len(replaced_limits(plant(tmp_path, "tests/test_a.py", text))) == count

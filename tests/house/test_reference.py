@@ -51,7 +51,7 @@ def test_every_public_name_of_the_simulator_is_described() -> None:
     assert [name for name in missing if f"`sim.{name}`" not in text] == []
 
 
-def test_every_fault_of_the_simulator_has_its_method_described() -> None:
+def test_simulation_reference_documents_each_link_disk_and_broker_fault() -> None:
     """The method is found under the object on which `apply` calls it."""
     text = (ROOT / "docs" / "reference-simulation.md").read_text("utf-8")
     described = {title.strip("`") for title in headings(text, 3)}

@@ -84,7 +84,9 @@ def test_failing_python_block_is_reported_with_its_line(tmp_path: Path) -> None:
     assert "a.md:7: in test_x" in found
 
 
-def test_expected_output_allows_other_numbers_and_ellipses(tmp_path: Path) -> None:
+def test_documented_output_matches_despite_different_numbers_and_elided_lines(
+    tmp_path: Path,
+) -> None:
     command = "$ printf 'a\\nb\\nc 7 1.5s 0123456789abcdef\\n'"
     shown = "…\nc 12 0.25s fedcba9876543210"
     plant(tmp_path, "a.md", f"```console\n{command}\n{shown}\n```\n")

@@ -29,13 +29,15 @@ ROW = RECORDED["rows"][0]
         ({"seeds": []}, ["$.seeds", "$.seeds.*", "$.seeds.*[]"]),
     ],
 )
-def test_changed_json_structure_is_detected(changes: dict[str, Any], broken: list[str]) -> None:
+def test_missing_json_key_or_changed_type_is_a_breaking_change_but_a_new_key_is_not(
+    changes: dict[str, Any], broken: list[str]
+) -> None:
     """A missing key or another type breaks a program. A null or an empty list does not."""
     old, new = (json_shape(each, ["$.seeds"]) for each in (RECORDED, RECORDED | changes))
     assert list(differences(old, new)) == broken
 
 
-def test_changed_output_columns_are_detected() -> None:
+def test_reordered_output_columns_are_a_breaking_change_but_a_new_last_column_is_not() -> None:
     """A new last column does no harm. Swapped titles and swapped cells do."""
     old = table_shape("acks\tlost\nall\t0\nA sentence.\n")
     assert not differences(old, table_shape("acks\tlost\tnew\nall\t-\t1\n"))
@@ -49,13 +51,13 @@ def test_changed_output_columns_are_detected() -> None:
     assert differences(old, lines_shape("broker 1 leads=2 state=up\n"))
 
 
-def test_removed_attribute_is_detected() -> None:
+def test_attribute_removed_from_xml_output_is_a_breaking_change() -> None:
     """The order and the number of elements do not matter."""
     old = xml_shape('<suite><case name="a"/><case name="b"/></suite>')
     assert list(differences(old, xml_shape("<suite><case/></suite>"))) == ["/suite/case/@name"]
 
 
-def test_allowed_incompatibility_exempts_only_the_output_change_that_it_names() -> None:
+def test_allowlist_entry_for_a_breaking_change_excuses_only_the_change_it_names() -> None:
     """An entry that excuses nothing is a complaint, and so is a probe that is gone."""
     known = [Contradiction(("0.1.0",), "group", "a", "exit code", "Title")]
     old = {"a": {"exit code": 1, "status": 200}}

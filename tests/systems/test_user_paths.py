@@ -148,7 +148,7 @@ def test_tls_broker_processes_share_one_generated_truststore() -> None:
         assert len({printed(each, "ssl.truststore.location") for each in brokers}) == 1
 
 
-def test_signal_shuts_up_command_down_cleanly() -> None:
+def test_up_command_exits_with_0_on_sigterm_or_ctrl_break() -> None:
     """With Ctrl-Break on Windows, and SIGTERM elsewhere."""
     with serving("up", "--port", "0", "--http-port", "0") as up:
         printed(up, "http")

@@ -28,7 +28,9 @@ def spy(monkeypatch, owner, method):
 
 
 @pytest.mark.kafka(topics=["orders", "untouched"])
-def test_reset_neither_opens_nor_copies_untouched_logs(kafka, monkeypatch):
+def test_cluster_reset_between_tests_neither_reopens_nor_copies_unchanged_partition_logs(
+    kafka, monkeypatch
+):
     kafka.produce("untouched", b"kept")
     resets = ClusterResetter(kafka)
     with resets.clean_up_after_test(lambda: True):
