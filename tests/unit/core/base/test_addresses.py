@@ -27,7 +27,9 @@ def test_wildcard_bind_address_is_reported_as_localhost(host: str) -> None:
     assert host_for_clients("::1") == "::1"
 
 
-def test_listener_configs_have_bound_ports_and_keep_controller_listeners() -> None:
+def test_formatted_listeners_config_shows_the_bound_ports_and_keeps_the_controller_listener() -> (
+    None
+):
     listeners = [
         ClientListener("::1", 9093, "proxy", 29092),
         ClientListener("", 9094, name="INSIDE", is_advertised=False),

@@ -5,7 +5,7 @@ from __future__ import annotations
 from minikafka.core.base.clock import LoopClock
 
 
-def test_loop_clock_reads_the_loop_in_whole_milliseconds() -> None:
+def test_loop_clock_rounds_the_event_loop_time_down_to_whole_milliseconds() -> None:
     """Rounded down: a deadline never seems to have come before it has."""
     now_s = [1.0]
     clock = LoopClock(lambda: now_s[0], lambda: 1_700_000_000_123)

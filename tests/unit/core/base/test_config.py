@@ -99,7 +99,7 @@ def test_replica_fetch_wait_must_not_exceed_replica_lag_time() -> None:
         BrokerConfig.parse(1, {"replica.lag.time.max.ms": 100})
 
 
-def test_config_without_an_attribute_is_readable_by_name() -> None:
+def test_broker_config_values_can_be_looked_up_by_their_kafka_name() -> None:
     config = BrokerConfig.parse(1, {"num.io.threads": 3})
     assert config.get_parsed("num.io.threads") == 3
     assert config.get_parsed("log.cleaner.min.cleanable.ratio") == 0.5

@@ -13,7 +13,7 @@ from minikafka.core.base.config_client_metrics import (
 from minikafka.core.base.config_keys import ConfigError
 
 
-def test_subscription_has_the_defaults_of_kafka() -> None:
+def test_client_metrics_subscription_defaults_to_no_metrics_every_five_minutes() -> None:
     """Without configs it asks for no metrics, every five minutes."""
     assert resolve_client_metrics_config({}) == {
         "metrics": (),

@@ -44,6 +44,8 @@ def test_dynamic_config_change_outside_its_bounds_is_rejected(
         ("max.connections.per.ip.overrides", "127.0.0.1:3"),
     ],
 )
-def test_change_within_the_bounds_is_accepted(name: str, value: int | str) -> None:
+def test_dynamic_config_change_within_its_bounds_is_accepted(
+    name: str, value: int | str
+) -> None:
     """Half and double are still allowed."""
     check_reconfiguration(BROKER, BROKER.with_overrides({name: value}))

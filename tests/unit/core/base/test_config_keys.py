@@ -19,7 +19,9 @@ def _key(line: str) -> ConfigKey:
     return parse_config_key_table(f"a.key {line}")["a.key"]
 
 
-def test_config_table_line_is_parsed_into_a_config_key() -> None:
+def test_config_definition_text_is_parsed_into_type_default_update_mode_and_valid_range() -> (
+    None
+):
     assert _key("INT 5 Ci 1..9") == ConfigKey(
         name="a.key",
         type=ConfigType.INT,

@@ -13,7 +13,7 @@ def test_topic_config_and_its_broker_synonyms_have_the_same_type() -> None:
             assert same_type or synonym.factor > 1, (name, synonym)
 
 
-def test_only_replication_throttles_and_tiering_have_no_broker_config() -> None:
+def test_every_topic_config_has_a_broker_synonym_apart_from_the_known_exceptions() -> None:
     """All other topic configs can be set for all topics of a broker."""
     assert sorted(name for name in TOPIC_KEYS if name not in TOPIC_SYNONYMS) == [
         "errors.deadletterqueue.group.enable",

@@ -39,7 +39,7 @@ def source() -> str:
     )
 
 
-def test_no_module_reads_an_unused_config() -> None:
+def test_configs_listed_as_having_no_effect_are_not_read_by_any_module() -> None:
     """Remove a config from the list when it gets an effect."""
     text = source()
     named = set(re.findall(r'"([\w.]+)"', text))
@@ -88,7 +88,7 @@ def test_every_config_not_listed_as_unused_is_read() -> None:
     ] == []
 
 
-def test_unused_configs_are_detected_behind_a_listener_prefix() -> None:
+def test_config_without_effect_is_listed_as_such_even_with_a_listener_prefix() -> None:
     names = [
         "listener.name.x.ssl.provider",
         "listener.name.x.ssl.client.auth",

@@ -8,7 +8,7 @@ from minikafka.core.base.deferred import Deferred, map_deferred
 from minikafka.core.base.errors import BrokerBug, ErrorCode, KafkaError
 
 
-def test_callback_runs_before_set_returns() -> None:
+def test_setting_a_deferreds_result_runs_its_callback_synchronously() -> None:
     deferred: Deferred[int] = Deferred()
     heard: list[int] = []
     deferred.on_done(lambda done: heard.append(done.result()))
@@ -42,7 +42,7 @@ def test_none_is_a_valid_result() -> None:
     assert deferred.result() is None  # type: ignore[func-returns-value]
 
 
-def test_early_result_second_callback_and_second_set_raise_broker_bug() -> None:
+def test_deferred_raises_if_read_too_early_completed_twice_or_given_a_second_callback() -> None:
     deferred: Deferred[int] = Deferred()
     with pytest.raises(BrokerBug, match="not set yet"):
         deferred.result()
@@ -57,7 +57,7 @@ def test_early_result_second_callback_and_second_set_raise_broker_bug() -> None:
     assert deferred.result() == 1
 
 
-def test_mapped_deferred_completes_with_its_source() -> None:
+def test_map_deferred_yields_the_transformed_result_once_the_original_completes() -> None:
     first: Deferred[int] = Deferred()
     later = map_deferred(first, lambda value: value + 1)
     assert not later.done
@@ -66,7 +66,7 @@ def test_mapped_deferred_completes_with_its_source() -> None:
     assert map_deferred(settled_with(3), str).result() == "3"
 
 
-def test_mapped_deferred_converts_only_kafka_errors() -> None:
+def test_map_deferred_passes_kafka_errors_to_its_error_handler_and_propagates_others() -> None:
     refusal = KafkaError(ErrorCode.NOT_COORDINATOR)
     first: Deferred[int] = Deferred()
     first.set_exception(refusal)

@@ -38,7 +38,7 @@ def test_retriable_says_whether_a_client_would_try_again(
     assert (code in RETRIABLE) is retriable
 
 
-def test_broker_bug_is_not_a_kafka_error() -> None:
+def test_broker_bug_exception_is_an_assertion_error_and_not_a_kafka_error() -> None:
     """Code that catches `KafkaError` must not catch a broken invariant."""
     assert not issubclass(BrokerBug, KafkaError)
     assert issubclass(BrokerBug, AssertionError)

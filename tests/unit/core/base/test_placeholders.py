@@ -51,7 +51,7 @@ def test_escaped_placeholder_does_not_count_as_used() -> None:
         (["worker", "--title", "run {run}", "--format", "{value}"], None),
     ],
 )
-def test_warns_about_misspelled_placeholders_and_those_in_inline_code(
+def test_command_placeholder_causes_a_warning_if_misspelled_or_inside_an_inline_script(
     arguments: list[str], remark: str | None
 ) -> None:
     found = list(placeholder_warnings(arguments))

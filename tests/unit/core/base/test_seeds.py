@@ -17,7 +17,7 @@ def drawn(seeds: Seeds, name: str) -> list[int]:
     return [generator.randrange(1 << 30) for _ in range(4)]
 
 
-def test_same_seed_and_name_give_the_same_numbers() -> None:
+def test_same_seed_and_generator_name_give_the_same_random_numbers() -> None:
     seeds = Seeds(7)
     first = drawn(seeds, "placement")
     drawn(seeds, "other")

@@ -43,7 +43,7 @@ def test_range_gives_contiguous_ranges_in_the_order_of_member_ids() -> None:
     assert assign_ranges(group) == {"a": {T: (0, 1), U: (0, 1)}, "b": {T: (2,), U: (2,)}}
 
 
-def test_range_puts_static_members_first() -> None:
+def test_range_assignor_orders_static_members_by_instance_id_before_dynamic_members() -> None:
     """By their instance id, so that a restart under another member id changes nothing."""
     group = spec({T: 3}, {"a": (T,), "z": (T,), "y": (T,)}, instances={"z": "i1", "y": "i2"})
     assert assign_ranges(group) == {"z": {T: (0,)}, "y": {T: (1,)}, "a": {T: (2,)}}
@@ -91,7 +91,9 @@ def test_uniform_balances_heterogeneous_subscriptions() -> None:
     assert found["b"][U] == (0, 1)
 
 
-def test_uniform_assignor_unloads_the_busiest_member_when_subscriptions_differ() -> None:
+def test_uniform_assignor_moves_partitions_off_the_busiest_member_if_subscriptions_differ() -> (
+    None
+):
     had = {"a": {T: (0, 1, 2, 3), U: (0,)}}
     found = assign_uniformly(spec({T: 4, U: 1}, {"a": (T, U), "b": (T,)}, had=had))
     assert found["a"][U] == (0,)

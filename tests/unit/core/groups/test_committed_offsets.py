@@ -22,7 +22,7 @@ def test_commit_stores_offset_leader_epoch_metadata_and_timestamp() -> None:
     assert value.commit_timestamp_ms == EPOCH_MS + desk.now_ms
 
 
-def test_offset_is_seen_only_once_it_is_committed_to_the_log() -> None:
+def test_new_group_offset_is_fetchable_only_after_its_record_is_committed_to_the_log() -> None:
     """A consumer must not start from an offset that a failover could lose (G4)."""
     desk = Desk()
     [member] = desk.stable(None)
@@ -34,7 +34,9 @@ def test_offset_is_seen_only_once_it_is_committed_to_the_log() -> None:
     assert desk.committed() == 9
 
 
-def test_last_commit_in_the_log_is_the_offset_after_failover() -> None:
+def test_failover_restores_the_latest_committed_offset_even_if_an_earlier_one_was_higher() -> (
+    None
+):
     """This also holds if the last commit lowers the offset (G4, M76)."""
     desk = Desk()
     [member] = desk.stable(None)

@@ -54,7 +54,7 @@ def test_marker_applies_only_to_the_pending_offsets_of_its_producer() -> None:
     assert after(pending(7, 5), ended, commit(2), ended) == 2
 
 
-def test_latest_offset_record_wins_regardless_of_marker_order() -> None:
+def test_last_written_offset_commit_wins_whichever_transaction_commits_first() -> None:
     assert after(pending(7, 5), commit(9), TransactionEnded(7, True)) == 9
     first, second = TransactionEnded(7, True), TransactionEnded(8, True)
     assert after(pending(7, 5), pending(8, 6), second, first) == 6
@@ -124,7 +124,7 @@ def test_transactional_commit_does_not_extend_the_session() -> None:
     ("supports_member_epochs", "refusal"),
     [(False, ErrorCode.ILLEGAL_GENERATION), (True, ErrorCode.STALE_MEMBER_EPOCH)],
 )
-def test_stale_epoch_error_depends_on_the_txn_offset_commit_version(
+def test_stale_txn_offset_commit_gets_illegal_generation_or_stale_member_epoch_by_version(
     supports_member_epochs: bool, refusal: ErrorCode
 ) -> None:
     """Before TxnOffsetCommit 6, only ILLEGAL_GENERATION lets a producer abort and go on."""

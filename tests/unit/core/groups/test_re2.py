@@ -29,7 +29,7 @@ def test_nested_repetitions_take_no_exponential_time(
     assert turns <= 250
 
 
-def test_matcher_visits_each_state_once_per_position() -> None:
+def test_regex_matcher_tracks_no_duplicate_states_for_repeated_identical_alternatives() -> None:
     program = compile_regex("(a|a|a|a)*")
     assert len(program._epsilon_closure([program._start], "", 0)) == 5
     assert program.matches("a" * 1000)

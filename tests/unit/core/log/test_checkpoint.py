@@ -16,7 +16,7 @@ def test_checkpoint_survives_a_power_loss() -> None:
     assert storage.list("a/") == ["a/state"]
 
 
-def test_power_loss_before_the_rename_leaves_the_old_checkpoint() -> None:
+def test_power_loss_while_writing_a_new_checkpoint_keeps_the_old_one() -> None:
     """A half-written replacement is never read, and the next write passes it."""
     storage = MemoryStorage()
     write_checkpoint(storage, "a/state", "old")

@@ -103,7 +103,7 @@ def test_read_in_a_compacted_segment_tail_continues_in_the_next_segment() -> Non
         assert [batch.base_offset for batch in found.batches] == [3]
 
 
-def test_compacted_offsets_count_as_committed_after_a_restart() -> None:
+def test_restart_restores_the_high_watermark_to_the_end_of_the_compacted_range() -> None:
     """This keeps a truncation from ending inside a gap."""
     storage = MemoryStorage()
     log = compacted_log(storage)
@@ -115,7 +115,7 @@ def test_compacted_offsets_count_as_committed_after_a_restart() -> None:
     assert compacted_log(storage).high_watermark == log.compaction_gaps_below == 3
 
 
-def test_restarted_follower_restores_its_high_watermark_to_its_last_compaction_gap() -> None:
+def test_restarted_follower_sets_its_high_watermark_to_the_end_of_the_compacted_range() -> None:
     """Records that a follower copies after the gaps stay uncommitted after a restart."""
     leader = compacted_log()
     for number in range(3):

@@ -52,7 +52,7 @@ def compacted(
     ]
 
 
-def test_an_aborted_record_is_dropped_and_hides_no_committed_one() -> None:
+def test_compaction_drops_an_aborted_record_and_keeps_the_earlier_value_of_its_key() -> None:
     log = open_log(cleanup_policy=("compact",))
     put(log, b"a", b"old")
     put(log, b"a", b"aborted", 1)
@@ -146,7 +146,7 @@ def test_the_last_marker_of_a_producer_stays_until_it_expires() -> None:
     assert markers(log) == []
 
 
-def test_fully_compacted_abort_is_not_reported_to_consumers() -> None:
+def test_aborted_transaction_leaves_the_index_once_compaction_has_removed_its_records() -> None:
     """Once the marker is gone, a consumer would treat the producer's later records as aborted."""
     log = superseded(committed=False)
     transactions = log.producers.transactions

@@ -14,7 +14,7 @@ ONE, OTHER = UUID(int=1), UUID(int=2)
 LOG = "orders-0"
 
 
-def test_directory_with_the_same_topic_id_keeps_its_files() -> None:
+def test_reopening_a_partition_directory_with_the_same_topic_id_keeps_its_files() -> None:
     storage = MemoryStorage()
     claim_directory_for_topic(storage, LOG, ONE)
     storage.append(f"{LOG}/00000000000000000000.log", b"records")
@@ -41,7 +41,9 @@ def test_partition_metadata_file_survives_a_power_loss() -> None:
 
 
 @pytest.mark.parametrize("text", [b"?", b"version: 1\ntopic_id: 1", b"version: 0\ntopic_id: x"])
-def test_unreadable_topic_id_deletes_nothing(text: bytes) -> None:
+def test_unreadable_partition_metadata_file_raises_and_leaves_the_segments_in_place(
+    text: bytes,
+) -> None:
     """The records may be the right ones, so the user has to decide."""
     storage = MemoryStorage()
     storage.append(f"{LOG}/partition.metadata", text)

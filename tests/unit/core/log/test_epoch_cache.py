@@ -58,7 +58,7 @@ def test_assigning_the_same_epoch_again_keeps_its_start_offset() -> None:
         (1, 0, [(1, 0)]),
     ],
 )
-def test_assign_removes_conflicting_epoch_entries(
+def test_new_epoch_entry_removes_entries_whose_epoch_or_start_offset_is_not_lower(
     epoch: int, start: int, entries: list[tuple[int, int]]
 ) -> None:
     """Entries stay strictly increasing in epoch and offset (KAFKA-7897)."""
@@ -68,7 +68,7 @@ def test_assign_removes_conflicting_epoch_entries(
     assert cache.latest_epoch == entries[-1][0]
 
 
-def test_negative_epoch_raises_broker_bug() -> None:
+def test_epoch_cache_rejects_a_negative_leader_epoch() -> None:
     with pytest.raises(BrokerBug):
         EpochCache().assign_epoch_start(-1, 0)
 

@@ -34,7 +34,9 @@ class Failing:
         return fail
 
 
-def test_operations_pass_through_until_the_first_failure() -> None:
+def test_fail_stop_storage_forwards_operations_to_the_wrapped_storage_while_none_fails() -> (
+    None
+):
     memory = MemoryStorage()
     failures: list[OSError] = []
     storage = FailStopStorage(memory, failures.append)

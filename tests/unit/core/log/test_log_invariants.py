@@ -77,7 +77,7 @@ def _start_before_files(log: PartitionLog) -> None:
         _start_before_files,
     ],
 )
-def test_invariant_check_detects_each_planted_inconsistency(
+def test_log_invariant_check_raises_on_inconsistent_offsets_epochs_or_producer_state(
     break_it: Callable[[PartitionLog], None],
 ) -> None:
     log = open_log()

@@ -48,7 +48,7 @@ def test_leader_assigns_consecutive_offsets_and_its_epoch() -> None:
     log.check_invariants()
 
 
-def test_appended_bytes_are_shared_not_copied() -> None:
+def test_log_stores_and_returns_an_appended_batch_without_copying_it() -> None:
     """Storage, log and reader hold the same buffer."""
     storage = MemoryStorage()
     log = open_log(storage)
@@ -126,7 +126,7 @@ def test_reads_cross_segments() -> None:
     assert [batch.base_offset for batch in read.batches] == [0, 1]
 
 
-def test_end_of_a_segment_is_the_start_of_the_next() -> None:
+def test_end_offset_of_a_segment_is_the_base_offset_of_the_next_segment() -> None:
     log = open_log(segment_bytes=2 * batch_of().size)
     for _ in range(5):
         append(log)
@@ -144,7 +144,9 @@ def test_follower_keeps_the_leaders_offsets_and_epochs() -> None:
 
 
 @pytest.mark.parametrize("base_offset", [0, 1, 3])
-def test_follower_refuses_gaps_and_overlaps(base_offset: int) -> None:
+def test_follower_append_raises_if_the_batch_does_not_start_at_the_log_end_offset(
+    base_offset: int,
+) -> None:
     log = open_log()
     log.append_as_follower([follower_batch(0, 2)])
     with pytest.raises(BrokerBug):
@@ -221,7 +223,7 @@ def test_truncation_inside_a_batch_removes_the_whole_batch() -> None:
     assert log.log_end_offset == 2
 
 
-def test_truncation_at_the_log_end_drops_an_empty_epoch() -> None:
+def test_truncation_at_the_log_end_drops_a_leader_epoch_without_records() -> None:
     """A leader that wrote nothing noted its epoch at the end (KAFKA-10706)."""
     log = open_log()
     append(log, 2, epoch=1)

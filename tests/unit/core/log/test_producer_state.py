@@ -46,7 +46,7 @@ def test_unknown_producer_may_start_at_any_sequence() -> None:
 
 
 @pytest.mark.parametrize("has_epoch_per_transaction", [True, False])
-def test_batches_cannot_overtake_the_first_one_awaiting_verification(
+def test_later_batches_are_out_of_order_while_the_first_awaits_transaction_verification(
     has_epoch_per_transaction: bool,
 ) -> None:
     """KIP-890."""
@@ -77,7 +77,9 @@ def test_first_batch_of_a_transaction_must_have_sequence_0_under_kip_890() -> No
     assert states.validate_and_find_duplicate(batch, CLIENT) is None
 
 
-def test_verification_state_is_cleared_by_its_own_transactions_marker() -> None:
+def test_transaction_verification_is_cleared_by_its_own_marker_but_not_the_previous_one() -> (
+    None
+):
     """A marker of the next epoch belongs to the transaction before it, so it changes nothing."""
     states = ProducerStates([producer_batch(0, transactional=True)])
     first = producer_batch(0, epoch=1, transactional=True)
@@ -89,7 +91,9 @@ def test_verification_state_is_cleared_by_its_own_transactions_marker() -> None:
     assert not states.verifications
 
 
-def test_verification_state_expires_after_producer_id_expiration() -> None:
+def test_pending_transaction_verification_is_dropped_after_the_producer_id_expiration_time() -> (
+    None
+):
     states = ProducerStates()
     states.begin_transaction_verification(
         producer_batch(3, transactional=True), 5, has_epoch_per_transaction=False
@@ -100,7 +104,9 @@ def test_verification_state_expires_after_producer_id_expiration() -> None:
     assert not states.verifications
 
 
-def test_a_duplicate_is_recognized_during_a_verification() -> None:
+def test_retried_batch_is_still_a_duplicate_while_the_next_transaction_is_being_verified() -> (
+    None
+):
     """The next transaction may begin before the response to the last batch arrives."""
     last = producer_batch(3, transactional=True)
     states = ProducerStates([last, marker(1)])

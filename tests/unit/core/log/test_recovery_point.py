@@ -165,7 +165,7 @@ def test_damaged_snapshots_and_indexes_are_rebuilt() -> None:
         log.save_recovery_point()
 
 
-def test_epoch_checkpoint_of_release_0_1_0_is_not_used_as_a_recovery_point() -> None:
+def test_leader_epoch_checkpoint_in_the_format_of_release_0_1_0_is_discarded_on_open() -> None:
     """That release used Kafka's file name with its own format."""
     storage = Disk()
     storage.append("orders-0/leader-epoch-checkpoint", b"5\n0 0\n3 4")

@@ -48,7 +48,9 @@ def test_read_begins_with_the_batch_that_holds_the_offset(
     ("end", "bases"),
     [(18, [10, 12, 13]), (17, [10, 12]), (13, [10, 12]), (12, [10]), (11, []), (10, [])],
 )
-def test_read_ends_below_the_end_offset(end: int, bases: list[int]) -> None:
+def test_segment_read_returns_only_batches_entirely_below_the_requested_end_offset(
+    end: int, bases: list[int]
+) -> None:
     """A batch that reaches the end offset is left out, even as the first."""
     assert _read(10, ALL, end) == bases
 

@@ -32,7 +32,7 @@ def test_offset_maps_to_the_segment_with_the_nearest_lower_base_offset() -> None
     ]
 
 
-def test_read_spans_segments_up_to_an_empty_active_segment() -> None:
+def test_read_returns_the_batches_of_all_closed_segments_if_the_active_one_is_empty() -> None:
     read = _segments(MemoryStorage()).read(0, 1_000, 4, True)
     assert [batch.base_offset for batch in read.batches] == [0, 2]
 
@@ -55,7 +55,7 @@ def test_truncation_deletes_later_segment_files() -> None:
     assert len(storage.list("t-0/")) == len(segments) == 2
 
 
-def test_restart_at_an_offset_leaves_one_empty_segment() -> None:
+def test_resetting_the_log_to_an_offset_leaves_one_empty_segment_at_that_offset() -> None:
     storage = MemoryStorage()
     segments = _segments(storage)
     segments.restart_empty_at(50)
@@ -63,7 +63,7 @@ def test_restart_at_an_offset_leaves_one_empty_segment() -> None:
     assert segments.active.next_offset == 50
 
 
-def test_flush_starts_at_the_segment_that_contains_the_offset() -> None:
+def test_flush_from_an_offset_fsyncs_its_segment_but_not_earlier_segments() -> None:
     """Earlier segments were made durable when they were closed."""
     storage = MemoryStorage()
     segments = _segments(storage)

@@ -74,7 +74,9 @@ def test_in_memory_log_keeps_no_backup_of_truncated_records(caplog):
     assert "recover" not in caplog.text
 
 
-def test_misplaced_partition_directory_is_backed_up_under_its_real_name(storage):
+def test_directory_holding_another_partitions_log_is_backed_up_under_that_partitions_name(
+    storage,
+):
     """The topic id is the same, so only the label's third line shows the mistake."""
     filled_log(storage, "t-1")
     for name in storage.list("t-1/"):

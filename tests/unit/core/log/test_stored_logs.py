@@ -66,7 +66,7 @@ def test_clean_shutdown_preserves_broker_epoch_and_high_watermark() -> None:
     assert StoredLogs(storage).previous_broker_epoch == -1
 
 
-def test_killed_broker_has_no_previous_epoch() -> None:
+def test_previous_broker_epoch_is_minus_one_after_an_unclean_shutdown() -> None:
     assert StoredLogs(_stopped(clean=False)).previous_broker_epoch == -1
 
 
@@ -120,7 +120,7 @@ def test_log_shorter_than_at_shutdown_makes_the_shutdown_unclean(is_damaged: boo
     assert StoredLogs(storage).previous_broker_epoch == -1
 
 
-def test_damaged_log_without_a_known_end_makes_the_shutdown_unclean() -> None:
+def test_shutdown_counts_as_unclean_if_a_damaged_log_has_no_recorded_end_offset() -> None:
     """The damage may have removed its last offsets, too."""
     storage = _stopped()
     write_clean_shutdown(storage, 7, {})

@@ -58,12 +58,14 @@ def test_timestamp_search_excludes_the_record_at_the_end_offset() -> None:
 
 
 @pytest.mark.parametrize("codec", list(Codec))
-def test_max_timestamp_returns_the_first_of_equal_records(codec: Codec) -> None:
+def test_max_timestamp_lookup_returns_the_first_record_if_several_share_that_timestamp(
+    codec: Codec,
+) -> None:
     """KIP-734."""
     assert offset_of_max_timestamp(_log(codec), 6) == (40, 4, 2)
 
 
-def test_max_timestamp_beyond_the_readable_offset_returns_none() -> None:
+def test_max_timestamp_lookup_returns_none_if_that_record_is_not_yet_readable() -> None:
     """Kafka looks for it in the whole log, and answers nothing if it may not be read."""
     assert offset_of_max_timestamp(_log(), 4) is None
 

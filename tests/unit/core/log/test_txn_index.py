@@ -79,7 +79,9 @@ def test_earliest_undecided_transaction_sets_the_last_stable_offset() -> None:
     assert (second, log.last_stable_offset) == (1, 4)
 
 
-def test_last_stable_offset_stays_at_the_batch_start_if_the_log_start_is_inside_it() -> None:
+def test_log_start_inside_an_open_transactions_batch_leaves_the_lso_at_that_batchs_start() -> (
+    None
+):
     """As in Kafka, the last stable offset is then the start of the batch, below the log start."""
     log = open_log()
     write(log, 1, count=2)

@@ -35,7 +35,7 @@ def image_with(*acls: Acl, release: str = "4.4") -> MetadataImage:
     return empty.apply(decision.records, len(decision.records))[0]
 
 
-def test_creating_a_duplicate_acl_succeeds_without_a_record() -> None:
+def test_creating_a_duplicate_acl_succeeds_without_writing_a_metadata_record() -> None:
     image = image_with(READER)
     decision = create_acls(image, (READER, GROUP, GROUP))
     assert decision.records == (AclCreated(*GROUP),)
@@ -65,7 +65,7 @@ def test_acl_records_in_one_batch_are_applied_in_order(
 
 
 @pytest.mark.parametrize("record", [AclCreated(*READER), AclRemoved(*GROUP)])
-def test_replaying_a_duplicate_or_missing_acl_raises_broker_bug(
+def test_replaying_the_creation_of_an_existing_acl_or_removal_of_a_missing_one_raises(
     record: AclCreated | AclRemoved,
 ) -> None:
     with pytest.raises(BrokerBug, match="exist"):
@@ -99,7 +99,9 @@ def test_describe_and_delete_acls_select_exactly_the_acls_that_match_the_filter(
     assert len(decision.records) == len(expected)
 
 
-def test_acl_is_deleted_once_for_several_filters() -> None:
+def test_acl_matching_several_delete_filters_is_removed_once_and_listed_for_each_filter() -> (
+    None
+):
     """Each filter has it in its result; an unknown filter deletes nothing."""
     wanted = (AclFilter(ResourceType.TOPIC), AclFilter(), AclFilter(99), AclFilter(operation=0))
     decision = delete_acls(image_with(READER), wanted)

@@ -131,7 +131,7 @@ def test_second_change_of_a_partition_in_one_request_is_rejected() -> None:
     assert cluster.partition("t").isr == (1,)
 
 
-def test_leader_can_expand_the_isr_only_after_recovery() -> None:
+def test_uncleanly_elected_leader_cannot_expand_the_isr_while_it_is_recovering() -> None:
     """KIP-704."""
     cluster = _cluster({"unclean.leader.election.enable": True})
     _propose(cluster, _change(cluster, 1))

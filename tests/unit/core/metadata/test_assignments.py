@@ -46,7 +46,9 @@ def test_second_reassignment_removes_replicas_added_by_the_first() -> None:
     assert begin_reassignment(moving, (1, 2, 5)) == Assignment((1, 2, 5, 3, 4), (5,), (3, 4))
 
 
-def test_reassignment_stays_open_if_a_new_target_drops_an_adding_replica() -> None:
+def test_reassignment_does_not_complete_if_it_is_changed_to_drop_a_replica_being_added() -> (
+    None
+):
     """Kafka 4.4 does the same, even when all replicas are in sync."""
     moving = _partition((1, 2, 3), (1, 3), adding=(2, 3))
     target, _ = maybe_complete_reassignment(
@@ -85,7 +87,7 @@ def test_reassignment_completes_when_the_added_replica_is_in_sync(
 
 
 @pytest.mark.parametrize(("isr", "ends"), [((1, 2, 3, 4), True), ((2, 3, 4), False)])
-def test_reassignment_to_fewer_replicas_waits_for_every_target(
+def test_reassignment_to_fewer_replicas_completes_only_when_all_targets_are_in_the_isr(
     isr: tuple[int, ...], ends: bool
 ) -> None:
     """Otherwise it would trade two in-sync replicas for one (KAFKA-15665)."""

@@ -70,7 +70,7 @@ def test_dynamic_broker_config_change_is_validated_as_in_kafka(
     assert (message or "") in (text or "")
 
 
-def test_thread_count_limit_is_relative_to_the_current_value() -> None:
+def test_dynamic_update_can_at_most_double_the_current_thread_count() -> None:
     """A number of threads can grow in steps, each at most double the last."""
     cluster = Cluster(1)
     step = ConfigOp("num.io.threads", OpType.SET, "16")

@@ -183,7 +183,7 @@ def test_invalid_config_change_fails_only_its_own_resource(
     assert changed == {(BROKER_RESOURCE, "2")}
 
 
-def test_duplicate_resource_is_rejected_at_each_occurrence() -> None:
+def test_alter_configs_naming_a_resource_twice_rejects_both_entries() -> None:
     cluster = _cluster()
     results = _alter(
         cluster, _topic(_set("retention.ms", "1")), _topic(_set("segment.ms", "2"))
@@ -194,7 +194,7 @@ def test_duplicate_resource_is_rejected_at_each_occurrence() -> None:
     assert cluster.image.configs == Cluster(0).image.configs
 
 
-def test_broker_config_is_written_again_though_unchanged() -> None:
+def test_setting_a_broker_config_to_its_current_value_still_writes_a_metadata_record() -> None:
     """Kafka lets brokers reload files behind a config that way."""
     cluster = _cluster()
     for _ in range(2):

@@ -239,7 +239,9 @@ def test_producer_id_blocks_do_not_overlap() -> None:
         cluster.controller.allocate_producer_ids(AllocateProducerIds(1, -1))
 
 
-def test_periodic_elections_are_scheduled_on_activation() -> None:
+def test_controller_schedules_periodic_partition_leader_elections_when_it_becomes_active() -> (
+    None
+):
     cluster = Cluster(2, {"broker.session.timeout.ms": 1_000_000})
     cluster.controller.activate(7)
     assert cluster.controller.next_deadline_ms() == 300_007

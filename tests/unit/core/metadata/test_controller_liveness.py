@@ -46,7 +46,7 @@ def test_expired_sessions_are_ordered_by_last_heartbeat() -> None:
     assert liveness.expired_broker_ids(20_000) == [3, 1, 2]
 
 
-def test_closed_session_does_not_expire() -> None:
+def test_ended_broker_session_is_never_reported_as_expired() -> None:
     liveness = BrokerSessions(_TIMEOUT_MS)
     liveness.record_heartbeat(1, 0)
     liveness.end_session(1)

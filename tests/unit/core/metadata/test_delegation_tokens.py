@@ -79,7 +79,7 @@ def test_negative_expiry_period_deletes_the_token() -> None:
 
 
 @pytest.mark.parametrize("change", [renew_token, expire_token])
-def test_renew_and_expire_reject_invalid_requests_with_the_matching_error(
+def test_renew_and_expire_fail_for_disabled_unknown_expired_or_other_users_tokens(
     change: object,
 ) -> None:
     image = image_with_token()

@@ -65,7 +65,9 @@ def test_default_retention_ms_has_no_synonyms() -> None:
     assert (entry.value, entry.config_source, entry.synonyms) == ("604800000", 5, ())
 
 
-def test_synonyms_omit_configs_of_higher_precedence() -> None:
+def test_described_synonyms_of_log_retention_hours_omit_the_overriding_log_retention_ms() -> (
+    None
+):
     entries = describe_broker_configs(_image({"log.retention.ms": "1"}))
     assert _named(entries, "log.retention.hours").synonyms == (
         ConfigSynonym("log.retention.hours", "168", 5),

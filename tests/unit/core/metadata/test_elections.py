@@ -158,7 +158,9 @@ def test_election_timer_runs_leader_elections_once_per_interval() -> None:
     assert held == [0, 0, 1, 0, 1]
 
 
-def test_election_timer_fires_again_immediately_after_a_full_batch() -> None:
+def test_election_timer_is_due_again_at_once_after_reaching_the_limit_of_elections_per_run() -> (
+    None
+):
     image = moved(partitions=elections.ELECTIONS_MAX + 1).image
     timer = ElectionTimer(100, preferred_election_records)
     timer.run_if_due(image, 0)

@@ -40,7 +40,9 @@ _OTHER_ID = uuid.UUID(int=99)
     ],
     ids=lambda record: type(record).__name__,
 )
-def test_record_inconsistent_with_the_image_raises_broker_bug(record: MetadataRecord) -> None:
+def test_applying_a_record_that_contradicts_the_metadata_image_raises(
+    record: MetadataRecord,
+) -> None:
     """A correct controller never writes such a record, so it must not be skipped."""
     cluster = Cluster()
     cluster.create(NewTopic("a", 1, 1))
@@ -57,7 +59,7 @@ def test_record_inconsistent_with_the_image_raises_broker_bug(record: MetadataRe
         (-1, 0, 1),  # or stands still at one
     ],
 )
-def test_partition_change_with_a_wrong_epoch_increment_raises_broker_bug(
+def test_applying_a_partition_change_with_a_wrong_leader_or_partition_epoch_raises(
     leader: int, leader_epoch: int, partition_epoch: int
 ) -> None:
     cluster = Cluster()
@@ -68,7 +70,7 @@ def test_partition_change_with_a_wrong_epoch_increment_raises_broker_bug(
         cluster.image.apply([record], cluster.image.offset + 1)
 
 
-def test_gap_in_partition_numbers_raises_broker_bug() -> None:
+def test_applying_a_partition_record_that_skips_a_partition_number_raises() -> None:
     cluster = Cluster()
     cluster.create(NewTopic("a", 1, 1))
     topic_id = cluster.image.topics["a"].topic_id
@@ -77,7 +79,7 @@ def test_gap_in_partition_numbers_raises_broker_bug() -> None:
         cluster.image.apply([record], cluster.image.offset + 1)
 
 
-def test_decreasing_image_offset_raises_broker_bug() -> None:
+def test_applying_records_at_an_offset_below_that_of_the_metadata_image_raises() -> None:
     cluster = Cluster()
     with pytest.raises(BrokerBug):
         cluster.image.apply([], cluster.image.offset - 1)

@@ -84,7 +84,9 @@ def test_election_is_unclean_only_if_no_isr_member_is_alive() -> None:
     assert elect_leader(_partition(1, (1,)), (1,), alive, unclean=True) == (2, True)
 
 
-def test_preferred_election_moves_only_to_a_replica_in_sync() -> None:
+def test_preferred_election_keeps_the_leader_unless_the_preferred_replica_is_in_the_isr() -> (
+    None
+):
     alive = (1, 2, 3).__contains__
     assert elect_leader(_partition(2, (1, 2)), (1, 2), alive, preferred=True) == (1, False)
     assert elect_leader(_partition(2, (2, 3)), (2, 3), alive, preferred=True) == (2, False)
@@ -164,7 +166,7 @@ def test_last_known_leader_is_kept_while_the_partition_is_offline() -> None:
     assert last_known_leader(_partition(2, (2, 3)), (3,), 3) == ()
 
 
-def test_only_a_leader_from_outside_isr_and_elr_is_unclean() -> None:
+def test_election_is_unclean_only_if_the_new_leader_is_in_neither_isr_nor_elr() -> None:
     """KIP-966: an election from the ELR loses nothing."""
     assert not is_unclean_election(_partition(1, (1, 2)), 2)
     assert not is_unclean_election(_partition(NO_LEADER, (), (2,)), 2)

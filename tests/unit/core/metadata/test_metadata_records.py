@@ -96,7 +96,9 @@ def test_record_type_ids_are_stable() -> None:
 
 
 @given(st.binary(max_size=40))
-def test_arbitrary_bytes_decode_or_raise_broker_bug(data: bytes) -> None:
+def test_arbitrary_bytes_decode_as_a_metadata_record_or_raise_an_internal_error(
+    data: bytes,
+) -> None:
     try:
         decode_record(data)
     except BrokerBug:

@@ -92,7 +92,9 @@ def test_fenced_brokers_never_lead(fenced: set[int], racks: int, seed: int) -> N
 
 
 @given(st.sets(st.integers(0, 5), max_size=5), st.integers(0, 1000))
-def test_fenced_brokers_come_last_in_their_rack(fenced: set[int], seed: int) -> None:
+def test_fenced_brokers_get_replicas_only_if_needed_and_come_last_in_the_replica_list(
+    fenced: set[int], seed: int
+) -> None:
     """A partition leans on fenced brokers only where too few others are left."""
     brokers = [_broker(n, fenced=n in fenced) for n in range(6)]
     for replicas in place_replicas(brokers, 6, 4, Random(seed)):

@@ -101,7 +101,7 @@ def test_several_changes_of_one_user_get_duplicate_resource() -> None:
     assert not image.scram_credentials
 
 
-def test_descriptions_of_absent_and_repeated_users_are_errors() -> None:
+def test_describing_scram_credentials_fails_only_for_unknown_or_duplicate_users() -> None:
     """Other users of the same request are described."""
     image, _ = alter(Cluster().image, upsert("a"))
     found = describe_scram_credentials(image, ["a", "b", "c", "b"])

@@ -43,7 +43,9 @@ def test_committed_metadata_records_are_read_with_offsets_and_without_control_ba
     assert list(committed_payloads(_log(), start, end)) == payloads
 
 
-def test_committed_batches_include_control_batches_with_offsets_and_epochs() -> None:
+def test_reading_committed_metadata_batches_also_returns_control_batches_without_payloads() -> (
+    None
+):
     seen = [
         (batch.base_offset, batch.next_offset, batch.epoch, batch.timestamp_ms, batch.payloads)
         for batch in committed_batches(_log(), 0, 5)

@@ -38,7 +38,7 @@ def _asks(*, pre_vote: bool = False) -> VoteRequest:
     [(LogEnd(2, 5), True), (LogEnd(2, 6), False), (LogEnd(3, 1), False), (LogEnd(1, 9), True)],
 )
 @pytest.mark.parametrize("pre_vote", [False, True])
-def test_vote_goes_only_to_a_log_that_is_not_behind(
+def test_vote_is_granted_only_if_the_candidates_log_is_not_behind_the_voters(
     own_end: LogEnd, granted: bool, pre_vote: bool
 ) -> None:
     """Raft 5.4.1: the last epoch decides, then the length."""
@@ -169,7 +169,9 @@ def test_restarted_voters_elect_a_leader_before_the_fetch_timeout(
     assert leader.epoch == 2
 
 
-def test_running_voters_wait_for_the_fetch_timeout_of_a_dead_leader() -> None:
+def test_followers_start_no_election_before_the_fetch_timeout_after_the_leader_crashes() -> (
+    None
+):
     """As in Kafka, also if its connections are refused."""
     net = _settled()
     net.crash(_led(net), power=False)

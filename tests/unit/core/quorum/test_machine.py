@@ -83,7 +83,7 @@ def test_vote_is_durable_before_leadership() -> None:
     assert storage.journal == ["quorum-state.tmp", "quorum-state.tmp", "0" * 20 + ".log"]
 
 
-def test_vote_that_cannot_be_stored_is_not_counted() -> None:
+def test_sole_voter_does_not_become_leader_if_it_cannot_persist_its_vote() -> None:
 
     class _FullDisk(MemoryStorage):
         def rename(self, old: str, new: str) -> None:
@@ -200,7 +200,7 @@ def test_observer_replicates_batches_and_high_watermark() -> None:
     observer.check_invariants()
 
 
-def test_later_leader_is_followed_and_an_earlier_one_ignored() -> None:
+def test_observer_adopts_an_announced_newer_epoch_and_ignores_an_older_one() -> None:
     storage = MemoryStorage()
     observer = _machine(storage, node_id=2)
     observer.start(0)
@@ -212,7 +212,7 @@ def test_later_leader_is_followed_and_an_earlier_one_ignored() -> None:
     assert QuorumStateStore(storage, DIRECTORY).read() == ElectionState(6)
 
 
-def test_two_leaders_in_one_epoch_raise_broker_bug() -> None:
+def test_announcement_of_a_second_leader_in_the_same_epoch_raises_an_internal_error() -> None:
     observer = _machine(node_id=2)
     observer.start(0)
     observer.on_leader_announced(1, 5, 0)
@@ -271,7 +271,7 @@ def test_committed_batches_are_never_truncated() -> None:
         )
 
 
-def test_silent_leader_is_dropped_at_the_fetch_timeout() -> None:
+def test_observer_becomes_unattached_if_the_leader_is_silent_for_the_fetch_timeout() -> None:
     observer = _machine(node_id=2, fetch_timeout_ms=100)
     observer.start(0)
     assert observer.next_deadline_ms is None

@@ -29,7 +29,7 @@ def test_leader_cannot_become_a_candidate_in_its_own_epoch() -> None:
             next_role(role, Cause.ELECTION_DUE)
 
 
-def test_leadership_is_reached_only_via_prospective_and_candidate() -> None:
+def test_voter_must_win_a_pre_vote_and_then_a_vote_to_become_leader() -> None:
     """A node must win a pre-vote before it bumps the epoch (KIP-996)."""
     assert _ways_to(Role.LEADER) == [(Role.CANDIDATE, Cause.MAJORITY_GRANTED)]
     assert _ways_to(Role.CANDIDATE) == [(Role.PROSPECTIVE, Cause.MAJORITY_GRANTED)]

@@ -26,7 +26,7 @@ def data_of(snapshot: SnapshotId, *payloads: bytes, timestamp_ms: int = 5) -> by
     return encode_snapshot(payloads or (b"a",), snapshot, timestamp_ms)
 
 
-def test_snapshot_is_read_back_in_pieces_and_whole() -> None:
+def test_written_snapshot_can_be_read_back_as_byte_chunks_or_as_batches() -> None:
     """Its name is Kafka's; its first batch has a header, its last one a footer."""
     storage = MemoryStorage()
     store = SnapshotStore(storage, DIRECTORY)
@@ -127,7 +127,7 @@ def test_log_begins_where_its_oldest_snapshot_ends() -> None:
     ("max_bytes", "max_age_ms", "start"),
     [(-1, -1, 0), (1 << 20, -1, 0), (-1, 1_000, 0), (-1, 10, 3), (100, -1, 3)],
 )
-def test_metadata_retention_applies_size_and_age_limits(
+def test_metadata_log_start_advances_to_a_snapshot_once_retention_size_or_age_is_exceeded(
     max_bytes: int, max_age_ms: int, start: int
 ) -> None:
     machine = leader()

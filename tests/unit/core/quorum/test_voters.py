@@ -54,14 +54,14 @@ def test_latest_voter_set_applies_until_its_record_is_truncated() -> None:
     assert (history.latest, history.latest_offset) == (voters(1, 2, 3), -1)
 
 
-def test_voter_set_with_a_non_increasing_offset_raises_broker_bug() -> None:
+def test_adding_a_voter_set_at_the_offset_of_the_previous_one_raises() -> None:
     history = VoterHistory(voters(1))
     history.add(5, voters(1, 2))
     with pytest.raises(BrokerBug):
         history.add(5, voters(1, 2, 3))
 
 
-def test_voter_history_trimming_keeps_the_set_at_the_log_start() -> None:
+def test_dropping_voter_sets_before_an_offset_keeps_the_one_in_effect_at_that_offset() -> None:
     history = VoterHistory(voters(1))
     for offset, ids in ((3, (1, 2)), (6, (1, 2, 3)), (9, (1, 2, 3, 4))):
         history.add(offset, voters(*ids))

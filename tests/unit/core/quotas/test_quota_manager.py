@@ -59,7 +59,7 @@ def test_strict_mutation_quota_rejects_requests_while_tokens_are_negative() -> N
     assert changed.try_take_tokens("bob", "a", 1, 0, strict=True) == (True, 0)
 
 
-def test_idle_client_meters_are_evicted() -> None:
+def test_quota_usage_of_idle_client_ids_is_evicted_to_bound_memory() -> None:
     """Otherwise a client with many ids would use unbounded memory."""
     quota = RateQuota(QuotaWindow())
     quota.set_limits({QuotaEntity(None, ""): 1.0})

@@ -25,7 +25,7 @@ def test_throttle_time_is_the_excess_divided_by_the_quota() -> None:
     assert rate.throttle_time_ms(LIMIT, 0) == 3_000
 
 
-def test_negative_value_cancels_recorded_usage() -> None:
+def test_recording_a_negative_amount_cancels_earlier_quota_usage() -> None:
     """A fetch that is answered without records does not count."""
     rate = QuotaRate(WINDOW)
     rate.record(50_000, now_ms=0)
@@ -34,7 +34,9 @@ def test_negative_value_cancels_recorded_usage() -> None:
 
 
 @pytest.mark.parametrize(("now_ms", "want"), [(10_999, False), (11_000, True)])
-def test_rate_becomes_idle_after_a_full_window(now_ms: int, want: bool) -> None:
+def test_quota_rate_counts_as_idle_once_all_its_samples_have_expired(
+    now_ms: int, want: bool
+) -> None:
     rate = QuotaRate(WINDOW)
     rate.record(1, now_ms=0)
     assert rate.is_idle(now_ms) is want
@@ -71,7 +73,7 @@ def test_token_bucket_goes_negative_and_refills_at_the_quota_rate() -> None:
     assert bucket.throttle_time_ms(1.0, 4_000) == 0
 
 
-def test_token_bucket_is_capped_at_one_window() -> None:
+def test_token_bucket_refills_to_at_most_the_quota_times_the_total_window_length() -> None:
     bucket = TokenBucket(WINDOW)
     bucket.take_tokens(1, limit=2.0, now_ms=0)
     assert bucket.refill_and_count_tokens(2.0, 1_000_000) == 22

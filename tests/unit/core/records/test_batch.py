@@ -98,7 +98,9 @@ def test_crc_detects_a_change_of_any_covered_byte() -> None:
 
 
 @given(st.binary(max_size=200))
-def test_arbitrary_bytes_raise_nothing_but_kafka_errors(data: bytes) -> None:
+def test_splitting_arbitrary_bytes_into_batches_succeeds_or_raises_a_kafka_error(
+    data: bytes,
+) -> None:
     try:
         batches = split_batches(memoryview(data))
     except KafkaError:
@@ -107,7 +109,7 @@ def test_arbitrary_bytes_raise_nothing_but_kafka_errors(data: bytes) -> None:
 
 
 @given(st.data())
-def test_damaged_batches_raise_nothing_but_kafka_errors(data: st.DataObject) -> None:
+def test_decoding_a_damaged_batch_succeeds_or_raises_a_kafka_error(data: st.DataObject) -> None:
     buffer = bytearray(batch_of(1, 2, 3).view)
     for _ in range(data.draw(st.integers(1, 4))):
         buffer[data.draw(st.integers(0, len(buffer) - 1))] = data.draw(st.integers(0, 255))

@@ -43,7 +43,7 @@ def test_snappy_is_written_in_blocks_with_the_xerial_header() -> None:
     assert len(bytes(cramjam.snappy.decompress_raw(data[20 : 20 + length]))) == 32 * 1024
 
 
-def test_lz4_blocks_are_independent() -> None:
+def test_lz4_frame_is_written_with_the_block_independence_flag() -> None:
     """Java's reader refuses blocks that refer to one another."""
     flags = compress(Codec.LZ4, b"abc" * 50)[4]
     assert flags & 0x20

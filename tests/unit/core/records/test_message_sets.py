@@ -53,7 +53,7 @@ def test_compressed_wrapper_message_becomes_a_batch_with_the_same_codec(codec: C
     assert [each.value for each in decode_records(batch)] == [b"one", None]
 
 
-def test_incomplete_last_message_is_left_out() -> None:
+def test_up_conversion_drops_a_truncated_last_message() -> None:
     """Clients send such sets after a fetch of theirs was cut."""
     data = batches_to_message_set([_stored()], 1)
     assert message_set_to_batch(memoryview(data)[:-1]).record_count == 1

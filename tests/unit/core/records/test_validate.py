@@ -50,7 +50,7 @@ def _patched(position: int, data: bytes, *timestamps_ms: int) -> bytes:
     ("in_header", "timestamps_ms"),
     [(0, (-1, -1)), (-1, (5, 9)), (4, (5, 9)), (7, (5,)), (10**12, (5, 9))],
 )
-def test_implausible_max_timestamp_is_recomputed_from_the_records(
+def test_wrong_max_timestamp_in_the_batch_header_is_recomputed_from_the_records(
     in_header: int, timestamps_ms: tuple[int, ...]
 ) -> None:
     """Retention deletes by this field, and librdkafka writes 0 for records without a timestamp."""
@@ -79,7 +79,7 @@ def test_two_batches_for_one_partition_are_rejected_with_invalid_record() -> Non
     assert _refusal(two).code is ErrorCode.INVALID_RECORD
 
 
-def test_partial_second_batch_is_dropped() -> None:
+def test_trailing_bytes_after_a_complete_produced_batch_are_dropped() -> None:
     """Kafka lets it pass and stores only the whole batch."""
     sent = bytes(batch_of(1).view)
     assert bytes(_validate(sent + b"\0\1\2").view) == sent
@@ -119,7 +119,7 @@ def test_record_count_too_large_for_the_batch_size_is_rejected() -> None:
     assert isinstance(error, RecordsRefused)
 
 
-def test_record_count_is_not_limited_by_the_compressed_size() -> None:
+def test_compressed_batch_with_more_records_than_would_fit_uncompressed_is_accepted() -> None:
     batch = batch_of(*[1] * 500, codec=Codec.GZIP)
     assert batch.size < 61 + 7 * 500
     assert _validate(batch.view).record_count == 500
@@ -132,7 +132,7 @@ def test_wrong_crc_is_corrupt() -> None:
     assert _refusal(bytes(sent)).code is ErrorCode.CORRUPT_MESSAGE
 
 
-def test_size_limit_includes_the_header() -> None:
+def test_max_message_bytes_applies_to_the_whole_batch_including_its_header() -> None:
     """max.message.bytes is the size of the whole batch, itself allowed."""
     batch = batch_of(1)
     assert _validate(batch.view, max_message_bytes=batch.size)
@@ -169,7 +169,7 @@ def test_size_is_checked_before_the_crc() -> None:
         "codec 5",
     ],
 )
-def test_invalid_batch_header_is_rejected_without_record_errors(
+def test_invalid_batch_header_rejects_the_whole_batch_with_no_per_record_errors(
     sent: bytes, code: ErrorCode
 ) -> None:
     error = _refusal(sent)

@@ -16,7 +16,7 @@ from minikafka.core.replication.isr import effective_min_isr, is_caught_up
         (9, 30_001, False),
     ],
 )
-def test_follower_lags_only_if_behind_the_log_end_for_the_lag_time(
+def test_follower_is_out_of_sync_only_if_behind_the_leader_for_over_the_max_lag_time(
     end: int, silent_ms: int, want: bool
 ) -> None:
     assert is_caught_up(end, 10, 5_000, 5_000 + silent_ms, 30_000) is want

@@ -94,7 +94,7 @@ def test_recently_caught_up_follower_outside_the_isr_holds_back_the_watermark() 
     assert leader.log.high_watermark == 1
 
 
-def test_fenced_follower_does_not_hold_the_watermark() -> None:
+def test_fenced_follower_outside_the_isr_does_not_hold_back_the_high_watermark() -> None:
     """A fenced broker cannot join the ISR (KIP-841)."""
     leader = leader_of(isr=(1, 2), gone=(3,))
     fetched(leader, 3, 0, now_ms=1_000)
@@ -216,7 +216,9 @@ def test_append_uses_the_current_leader_epoch() -> None:
     assert leader.log.epochs.entries[-1] == (EPOCH, 2)
 
 
-def test_isr_shrink_causes_not_enough_replicas_after_append() -> None:
+def test_acks_all_gets_not_enough_replicas_after_append_if_the_isr_shrinks_below_min_isr() -> (
+    None
+):
     leader = leader_of(min_insync_replicas=2)
     assert leader.acks_all_error_after_append() == ErrorCode.NONE
     leader.on_partition_changed((1,), 8, 0)
@@ -349,7 +351,7 @@ def test_leader_ignores_an_isr_update_with_an_older_partition_epoch() -> None:
     assert (leader.isr, leader.partition_epoch, leader.pending_isr) == ((1, 2, 3), 7, (1, 2))
 
 
-def test_isr_without_the_leader_breaks_an_invariant() -> None:
+def test_invariant_check_raises_if_the_isr_lacks_the_leader_or_contains_a_non_replica() -> None:
     """`check_invariants` sees a leader outside its own ISR, and a stranger inside."""
     leader = leader_of()
     leader.isr = (2, 3)
@@ -361,7 +363,7 @@ def test_isr_without_the_leader_breaks_an_invariant() -> None:
 
 
 @pytest.mark.parametrize("leaves", [False, True])
-def test_lag_of_an_idle_follower_counts_from_the_last_request_of_its_session(
+def test_idle_followers_lag_time_counts_from_the_last_fetch_in_its_fetch_session(
     leaves: bool,
 ) -> None:
     """Neither a check nor a session that has dropped the partition renews that time."""

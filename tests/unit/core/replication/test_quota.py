@@ -32,7 +32,7 @@ def test_quota_is_active_only_while_a_partition_is_throttled() -> None:
     assert not quota.active
 
 
-def test_rate_is_averaged_over_at_least_one_sample() -> None:
+def test_replication_rate_is_averaged_over_at_least_one_full_sample_window() -> None:
     quota = ReplicationQuota(sample_count=3, sample_ms=1_000)
     quota.bound = 500
     quota.record_bytes(500, 10_000)

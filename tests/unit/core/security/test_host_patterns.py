@@ -22,7 +22,9 @@ from minikafka.core.security.host_patterns import (
         ("not:an:address", "not:an:address"),
     ],
 )
-def test_addresses_are_compared_as_java_writes_them(address: str, expected: str) -> None:
+def test_ip_addresses_are_formatted_as_in_java_with_ipv6_zeros_expanded(
+    address: str, expected: str
+) -> None:
     """An ACL for `::1` therefore matches no client, as in Kafka."""
     assert format_address_like_java(address) == expected
 

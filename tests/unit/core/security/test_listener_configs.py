@@ -7,7 +7,9 @@ import pytest
 from minikafka.core.security.listener_configs import ListenerConfigs
 
 
-def test_more_specific_configs_take_precedence() -> None:
+def test_mechanism_config_overrides_listener_config_which_overrides_broker_wide_config() -> (
+    None
+):
     """The listener and the mechanism, the listener, all listeners, Kafka's default."""
     name = "connections.max.reauth.ms"
     dynamic = {f"listener.name.out.{name}": "3"}

@@ -64,7 +64,7 @@ def acl(name: str, pattern: PatternType, permission: Permission) -> Acl:
         ),
     ],
 )
-def test_write_to_any_topic_is_authorized_only_if_one_is_allowed_and_not_denied(
+def test_authorize_by_resource_type_needs_an_allow_acl_that_no_deny_acl_covers(
     acls: list[Acl], expected: bool
 ) -> None:
     """Idempotent producers need it (KIP-679)."""

@@ -89,7 +89,7 @@ def test_read_returns_the_merged_state_of_all_writes() -> None:
     assert isinstance(desk.log[-1], ShareUpdate)
 
 
-def test_uninitialized_share_partition_is_rejected() -> None:
+def test_reading_or_writing_uninitialized_share_state_gets_invalid_request() -> None:
     """Summary and delete requests succeed nevertheless (KIP-932)."""
     desk = Desk()
     assert refusal(desk.read) is ErrorCode.INVALID_REQUEST
@@ -161,7 +161,9 @@ def test_share_state_is_removed_by_delete_request_or_topic_deletion() -> None:
 
 
 @pytest.mark.parametrize("updates_per_snapshot", [500, 0])
-def test_late_write_does_not_lower_the_start_offset(updates_per_snapshot: int) -> None:
+def test_share_state_write_with_an_older_start_offset_does_not_lower_the_stored_one(
+    updates_per_snapshot: int,
+) -> None:
     """The state below the start offset is already discarded."""
     desk = Desk(updates_per_snapshot)
     desk.begin()

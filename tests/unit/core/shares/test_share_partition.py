@@ -77,7 +77,7 @@ def test_max_records_is_rounded_up_to_a_batch_boundary() -> None:
     assert share.next_fetch_offset() == 10
 
 
-def test_aborted_records_are_archived_unless_a_member_holds_them() -> None:
+def test_records_of_aborted_transactions_are_archived_unless_already_acquired() -> None:
     """They are never delivered, and the start offset moves past them."""
     share = SharePartition(0, limits=LIMITS)
     acquire(share, "a", (0, 1))
@@ -97,7 +97,7 @@ def test_aborted_records_are_archived_unless_a_member_holds_them() -> None:
     assert (share.start_offset, share.end_offset) == (8, 8)
 
 
-def test_acquired_ranges_are_split_by_batch_size_at_batch_boundaries() -> None:
+def test_acquired_records_are_returned_in_ranges_of_the_requested_batch_size() -> None:
     share = SharePartition(0, limits=LIMITS)
     got = acquire(share, "a", (0, 1), (2, 3), (4, 5), size=2)
     assert got == [(0, 1, 1), (2, 3, 1), (4, 5, 1)]
@@ -264,7 +264,7 @@ def test_new_leader_redelivers_only_unfinished_records() -> None:
     assert got == [(2, 2, 1), (5, 6, 1), (7, 8, 2), (9, 9, 1)]
 
 
-def test_loading_skips_acknowledged_records_at_the_start_offset() -> None:
+def test_loading_share_state_advances_the_start_offset_past_acknowledged_records() -> None:
     share = SharePartition(2, [StateBatch(2, 4, 2, 1), StateBatch(5, 5, 0, 1)], LIMITS)
     assert share.start_offset == 5
 
@@ -291,7 +291,9 @@ def test_record_limit_mode_splits_a_batch() -> None:
     assert acquire(share, "a", (5, 9), records=9, mode=strict) == [(6, 9, 1)]
 
 
-def test_batch_optimized_redelivery_ignores_max_records() -> None:
+def test_released_batch_is_redelivered_whole_despite_max_records_in_batch_optimized_mode() -> (
+    None
+):
     share = SharePartition(0, limits=LIMITS)
     acquire(share, "a", (0, 5))
     say(share, "a", 0, 5, *[RELEASE] * 6)
@@ -384,7 +386,7 @@ def test_record_at_the_delivery_limit_goes_to_the_dead_letter_topic(way: str) ->
     assert dead[:4] == (0, 0, 2, DELIVERED_TOO_OFTEN)
 
 
-def test_unpersisted_rejection_produces_no_dead_letter() -> None:
+def test_rejected_record_is_not_dead_lettered_if_the_share_state_write_fails() -> None:
     share = SharePartition(0, limits=DEAD)
     acquire(share, "a", (0, 0))
     transition = share.acknowledge("a", [AcknowledgementBatch(0, 0, (REJECT,))])

@@ -66,6 +66,8 @@ def test_unknown_record_type_is_skipped() -> None:
 
 
 @pytest.mark.parametrize("key", [None, b"\0", bytes.fromhex(SNAPSHOT_KEY)[:-1]])
-def test_malformed_record_raises_broker_bug(key: bytes | None) -> None:
+def test_decoding_a_malformed_share_state_record_raises_an_internal_error(
+    key: bytes | None,
+) -> None:
     with pytest.raises(BrokerBug):
         decode_share_record(key, b"\0\0")

@@ -44,7 +44,7 @@ def test_merging_batches_keeps_the_state_with_the_highest_delivery_count(
 
 
 @given(_batches, st.integers(-1, 10))
-def test_combined_batches_are_disjoint_and_fully_merged(
+def test_merged_state_batches_never_overlap_and_adjacent_ones_differ_in_state_or_count(
     batches: list[StateBatch], start: int
 ) -> None:
     found = merge_state_batches(batches, (), start)

@@ -66,7 +66,7 @@ def ending(
         (S.COMPLETE_ABORT, INVALID, DONE),
     ],
 )
-def test_end_txn_result_depends_on_the_state_before_kip_890(
+def test_end_txn_before_kip_890_succeeds_only_if_ongoing_or_already_completed_the_same_way(
     state: TransactionState, commit: object, abort: object
 ) -> None:
     assert ending(state, committed=True, version=0) == commit
@@ -113,7 +113,9 @@ def test_end_txn_with_a_wrong_producer_id_gets_invalid_producer_id_mapping(
     assert ending(S.ONGOING, committed=True, version=version, producer_id=8) == MAPPING
 
 
-def test_end_txn_reports_concurrent_transactions_before_id_mismatch_under_kip_890() -> None:
+def test_kip_890_end_txn_with_a_wrong_producer_id_mid_transition_gets_concurrent_transactions() -> (
+    None
+):
     assert ending(S.ONGOING, committed=True, version=0, producer_id=8, pending=True) == MAPPING
     assert ending(S.ONGOING, committed=True, version=0, epoch=1, pending=True) == FENCED
     assert ending(S.ONGOING, committed=True, version=0, pending=True) == BUSY

@@ -103,7 +103,9 @@ def test_epoch_exhaustion_allocates_a_new_producer_id() -> None:
     assert owner(take(after, (7, EPOCH_MAX - 1))) == (9, 0, EPOCH_MAX - 1)
 
 
-def test_retried_init_at_the_last_epoch_returns_the_same_epoch() -> None:
+def test_retried_init_producer_id_at_the_highest_usable_epoch_returns_that_epoch_again() -> (
+    None
+):
     """Kafka fails there on an assertion of its own."""
     assert owner(take(EXHAUSTED, (7, EPOCH_MAX - 2))) == (7, EPOCH_MAX - 1, EPOCH_MAX - 2)
     assert take(EXHAUSTED, (7, 3)) is FENCED

@@ -39,7 +39,7 @@ def test_transaction_states_and_transitions_match_kafka() -> None:
 
 @pytest.mark.parametrize("state", list(TransactionState))
 @pytest.mark.parametrize("former", list(TransactionState))
-def test_invalid_state_transition_raises_broker_bug(
+def test_invalid_transaction_state_transition_raises_an_internal_error(
     former: TransactionState, state: TransactionState
 ) -> None:
     if former in PREVIOUS[state]:

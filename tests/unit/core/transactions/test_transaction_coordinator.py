@@ -22,7 +22,9 @@ S = TransactionState
 BUSY = ErrorCode.CONCURRENT_TRANSACTIONS
 
 
-def test_commit_goes_through_prepare_markers_and_complete() -> None:
+def test_commit_moves_from_prepare_commit_to_complete_commit_once_its_markers_are_written() -> (
+    None
+):
     desk = Desk()
     producer = desk.producer()
     desk.add(producer, P1)
@@ -66,7 +68,7 @@ def test_end_txn_bumps_the_epoch_under_kip_890() -> None:
     desk.add(after)
 
 
-def test_observer_is_not_notified_of_retried_or_rejected_end_txn_requests() -> None:
+def test_end_txn_callback_is_not_called_for_retried_or_rejected_requests() -> None:
     heard: list[bool] = []
     desk = Desk(version=2)
     desk.machine.on_command = lambda command: heard.append(command.committed)
@@ -88,7 +90,7 @@ def test_abort_of_an_empty_transaction_bumps_the_epoch_without_markers() -> None
     assert desk.known.state is S.COMPLETE_ABORT
 
 
-def test_epoch_exhaustion_rotates_the_producer_id_across_failovers() -> None:
+def test_new_producer_id_given_at_epoch_exhaustion_survives_coordinator_failovers() -> None:
     desk = Desk(version=2)
     producer_id = desk.producer().producer_id
     last = ProducerIdentity(producer_id, EPOCH_MAX - 1)
@@ -139,7 +141,9 @@ def test_prepared_transaction_is_completed_after_failover(
     assert desk.machine.take_pending_markers() == ()
 
 
-def test_loading_resumes_markers_only_after_a_prepare_record() -> None:
+def test_new_coordinator_resends_markers_only_for_prepared_but_uncompleted_transactions() -> (
+    None
+):
     desk = Desk()
     producer = desk.producer()
     desk.add(producer, P0)
@@ -166,7 +170,9 @@ def test_markers_wait_until_the_prepare_record_is_committed() -> None:
     assert len(desk.machine.take_pending_markers()) == 1
 
 
-def test_prepare_record_committed_after_its_timeout_still_gets_markers() -> None:
+def test_markers_are_still_sent_if_the_prepare_record_commits_after_its_write_timed_out() -> (
+    None
+):
     desk = Desk()
     producer = desk.producer()
     desk.add(producer)
@@ -190,7 +196,9 @@ def test_failed_prepare_write_leaves_the_transaction_ongoing() -> None:
     assert desk.known.state is S.PREPARE_ABORT
 
 
-def test_pending_transition_blocks_only_its_own_transactional_id() -> None:
+def test_pending_state_write_causes_concurrent_transactions_only_for_its_transactional_id() -> (
+    None
+):
     desk = Desk()
     producer = desk.producer()
     decision = desk.machine.add_partitions(AddPartitions(ID, producer, (P0,)), desk.now)

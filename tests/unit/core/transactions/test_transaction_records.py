@@ -95,6 +95,8 @@ def test_unknown_key_version_is_skipped() -> None:
     ("key", "value"),
     [(None, ""), ("00", ""), (KEY[:-2], ""), (KEY, "0002"), (KEY, "0000" + HEAD + "09")],
 )
-def test_malformed_record_raises_broker_bug(key: str | None, value: str) -> None:
+def test_decoding_a_malformed_transaction_state_record_raises_an_internal_error(
+    key: str | None, value: str
+) -> None:
     with pytest.raises(BrokerBug):
         decode_transaction(None if key is None else bytes.fromhex(key), bytes.fromhex(value))

@@ -21,7 +21,7 @@ SHAPE = {
 }
 
 
-def test_in_memory_broker_message_matches_the_decoded_message() -> None:
+def test_built_inter_broker_response_has_the_same_fields_after_encoding_and_decoding() -> None:
     message = build_response(ApiKey.VOTE, 2, SHAPE)
     (buffer,) = encode_response(ApiKey.VOTE, 2, 7, message)
     _, decoded = decode_response(ApiKey.VOTE, 2, memoryview(buffer)[4:])

@@ -167,7 +167,7 @@ def test_truncated_records_field_raises_frame_error(version: int) -> None:
 
 
 @EVERY_API
-def test_arbitrary_bytes_raise_only_frame_error(api_key: int) -> None:
+def test_decoding_arbitrary_bytes_succeeds_or_raises_a_frame_error(api_key: int) -> None:
     for chance in examples("bytes", api_key, share=1):
         version = chance.choice(served(api_key))
         body = binary(chance, 120)
@@ -178,7 +178,7 @@ def test_arbitrary_bytes_raise_only_frame_error(api_key: int) -> None:
 
 
 @EVERY_API
-def test_mutated_messages_raise_only_frame_error(api_key: int) -> None:
+def test_decoding_a_corrupted_message_succeeds_or_raises_a_frame_error(api_key: int) -> None:
     """A valid message with some bytes changed, cut or put in raises FrameError or nothing."""
     for chance in examples("mutated", api_key, share=3):
         version = chance.choice(served(api_key))
@@ -200,7 +200,9 @@ def test_mutated_messages_raise_only_frame_error(api_key: int) -> None:
 @example(frame=b"\0\x12\0\3\0\0\0\5\0\2\xff\xff\0")
 @example(frame=b"\0\x12\0\3\0\0\0\5\x7f\xff\0")
 @example(frame=b"\0\x12\0\3\0\0\0\5\xff\xff\xff\xff\xff\xff\xff\xff\xff")
-def test_arbitrary_header_raises_only_frame_error(frame: bytes) -> None:
+def test_decoding_an_arbitrary_request_header_succeeds_or_raises_a_frame_error(
+    frame: bytes,
+) -> None:
     with contextlib.suppress(FrameError):
         decode_header(frame_of(frame))
 
@@ -242,7 +244,7 @@ def test_huge_length_prefix_does_not_allocate_memory(api_key: int) -> None:
 
 
 @pytest.mark.parametrize("version", [3, 8, 9])
-def test_encoded_request_never_ends_with_an_empty_write_buffer(version: int) -> None:
+def test_last_buffer_of_an_encoded_produce_request_is_never_empty(version: int) -> None:
     """Some releases of CPython 3.12 and 3.13 write such a buffer without end."""
     for records in (b"", memoryview(b"abc")):
         request = ProduceRequest(

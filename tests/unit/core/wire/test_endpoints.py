@@ -16,7 +16,7 @@ def test_empty_node_endpoints_encode_as_an_empty_tag_section() -> None:
     assert read_endpoints(frame_of(b"\0rest"), 0) == ([], 1)
 
 
-def test_node_endpoints_are_decoded_next_to_unknown_tags() -> None:
+def test_node_endpoints_are_decoded_even_if_an_unknown_tagged_field_follows() -> None:
     endpoints = [NodeEndpoint(1, "localhost", 9092), NodeEndpoint(2, "h" * 200, 1, "rack")]
     section = encode_endpoints(endpoints)
     future = frame_of(b"\2" + section[1:] + b"\x63\1x")

@@ -71,7 +71,7 @@ def test_null_is_rejected_for_a_non_nullable_string(read, encoded) -> None:  # t
         read(frame_of(encoded), 0)
 
 
-def test_all_zero_uuid_decodes_to_zero_id() -> None:
+def test_sixteen_zero_bytes_decode_to_the_zero_uuid() -> None:
     assert read_uuid(frame_of(bytes(16)), 0) == (ZERO_ID, 16)
 
 

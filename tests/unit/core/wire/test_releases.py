@@ -22,7 +22,7 @@ EVERY_RELEASE = pytest.mark.parametrize("name", RELEASES)
         (" 4.4 ", "4.4"),
     ],
 )
-def test_release_name_is_normalized(given: str | float, name: str) -> None:
+def test_kafka_version_is_normalized_to_major_dot_minor(given: str | float, name: str) -> None:
     """Patch releases have the same APIs."""
     assert normalize_kafka_version(given) == name
 

@@ -22,13 +22,15 @@ from minikafka.core.wire.versions import ApiKey
 @pytest.mark.parametrize(
     ("api_key", "version"), [(ApiKey.METADATA, 99), (999, 0), (ApiKey.PRODUCE, 14)]
 )
-def test_missing_schema_is_an_unsupported_version(load, api_key, version) -> None:  # type: ignore[no-untyped-def]
+def test_schema_lookup_for_an_unknown_api_key_or_version_raises_unsupported_version(
+    load, api_key, version
+) -> None:  # type: ignore[no-untyped-def]
     """No error of the schema library itself leaves this module."""
     with pytest.raises(UnsupportedVersion):
         load(api_key, version)
 
 
-def test_fields_are_described_in_wire_order() -> None:
+def test_schema_fields_are_listed_in_wire_order_with_type_default_tag_and_nullability() -> None:
     """Type, nullability, tag and default come out of the class."""
     replica_epochs, topics, *_ = schema_fields(request_class(ApiKey.FETCH, 4))
     assert (replica_epochs.name, replica_epochs.kafka_type) == ("replica_id", "int32")
@@ -68,6 +70,8 @@ assert datetime.datetime is Frozen
 
 @pytest.mark.long
 @pytest.mark.realtime
-def test_import_of_kio_does_not_disturb_other_threads() -> None:
+def test_other_threads_can_import_hypothesis_or_freeze_time_while_kio_is_being_imported() -> (
+    None
+):
     """A test may import Hypothesis or freeze the time while a broker loads its first schema."""
     subprocess.run([sys.executable, "-c", DURING_THE_IMPORT_OF_KIO], check=True)

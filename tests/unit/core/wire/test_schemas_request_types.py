@@ -12,11 +12,13 @@ from tools.gen_request_types import STUB, render_stub
 
 
 @pytest.mark.long
-def test_request_types_are_up_to_date() -> None:
+def test_checked_in_request_type_stub_matches_the_generators_output() -> None:
     assert STUB.read_text("utf-8") == render_stub(), "run python -m tools.gen_request_types"
 
 
-def test_handlers_read_only_version_dependent_request_fields_as_optional() -> None:
+def test_handlers_use_a_fallback_default_only_for_request_fields_missing_in_some_versions() -> (
+    None
+):
     """mypy cannot check these names, and a misspelled one would always yield the default."""
     version_dependent = set(re.findall(r"(\w+): .*# versions", STUB.read_text("utf-8")))
     names = {

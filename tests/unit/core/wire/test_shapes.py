@@ -80,7 +80,9 @@ def sample(kafka_type: str | None) -> Any:
 
 @EVERY_API
 @pytest.mark.slow
-def test_message_with_all_fields_builds_at_every_version(api_key: int) -> None:
+def test_message_built_with_all_fields_set_round_trips_at_every_api_version(
+    api_key: int,
+) -> None:
     versions = range(SERVED[api_key].min, SERVED[api_key].max + 1)
     for load, build in ((request_class, build_request), (response_class, build_response)):
         shape = full_shape([load(api_key, version) for version in versions])
@@ -93,7 +95,9 @@ def test_message_with_all_fields_builds_at_every_version(api_key: int) -> None:
 
 @EVERY_API
 @pytest.mark.slow
-def test_message_without_fields_builds_at_every_version(api_key: int) -> None:
+def test_message_built_from_defaults_alone_can_be_encoded_at_every_api_version(
+    api_key: int,
+) -> None:
     for version in served(api_key):
         request = build_request(api_key, version, {})
         response = build_response(api_key, version, {})
@@ -117,7 +121,9 @@ def test_unknown_field_name_raises_type_error(version: int) -> None:
 
 
 @pytest.mark.slow
-def test_table_of_removed_field_names_matches_the_schemas() -> None:
+def test_removed_names_table_lists_exactly_the_fields_absent_from_the_newest_api_version() -> (
+    None
+):
     found: dict[tuple[int, str], set[str]] = defaultdict(set)
 
     def compare(old: EntityClass, new: EntityClass | None, where: tuple[int, str]) -> None:
@@ -144,7 +150,9 @@ def test_table_of_removed_field_names_matches_the_schemas() -> None:
     assert found == REMOVED_NAMES
 
 
-def test_plain_values_are_converted_to_schema_types() -> None:
+def test_building_a_response_converts_plain_values_to_durations_error_codes_and_tuples() -> (
+    None
+):
     entity = build_response(ApiKey.METADATA, 13, METADATA)
     (topic,) = entity.topics
     assert to_ms(entity.throttle_time) == 5

@@ -52,7 +52,7 @@ def test_unknown_tagged_fields_are_skipped() -> None:
     assert (request.topics, request.allow_auto_topic_creation) == (None, True)
 
 
-def test_unknown_error_code_is_malformed() -> None:
+def test_decoding_a_response_with_an_unknown_error_code_raises_a_frame_error() -> None:
     body = b"\x7f\xff\0\0\0\0"
     with pytest.raises(FrameError, match="32767"):
         struct_reader(response_class(ApiKey.API_VERSIONS, 0))(frame_of(body), 0)

@@ -18,7 +18,7 @@ from tools.gen_docs import ROOT, apis_document, main
 
 
 @EVERY_API
-def test_flexible_versions_equal_the_schemas(api_key: int) -> None:
+def test_header_version_of_every_served_api_version_matches_its_schema(api_key: int) -> None:
     """Header versions follow from the table, so the table must follow the schemas."""
     for version in served(api_key):
         request, response = request_class(api_key, version), response_class(api_key, version)
@@ -39,7 +39,7 @@ def test_document_of_apis_is_up_to_date() -> None:
     assert (ROOT / "docs" / "apis.md").read_text("utf-8") == apis_document()
 
 
-def test_outdated_api_document_is_detected_and_regenerated(
+def test_api_docs_check_fails_on_a_stale_file_and_passes_after_regeneration(
     tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
     """The check fails with one line until the document is made again."""

@@ -87,7 +87,7 @@ def test_first_join_writes_an_empty_generation_zero_record() -> None:
     )
 
 
-def test_group_is_not_created_if_its_first_write_fails() -> None:
+def test_join_creates_no_group_if_writing_the_initial_group_record_fails() -> None:
     desk = Desk()
     desk.refuse = ErrorCode.COORDINATOR_NOT_AVAILABLE
     answer = desk.join().result()
@@ -97,7 +97,7 @@ def test_group_is_not_created_if_its_first_write_fails() -> None:
     desk.stable(None)
 
 
-def test_group_with_members_survives_a_late_failure_of_its_first_write() -> None:
+def test_group_is_kept_if_writing_its_initial_record_fails_after_members_have_joined() -> None:
     """The record may be in the log despite the error, so generations must not restart."""
     desk = Desk()
     desk.held = True

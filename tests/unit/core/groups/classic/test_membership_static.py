@@ -109,7 +109,7 @@ def test_static_member_replacement_before_sync_triggers_a_rebalance() -> None:
     assert desk.state() == "PreparingRebalance"
 
 
-def test_absent_static_member_stays_through_a_rebalance() -> None:
+def test_static_member_stays_in_the_group_if_it_does_not_rejoin_during_a_rebalance() -> None:
     """Only the session timeout removes a static member."""
     desk = Desk()
     first, _ = desk.stable("one", "two", session_ms=300_000)

@@ -118,7 +118,7 @@ def test_heartbeat_validates_member_and_generation() -> None:
     assert desk.heartbeat(stranger) == ErrorCode.UNKNOWN_MEMBER_ID
 
 
-def test_heartbeat_before_the_assignment_is_accepted() -> None:
+def test_heartbeat_during_completing_rebalance_is_accepted() -> None:
     """Clients send them as soon as they have joined."""
     desk = Desk()
     [member] = desk.join_all(None)

@@ -90,7 +90,9 @@ def settle(desk: ConsumerDesk, reader: Reader, classic: ClassicReader) -> None:
     assert desk.state() == "Stable"
 
 
-def test_classic_member_joins_immediately_and_gets_partitions_after_revocation() -> None:
+def test_classic_member_joins_at_once_but_gets_partitions_only_after_their_owner_revokes() -> (
+    None
+):
     desk = ConsumerDesk()
     reader = desk.join_new("a")
     classic = ClassicReader(desk)
@@ -139,7 +141,7 @@ def test_dynamic_classic_member_gets_member_id_required() -> None:
         ({"instance_id": "i", "member_id": "x"}, ErrorCode.UNKNOWN_MEMBER_ID),
     ],
 )
-def test_incompatible_classic_join_is_rejected(
+def test_classic_join_with_an_incompatible_protocol_or_unknown_member_id_is_rejected(
     options: dict[str, Any], want: ErrorCode
 ) -> None:
     """Classic members need a common assignor in case the group is downgraded."""

@@ -92,7 +92,9 @@ def test_partitions_of_a_leaving_member_are_reassigned_at_the_next_heartbeat() -
     assert first.has == {"t": (0, 1, 2, 3)}
 
 
-def test_previous_epoch_is_accepted_after_a_lost_response() -> None:
+def test_previous_member_epoch_is_accepted_only_if_the_member_owns_no_revoked_partition() -> (
+    None
+):
     desk = ConsumerDesk()
     first, second = desk.join_new("a"), desk.join_new("b")
     first.beat()
@@ -312,7 +314,7 @@ def test_empty_classic_group_becomes_a_consumer_group_and_keeps_its_offsets() ->
     assert desk.coordinator.classic_group("g") is None
 
 
-def test_offsets_only_classic_group_stays_replaced_after_failover() -> None:
+def test_classic_group_replaced_by_a_consumer_group_does_not_reappear_after_failover() -> None:
     desk = ConsumerDesk()
     desk.commit(7)
     desk.join_new("a")
@@ -385,7 +387,7 @@ def test_changed_preferred_assignor_bumps_the_group_epoch() -> None:
     assert desk.consumers().epoch == 3
 
 
-def test_replaced_members_tombstones_precede_the_new_members_records() -> None:
+def test_replacing_a_static_member_writes_the_old_members_tombstone_first() -> None:
     desk = ConsumerDesk()
     first = desk.join_new("a", instance_id="i")
     first.leave(-2)
@@ -432,6 +434,6 @@ def _calls_of_a_heartbeat(members: int) -> int:
     return calls
 
 
-def test_heartbeat_costs_the_same_in_a_group_of_any_size() -> None:
+def test_heartbeat_makes_the_same_number_of_function_calls_whatever_the_group_size() -> None:
     """Otherwise the total work would grow quadratically with the group size."""
     assert _calls_of_a_heartbeat(20) == _calls_of_a_heartbeat(2)

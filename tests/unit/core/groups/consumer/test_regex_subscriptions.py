@@ -17,7 +17,9 @@ def expressions(desk: ConsumerDesk) -> dict[str, tuple[str, ...]]:
     return {regex: each.topics for regex, each in desk.consumers().expressions.items()}
 
 
-def test_regex_topics_are_assigned_at_the_heartbeat_after_resolution() -> None:
+def test_matching_topics_are_assigned_at_the_first_heartbeat_after_the_regex_is_resolved() -> (
+    None
+):
     desk = ConsumerDesk()
     desk.topics(t=2, tt=1, u=1)
     member = desk.join_new("a", **REGEX)

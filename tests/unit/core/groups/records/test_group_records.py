@@ -120,7 +120,9 @@ def test_unknown_record_type_is_skipped() -> None:
         (bytes.fromhex(OFFSET_KEY), b"\0\3\0\0"),
     ],
 )
-def test_malformed_record_raises_broker_bug(key: bytes | None, value: bytes | None) -> None:
+def test_decoding_a_malformed_group_record_raises_an_internal_error(
+    key: bytes | None, value: bytes | None
+) -> None:
     """Only coordinators write to this topic, so a malformed record breaks an invariant."""
     with pytest.raises(BrokerBug):
         decode_record(key, value)

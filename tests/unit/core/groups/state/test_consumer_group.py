@@ -67,7 +67,7 @@ def test_tombstone_for_a_missing_group_is_ignored(record: ConsumerRecord) -> Non
     assert list(groups) == ["h"]
 
 
-def test_partition_assigned_twice_belongs_to_the_later_member() -> None:
+def test_replaying_two_assignments_of_one_partition_makes_the_later_member_its_owner() -> None:
     """The log may lack the record in which the earlier owner released the partition."""
     both = (CurrentAssignment("g", "a", OWNS_0), CurrentAssignment("g", "b", OWNS_0))
     group = folded(*both)["g"]
@@ -92,7 +92,7 @@ def test_replaying_a_member_metadata_record_does_not_change_partition_owners() -
     group.check_invariants()
 
 
-def test_member_tombstone_before_its_assignment_tombstone_raises_broker_bug() -> None:
+def test_replaying_the_tombstone_of_a_member_that_still_has_an_assignment_raises() -> None:
     with pytest.raises(BrokerBug):
         folded(
             MemberMetadata("g", "m", ABOUT),
@@ -101,7 +101,7 @@ def test_member_tombstone_before_its_assignment_tombstone_raises_broker_bug() ->
         )
 
 
-def test_group_tombstone_with_remaining_members_raises_broker_bug() -> None:
+def test_replaying_the_tombstone_of_a_group_that_still_has_members_raises() -> None:
     with pytest.raises(BrokerBug):
         folded(MemberMetadata("g", "m", ABOUT), GroupEpoch("g", None))
 

@@ -33,7 +33,7 @@ def test_timers_fire_by_deadline_then_in_scheduling_order() -> None:
     assert (seen, timers.next_deadline_ms()) == (["first", "second"], 9)
 
 
-def test_rescheduling_a_key_replaces_its_deadline() -> None:
+def test_rescheduled_timer_fires_only_at_its_most_recently_set_deadline() -> None:
     timers, seen = Timers(), list[str]()
     for deadline_ms in (5, 9, 7):
         timers.schedule(("k",), deadline_ms, noting(seen, str(deadline_ms)))
@@ -52,7 +52,7 @@ def test_cancelled_timer_does_not_fire() -> None:
     assert (seen, timers.next_deadline_ms()) == ([], None)
 
 
-def test_repeated_rescheduling_keeps_the_heap_small() -> None:
+def test_rescheduling_a_timer_many_times_does_not_accumulate_stale_entries() -> None:
     """A member that commits often can extend its session a thousand times a second."""
     timers, seen = Timers(), list[str]()
     for number in range(10_000):

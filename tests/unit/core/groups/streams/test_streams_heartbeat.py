@@ -167,7 +167,7 @@ def test_static_member_keeps_its_tasks_when_it_rejoins_after_a_temporary_leave()
     assert desk.refused(first.command(first.epoch)) is ErrorCode.FENCED_INSTANCE_ID
 
 
-def test_instance_id_is_released_when_its_member_rejoins_with_another() -> None:
+def test_old_instance_id_becomes_free_when_its_member_rejoins_with_a_new_instance_id() -> None:
     desk = StreamsDesk()
     desk.thread("a", instance_id="old")
     desk.thread("a", instance_id="new").leave()
@@ -188,7 +188,7 @@ def test_one_member_can_request_shutdown_of_the_streams_application() -> None:
     assert desk.streams().shutdown_member_id is None
 
 
-def test_heartbeat_response_lists_partitions_by_endpoint_if_the_members_copy_is_stale() -> None:
+def test_heartbeat_returns_partitions_by_endpoint_only_if_the_endpoint_epoch_is_stale() -> None:
     desk = StreamsDesk()
     thread = desk.thread("a", endpoint=("host", 80))
     answer = thread.beat(endpoint_epoch=-1)

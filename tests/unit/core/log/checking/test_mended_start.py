@@ -263,7 +263,7 @@ def test_corrupt_epoch_at_a_segment_end_does_not_invalidate_the_next_segment(
 
 @pytest.mark.parametrize("is_clean", [False, True])
 @pytest.mark.parametrize("position", [13, 15])
-def test_startup_detects_a_corrupt_leader_epoch_without_scanning_the_next_segment(
+def test_startup_marks_only_the_batch_with_a_corrupt_leader_epoch_as_damaged(
     is_clean: bool, position: int
 ) -> None:
     """A file of one batch has an empty index, so the start reads it; it skips the next file."""
@@ -320,7 +320,7 @@ def test_recovery_does_not_mistake_a_record_value_for_a_batch() -> None:
     assert b"real" in bytes(found.view)
 
 
-def test_abort_marker_in_a_damaged_range_exposes_no_aborted_record() -> None:
+def test_damaged_abort_marker_holds_back_the_last_stable_offset_until_it_is_repaired() -> None:
     disk = Disk(is_large=False)
     good = disk.fill()
     disk.stop()

@@ -15,7 +15,9 @@ from minikafka.core.log.storage import MemoryStorage
 from minikafka.core.records.batch import check_crc
 
 
-def test_damaged_offset_ranges_are_updated_on_overlap_repair_and_truncation() -> None:
+def test_damaged_offset_ranges_merge_if_they_overlap_and_shrink_on_repair_or_truncation() -> (
+    None
+):
     """The damaged bytes stay until the last offset of their file is filled or has left the log."""
     storage = MemoryStorage()
     for start, end in ((2, 6), (4, 9), (9, 12), (20, 30)):

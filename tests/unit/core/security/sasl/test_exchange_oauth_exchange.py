@@ -103,7 +103,7 @@ def test_valid_token_sets_the_user_and_session_expiry() -> None:
         ),
     ],
 )
-def test_invalid_token_fails_after_the_client_acknowledges_the_error(
+def test_invalid_token_gets_an_error_challenge_and_the_clients_reply_fails_authentication(
     rules: TokenRules, claims: dict[str, object], answer: str
 ) -> None:
     """RFC 7628."""
@@ -132,7 +132,7 @@ def test_malformed_first_message_is_rejected(message: bytes) -> None:
         exchange().respond_to_token(message, NOW_MS)
 
 
-def test_client_cannot_act_for_another_user() -> None:
+def test_authorization_id_that_differs_from_the_token_subject_is_rejected() -> None:
     with pytest.raises(AuthenticationRefused, match=r"\(eve\) that is different .* \(bob\)"):
         exchange().respond_to_token(first(token(GOOD), "a=eve"), NOW_MS)
 
@@ -164,7 +164,9 @@ def test_signed_token_needs_a_valid_signature_audience_and_issuer(
             verify_signed_token(bad, rules, NOW_MS, check)
 
 
-def test_signed_token_needs_a_key_set() -> None:
+def test_signed_token_is_rejected_without_a_jwks_and_a_malformed_jwks_is_a_config_error() -> (
+    None
+):
     """Without one, only unsecured tokens are accepted."""
     with pytest.raises(TokenRejected, match="must have 'none' for an algorithm"):
         verify_unsecured_token(token(GOOD, "RS256"), TokenRules(), NOW_MS)
@@ -223,7 +225,9 @@ CLAIMS = st.sampled_from(["sub", "exp", "iat", "nbf", "aud", "iss", "scope"])
 @settings(derandomize=True, max_examples=200, deadline=None)
 @given(st.dictionaries(CLAIMS, JSON, max_size=2))
 @pytest.mark.long
-def test_arbitrary_claims_raise_only_token_rejected(changed: dict[str, object]) -> None:
+def test_token_with_arbitrary_claims_is_accepted_or_rejected_without_crashing(
+    changed: dict[str, object],
+) -> None:
     text = token(GOOD | changed)
     for check in (
         verify_unsecured_token,

@@ -91,7 +91,9 @@ def test_jwks_key_that_is_too_short_or_has_a_mismatched_type_is_ignored() -> Non
     ("module", "package"), [("jwt", "PyJWT"), ("cryptography", "cryptography")]
 )
 @pytest.mark.realtime
-def test_only_signed_tokens_need_the_security_extra(module: str, package: str) -> None:
+def test_pyjwt_and_cryptography_are_required_only_for_signed_tokens(
+    module: str, package: str
+) -> None:
     """The error names the missing package and the command that installs it."""
     program = (
         f"import sys; sys.modules[{module!r}] = None\n"

@@ -14,7 +14,7 @@ from minikafka.core.security.sasl.login_modules import (
 )
 
 
-def test_plain_users_are_read_from_the_user_options() -> None:
+def test_sasl_plain_passwords_are_read_from_jaas_options_prefixed_with_user() -> None:
     """The broker's own name and password are not a user."""
     text = r"""org.apache.kafka.common.security.plain.PlainLoginModule required
         username="admin" password="x" user_admin="x" user_bob='a"b' "user_al ice"="\"\\";"""

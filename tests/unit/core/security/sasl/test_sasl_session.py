@@ -60,7 +60,7 @@ def log_in(session: SaslSession, user: bytes = b"bob", now_ms: int = 0) -> int:
     return session.authenticate(user, now_ms, 1_000_000 + now_ms)[1]
 
 
-def test_sasl_session_enforces_the_request_order() -> None:
+def test_sasl_session_requires_handshake_then_authenticate_before_ordinary_requests() -> None:
     session = new_session()
     assert [session.admit_request(each, 0) for each in (OTHER, AUTHENTICATE)] == [False, False]
     assert session.admit_request(VERSIONS, 0, is_version_supported=False)

@@ -108,7 +108,7 @@ def test_invalid_scram_message_is_rejected(first: bytes, final: bytes | None) ->
     assert server.user is None
 
 
-def test_client_cannot_act_for_another_user() -> None:
+def test_authorization_id_that_differs_from_the_scram_user_name_is_rejected() -> None:
     """The only authorization id is the user's own."""
     assert exchange().respond_to_token(b"n,a=user,n=user,r=x", 0)
     with pytest.raises(AuthenticationRefused, match="an authorization id that is different"):
@@ -125,7 +125,9 @@ def test_wrong_password_is_rejected() -> None:
 @pytest.mark.parametrize(
     ("release", "accepted"), [("3.6", 3), ("3.7", 2), ("3.9", 2), ("4.0", 1), ("4.4", 1)]
 )
-def test_nonce_check_follows_the_emulated_kafka_release(release: str, accepted: int) -> None:
+def test_mismatched_scram_nonce_is_tolerated_only_when_emulating_kafka_before_4_0(
+    release: str, accepted: int
+) -> None:
     """The forms are the right nonce, that of librdkafka 2.6.0, and another one."""
     credential, whole = keys(), BARE_FINAL.removeprefix("c=biws,r=")
     salted = hashlib.pbkdf2_hmac("sha256", b"pencil", credential.salt, 4096)

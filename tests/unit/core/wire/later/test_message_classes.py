@@ -62,7 +62,9 @@ def test_our_codec_and_kio_agree_on_kafka_4_4_messages(load, api_key, version) -
         ),
     ],
 )
-def test_fields_are_in_kafkas_order(load, api_key, version, shape, body) -> None:  # type: ignore[no-untyped-def]
+def test_kafka_4_4_messages_encode_their_fields_in_the_order_of_kafkas_definitions(
+    load, api_key, version, shape, body
+) -> None:  # type: ignore[no-untyped-def]
     """Bytes written down from the definitions of Kafka 4.4."""
     struct = load(api_key, version)
     entity = _struct_builder(struct, (api_key, "test"))(shape)
