@@ -78,9 +78,8 @@ crc32c = _load_crc32c()
 class Batch:
     """One record batch: its bytes, and the fields of its header.
 
-    Only `detach_from_request_if_small` copies the bytes.
-    The storage, the other replicas in this process and the sockets
-    share them. They must not change after `assign_offset_and_epoch`.
+    Only `detach_from_request_if_small` copies the bytes: the storage, the other replicas in this
+    process and the sockets share them. They must not change after `assign_offset_and_epoch`.
 
     Args:
         view: exactly one batch, format `B`; not validated here, but in `split_batches`.
