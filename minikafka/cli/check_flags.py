@@ -66,9 +66,10 @@ Input = Annotated[
     _typer_option_in_help_panel(
         _INPUT,
         "[TOPIC=]TEMPLATE|@FILE",
-        "Values of the input records: a file with one per line, or a template in "
-        "which {id} and {uuid} are unique ids, {n} is the record's number and {n%K} "
-        "is that number modulo K. Can be repeated.",
+        "Values of the input records. @FILE reads one value from each line of a file. "
+        "Any other text is a template, in which {id} is a unique id such as "
+        "order-37, {uuid} a UUID, {n} the record's number, and {n%K} that number "
+        "modulo K. Repeat the option with TOPIC= to give each topic its own values.",
     ),
 ]
 Key = Annotated[
@@ -136,10 +137,11 @@ Results = Annotated[
     _typer_option_in_help_panel(
         _RESULTS,
         "COMMAND|stdout|stderr|http",
-        "Where to read the program's output if it is not in a topic. Give a shell "
-        "command that prints one item per line (such as an SQL query), 'stdout' or "
-        "'stderr'. With 'http', the output is the requests that the program sends to "
-        "a built-in server, whose URL is the placeholder {http}.",
+        "Where to read the program's output if it is not in a topic. This is usually "
+        "a shell command that prints one result per line, such as a call of psql. The "
+        "values 'stdout' and 'stderr' read the program's own streams. The value "
+        "'http' collects the program's HTTP requests; pass it {http} as the URL to "
+        "call.",
     ),
 ]
 Compare = Annotated[
@@ -277,9 +279,10 @@ Runs = Annotated[
     _typer_option_in_help_panel(
         _RUNS,
         "N",
-        "Test the application N times, each on a new cluster with another random "
-        "seed. Default: 100 for MODULE:APP; for a PROGRAM, as many runs as it takes to "
-        "try every fault that applies to it.",
+        "Test the application N times, each on a new cluster, with the faults that "
+        "the seeds 0 to N-1 select. By default, an application that runs in the "
+        "simulator gets 100 runs, and any other gets enough to try every applicable "
+        "fault.",
     ),
 ]
 Seed = Annotated[
