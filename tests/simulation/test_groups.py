@@ -244,7 +244,11 @@ async def test_rebalance_completes_after_the_coordinator_crashes_during_it(
 
     def rebalancing() -> bool:
         found = coordinated(s)
-        group = None if found is None else found.read(lambda groups: groups.classic_group("g"))
+        group = (
+            None
+            if found is None
+            else found.run_read_operation(lambda groups: groups.classic_group("g"))
+        )
         return group is not None and group.state is GroupState.PREPARING_REBALANCE
 
     await s.until(rebalancing, timeout=60)

@@ -123,9 +123,9 @@ def test_heal_removes_both_partitions_and_delays(network):
 
     async def scenario(s):
         links = s.network if network == "s.network" else s.cluster.network
-        links.apply_link_fault(1, 2, latency=5)
-        links.cut_links(1, 3)
-        links.clear_link_faults()
+        links.set_link(1, 2, latency=5)
+        links.partition(1, 3)
+        links.heal()
         delay_ns = s.network.arrival_ns(("b1", "b2"), 0, 0)
         return delay_ns < 10**7, s.network.is_cut("b1", "b3")
 

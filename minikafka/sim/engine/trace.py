@@ -87,7 +87,7 @@ def escape_unprintable(text: str) -> str:
     A message may have the bytes of a record. A terminal would execute its control characters,
     Python refuses a NUL in source, and UTF-8 cannot encode a lone surrogate.
 
-    >>> printable("a\x00\x1b[2J\udc80ä\n")
+    >>> escape_unprintable("a\x00\x1b[2J\udc80ä\n")
     'a\\x00\\x1b[2J\\udc80ä\n'
     """
     return "".join(

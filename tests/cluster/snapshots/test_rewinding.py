@@ -37,7 +37,7 @@ def test_cluster_reset_between_tests_neither_reopens_nor_copies_unchanged_partit
         kafka.crash(2)  # only this reset restarts the brokers
     with resets.clean_up_after_test(lambda: True):
         opened = spy(monkeypatch, PartitionLog, "__init__")
-        copied = spy(monkeypatch, PartitionLog, "save")
+        copied = spy(monkeypatch, PartitionLog, "snapshot_state")
     for _ in range(3):
         with resets.clean_up_after_test(lambda: True):
             assert kafka.produce("orders", b"tea")[0].offset == 0

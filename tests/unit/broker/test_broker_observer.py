@@ -69,7 +69,7 @@ async def test_observer_sees_a_log_opened_then_the_broker_created_then_metadata_
         await cluster.create_topic("orders")
         broker = cluster._nodes[1].broker
     listener = hosting.listeners[1]
-    assert [kind for kind, _ in listener.heard[:2]] == ["opened", "on_broker_created"]
+    assert [kind for kind, _ in listener.heard[:2]] == ["on_log_opened", "on_broker_created"]
     assert listener.of("on_broker_created") == [(broker,)]
     offsets = [image.offset for image, _ in listener.of("on_metadata_applied")]
     assert offsets == sorted(set(offsets))

@@ -11,14 +11,14 @@ pytestmark = pytest.mark.realtime
 
 PROGRAM = """
 import sys
-from minikafka.sim.scenario import prepare
+from minikafka.sim.scenario import warm_up_simulator
 from minikafka.selftest.trial import run_trial
 from minikafka.core.wire.schemas import request_class, response_class
 
 def schemas():
     return [loaded.cache_info().misses for loaded in (request_class, response_class)]
 
-prepare()
+warm_up_simulator()
 modules, before = set(sys.modules), schemas()
 report = run_trial(1, seconds=10.0, profile="transactions")
 assert report.ok, report.text
