@@ -1,6 +1,7 @@
 """Consumer groups: who reads what, commits, rebalances."""
 
 from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing, contextmanager
 
 import pytest
@@ -149,15 +150,21 @@ def test_clients_share_a_group(kafka: Cluster) -> None:
         group_id="billing",
         auto_offset_reset="earliest",
     )
-    with closing(other), billing(kafka, partition_assignment_strategy="range") as consumer:
+    with (
+        closing(other),
+        billing(kafka, partition_assignment_strategy="range") as consumer,
+        ThreadPoolExecutor() as pool,
+    ):
+        # kafka-python 3.0 joins again if its rebalance ends between two calls of `poll`, so
+        # polling the two clients in turn can keep the group rebalancing forever.
+        polling = pool.submit(other.poll, 60_000)
         kafka.wait_until(
-            lambda: (
-                not other.poll(500)
-                and (partitions(consumer), len(other.assignment())) == (1, 1)
-            ),
-            timeout=60,
+            lambda: (partitions(consumer), len(other.assignment())) == (1, 1), timeout=60
         )
         assert len(kafka.group("billing").members) == 2
+        (assigned,) = other.assignment()
+        kafka.produce("orders", [b"1"], partition=assigned.partition)
+        assert list(polling.result()) == [assigned]
 
 
 @pytest.mark.kafka(topics=["orders"])
