@@ -138,10 +138,10 @@ Results = Annotated[
         _RESULTS,
         "COMMAND|stdout|stderr|http",
         "Where to read the program's output if it is not in a topic. This is usually "
-        "a shell command that prints one result per line, such as a call of psql. The "
+        "a shell command that prints one result per line, such as a psql query. The "
         "values 'stdout' and 'stderr' read the program's own streams. The value "
-        "'http' collects the program's HTTP requests; pass it {http} as the URL to "
-        "call.",
+        "'http' collects the program's HTTP requests. Give the program {http} as "
+        "the URL to call.",
     ),
 ]
 Compare = Annotated[
