@@ -32,7 +32,7 @@ def test_project_modules_are_reimported_but_libraries_are_not() -> None:
     assert sys.modules["pytest"] is pytest
 
 
-def test_reimport_returns_the_already_loaded_module_if_importing_it_again_raises(
+def test_check_reuses_an_application_module_that_cannot_be_imported_twice(
     project: Path,
 ) -> None:
     """It may register something in a library."""

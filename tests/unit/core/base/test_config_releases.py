@@ -54,7 +54,7 @@ def test_topic_config_is_accepted_only_in_releases_that_support_it(
     assert valid == releases
 
 
-def test_stored_topic_configs_of_another_kafka_release_are_tolerated() -> None:
+def test_topic_config_loads_with_keys_that_the_emulated_kafka_release_lacks() -> None:
     overrides = {"message.format.version": "2.8-IV1", "remote.copy.lag.ms": "5"}
     for release in ("3.9", "4.4"):
         broker = BrokerConfig.parse(1, release=release)

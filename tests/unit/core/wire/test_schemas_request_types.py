@@ -16,9 +16,7 @@ def test_checked_in_request_type_stub_matches_the_generators_output() -> None:
     assert STUB.read_text("utf-8") == render_stub(), "run python -m tools.gen_request_types"
 
 
-def test_handlers_use_a_fallback_default_only_for_request_fields_missing_in_some_versions() -> (
-    None
-):
+def test_request_fields_read_with_a_default_exist_in_only_some_api_versions() -> None:
     """mypy cannot check these names, and a misspelled one would always yield the default."""
     version_dependent = set(re.findall(r"(\w+): .*# versions", STUB.read_text("utf-8")))
     names = {
