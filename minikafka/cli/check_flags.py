@@ -12,7 +12,7 @@ _PROGRAM = "The program"
 _RUNS = "Runs and reports"
 
 
-def _typer_option_in_help_panel(panel: str, metavar: str, text: str, *names: str) -> Any:
+def _panel_option(panel: str, metavar: str, text: str, *names: str) -> Any:
     return typer.Option(
         *names, metavar=metavar, help=text, rich_help_panel=panel, show_default=False
     )
@@ -47,7 +47,7 @@ Name = Annotated[
 ]
 Topic = Annotated[
     Texts,
-    _typer_option_in_help_panel(
+    _panel_option(
         _INPUT,
         "NAME[:PARTITIONS]",
         "Input topic. Can be repeated. Default: the topics that the application subscribes to, with 3 partitions each.",
@@ -55,7 +55,7 @@ Topic = Annotated[
 ]
 Records = Annotated[
     int | None,
-    _typer_option_in_help_panel(
+    _panel_option(
         _INPUT,
         "N",
         "Number of input records in each run. Default: 50, or more if a run includes several faults. With an input file, all of its records.",
@@ -63,7 +63,7 @@ Records = Annotated[
 ]
 Input = Annotated[
     Texts,
-    _typer_option_in_help_panel(
+    _panel_option(
         _INPUT,
         "[TOPIC=]TEMPLATE|@FILE",
         "Values of the input records. @FILE reads one value from each line of a file. "
@@ -74,7 +74,7 @@ Input = Annotated[
 ]
 Key = Annotated[
     Text,
-    _typer_option_in_help_panel(
+    _panel_option(
         _INPUT,
         "TEMPLATE",
         "Template for the key of each input record, such as user-{n}. {n} is the "
@@ -83,7 +83,7 @@ Key = Annotated[
 ]
 Header = Annotated[
     Texts,
-    _typer_option_in_help_panel(
+    _panel_option(
         _INPUT,
         "NAME=TEMPLATE",
         "Add a header to each input record or HTTP request. Can be repeated.",
@@ -91,7 +91,7 @@ Header = Annotated[
 ]
 Feed = Annotated[
     Text,
-    _typer_option_in_help_panel(
+    _panel_option(
         _INPUT,
         "COMMAND",
         "Shell command that writes the input records to Kafka. It runs once, and its "
@@ -100,7 +100,7 @@ Feed = Annotated[
 ]
 Request = Annotated[
     Text,
-    _typer_option_in_help_panel(
+    _panel_option(
         _INPUT,
         "'METHOD URL'",
         "Send each input record to the program as the body of this HTTP request, not "
@@ -109,7 +109,7 @@ Request = Annotated[
 ]
 Schema = Annotated[
     Texts,
-    _typer_option_in_help_panel(
+    _panel_option(
         _INPUT,
         "[TOPIC=]FILE",
         "Encode the input with an .avsc, .proto or JSON Schema file, through a registry. Can be repeated.",
@@ -117,7 +117,7 @@ Schema = Annotated[
 ]
 Output = Annotated[
     Texts,
-    _typer_option_in_help_panel(
+    _panel_option(
         _RESULTS,
         "TOPIC",
         "Output topic to check for missing and duplicate records. Can be repeated. "
@@ -126,7 +126,7 @@ Output = Annotated[
 ]
 DeadLetters = Annotated[
     Texts,
-    _typer_option_in_help_panel(
+    _panel_option(
         _RESULTS,
         "TOPIC",
         "Dead-letter topic. A record that ends up there does not count as lost. Can be repeated.",
@@ -134,7 +134,7 @@ DeadLetters = Annotated[
 ]
 Results = Annotated[
     Text,
-    _typer_option_in_help_panel(
+    _panel_option(
         _RESULTS,
         "COMMAND|stdout|stderr|http",
         "Where to read the program's output if it is not in a topic. This is usually "
@@ -146,7 +146,7 @@ Results = Annotated[
 ]
 Compare = Annotated[
     Text,
-    _typer_option_in_help_panel(
+    _panel_option(
         _RESULTS,
         "ids|all|last",
         "How to compare the application's output with that of a run without faults. "
@@ -158,7 +158,7 @@ Compare = Annotated[
 ]
 Ignore = Annotated[
     Texts,
-    _typer_option_in_help_panel(
+    _panel_option(
         _RESULTS,
         "FIELD",
         "Ignore this field or column when comparing the application's output between "
@@ -167,7 +167,7 @@ Ignore = Annotated[
 ]
 AtLeastOnce = Annotated[
     bool,
-    _typer_option_in_help_panel(
+    _panel_option(
         _RESULTS,
         "",
         "Let the check pass if the application processes a record more than once "
@@ -177,7 +177,7 @@ AtLeastOnce = Annotated[
 ]
 Repeats = Annotated[
     Text,
-    _typer_option_in_help_panel(
+    _panel_option(
         _RESULTS,
         "none|unavoidable|any",
         "Which duplicate processing the check accepts: 'none', 'any', or "
@@ -187,7 +187,7 @@ Repeats = Annotated[
 ]
 Late = Annotated[
     float | None,
-    _typer_option_in_help_panel(
+    _panel_option(
         _RESULTS,
         "SECONDS",
         "Seconds to wait for a record's output before reporting it as lost, counted "
@@ -196,7 +196,7 @@ Late = Annotated[
 ]
 Env = Annotated[
     Texts,
-    _typer_option_in_help_panel(
+    _panel_option(
         _PROGRAM,
         "NAME=VALUE",
         "Set an environment variable for the program, such as BROKER={address}. Can be repeated.",
@@ -204,7 +204,7 @@ Env = Annotated[
 ]
 File = Annotated[
     Texts,
-    _typer_option_in_help_panel(
+    _panel_option(
         _PROGRAM,
         "TEMPLATE",
         "Copy this config file into each run's temporary directory, and fill in its "
@@ -214,7 +214,7 @@ File = Annotated[
 ]
 Address = Annotated[
     Text,
-    _typer_option_in_help_panel(
+    _panel_option(
         _PROGRAM,
         "HOST:PORT",
         "Start the brokers at this HOST:PORT. Use this if the program has a "
@@ -223,13 +223,13 @@ Address = Annotated[
 ]
 Before = Annotated[
     Text,
-    _typer_option_in_help_panel(
+    _panel_option(
         _PROGRAM, "COMMAND", "Command to run before each run, for example to create a database."
     ),
 ]
 After = Annotated[
     Text,
-    _typer_option_in_help_panel(
+    _panel_option(
         _PROGRAM,
         "COMMAND",
         "Command to run after each test run, for example to drop a database.",
@@ -237,7 +237,7 @@ After = Annotated[
 ]
 StartTimeout = Annotated[
     float | None,
-    _typer_option_in_help_panel(
+    _panel_option(
         _PROGRAM,
         "SECONDS",
         "Seconds that the program may take to start reading its input. Default: 60.",
@@ -245,7 +245,7 @@ StartTimeout = Annotated[
 ]
 Timeout = Annotated[
     float | None,
-    _typer_option_in_help_panel(
+    _panel_option(
         _PROGRAM,
         "SECONDS",
         "Seconds that the program may take to process the input records of each fault "
@@ -254,7 +254,7 @@ Timeout = Annotated[
 ]
 Config = Annotated[
     Texts,
-    _typer_option_in_help_panel(
+    _panel_option(
         _RUNS,
         "KEY=VALUE",
         "Set a Kafka broker config, such as min.insync.replicas=1. Can be repeated.",
@@ -262,7 +262,7 @@ Config = Annotated[
 ]
 Fault = Annotated[
     Texts,
-    _typer_option_in_help_panel(
+    _panel_option(
         _RUNS,
         "NAME",
         "Inject only this fault, such as 'kill' or 'pause'. Can be repeated. 'all' "
@@ -272,11 +272,11 @@ Fault = Annotated[
 ]
 SkipFault = Annotated[
     Texts,
-    _typer_option_in_help_panel(_RUNS, "NAME", "Do not inject this fault. Can be repeated."),
+    _panel_option(_RUNS, "NAME", "Do not inject this fault. Can be repeated."),
 ]
 Runs = Annotated[
     int | None,
-    _typer_option_in_help_panel(
+    _panel_option(
         _RUNS,
         "N",
         "Test the application N times, each on a new cluster, with the faults that "
@@ -287,7 +287,7 @@ Runs = Annotated[
 ]
 Seed = Annotated[
     int | None,
-    _typer_option_in_help_panel(
+    _panel_option(
         _RUNS,
         "N",
         "Do a single test run with this random seed, which selects the fault. Use it "
@@ -296,7 +296,7 @@ Seed = Annotated[
 ]
 Episode = Annotated[
     Text,
-    _typer_option_in_help_panel(
+    _panel_option(
         _RUNS,
         "NAME",
         "Run only the fault scenario with this name, such as kill-after-commit. A "
@@ -305,7 +305,7 @@ Episode = Annotated[
 ]
 Jobs = Annotated[
     int | None,
-    _typer_option_in_help_panel(
+    _panel_option(
         _RUNS,
         "N",
         "Number of parallel runs of a program. Default: 2 to 8, depending on the CPU.",
@@ -313,14 +313,14 @@ Jobs = Annotated[
 ]
 Json = Annotated[
     bool,
-    _typer_option_in_help_panel(_RUNS, "", "Print the check's findings as JSON.", "--json"),
+    _panel_option(_RUNS, "", "Print the check's findings as JSON.", "--json"),
 ]
 Junit = Annotated[
-    Text, _typer_option_in_help_panel(_RUNS, "FILE", "Write the check's findings as JUnit XML.")
+    Text, _panel_option(_RUNS, "FILE", "Write the check's findings as JUnit XML.")
 ]
 Report = Annotated[
     Text,
-    _typer_option_in_help_panel(
+    _panel_option(
         _RUNS, "FILE.html", "Write the check's findings as an HTML page with diagrams."
     ),
 ]
