@@ -23,7 +23,7 @@ class EmbeddedRegistry:
     """The part of `AsyncCluster` that runs its schema registry.
 
     Args:
-        wanted: the argument `schema_registry`.
+        enabled_or_port: the argument `schema_registry`.
         hosts: further host names to accept in requests.
 
     Attributes:
@@ -31,7 +31,7 @@ class EmbeddedRegistry:
         listen: starts the registry for the first time; `minikafka up` tries another port there.
 
     Raises:
-        ValueError: `wanted` is not a port, or `hosts` cannot take effect.
+        ValueError: `enabled_or_port` is not a port, or `hosts` cannot take effect.
     """
 
     def __init__(

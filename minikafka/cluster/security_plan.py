@@ -51,7 +51,7 @@ class SecurityPlan:
     It gives the brokers their listeners, and the configs that these need for TLS and SASL.
 
     Args:
-        given: the configs of the user.
+        user_config: the configs of the user.
     """
 
     def __init__(

@@ -165,7 +165,7 @@ class RegistryCommands:
         *,
         normalize: bool = False,
     ) -> list[str]:
-        """Return why a schema is incompatible with some versions, by the rules of `register`."""
+        """Return why `register_schema` would find a schema incompatible with some versions."""
         if not (request.schema or "").strip():
             raise invalid_schema("Empty schema")
         schema, parsed = self._prepare_schema(

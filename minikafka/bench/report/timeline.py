@@ -445,8 +445,8 @@ class Timeline:
         """Return the bars. The longest ones that do not overlap get their label.
 
         Args:
-            is_ranked: the other bars are pale, and short ones get no label.
-            is_full: the bars fill the lane, so a label has room only inside of its bar.
+            highlights_longest: the other bars are pale, and short ones get no label.
+            bars_fill_lane: the bars fill the lane, so a label has room only inside of its bar.
         """
         bars = sorted(bars, key=lambda bar: bar.from_s - bar.to_s)
         taken: list[tuple[float, float]] = []

@@ -14,7 +14,7 @@ class PartitionQuota:
     """Counts the partitions of one request on the active controller.
 
     Args:
-        strict_from: the first version whose clients understand THROTTLING_QUOTA_EXCEEDED. Older
+        strict_from_version: the first version whose clients understand THROTTLING_QUOTA_EXCEEDED. Older
             versions are throttled after the change.
     """
 

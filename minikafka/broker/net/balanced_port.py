@@ -25,7 +25,7 @@ class BalancedPort:
     """Listens on a port from its creation until `close`.
 
     Args:
-        choose: returns the server for a new connection, or None.
+        choose_server: returns the server for a new connection, or None.
         port: 0 picks a free one.
 
     Raises:

@@ -98,7 +98,7 @@ class Server:
         frame_bytes_max: socket.request.max.bytes.
         turns: shared by all connections and links of this process.
         on_lost: called with the number of a connection that has closed.
-        numbers: gives each connection its number; several servers may share it.
+        connection_ids: gives each connection its number; several servers may share it.
         protection: None for a plaintext listener without authentication.
         on_made: called with each connection that has been opened.
 

@@ -45,7 +45,7 @@ class AppliedMetadata:
     for the queue of Kafka's MetadataLoader.
 
     Args:
-        prepare: called with a newer image and a part of its changes of partitions; returns False
+        apply_partition_changes: called with a newer image and a part of its changes of partitions; returns False
             if the broker takes no roles yet.
         publish: called with each newly applied image, its changes, and those of them that
             `apply_partition_changes` did not get.

@@ -54,7 +54,7 @@ class FetcherManager:
     """One replica fetcher for each leader broker, created on first use.
 
     Args:
-        make: returns a fetcher for a leader.
+        create_fetcher: returns a fetcher for a leader.
     """
 
     def __init__(self, create_fetcher: Callable[[BrokerId], ReplicaFetcher]) -> None:

@@ -82,7 +82,7 @@ class SharePartitionRunner:
     """Runs one share-partition while this broker leads its partition in one epoch.
 
     Args:
-        former: the dropped runner of the same share-partition, if its last write may still
+        previous_runner: the dropped runner of the same share-partition, if its last write may still
             arrive. This runner reads nothing before that write has ended.
         on_dropped: called when the runner stops, because the group has no sessions here, this
             broker no longer leads or loading failed. If a write was in flight then, called again

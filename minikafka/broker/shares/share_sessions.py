@@ -65,7 +65,7 @@ class ShareSessions:
     """All share sessions of one broker.
 
     Args:
-        most: group.share.max.share.sessions.
+        sessions_max: group.share.max.share.sessions.
     """
 
     def __init__(self, sessions_max: int) -> None:

@@ -147,7 +147,7 @@ class SaslListener:
         configs: returns the present configs of the listener.
         broker: returns the running broker.
         handler: receives the requests that are allowed.
-        chance: draws nonces.
+        rng: draws nonces.
         link_users: for the listener for brokers, the passwords of SCRAM by name: brokers log in
             before they have the metadata. None for other listeners.
     """

@@ -79,7 +79,7 @@ class SecureListener:
     Args:
         broker: returns the running broker.
         handler: receives the requests of authenticated clients.
-        chance: draws nonces of SASL.
+        rng: draws nonces of SASL.
         link_users: for the listener for brokers, the passwords of SCRAM by name; otherwise None.
 
     Attributes:

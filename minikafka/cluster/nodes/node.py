@@ -88,7 +88,7 @@ class Node:
 
     Args:
         voters: the first voters of the metadata quorum.
-        place: where the broker runs.
+        environment: where the broker runs.
         traffic: shared by all brokers of the cluster.
         connections: the connection log, which is also shared.
 

@@ -42,7 +42,7 @@ class ClusterSecurity:
 
     Args:
         listeners: for clients; those of broker 1.
-        given: the configs of the cluster.
+        user_config: the configs of the cluster.
         users: passwords by name. None is `DEFAULT_USERS`, unless the configs name logins.
         certificates: returns the certificates to use; the default are those of this process.
         link: the listener for brokers, if it has a port and TLS or SASL.

@@ -57,7 +57,7 @@ class LoginPlan:
     """The users of a cluster, and the configs that its listeners with SASL lack.
 
     Args:
-        given: the configs of the cluster.
+        user_config: the configs of the cluster.
         users: passwords by name, in addition to the users that the configs name.
 
     Attributes:

@@ -92,7 +92,7 @@ class RecordsCondition:
     """The `Condition` that a topic has at least `count` committed records.
 
     Args:
-        keep: keep the batches, so that `records` does not read them again.
+        keep_records: keep the batches, so that `records` does not read them again.
     """
 
     def __init__(

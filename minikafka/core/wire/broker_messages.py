@@ -19,7 +19,7 @@ class BrokerMessage:
 
     Args:
         shape: see `shapes`. Its values must not be durations or times.
-        build: returns the entity.
+        build_entity: returns the entity.
     """
 
     def __init__(self, shape: Mapping[str, object], build_entity: Callable[[], Any]) -> None:

@@ -79,7 +79,7 @@ class History:
         acks: int,
         now_ms: int,
     ) -> Send:
-        """Add a send; pass the result to `ok`, `fail` or `info`."""
+        """Add a send; pass the result to the method that records its outcome."""
         topic_partition = (topic, NO_PARTITION if partition is None else partition)
         send = Send(process, topic_partition, value, acks, now_ms)
         self.sends.append(send)
