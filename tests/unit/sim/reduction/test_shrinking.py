@@ -81,10 +81,10 @@ def test_shrinking_reports_a_failure_that_it_cannot_reproduce() -> None:
 @pytest.mark.nightly
 @pytest.mark.timeout(1_200)
 def test_shrinking_reduces_hundreds_of_faults_to_five(tmp_path: Path) -> None:
-    """Of 238 faults, the test keeps the few that matter, in a short file that fails alike."""
+    """Of 236 faults, the test keeps the few that matter, in a short file that fails alike."""
     file = tmp_path / "test_written.py"
     scenario: Any = sim_scenarios.commits_on_restart
-    with pytest.raises(SimTestFailed, match=r"Shrunk from 238 faults to [1-5] in"):
+    with pytest.raises(SimTestFailed, match=r"Shrunk from 236 faults to [1-5] in"):
         scenario.simulation.assert_seeds_pass(shrink_s=1_000, write_to=str(file))
     assert len(file.read_text().splitlines()) <= 60
     with pytest.raises(SimTestFailed, match="violation:R7"):
