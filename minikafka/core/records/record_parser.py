@@ -202,17 +202,17 @@ def _decode_record(
     # Most of the six numbers have one byte, so avoid a function call for each.
     if (byte := data[position]) < _MORE:
         timestamp_delta = _ONE_BYTE[byte]
-        position = position + 1
+        position += 1
     else:
         timestamp_delta, position = _read_varint(data, position)
     if (byte := data[position]) < _MORE:
         offset_delta = _ONE_BYTE[byte]
-        position = position + 1
+        position += 1
     else:
         offset_delta, position = _read_varint(data, position)
     if data[position] == _NULL:
         key = None
-        position = position + 1
+        position += 1
     else:
         key, position = _read_nullable_bytes(data, position)
     value, position = _read_nullable_bytes(data, position)
@@ -224,12 +224,15 @@ def _decode_record(
     # This also detects slices that the end of the data has shortened.
     if position != end or end > len(data):
         raise IndexError(end)
-    return (
-        DecodedRecord(
-            base_offset + offset_delta, base_timestamp_ms + timestamp_delta, key, value, headers
-        ),
-        position,
+    fields = (
+        base_offset + offset_delta,
+        base_timestamp_ms + timestamp_delta,
+        key,
+        value,
+        headers,
     )
+    # A named tuple's constructor is a Python function, which would add a call for each record.
+    return tuple.__new__(DecodedRecord, fields), position
 
 
 def _decode_headers(data: bytes, position: int) -> tuple[tuple[Header, ...], int]:
@@ -254,7 +257,7 @@ def _read_nullable_bytes(data: bytes, position: int) -> tuple[bytes | None, int]
     """Return bytes after their length, None for length -1, and the next position."""
     if (byte := data[position]) < _MORE:
         length = _ONE_BYTE[byte]
-        position = position + 1
+        position += 1
     else:
         length, position = _read_varint(data, position)
     if length < 0:
