@@ -14,8 +14,8 @@ class PartitionQuota:
     """Counts the partitions of one request on the active controller.
 
     Args:
-        strict_from_version: the first version whose clients understand THROTTLING_QUOTA_EXCEEDED. Older
-            versions are throttled after the change.
+        strict_from_version: the first version whose clients understand
+            THROTTLING_QUOTA_EXCEEDED. Older versions are throttled after the change.
     """
 
     def __init__(self, context: RequestContext, strict_from_version: int) -> None:

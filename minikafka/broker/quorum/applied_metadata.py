@@ -45,8 +45,8 @@ class AppliedMetadata:
     for the queue of Kafka's MetadataLoader.
 
     Args:
-        apply_partition_changes: called with a newer image and a part of its changes of partitions; returns False
-            if the broker takes no roles yet.
+        apply_partition_changes: called with a newer image and a part of its changes of
+            partitions; returns False if the broker takes no roles yet.
         publish: called with each newly applied image, its changes, and those of them that
             `apply_partition_changes` did not get.
         on_snapshot: called with each snapshot that this broker has written, and its image.

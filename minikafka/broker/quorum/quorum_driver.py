@@ -66,7 +66,8 @@ class QuorumDriver:
 
     Args:
         broker_epoch: returns the epoch of this broker's registration, -1 before there is one.
-        apply_partition_changes: called with a newer image and a part of its changes; see `AppliedMetadata`.
+        apply_partition_changes: called with a newer image and a part of its changes; see
+            `AppliedMetadata`.
         publish: called with each newly applied image, its changes, and those of them that
             `apply_partition_changes` did not get.
         on_led: called with the partition of the metadata log when this broker becomes the
