@@ -117,6 +117,9 @@ def run_examples(
     # Plugins that the examples do not use would only add to the time of the start.
     plugins = ["--disable-plugin-autoload", "-p", "minikafka.pytest_plugin", "-p", "asyncio"]
     options = ["-q", "--tb=short", "--continue-on-collection-errors", *plugins]
+    # Without this option, the outcome would depend on whether the machine has Docker.
+    if any("from testcontainers." in example.code for example in chosen):
+        options.append("--kafka-testcontainers")
     # `sim.run` cannot share a process with a running cluster, such as that of `kafka_session`.
     files = [each.test_file for each in sorted(chosen, key=lambda e: "sim.run(" not in e.code)]
     done = run_python(["-m", "pytest", *options, *files], folder, code)
