@@ -3,6 +3,7 @@
 import subprocess
 import sys
 from importlib import import_module
+from pkgutil import iter_modules
 
 import pytest
 
@@ -22,7 +23,8 @@ from minikafka.moved_modules import MOVED
 def test_old_import_path_resolves_to_the_moved_module(released, present):
     """An alias is the same object, so `isinstance` and patches work across both paths."""
     old, new = import_module(f"minikafka.{released}"), import_module(f"minikafka.{present}")
-    assert old is new or (hasattr(new, "__path__") and not list(old.__path__))
+    # `git pull` leaves the folder of a moved package if it contains __pycache__.
+    assert old is new or (hasattr(new, "__path__") and not list(iter_modules(old.__path__)))
 
 
 def test_unknown_module_below_a_moved_package_is_not_found():
