@@ -11,12 +11,8 @@ from tests.release.releases import recordings
 
 *_, PREVIOUS = recordings("surface.txt")
 
-OUTDATED = {
-    "0.4.0": {
-        "test_plugin_imports_neither_brokers_nor_an_event_loop": "lists private modules",
-    },
-}
-"""Tests that check something that a release does not promise, each with the reason."""
+OUTDATED: dict[str, dict[str, str]] = {}
+"""By release, the tests that check something that it does not promise, each with the reason."""
 
 
 @pytest.mark.parametrize(
