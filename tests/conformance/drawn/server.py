@@ -11,6 +11,7 @@ from __future__ import annotations
 import dataclasses
 import re
 import time
+from collections import defaultdict
 from collections.abc import Iterator, Mapping
 from typing import Any, Final, NamedTuple
 from uuid import NAMESPACE_OID, UUID, uuid5
@@ -36,6 +37,10 @@ __all__ = ["Received", "Server", "is_transient", "leaves"]
 
 PATIENCE_S: Final = 90.0
 ARRIVAL_POLLS: Final = 12
+FOLLOWER_FETCH_VERSION: Final = 11
+"""The first version of Fetch with which a consumer can read from a follower (KIP-392)."""
+PROBE_LINE: Final = -1
+"""A connection that no program uses, so it has no requests in flight."""
 # A response with one of these errors is not the last word: the client sends the request again.
 TRANSIENT: Final = frozenset(
     {
@@ -434,6 +439,8 @@ class Server:
                 self._learn_topic_ids()
         if self._ending and step.api not in IN_TRANSACTIONS:
             self._settle_transactions()
+        if step.api == "fetch" and step.version >= FOLLOWER_FETCH_VERSION and self.brokers > 1:
+            self._settle_high_watermarks(step)
 
     def _prepare(self, client: RawClient) -> None:
         """Let the server make its internal topics and the first producer id."""
@@ -457,6 +464,31 @@ class Server:
                 self.names.ids[each.topic_id] = each.name
                 short = each.name.replace(self.names.prefix, "")
                 self._known[f"{short}.topic"] = each.topic_id
+
+    def _settle_high_watermarks(self, step: Step) -> None:
+        """Wait until the replicas of the partitions that a step fetches have one high watermark.
+
+        A follower learns it from the leader's next response, which may come after the producer's.
+        """
+        topics = self.fields(step).get("topics", [])
+        for pause_s in PAUSES_S:
+            watermarks = defaultdict(set)
+            for node in self._addresses:
+                answer = self._client(node, PROBE_LINE).send(
+                    step.api_key,
+                    FOLLOWER_FETCH_VERSION,
+                    replica_id=-1,
+                    max_wait=0,
+                    topics=topics,
+                )
+                for topic in answer.responses:
+                    for partition in topic.partitions:
+                        if partition.error_code == 0:
+                            key = topic.topic, partition.partition_index
+                            watermarks[key].add(partition.high_watermark)
+            if all(len(offsets) == 1 for offsets in watermarks.values()):
+                return
+            time.sleep(pause_s)
 
     def _settle_transactions(self) -> None:
         """Wait until the markers of ended transactions are written."""
