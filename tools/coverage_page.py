@@ -37,6 +37,8 @@ _TEXTS = {
     "lists three brokers": "lists the brokers",
     "reads back exactly what it produced": "writes and reads records with every compression",
     "old clients produce and consume legacy message sets": "uses the record formats of old releases (message sets)",
+    "offset commit is stored in the format of the emulated kafka release": "commits offsets, which are stored in the format of the emulated Kafka release",
+    "consumer that commits each record repeats at most one after a crash": "repeats at most one record after a crash if it commits each record",
     "connects with each security mechanism": "connects with TLS and SASL",
     "fails to bootstrap with bad credentials": "reports a wrong certificate or password",
     "clients continue after a leader crash": "continues to read after a crash of the leader",
