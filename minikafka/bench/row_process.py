@@ -29,6 +29,8 @@ if TYPE_CHECKING:
     from minikafka.bench.run.row_run import Progress
 
 _LINES = json.Decoder(str | list[str] | dict[str, Any])
+# Built at import: msgspec before 0.23 can crash if two threads decode a type for the first time.
+_EXPERIMENTS = json.Decoder(Experiment)
 _VIRTUAL = "--virtual"
 
 
@@ -95,7 +97,7 @@ def run_rows_on_dask(
 
 def _run_row_on_dask_worker(text: bytes, is_virtual: bool) -> bytes:
     try:
-        return json.encode(run_row(json.decode(text, type=Experiment), is_virtual))
+        return json.encode(run_row(_EXPERIMENTS.decode(text), is_virtual))
     except ExperimentFailed as error:
         return json.encode({"failure": str(error)})
 
@@ -136,7 +138,7 @@ def _main() -> None:
     from minikafka.bench.run.row_run import run_virtually
     from minikafka.core.base.errors import KafkaError
 
-    experiment = json.decode(sys.stdin.buffer.readline(), type=Experiment)
+    experiment = _EXPERIMENTS.decode(sys.stdin.buffer.readline())
     try:
         if _VIRTUAL in sys.argv:
             _call_when_stdin_closes(partial(os._exit, 1))
