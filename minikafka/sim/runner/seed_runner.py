@@ -141,12 +141,17 @@ class _ForkingPool:
     def __init__(self, job: Job) -> None:
         self._job = job
         self._ready = False
-        self._selector = selectors.DefaultSelector()
         self._running: dict[socket.socket, tuple[int, bytearray]] = {}
         self._sent: dict[socket.socket, socket.socket] = {}
         self._control, theirs = socket.socketpair()
-        with theirs:
+        try:
             self._process = WorkerProcess(theirs)
+        except BaseException:
+            self._control.close()
+            raise
+        finally:
+            theirs.close()
+        self._selector = selectors.DefaultSelector()
 
     @property
     def running_seed_count(self) -> int:

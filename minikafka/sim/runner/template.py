@@ -210,6 +210,10 @@ class WorkerProcess:
                 template.process.stdin.write(b"+")
                 # The descriptors have arrived when the keeper writes. The template may also end.
                 wait_readable(self._status, template.control)
+        except BaseException:
+            self.stdin.close()
+            os.close(self._status)
+            raise
         finally:
             os.close(theirs)
             os.close(status)

@@ -8,8 +8,10 @@ import subprocess
 import sys
 from pathlib import Path
 
+import psutil
 import pytest
 
+from minikafka.sim.runner import template
 from minikafka.sim.runner.job import Job, JobRefused
 from minikafka.sim.runner.seed_runner import WorkerFailed, run_seeds
 
@@ -138,3 +140,16 @@ def test_dead_worker_raises_worker_failed_with_its_exit_code(tmp_path: Path) -> 
     file.write_text("import os\nos._exit(3)\n")
     with pytest.raises(WorkerFailed, match="exit code 3"):
         next(run_seeds(Job("deadly:f", file=str(file)), [1]))
+
+
+def test_worker_that_cannot_start_leaves_no_descriptor_open(monkeypatch: pytest.MonkeyPatch) -> None:
+    def refuse():
+        raise BlockingIOError("too many processes")
+
+    monkeypatch.setattr(template, "get_or_start_fork_server", refuse)
+    before = psutil.Process().num_fds()
+    with pytest.raises(BlockingIOError) as raised:
+        list(run_seeds(Job(f"{TARGETS}:steady"), [0]))
+    # The traceback keeps the objects alive, so the garbage collector cannot have closed them.
+    assert raised.traceback
+    assert psutil.Process().num_fds() <= before
