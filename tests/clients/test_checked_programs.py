@@ -350,3 +350,10 @@ def test_check_names_the_cause_of_each_kafkajs_bug(
 def test_check_reports_no_loss_for_a_correct_node_program(node_program: list[str]) -> None:
     """It repeats at most the record that it worked on."""
     assert found([*node_program, "none"], runs=5) == LATE
+
+
+@pytest.mark.long
+def test_check_ends_for_a_program_that_exits_when_idle_and_writes_no_ids() -> None:
+    """Each restart is activity, so such a program never falls silent."""
+    program = [sys.executable, str(ROOT / "tests" / "support" / "batch_job.py"), "{address}"]
+    assert found(program, topic="orders:1", fault="kill") <= REPEATS

@@ -122,6 +122,10 @@ async def _measure_commit_interval_s(run: ProgramRun) -> float | None:
         commits = [step.at_s for step in run.recorder.steps if step.kind == "committed"]
         return commits[-1] if commits and progress.is_all_input_committed else None
 
+    def are_results_complete() -> bool:
+        # A program that exits when it is idle is restarted, so its idle time never grows.
+        return run.is_idle or not progress.records_lacking_results() or progress.program_idle_s > results.step_s
+
     def is_timer_driven_commit(commit_s: float) -> bool:
         work = [(results.delivered_s, results.delivered_s), *results.changes]
         return is_commit_outside_processing_times(
@@ -134,7 +138,7 @@ async def _measure_commit_interval_s(run: ProgramRun) -> float | None:
     for _ in range(PROBES):
         if previous_s is None:
             break
-        await run.wait_until(lambda: not progress.records_lacking_results() or progress.program_idle_s > results.step_s)
+        await run.wait_until(are_results_complete)
         is_in_phase = run.recorder.now() - previous_s < UNRELATED_S
         version = results.version
         await run.feed.write_next_records(1)
