@@ -76,6 +76,7 @@ class AnomalyCause(StrEnum):
     RESULT_ABORTED = (
         "a broker acknowledged the result, but its transaction was not committed.",
         "commit the offset in the transaction of the result",
+        "after a failed transaction, seek back to the committed offsets or let the program end",
     )
     LOST_ON_THE_WAY = (
         "the application passed the record on to a topic that it reads itself, and wrote no result from there.",
