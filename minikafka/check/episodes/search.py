@@ -269,8 +269,11 @@ class EpisodeSearch:
         """Yield what a reader should know about the episodes, besides their findings."""
         yield from self._remarks
         outages: dict[str, tuple[float, bool]] = {}
+        # A known early commit loses records in any episode, so that episode's fault is not to blame.
+        explained = self._loss_causes().remaining.intersection(EARLY_COMMITS)
         for episode, (report, findings, _) in self._sorted_outcomes():
-            harms = merge_findings(finding for finding in findings if not finding.is_repeat)
+            all_harms = [finding for finding in findings if not finding.is_repeat]
+            harms = merge_findings(harm for harm in all_harms if harm.cause not in explained)
             if harms and not self._choice.do_findings_fail_check(episode):
                 cure = harms[0].cures[0]
                 if episode.first_fault_name == "bad-record":
@@ -279,7 +282,7 @@ class EpisodeSearch:
                     f"with {episode.description}: {summarize_findings(harms, unit=None)}; {cure}. "
                     f"To make this a finding, add --fault {episode.first_fault_name}"
                 )
-            if report.has_suspicion and not harms:
+            if report.has_suspicion and not all_harms:
                 yield (
                     f"with {episode.description}, the program committed a record before it had a result; "
                     "to see whether a kill then loses the record, allow the fault kill"

@@ -41,7 +41,7 @@ async def search_with(names, *, loses=(), crashes="", reports_errors=False, lose
             if episode.name in causes:
                 cause = causes[episode.name]
                 anomaly = "stuck" if cause is AnomalyCause.NOT_REACHED else "lost"
-                return run, [Finding(anomaly, "order-1", 0, [episode.name], cause, [], episode=episode.name)]
+                return run, [Finding(anomaly, "order-1", 0, [episode.name], cause, ["a cure"], episode=episode.name)]
         return run, []
 
     search = EpisodeSearch(options, choice, play, progress)
@@ -121,3 +121,10 @@ def test_ambiguous_record_loss_is_attributed_to_a_cause_observed_under_another_f
         causes = LossCauses([(finding, PlayedEpisode("", 0)) for finding in findings], None)
         (merged,) = merge_findings(map(causes.attribute, findings))
         assert (merged.story, merged.cause, merged.records) == (findings[-1].story, findings[-1].cause, len(findings))
+
+
+@pytest.mark.parametrize("others", [[], ["kill-after-commit"]])
+async def test_remark_blames_a_bad_record_only_if_no_reported_early_commit_explains_the_loss(others):
+    loses = dict.fromkeys(["bad-record", *others], AnomalyCause.COMMITTED_EARLY)
+    search, _ = await search_with(list(loses), loses=loses)
+    assert any("--fault bad-record" in remark for remark in search.remarks_for_verdict()) == (not others)
