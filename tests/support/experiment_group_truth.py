@@ -194,8 +194,10 @@ class GroupTruth:
     def _contradictions(self, of, truths):
         row = self.truth.row
         claimed = {cause.kind for cause in row.causes if cause.of == of}
+        # `row.unknown` counts only the producers' records, and not those that a topic begins with.
+        has_unknown_records = row.unknown or any(group.unknown for group in row.groups.values())
         for record, kinds in truths.items():
-            if not (kinds & claimed or "unknown" in claimed or (of == "skipped" and row.unknown)):
+            if not (kinds & claimed or "unknown" in claimed or (of == "skipped" and has_unknown_records)):
                 yield f"{record} was {of} by {kinds}, but the row names {claimed}"
                 return
         yield from overcounted_causes(row, of, truths)
