@@ -103,6 +103,11 @@ async def write_input_gradually(run: ProgramRun, count: int, seconds: float) -> 
         await run.sleep(seconds / steps)
 
 
+def _are_results_complete(run: ProgramRun) -> bool:
+    # A program that exits when it is idle is restarted, so its idle time never grows.
+    return run.is_idle or not run.progress.records_lacking_results() or run.progress.program_idle_s > run.results.step_s
+
+
 async def _measure_commit_interval_s(run: ProgramRun) -> float | None:
     """Return the interval of the timer that commits, or None if no timer shows.
 
@@ -122,10 +127,6 @@ async def _measure_commit_interval_s(run: ProgramRun) -> float | None:
         commits = [step.at_s for step in run.recorder.steps if step.kind == "committed"]
         return commits[-1] if commits and progress.is_all_input_committed else None
 
-    def are_results_complete() -> bool:
-        # A program that exits when it is idle is restarted, so its idle time never grows.
-        return run.is_idle or not progress.records_lacking_results() or progress.program_idle_s > results.step_s
-
     def is_timer_driven_commit(commit_s: float) -> bool:
         work = [(results.delivered_s, results.delivered_s), *results.changes]
         return is_commit_outside_processing_times(
@@ -138,7 +139,7 @@ async def _measure_commit_interval_s(run: ProgramRun) -> float | None:
     for _ in range(PROBES):
         if previous_s is None:
             break
-        await run.wait_until(are_results_complete)
+        await run.wait_until(lambda: _are_results_complete(run))
         is_in_phase = run.recorder.now() - previous_s < UNRELATED_S
         version = results.version
         await run.feed.write_next_records(1)
