@@ -80,6 +80,13 @@ class GroupTruth:
             return batches
 
         stack.enter_context(mock.patch.object(AIOKafkaConsumer, "getmany", spied_getmany))
+        prepare_join = GroupCoordinator._on_join_prepare
+
+        async def spied_prepare_join(coordinator, assignment):
+            await prepare_join(coordinator, assignment)  # it revokes the partitions only after its last commit
+            self.revoked += [(self.now, place) for place in (assignment.tps if assignment else ())]
+
+        stack.enter_context(mock.patch.object(GroupCoordinator, "_on_join_prepare", spied_prepare_join))
 
     def stop(self, consumer):
         self.events[consumer].append((self.now, "stop"))
@@ -92,7 +99,6 @@ class GroupTruth:
 
     def _on_join_prepare(self, coordinator, assignment):
         self.events[self.consumers.get(coordinator._client._client_id)].append((self.now, "rebalance"))
-        self.revoked += [(self.now, place) for place in (assignment.tps if assignment else ())]
 
     def _maybe_leave_group(self, coordinator):
         if coordinator._subscription.fetcher_idle_time >= coordinator._max_poll_interval:
