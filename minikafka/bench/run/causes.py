@@ -76,6 +76,7 @@ class LeaderChange(NamedTuple):
 
     Attributes:
         kind: "unclean" or "unflushed" can lose committed records, "failover" only others.
+        noticed_s: the time by which the former leader can no longer have accepted records.
         dropped_s: when the new leader lost its unflushed data, for "unflushed".
     """
 
@@ -83,6 +84,7 @@ class LeaderChange(NamedTuple):
     epoch: int
     kind: str
     text: str
+    noticed_s: float = math.inf
     dropped_s: float = math.inf
 
 
@@ -182,15 +184,16 @@ class Observations:
             is_new_epoch = new.leader_epoch > old.leader_epoch
             if new.leader is not None and (new.leader != leader or (is_new_epoch and leader in dropped)):
                 text = f"At {new.at_s:.1f} s, broker {new.leader} became the leader of {partition}"
+                noticed_s = self._latest_end_of_leadership(partition, leader, new.at_s)
                 if self._allows_unclean_election(partition) and new.leader not in complete:
                     text += f", although only {_format_brokers(complete)} had all records."
-                    yield LeaderChange(new.at_s, new.leader_epoch, "unclean", text)
+                    yield LeaderChange(new.at_s, new.leader_epoch, "unclean", text, noticed_s)
                 elif (at_s := dropped.get(new.leader, -1.0)) >= 0:
                     text += f", after it had lost its unflushed data at {at_s:.1f} s."
-                    yield LeaderChange(new.at_s, new.leader_epoch, "unflushed", text, at_s)
+                    yield LeaderChange(new.at_s, new.leader_epoch, "unflushed", text, noticed_s, at_s)
                 else:
                     text += f" in place of broker {leader}."
-                    yield LeaderChange(new.at_s, new.leader_epoch, "failover", text)
+                    yield LeaderChange(new.at_s, new.leader_epoch, "failover", text, noticed_s)
                 leader = new.leader
                 if leader not in complete or dropped.pop(leader, None) is not None:
                     complete = set()  # the log of this leader is the new truth
@@ -199,6 +202,14 @@ class Observations:
             min_isr = self.min_isr_at(partition, new.at_s)
             may_commit = len(new.isr) >= (min_isr if self.rules.watermark_needs_min_isr else 1)
             complete = set(new.isr) if may_commit else complete | set(new.isr)
+
+    def _latest_end_of_leadership(self, partition: TopicPartition, leader: int | None, replaced_s: float) -> float:
+        """Return when a replaced leader was first seen to be down, or to be in the ISR of its successor."""
+        roles = self._roles[partition]
+        first = bisect_left(roles, replaced_s, key=lambda role: role.at_s)
+        rejoined_s = next((role.at_s for role in roles[first:] if leader in role.isr), math.inf)
+        exits = [fault for fault in self._faults if fault.do in ("crash", "stop") and leader in fault.brokers]
+        return min([rejoined_s, *(fault.at_s for fault in exits if (fault.ended_s or math.inf) >= replaced_s)])
 
     def explain_loss(self, key: StreamKey, record_number: int, offset: int) -> OutcomeCause:
         """Return why a record is missing that was acknowledged at an offset, or without one (-1).
@@ -221,6 +232,10 @@ class Observations:
             "failover" if election.dropped_s < sent_s and acks != -1 else election.kind: election
             for election in suspects
         }
+        # A later election is not the only suspect as long as a replaced leader can accept records.
+        for election in elections:
+            if election.at_s <= sent_s < election.noticed_s and election not in suspects:
+                kinds.setdefault("failover", election)
         if acks != 1:
             kinds.pop("failover", None)
         if acks == 0:
