@@ -33,13 +33,20 @@ def topic_exists_error(name: str) -> ExperimentFailed:
 
 
 async def create_topic(
-    monitor: ClusterMonitor, name: str, plan: TopicPlan, brokers: Sequence[int], on_already_exists: Callable[[], None]
+    monitor: ClusterMonitor,
+    name: str,
+    plan: TopicPlan,
+    brokers: Sequence[int],
+    on_already_exists: Callable[[], None],
+    *,
+    is_shared: bool,
 ) -> None:
     """Create a topic.
 
     Args:
         brokers: the only brokers for its replicas; empty for any.
         on_already_exists: is called if the topic exists.
+        is_shared: others can use the cluster, so a topic that a retry finds may be theirs.
 
     Raises:
         ExperimentFailed: the topic exists, or the cluster refuses it.
@@ -51,15 +58,19 @@ async def create_topic(
     replicas = [
         [*brokers, *brokers][number % len(brokers) :][:factor] for number in range(plan.partitions if brokers else 0)
     ]
+    attempts = 0
 
     async def try_to_create_topic(client: RemoteCluster, _: int) -> bool:
+        nonlocal attempts
+        attempts += 1
         try:
             await client.admin.create_topic(name, plan.partitions, factor, configs, replicas)
         except KafkaError as error:
             if error.code != ErrorCode.TOPIC_ALREADY_EXISTS:
                 raise
-            on_already_exists()
-            raise topic_exists_error(name) from None
+            if is_shared or attempts == 1:
+                on_already_exists()
+                raise topic_exists_error(name) from None
         return True
 
     await monitor.retry_on_healthy_broker(try_to_create_topic, f"the creation of topic {name}")

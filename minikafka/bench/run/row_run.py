@@ -213,10 +213,10 @@ class _ExperimentRun:
         self._limit_retention_to_fit_memory()
         draws = Seeds(experiment.seed).new_generator("topics")
         for name, topic in experiment.topics.items():
-            brokers = await resolve_endpoints(watch, topic.brokers or (), draws)
+            brokers = [int(broker) for broker in await resolve_endpoints(watch, topic.brokers or (), draws)]
             self._undo.plan_topic_deletion(name)
             on_taken = partial(self._undo.mark_undone, name)
-            await create_topic(watch, name, topic, [int(broker) for broker in brokers], on_taken)
+            await create_topic(watch, name, topic, brokers, on_taken, is_shared=self._cluster.is_kept)
         for group in self._ledger.groups:
             await watch.wait_for_coordinator(group)
         await watch.wait_until_replicas_in_sync(sorted(watch.brokers))
