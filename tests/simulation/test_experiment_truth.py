@@ -7,6 +7,7 @@ pytest.importorskip("aiokafka")
 
 from minikafka.bench.experiment import ExperimentFailed
 from minikafka.bench.run import availability, causes, log_reading
+from minikafka.cluster.client.admin_client import AdminClient
 from tests.support.experiment_files import experiment_files
 from tests.support.experiment_truth import Truth, experiment_of, failed_cures
 
@@ -123,6 +124,31 @@ def test_experiment_reports_why_records_were_lost_or_duplicated_and_a_fix_that_w
     assert [*truth.differences(), *failed_cures(text, truth.row)] == []
     assert [each.kind for each in truth.row.causes] == kinds
     assert truth.row.acknowledged >= 10
+
+
+@pytest.mark.long
+def test_later_election_is_not_blamed_for_records_that_a_replaced_leader_accepted():
+    text = f"""seconds = 22
+cluster = {{ brokers = 3, voters = 1, config."broker.session.timeout.ms" = 3000 }}
+topics.orders.brokers = [2, 3]
+faults = [
+    {{ at = 0.2, do = "isolate", broker = 2, seconds = 9 }},
+    {{ at = 15, do = "crash", mode = "power", broker = [2, 3], seconds = 1 }},
+]{LOAD}"""
+    truth = Truth(experiment_of(text))
+    assert truth.differences() == []
+    assert "unflushed" in {cause.kind for cause in truth.row.causes}
+
+
+def test_experiment_goes_on_if_the_response_to_the_creation_of_its_topic_is_lost(monkeypatch):
+    create_topic = AdminClient.create_topic
+
+    async def create_topic_without_response(*arguments):
+        await create_topic(*arguments)
+        raise ConnectionResetError
+
+    monkeypatch.setattr(AdminClient, "create_topic", create_topic_without_response)
+    assert Truth(experiment_of(f"seconds = 2\ntopics.orders = {{}}{LOAD}")).row.acknowledged == 10
 
 
 def test_new_leader_keeps_a_transaction_whose_first_batches_have_expired():
