@@ -86,7 +86,7 @@ class Suite(ABC):
         """Return the process that runs one test against the brokers at `servers`."""
 
     @abstractmethod
-    def outcome(self, test: str, status: int, output: str, scratch: Path) -> str:
+    def outcome(self, test: str, status: int, output: str) -> str:
         """Return "passed", "failed" or "skipped" for a test that has ended by itself."""
 
 
@@ -130,7 +130,7 @@ class KafkaPython(Suite):
         """Return pytest with one test."""
         return self._pytest("-q", test, servers=servers)
 
-    def outcome(self, test: str, status: int, output: str, scratch: Path) -> str:
+    def outcome(self, test: str, status: int, output: str) -> str:
         """Return the outcome of a test; pytest also ends with 0 if the test is skipped."""
         if status != 0:
             return "failed"
@@ -153,6 +153,11 @@ class Librdkafka(Suite):
     """librdkafka: its program `tests/test-runner`, in quick mode."""
 
     group_protocol = "classic"
+
+    @property
+    def report(self) -> Path:
+        """The last test's report. It is in the runner's working directory, as the runner truncates long paths."""
+        return self.checkout / "tests" / f"report-{self.group_protocol}.json"
 
     def problem(self) -> str | None:
         """Return what is missing in the checkout and how to get it, or None."""
@@ -198,13 +203,12 @@ class Librdkafka(Suite):
         """Return the test runner with one test."""
         conf = scratch / "test.conf"
         conf.write_text(f"bootstrap.servers={servers}\nbroker.address.family=v4\ntest.timeout.multiplier=2\n")
-        report = scratch / "report.json"
-        report.unlink(missing_ok=True)
+        self.report.unlink(missing_ok=True)
         environment = {
             **os.environ,
             "TESTS": test,
             "TEST_KAFKA_VERSION": KAFKA_VERSION,
-            "TEST_REPORT": str(report),
+            "TEST_REPORT": self.report.name,
             "RDKAFKA_TEST_CONF": str(conf),
             "BROKERS": servers,
             "KAFKA_PATH": str(_kafka_folder(scratch)),
@@ -214,10 +218,10 @@ class Librdkafka(Suite):
         arguments = ["./test-runner", "-L", "-K", "-Q", "-p1", "-s", setup.name]
         return Command(arguments, self.checkout / "tests", environment)
 
-    def outcome(self, test: str, status: int, output: str, scratch: Path) -> str:
+    def outcome(self, test: str, status: int, output: str) -> str:
         """Return the outcome from the report. A runner that dies writes none."""
         try:
-            report = json.loads((scratch / "report.json").read_text(errors="replace"))
+            report = json.loads(self.report.read_text(errors="replace"))
         except (OSError, ValueError):
             return "failed"
         state = str(report["tests"].get(test, {}).get("state", "failed")).lower()
@@ -373,7 +377,7 @@ def run_suite(suite: Suite, options: argparse.Namespace, folder: Path) -> dict[s
                     outcome = "failed"
                     if status is not None:
                         output = log.read_text(errors="replace")
-                        outcome = suite.outcome(test, status, output, folder)
+                        outcome = suite.outcome(test, status, output)
                     print(f"{side:9} {outcome:7} {test}", flush=True)
                     results.setdefault(side, {})[test] = outcome
                     stored.write_text(json.dumps(results, indent=1) + "\n")

@@ -114,7 +114,7 @@ class TwoTests(Librdkafka):
         status = int((test, servers) == ("second", "minikafka"))
         return Command(["sh", "-c", f"exit {status}"], scratch, {})
 
-    def outcome(self, test: str, status: int, output: str, scratch: Path) -> str:
+    def outcome(self, test: str, status: int, output: str) -> str:
         """Return the outcome by the status."""
         return "failed" if status else "passed"
 
