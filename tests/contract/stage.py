@@ -106,8 +106,14 @@ class Stage:
         await self._wait_at_healthy_brokers(self._probe.describe, are_in_sync, "all replicas are in sync")
 
     async def _wait_at_healthy_brokers(self, ask, holds, what):
+        answers = []
+
         async def all_agree():
-            answers = [await ask(_name(broker)) for broker in self.healthy]
+            answers[:] = [await ask(_name(broker)) for broker in self.healthy]
             return all(holds(answer) and answer == answers[0] for answer in answers)
 
-        await eventually(all_agree, what)
+        try:
+            await eventually(all_agree, what)
+        except AssertionError as error:
+            error.add_note(f"The last answers of brokers {self.healthy}: {answers}")
+            raise
