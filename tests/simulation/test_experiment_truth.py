@@ -127,7 +127,7 @@ def test_experiment_reports_why_records_were_lost_or_duplicated_and_a_fix_that_w
 
 
 @pytest.mark.long
-def test_later_election_is_not_blamed_for_records_that_a_replaced_leader_accepted():
+def test_acks_1_writes_lost_on_a_stale_leader_are_not_blamed_on_a_later_power_loss():
     text = f"""seconds = 22
 cluster = {{ brokers = 3, voters = 1, config."broker.session.timeout.ms" = 3000 }}
 topics.orders.brokers = [2, 3]
@@ -140,7 +140,7 @@ faults = [
     assert "unflushed" in {cause.kind for cause in truth.row.causes}
 
 
-def test_experiment_goes_on_if_the_response_to_the_creation_of_its_topic_is_lost(monkeypatch):
+def test_experiment_accepts_topic_already_exists_after_a_lost_create_topics_response(monkeypatch):
     create_topic = AdminClient.create_topic
 
     async def create_topic_without_response(*arguments):
