@@ -78,8 +78,8 @@ _SEQUENCES = """
 
 `make conformance` sends the same sequences of at least 30 requests to Apache Kafka and to minikafka, and compares every field of the responses.
 [Testing minikafka](maintainers/testing.md#what-each-kind-of-test-shows) describes the sequences. The last long comparison, at commit {commit}, had {sequences:,} of them, with {requests:,}
-requests. {unexplained} {fleeting} sequences differed once and not again, because a response depended on the time. A difference is explained if
-[the list](divergence.md) has it.
+requests. {unexplained} A difference is explained if [the list](divergence.md) has it.
+A difference that does not recur is attributed to timing; this applied to {fleeting} of the sequences.
 
 The requests covered {apis} APIs, each at least {requests_min:,} times; [coverage.json](coverage.json) has their versions and counts. These APIs had differences:
 
