@@ -61,6 +61,12 @@ class AnomalyCause(StrEnum):
         "the program received the record again after its restart, and committed it without writing a result.",
         "mark a record as processed only together with its result, or after it",
     )
+    DROPPED = (
+        "the program committed the offset and kept running, but did not store a result for the record.",
+        "if the program or its framework discards fetched records in a rebalance, read them again before you commit",
+        "if the program gives up a slow write, write again or let the program end",
+        "if the result only takes longer, add --late SECONDS",
+    )
     CLIENT_COMMITTED = (
         "the client library committed a transaction in which a broker had refused the result.",
         "wait for the result of each send inside the transaction, and abort it after an error",
@@ -223,6 +229,7 @@ COMMITS_WITHOUT_RESULT = (
     AnomalyCause.ERROR_SWALLOWED,
     AnomalyCause.NOT_FLUSHED,
     AnomalyCause.TAKEN_FOR_DONE,
+    AnomalyCause.DROPPED,
     AnomalyCause.LOST_ON_THE_WAY,
 )
 """One mistake can show as several of these causes, depending on the faults that it meets."""

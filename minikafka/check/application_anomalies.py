@@ -12,7 +12,7 @@ from math import inf
 from typing import NamedTuple
 
 from minikafka.check.anomaly_cause import COMMITS_WITHOUT_RESULT, EARLY_COMMITS, AnomalyCause
-from minikafka.check.application_run import ApplicationRun, Position, RunStep
+from minikafka.check.application_run import ONE_INSTANCE_ENDED, ApplicationRun, Position, RunStep
 
 _WORK = ("received", "sent", "acknowledged", "refused", "committed")
 _EARLY = (*EARLY_COMMITS, AnomalyCause.NOT_FLUSHED)
@@ -128,6 +128,16 @@ class _AnomalyCauseFinder:
         is_passed_over = received[1:] and not _steps_between(self._steps_of_record(record, "sent"), received[-1].at_s)
         if is_passed_over and cause is not AnomalyCause.TAKEN_FOR_DONE:
             yield AnomalyCause.TAKEN_FOR_DONE
+        if cause in _EARLY and self._has_rebalanced_before(record, commit):
+            yield AnomalyCause.DROPPED
+
+    def _has_rebalanced_before(self, record: str, commit: RunStep) -> bool:
+        """Return True if the process went through a rebalance in the episode of a lost record, before its commit."""
+        started_s = self._process_start_time_of(commit)
+        episode, _ = self._run.find_episode_causing_anomaly("lost", record)
+        assignments = _steps_between(self._steps_in_partition(self._run.inputs[record], "resumed"), started_s)
+        rebalances = [*assignments[1:], *self._by_kind["rebalanced"]]
+        return bool(_steps_between(rebalances, max(started_s, episode.began_s), commit.at_s))
 
     def _cause_of_loss_without_commits(self, record: str) -> AnomalyCause:
         if self._steps_of_record(record, "acknowledged"):
@@ -197,7 +207,15 @@ class _AnomalyCauseFinder:
         has_kept_running = end is None or (end.kind == "killed" and end.text)
         if has_kept_running and received_s < started_s:
             return AnomalyCause.TAKEN_FOR_DONE
+        if not self._is_work_interrupted_after(commit):
+            return AnomalyCause.DROPPED
         return self._infer_early_commit_cause_from_requests(record, commit)
+
+    def _is_work_interrupted_after(self, commit: RunStep) -> bool:
+        """Return True if a process ended or a write failed after a commit. Only then can an early commit do harm."""
+        exits = [step for step in self._by_kind["event"] if step.text.startswith(ONE_INSTANCE_ENDED)]
+        interruptions = [*self._ended, *exits, *self._by_kind["failed"], *self._by_kind["refused"]]
+        return bool(_steps_between(interruptions, commit.at_s))
 
     def _infer_early_commit_cause_from_requests(self, record: str, commit: RunStep) -> AnomalyCause:
         """Return the kind of an early commit, as far as requests show it."""

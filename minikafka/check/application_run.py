@@ -43,6 +43,8 @@ StepKind: TypeAlias = Literal[
 
 CONFIRMING_KILL = "a kill at an early commit"
 """The fault that shows whether a committed record without a result is lost."""
+ONE_INSTANCE_ENDED = "one of two instances ended"
+"""The start of an event's text. It is not a `stopped` step, because the other instance keeps running."""
 
 
 class Position(NamedTuple):

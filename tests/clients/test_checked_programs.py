@@ -101,6 +101,8 @@ def test_fault_scenario_exposes_a_bug_in_the_programs_error_handling(design, epi
     options |= {"program": [*BUSY, design, "{dir}"], "episode": episode, "repeats": "any"}
     verdict = run_check_and_write_reports(read_options(None, options))
     assert {finding.anomaly for finding in verdict.findings} == ({"lost"} if loses else set())
+    if design == "commits-queue-when-revoked":
+        assert [finding.cause for finding in verdict.findings] == [AnomalyCause.DROPPED]
     if episode == "store-down":
         assert "a kill at an early commit" in verdict.covered
         assert any("was down for" in remark for remark in verdict.remarks)

@@ -15,7 +15,12 @@ from minikafka.check.findings import Finding
 
 TIMER_OR_IGNORED_ERROR = frozenset({AnomalyCause.COMMITTED_BY_TIMER, AnomalyCause.ERROR_SWALLOWED})
 """A commit after a failed write looks the same whether the program has given up or is still retrying."""
-_LIKE_A_TIMEOUT = (AnomalyCause.COMMITTED_EARLY, AnomalyCause.HIGHEST_OFFSET, AnomalyCause.NOT_FLUSHED)
+_LIKE_A_TIMEOUT = (
+    AnomalyCause.COMMITTED_EARLY,
+    AnomalyCause.HIGHEST_OFFSET,
+    AnomalyCause.NOT_FLUSHED,
+    AnomalyCause.DROPPED,
+)
 
 
 class LossCauses:
@@ -59,6 +64,8 @@ class LossCauses:
         if loss.cause not in COMMITS_WITHOUT_RESULT:
             return loss.cause
         cause = next(filter(self._error_free.__contains__, EARLY_COMMITS), self._cause_with_fewest_faults(loss))
+        if cause is AnomalyCause.DROPPED:  # without an early commit, the record would have come again
+            cause = next((other.cause for other in self._losses if other.cause in EARLY_COMMITS), cause)
         # A held write can time out. If the program goes on after errors, it then seems to commit early.
         may_follow_timeout = cause in _LIKE_A_TIMEOUT and cause not in self._error_free
         if may_follow_timeout and AnomalyCause.ERROR_SWALLOWED in map(self._cause_with_fewest_faults, self._losses):

@@ -69,6 +69,7 @@ class EpisodeSearch:
             await self._rerun_inconclusive_episodes()
             schedule = [[episode] for episode in self._postponed]
             self._postponed = []
+        await self._tell_early_commit_from_dropped_record()
         if self._loss_causes().remaining >= TIMER_OR_IGNORED_ERROR:
             self._confirmed_cause = await self._tell_timer_from_ignored_error()
 
@@ -220,6 +221,33 @@ class EpisodeSearch:
         for episode, outcome in self.outcomes.items():
             self.outcomes[episode] = outcome._replace(is_unsure=False)
 
+    async def _tell_early_commit_from_dropped_record(self) -> None:
+        """Repeat an episode without the kill at the commit, if only rebalances have shown an early commit.
+
+        A program that has discarded the record loses it without the kill, too. That run then replaces the first one.
+        """
+        early_commits = self._loss_causes().remaining.intersection(EARLY_COMMITS)
+        losses = [
+            (episode, finding)
+            for episode, _ in self._sorted_outcomes()
+            for finding in self._findings_that_fail_check(episode)
+            if finding.cause in early_commits
+        ]
+        if not losses or any(AnomalyCause.DROPPED not in finding.alternative_causes for _, finding in losses):
+            return
+        episode, _ = losses[0]
+        try:
+            run, findings = await self._play_without_confirming_kill(episode)
+        except CheckImpossible:
+            return  # the loss is known, so the verdict keeps its story
+        if any(finding.cause is AnomalyCause.DROPPED for finding in findings):
+            findings = [replace(finding, seed=episode.seed) for finding in findings]
+            self.outcomes[episode] = _Outcome(run.episodes[-1], findings, is_unsure=False)
+
+    async def _play_without_confirming_kill(self, episode: Episode) -> tuple[ObservedRun, list[Finding]]:
+        self._progress.advance(episode.description, 0)
+        return await self._play([episode._replace(allows_confirming_kill=False)], TIMEOUT_FACTOR)
+
     async def _tell_timer_from_ignored_error(self) -> AnomalyCause | None:
         """Repeat a failed write without the kill at the commit. Return None if that run shows nothing.
 
@@ -230,9 +258,8 @@ class EpisodeSearch:
             for episode, _ in self._sorted_outcomes()
             if any(finding.cause is AnomalyCause.ERROR_SWALLOWED for finding in self._findings_that_fail_check(episode))
         )
-        self._progress.advance(episode.description, 0)
         try:
-            run, findings = await self._play([episode._replace(allows_confirming_kill=False)], TIMEOUT_FACTOR)
+            run, findings = await self._play_without_confirming_kill(episode)
         except CheckImpossible:
             return None  # the losses are known, so the verdict keeps both stories
         if not any(report.has_failed_write for report in run.episodes):

@@ -8,6 +8,7 @@ import signal
 from collections import deque
 from collections.abc import Callable, Sequence
 
+from minikafka.check.application_run import ONE_INSTANCE_ENDED
 from minikafka.check.process.broker_view import ClientRequestObserver, PartitionKey
 from minikafka.check.process.program_process import ProcessTree
 from minikafka.check.process.run_context import OUTPUT_LINES, RunContext
@@ -165,7 +166,7 @@ class ProgramSupervisor:
             self._instances.remove(instance)
             how = "its process is gone" if code is None else f"exit code {code}"
             if self._instances:
-                self._recorder.add_step("event", text=f"one of two instances ended: {how}")
+                self._recorder.add_step("event", text=f"{ONE_INSTANCE_ENDED}: {how}")
             elif instance.is_ended_by_check and code in (None, -signal.SIGTERM):
                 self._recorder.add_process_exit("killed")
             else:

@@ -8,7 +8,7 @@ import pytest
 
 from minikafka.check.anomaly_cause import AnomalyCause, suggest_fixes_for_cause
 from minikafka.check.application_anomalies import find_anomalies
-from minikafka.check.application_run import ApplicationRun, KafkaUsage, Position, RunStep
+from minikafka.check.application_run import ONE_INSTANCE_ENDED, ApplicationRun, KafkaUsage, Position, RunStep
 
 ORDER, RESULT, OTHER = Position("orders", 0, 0), Position("inv", 0, 0), Position("inv", 0, 1)
 RECEIVED = RunStep(1, "received", ("order-1",), ORDER)
@@ -95,6 +95,19 @@ def test_suggested_fix_is_specific_to_the_client_library() -> None:
 def test_suggested_fix_uses_the_setting_name_of_the_client_library(client: str, setting: str) -> None:
     """The name of confluent-kafka contains that of kafka-python."""
     assert setting in suggest_fixes_for_cause(AnomalyCause.COMMITTED_BY_TIMER, client, has_topics=True)[0]
+
+
+@pytest.mark.parametrize(
+    ("after_commit", "expected"),
+    [
+        (RunStep(9, "event", text="the paused instance continued"), AnomalyCause.DROPPED),
+        (RunStep(9, "event", text=f"{ONE_INSTANCE_ENDED}: exit code 1"), AnomalyCause.COMMITTED_BY_TIMER),
+        (RunStep(9, "killed"), AnomalyCause.COMMITTED_BY_TIMER),
+        (RunStep(9, "failed"), AnomalyCause.COMMITTED_BY_TIMER),
+    ],
+)
+def test_commit_timer_is_blamed_only_if_the_work_was_interrupted_after_the_commit(after_commit, expected):
+    assert cause([RECEIVED, COMMITTED, after_commit], of_process(commit_s=5), {}) is expected
 
 
 def test_loss_without_a_process_exit_is_not_blamed_on_an_early_commit() -> None:

@@ -262,12 +262,27 @@ OTHER_REFUSED = [("sent", "order-2"), ("refused", "order-2")]
         ([RECEIVED, *RESTART, RECEIVED, SENT, REFUSED], "ERROR_SWALLOWED", []),
         ([RECEIVED, SENT, REFUSED, *RESTART, RECEIVED], "TAKEN_FOR_DONE", []),
         ([RECEIVED, *RESTART, RECEIVED, *OTHER_REFUSED], "ERROR_SWALLOWED", ["TAKEN_FOR_DONE"]),
-        ([("resumed", -1), RECEIVED], "COMMITTED_EARLY", []),
-        ([("resumed", -1), ("resumed", 0), RECEIVED], "COMMITTED_EARLY", []),
-        ([("resumed", -1), ("resumed", -1), RECEIVED], "COMMITTED_EARLY", ["SKIPPED"]),
+        ([("resumed", -1), RECEIVED], "DROPPED", []),
+        ([("resumed", -1), ("resumed", 0), RECEIVED], "DROPPED", []),
+        ([("resumed", -1), ("resumed", -1), RECEIVED], "DROPPED", ["SKIPPED"]),
     ],
 )
 def test_record_lost_after_a_redelivery_or_an_offset_reset_can_have_an_alternative_cause(given, cause, alternatives):
     run = ApplicationRun(steps(*given, COMMITTED), INPUTS, {"order-2": [RESULT]}, usage=KafkaUsage(sees_calls=False))
     (loss,) = find_anomalies(run)
     assert (loss.cause.name, [each.name for each in loss.alternative_causes]) == (cause, alternatives)
+
+
+@pytest.mark.parametrize(
+    ("given", "alternatives"),
+    [
+        ([("resumed", 0)], ()),
+        ([("resumed", 0), ("rebalanced", None), *RESTART, ("resumed", 0)], ()),
+        ([("resumed", 0), ("resumed", 0)], (AnomalyCause.DROPPED,)),
+        ([("resumed", 0), ("rebalanced", None)], (AnomalyCause.DROPPED,)),
+    ],
+)
+def test_killed_process_may_have_dropped_the_record_if_it_went_through_a_rebalance(given, alternatives):
+    run_steps = steps(*given, RECEIVED, COMMITTED, ("killed", None))
+    (loss,) = find_anomalies(ApplicationRun(run_steps, {"order-1": FIRST}, {}, usage=KafkaUsage(sees_calls=False)))
+    assert (loss.cause, loss.alternative_causes) == (AnomalyCause.COMMITTED_EARLY, alternatives)

@@ -2,7 +2,7 @@
 
 import pytest
 
-from minikafka.check.anomaly_cause import AnomalyCause
+from minikafka.check.anomaly_cause import EARLY_COMMITS, AnomalyCause
 from minikafka.check.application_run import KafkaUsage, PlayedEpisode
 from minikafka.check.baseline import Baseline
 from minikafka.check.check_impossible import CheckImpossible
@@ -41,7 +41,9 @@ async def search_with(names, *, loses=(), crashes="", reports_errors=False, lose
             if episode.name in causes:
                 cause = causes[episode.name]
                 anomaly = "stuck" if cause is AnomalyCause.NOT_REACHED else "lost"
-                return run, [Finding(anomaly, "order-1", 0, [episode.name], cause, ["a cure"], episode=episode.name)]
+                alternatives = [AnomalyCause.DROPPED] if episode.event == "rebalance" and cause in EARLY_COMMITS else []
+                details = {"episode": episode.name, "alternative_causes": alternatives}
+                return run, [Finding(anomaly, "order-1", 0, [episode.name], cause, ["a cure"], **details)]
         return run, []
 
     search = EpisodeSearch(options, choice, play, progress)
@@ -110,6 +112,32 @@ async def test_rerun_without_a_kill_distinguishes_auto_commit_from_an_ignored_wr
     assert {finding.cause.name for finding in findings} == causes
     assert all(loses[finding.story[0]] is finding.cause for finding in findings)
     assert sum(finding.records for finding in findings) == 2
+
+
+@pytest.mark.parametrize(
+    ("others", "is_lost_without_kill", "cause"),
+    [
+        ([], True, AnomalyCause.DROPPED),
+        ([], False, AnomalyCause.COMMITTED_EARLY),
+        (["kill-after-commit"], True, AnomalyCause.COMMITTED_EARLY),
+    ],
+)
+async def test_rerun_without_a_kill_distinguishes_an_early_commit_from_a_dropped_record(
+    others, is_lost_without_kill, cause
+):
+    loses = dict.fromkeys(["hold-middle+rebalance", *others], AnomalyCause.COMMITTED_EARLY)
+    without_kill = {"hold-middle+rebalance": AnomalyCause.DROPPED} if is_lost_without_kill else {}
+    search, _ = await search_with(list(loses), loses=loses, loses_without_kill=without_kill)
+    (finding,) = merge_findings(finding for run in search.finished_episodes_with_findings() for finding in run.findings)
+    assert (finding.cause, finding.records) == (cause, len(loses))
+
+
+@pytest.mark.parametrize("cause", [*EARLY_COMMITS, AnomalyCause.ERROR_SWALLOWED])
+async def test_dropped_record_shares_the_story_of_a_mistake_that_explains_it(cause):
+    loses = {"slow-result": AnomalyCause.DROPPED, "refuse": cause}
+    search, _ = await search_with(list(loses), loses=loses, reports_errors=True)
+    (finding,) = merge_findings(finding for run in search.finished_episodes_with_findings() for finding in run.findings)
+    assert (finding.story, finding.cause) == (["refuse"], cause)
 
 
 @pytest.mark.parametrize("inferred", [AnomalyCause.HIGHEST_OFFSET, AnomalyCause.ERROR_SWALLOWED])
