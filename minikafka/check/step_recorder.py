@@ -64,7 +64,8 @@ class StepRecorder:
         self.usage = usage or KafkaUsage()
         self._topics = topics
         self._topic_name = topic_name
-        self._pending: dict[str, list[Position]] = {}
+        # By producer id and epoch, because a new epoch aborts the open transaction without an EndTxn request.
+        self._pending: dict[tuple[int, int], list[Position]] = {}
         self._is_running = True
         self._last_end: int | None = None
         self._signalled = False
@@ -236,13 +237,13 @@ class StepRecorder:
             accepted = self.successfully_committed_offsets(request, response)
             positions = [position for position in accepted if self.is_input_topic(position.topic)]
             if api == ApiKey.TXN_OFFSET_COMMIT:
-                self._pending.setdefault(request.transactional_id, []).extend(positions)
+                self._pending.setdefault((request.producer_id, request.producer_epoch), []).extend(positions)
             else:
                 automatic = self.commits_automatically and not self.committing
                 self._add_commit_steps(positions, automatic=automatic)
         elif error_code(response) == ErrorCode.NONE:
             self.usage.transactional = True
-            pending = self._pending.pop(request.transactional_id, [])
+            pending = self._pending.pop((request.producer_id, request.producer_epoch), [])
             if request.committed:
                 self._add_commit_steps(pending, automatic=False)
 

@@ -109,12 +109,25 @@ def test_transactional_offsets_count_as_committed_once_the_transaction_commits()
     place = SimpleNamespace(partition_index=0, committed_offset=1, error_code=0)
     topics = [SimpleNamespace(name="orders", partitions=[place])]
     for committed in (False, True):
-        offsets = SimpleNamespace(transactional_id="shop", topics=topics)
+        offsets = SimpleNamespace(producer_id=7, producer_epoch=0, topics=topics)
         answer(view, ApiKey.TXN_OFFSET_COMMIT, offsets, offsets, ())
         assert not steps.committed
-        end = SimpleNamespace(transactional_id="shop", committed=committed)
+        end = SimpleNamespace(producer_id=7, producer_epoch=0, committed=committed)
         answer(view, ApiKey.END_TXN, end, SimpleNamespace(error_code=0), ())
     assert steps.committed == {("orders", 0): 1}
+
+
+def test_offsets_of_a_fenced_transaction_are_not_committed_with_the_next_transaction():
+    steps, view = fresh()
+    for epoch in (0, 1):
+        place = SimpleNamespace(partition_index=0, committed_offset=5 - epoch, error_code=0)
+        topics = [SimpleNamespace(name="orders", partitions=[place])]
+        request = SimpleNamespace(
+            transactional_id="shop", producer_id=7, producer_epoch=epoch, topics=topics, committed=True
+        )
+        answer(view, ApiKey.TXN_OFFSET_COMMIT, request, request, ())
+    answer(view, ApiKey.END_TXN, request, SimpleNamespace(error_code=0), ())
+    assert [step.position.offset for step in steps.steps if step.kind == "committed"] == [4]
 
 
 def test_refetching_the_same_record_counts_as_activity_only_while_retries_are_expected() -> None:
