@@ -177,7 +177,7 @@ class _AnomalyCauseFinder:
             position in acknowledged for outputs in self._run.outputs.values() for position in outputs
         ):
             return AnomalyCause.RENUMBERED
-        if acknowledged and usage.transactional:
+        if acknowledged and usage.transactional and cause is not AnomalyCause.SKIPPED:
             return AnomalyCause.RESULT_ABORTED
         # A process cannot ignore the error that an earlier process got.
         own_refusals = _steps_between(self._steps_of_record(record, "refused"), self._process_start_time_of(commit))

@@ -110,6 +110,12 @@ def test_commit_timer_is_blamed_only_if_the_work_was_interrupted_after_the_commi
     assert cause([RECEIVED, COMMITTED, after_commit], of_process(commit_s=5), {}) is expected
 
 
+def test_aborted_transaction_is_not_blamed_if_the_next_process_started_past_the_record():
+    restart = [RunStep(5, "killed"), RunStep(6, "started"), RunStep(7, "resumed", position=ORDER._replace(offset=-1))]
+    steps = [RECEIVED, SENT, STORED, *restart, COMMITTED._replace(at_s=8)]
+    assert cause(steps, of_process(transactional=True), {}) is AnomalyCause.SKIPPED
+
+
 def test_loss_without_a_process_exit_is_not_blamed_on_an_early_commit() -> None:
     """An early commit loses a record only if the process ends afterwards."""
     refused = RunStep(2, "refused", ("order-2",), text="INVALID_RECORD", number=7)
