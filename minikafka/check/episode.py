@@ -44,6 +44,7 @@ SECOND_EVENTS: Mapping[str, tuple[str, str]] = {
 _EVENT_WORDS = {
     "steady-input": "input that arrives during commits",
     "slow-coordinator": "a restart with a slow coordinator",
+    "rebalance-after-fetch": "a rebalance after a fetch",
 }
 _FATE_WORDS = {
     "hold": "held writes",
@@ -90,6 +91,8 @@ class Episode(NamedTuple):
     @property
     def first_fault_name(self) -> str:
         """The `--fault` name of the episode's first fault."""
+        if self.event == "rebalance-after-fetch":
+            return "second-instance"
         if self.is_generated:
             return FATES[self.fate][self.sink.kind] if self.sink else "kill"
         return "kill" if self.name.startswith("kill-") else self.name.partition(".")[0]
@@ -97,8 +100,14 @@ class Episode(NamedTuple):
     @property
     def is_irreplaceable(self) -> bool:
         """True if it reaches a path of the program that no named episode does."""
-        has_own_fault = self.fate == "errors" or self.event in ("fallback-error", "slow-coordinator")
+        own_events = ("fallback-error", "slow-coordinator", "rebalance-after-fetch")
+        has_own_fault = self.fate == "errors" or self.event in own_events
         return has_own_fault or self.position == "backlog" or self.statement is not None
+
+    @property
+    def breaks_a_write(self) -> bool:
+        """True if a write gets an error or loses its connection."""
+        return self.fate in ("error", "errors", "cut", "outage", "lose-response")
 
     @property
     def step_targeted_by_kill(self) -> str:
@@ -158,6 +167,7 @@ The order is fixed, because users keep seeds in their scripts.
 """
 STEADY_INPUT = Episode("steady-input", event="steady-input", is_generated=True)
 SLOW_COORDINATOR = Episode("slow-coordinator", event="slow-coordinator", is_generated=True)
+REBALANCE_AFTER_FETCH = Episode("rebalance-after-fetch", event="rebalance-after-fetch", is_generated=True)
 
 
 def build_write_fault_episode(write_fault: str, position: str, overlapping_fault: str) -> Episode:

@@ -92,6 +92,8 @@ BUSY = (sys.executable, str(ROOT / "tests" / "support" / "busy_service.py"))
         ("seeks-after-commit", "error-middle+refuse-commit", True),
         ("right", "error-middle+refuse-commit", False),
         ("commits-queue-when-revoked", "hold-middle+rebalance", True),
+        ("commits-buffer-when-revoked", "rebalance-after-fetch", True),
+        ("buffers", "rebalance-after-fetch", False),
         ("retries-from-memory", "store-down", True),
         ("outbox", "store-down", False),
     ],
@@ -101,7 +103,7 @@ def test_fault_scenario_exposes_a_bug_in_the_programs_error_handling(design, epi
     options |= {"program": [*BUSY, design, "{dir}"], "episode": episode, "repeats": "any"}
     verdict = run_check_and_write_reports(read_options(None, options))
     assert {finding.anomaly for finding in verdict.findings} == ({"lost"} if loses else set())
-    if design == "commits-queue-when-revoked":
+    if design.endswith("-when-revoked"):
         assert [finding.cause for finding in verdict.findings] == [AnomalyCause.DROPPED]
     if episode == "store-down":
         assert "a kill at an early commit" in verdict.covered

@@ -6,6 +6,7 @@ import time
 from contextlib import suppress
 from itertools import takewhile
 from pathlib import Path
+from types import SimpleNamespace
 from urllib.request import urlopen
 
 from confluent_kafka import OFFSET_BEGINNING, Consumer, KafkaException, Producer, TopicPartition
@@ -22,6 +23,7 @@ consumer = Consumer(
     }
 )
 queue = []
+timer = SimpleNamespace(due_s=0.0)
 
 
 def post(value):
@@ -40,7 +42,7 @@ def commit(orders):
 
 def on_revoke(*_):
     """Forget the queued orders."""
-    commit(queue if DESIGN == "commits-queue-when-revoked" else [])
+    commit(queue if DESIGN.endswith("-when-revoked") else [])
     queue.clear()
 
 
@@ -70,6 +72,16 @@ def retry_endlessly(batch):
             post(order.value())
             time.sleep(0.1)
         commit([order])
+
+
+def flush_after_a_second(batch):
+    """Collect orders in a buffer until the oldest one has waited for a second."""
+    if not queue:
+        timer.due_s = time.monotonic() + 1
+    queue.extend(batch)
+    if queue and time.monotonic() > timer.due_s and all(post(order.value()) for order in queue):
+        commit(queue)
+        queue.clear()
 
 
 def on_assign(_, partitions):
@@ -107,6 +119,8 @@ def handle(batch):
 
 HANDLERS = {
     "ignores-dead-letter": post_or_set_aside,
+    "buffers": flush_after_a_second,
+    "commits-buffer-when-revoked": flush_after_a_second,
     "drops-chunks": retry_first_chunk,
     "retries-endlessly": retry_endlessly,
 }

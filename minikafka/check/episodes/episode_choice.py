@@ -14,6 +14,7 @@ from minikafka.check.episode import (
     FATES,
     NAMED,
     POSITIONS,
+    REBALANCE_AFTER_FETCH,
     SECOND_EVENTS,
     SLOW_COORDINATOR,
     STEADY_INPUT,
@@ -192,6 +193,12 @@ class FaultEpisodeSelector:
             yield STEADY_INPUT
         if "kill" in self._options.faults and self._baseline.usage.commits:
             yield SLOW_COORDINATOR
+        if (
+            "second-instance" in self._options.faults
+            and self._baseline.usage.has_classic_group
+            and self._baseline.topics
+        ):
+            yield REBALANCE_AFTER_FETCH
         seeds = {e.first_fault_name: seed for seed, e in reversed(list(enumerate(self.named)))}
         for position, event, fate in product(POSITIONS, ("", *SECOND_EVENTS), FATES):
             parts = build_write_fault_episode(fate, position, event)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 from collections.abc import Callable
 
 from minikafka.check.episodes.stage import TIMER_S, WORK_S, EpisodeContext
@@ -11,6 +12,8 @@ from minikafka.cluster.internals import metadata_image_of
 
 SLOW_OFFSETS_S = 5.5
 """Longer than the 5 s after which impatient clients stop waiting for their committed offsets."""
+DELIVERY_S = 0.1
+"""The time for a client to pass fetched records to the program, which may then keep them in a buffer."""
 
 
 def reject_one_commit_during_block(stage: EpisodeContext, is_due: Callable[[], bool] = lambda: True) -> Disturbance:
@@ -35,6 +38,32 @@ async def inject_commit_rejection(stage: EpisodeContext) -> bool:
         await stage.write_input_until_fault_fires(has_fired, waits_s=(stage.usage.commit_s or 0.0) + 1)
     await stage.wait_until_idle()
     return has_fired()
+
+
+async def rebalance_after_fetch(stage: EpisodeContext) -> bool:
+    """Announce a rebalance when the program has just received the backlog.
+
+    A member learns of a rebalance from a heartbeat, by which time it has usually flushed its buffers. So the
+    heartbeat comes first, and its response waits for the fetch.
+    """
+    run = stage.run
+    joins = run.view.joins
+    with (
+        apply_fault_rule_during_block(run.cluster, "Heartbeat", error="REBALANCE_IN_PROGRESS", times=1),
+        apply_fault_rule_during_block(run.cluster, "Heartbeat", hold=True, times=1) as is_held,
+        run.recorder.call_after_nth_step("received", lambda: None) as has_fetched,
+    ):
+        if not await stage.wait_until(is_held, TIMER_S + WORK_S):
+            stage.report.not_covered = f"the program sent no heartbeat for {TIMER_S:g} s"
+            return False
+        await run.feed.write_next_records(stage.portions.backlog)
+        has_met_records = await stage.wait_until(has_fetched, 2 * WORK_S + stage.usage.fetch_wait_s)
+        await asyncio.sleep(DELIVERY_S)  # a reading of the results could outlast the buffer
+        run.recorder.add_step("rebalanced", text="the group began a rebalance")
+    stage.has_fired = lambda: True
+    await stage.wait_until(lambda: run.view.joins > joins, TIMER_S)
+    await stage.wait_until_idle()
+    return has_met_records
 
 
 async def restart_with_slow_coordinator(stage: EpisodeContext) -> bool:

@@ -25,6 +25,7 @@ EVENTS: Mapping[str, Callable[[EpisodeContext], Awaitable[bool]]] = {
     "lost-disk": process_events.kill_and_delete_program_files,
     "pause": process_events.pause_program_until_session_expires,
     "second-instance": join_second_instance,
+    "rebalance-after-fetch": kafka_events.rebalance_after_fetch,
     "refuse-commit": kafka_events.inject_commit_rejection,
     "slow-coordinator": kafka_events.restart_with_slow_coordinator,
     "power": kafka_events.cut_power_of_leader,
@@ -96,9 +97,16 @@ class EpisodePlayer:
         finally:
             run.results.may_be_blocked = False
             await cancel_and_wait([watching])
+        if not episode.fate and CONFIRMING_KILL in stage.report.faults:
+            stage.report.has_failed_write = run.error_line_count > errors  # a write can also fail during the recovery
         if met := list(run.recorder.inputs)[earlier:]:
             stage.report.can_show_loss = any(map(stage.baseline.would_show_loss_of, met))
         stage.report.output = stage.report.output or run.supervisor.recent_output_lines()
+        await self._write_records_after_fault(stage)
+
+    async def _write_records_after_fault(self, stage: EpisodeContext) -> None:
+        """Write the records that show whether the program has gone on."""
+        run = self._run
         await run.wait_until_fetching()
         run.progress.restart_stall_time()
         count = stage.portions.during if run.plan.is_shared else len(run.feed.left)

@@ -76,7 +76,7 @@ def _estimate_duration_s(episode: Episode, startup_s: float) -> float:
         wait_s = SLOW_OFFSETS_S
     elif episode.name == "kill-before-result" or episode.fate in ("outage", "errors"):
         wait_s = OUTAGE_S
-    elif event == "second-instance":
+    elif event in ("second-instance", "rebalance-after-fetch"):
         wait_s = TIMER_S / 2
     elif event in ("kill", "stop", "rebalance", "rolling-restart") or episode.position == "start":
         wait_s = HOLD_S

@@ -105,7 +105,7 @@ class EpisodeSearch:
         for earlier, outcome in self.outcomes.items() if episode.is_generated else ():
             harms = [f for f in outcome.findings if f.anomaly in ("lost", "stuck")]
             faults = set(outcome.report.faults) - {CONFIRMING_KILL}
-            is_early = any(finding.cause in EARLY_COMMITS for finding in harms)
+            is_early = any(f.cause in EARLY_COMMITS and AnomalyCause.DROPPED not in f.alternative_causes for f in harms)
             is_implied = is_early or faults <= set(episode.fault_descriptions)
             if not (harms and is_implied and self._choice.do_findings_fail_check(earlier)):
                 continue
@@ -124,15 +124,22 @@ class EpisodeSearch:
         loss had been known earlier.
         """
         losing_faults = [
-            set(outcome.report.faults) - {CONFIRMING_KILL}
-            for episode, outcome in self.outcomes.items()
+            self._faults_as_seen_by_program(episode)
+            for episode in self.outcomes
             if any(finding.anomaly == "lost" for finding in self._findings_that_fail_check(episode))
         ]
         for episode, outcome in list(self.outcomes.items()):
             is_stall = {finding.anomaly for finding in outcome.findings if not finding.is_repeat} == {"stuck"}
-            if is_stall and episode.is_generated and any(map(set(outcome.report.faults).issuperset, losing_faults)):
+            faults = self._faults_as_seen_by_program(episode)
+            if is_stall and episode.is_generated and any(map(faults.issuperset, losing_faults)):
                 del self.outcomes[episode]
                 self.not_covered |= dict.fromkeys(episode.fault_descriptions, _LEFT_OUT)
+
+    def _faults_as_seen_by_program(self, episode: Episode) -> set[str]:
+        """Return the faults that took place. All ways in which a write can fail count as the same fault."""
+        faults = set(self.outcomes[episode].report.faults) - {CONFIRMING_KILL}
+        first = episode.fault_descriptions[0]
+        return {"a failed write" if episode.breaks_a_write and fault == first else fault for fault in faults}
 
     async def _run_episodes(self, episodes: Sequence[Episode], wait_factor: float = 1.0) -> None:
         self._progress.advance(episodes[0].description, 0)
@@ -235,7 +242,7 @@ class EpisodeSearch:
         ]
         if not losses or any(AnomalyCause.DROPPED not in finding.alternative_causes for _, finding in losses):
             return
-        episode, _ = losses[0]
+        episode, _ = losses[-1]  # generated episodes come last, and depend less on timing
         try:
             run, findings = await self._play_without_confirming_kill(episode)
         except CheckImpossible:

@@ -90,7 +90,10 @@ async def test_ignored_error_gets_one_story_even_if_held_writes_time_out():
     assert (finding.story, finding.cause) == (["refuse"], AnomalyCause.ERROR_SWALLOWED)
 
 
-@pytest.mark.parametrize(("stalls", "anomalies"), [("error-last", {"lost"}), ("hold-last", {"lost", "stuck"})])
+@pytest.mark.parametrize(
+    ("stalls", "anomalies"),
+    [("error-last", {"lost"}), ("lose-response-last", {"lost"}), ("hold-last", {"lost", "stuck"})],
+)
 async def test_stall_is_left_out_only_if_the_same_faults_also_lose_a_record(stalls, anomalies):
     loses = {stalls: AnomalyCause.NOT_REACHED, "refuse": AnomalyCause.ERROR_SWALLOWED}
     search, _ = await search_with(list(loses), loses=loses)
