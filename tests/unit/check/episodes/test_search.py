@@ -136,7 +136,7 @@ async def test_rerun_without_a_kill_distinguishes_an_early_commit_from_a_dropped
 
 
 @pytest.mark.parametrize("cause", [*EARLY_COMMITS, AnomalyCause.ERROR_SWALLOWED])
-async def test_dropped_record_shares_the_story_of_a_mistake_that_explains_it(cause):
+async def test_dropped_record_is_attributed_to_an_early_commit_or_ignored_error_from_another_run(cause):
     loses = {"slow-result": AnomalyCause.DROPPED, "refuse": cause}
     search, _ = await search_with(list(loses), loses=loses, reports_errors=True)
     (finding,) = merge_findings(finding for run in search.finished_episodes_with_findings() for finding in run.findings)
