@@ -94,8 +94,16 @@ class FaultEpisodeSelector:
         if self.generated and (options.runs, options.seed, options.episode) == (None,) * 3:
             self.left_out |= self._limits_of_default_episodes()
 
+    @property
+    def _needs_rebalance(self) -> bool:
+        usage = self._baseline.usage
+        is_member = usage.has_classic_group or bool(usage.groups)  # `groups` omits ids that change with each run
+        return "second-instance" in self._options.faults and is_member and bool(self._baseline.topics)
+
     def _limits_of_default_episodes(self) -> Iterator[tuple[str, str]]:
         baseline = self._baseline
+        if self._needs_rebalance and not baseline.usage.has_classic_group:
+            yield REBALANCE_AFTER_FETCH.description, "it needs group.protocol=classic"
         if baseline.topics and self._backlog_max <= POLL_RECORDS:
             why = "it needs more keys" if baseline.row_keys else "it needs more records with results of their own"
             yield f"a backlog of more than {format_count(self._backlog_max, 'record')}", why
@@ -193,11 +201,7 @@ class FaultEpisodeSelector:
             yield STEADY_INPUT
         if "kill" in self._options.faults and self._baseline.usage.commits:
             yield SLOW_COORDINATOR
-        if (
-            "second-instance" in self._options.faults
-            and self._baseline.usage.has_classic_group
-            and self._baseline.topics
-        ):
+        if self._needs_rebalance and self._baseline.usage.has_classic_group:
             yield REBALANCE_AFTER_FETCH
         seeds = {e.first_fault_name: seed for seed, e in reversed(list(enumerate(self.named)))}
         for position, event, fate in product(POSITIONS, ("", *SECOND_EVENTS), FATES):

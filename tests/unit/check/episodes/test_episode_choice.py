@@ -25,7 +25,7 @@ STORE_FAULTS = {"slow-result", "store-down", "store-cut"}
 def choice(*places: str, fault: tuple[str, ...] = (), env: tuple[str, ...] = (), **usage: Any) -> FaultEpisodeSelector:
     """Return the faults for a member of a group with results in these places."""
     options = CheckOptions(program=("worker",), fault=fault, env=env)
-    known = KafkaUsage(**{"groups": ["shop"], "commits": 9, **usage})
+    known = KafkaUsage(**{"groups": ["shop"], "has_classic_group": True, "commits": 9, **usage})
     baseline = Baseline(["orders"], list(places), usage=known)
     return FaultEpisodeSelector(options, build_input_records(options, [], {"orders": 1}), baseline, is_single=False)
 
@@ -63,6 +63,13 @@ def test_default_scenarios_fail_the_first_middle_and_last_write_and_include_doub
 def test_generated_fault_scenarios_contain_only_the_chosen_faults():
     generated = choice(RECEIVER, fault=("http-503", "stop")).generated
     assert {(e.fate, e.event) for e in generated} == {("error", e) for e in ("", "stop", "error")}
+
+
+@pytest.mark.parametrize("is_classic", [True, False])
+def test_rebalance_after_a_fetch_either_runs_or_is_listed_as_not_covered(is_classic):
+    faults = choice("invoices", has_classic_group=is_classic)
+    assert ("rebalance-after-fetch" in {episode.name for episode in faults.default_episodes()}) == is_classic
+    assert ("a rebalance after a fetch" in faults.left_out) != is_classic
 
 
 def test_error_injection_is_listed_as_untested_if_the_database_protocol_is_unknown():
