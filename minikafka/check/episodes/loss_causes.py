@@ -59,6 +59,16 @@ class LossCauses:
         return replace(finding, cause=next(observed, finding.cause))
 
     def _best_cause(self, finding: Finding) -> AnomalyCause:
+        """A loss in a retry topic shows only a place. A mistake that also loses other records explains it."""
+        cause = self._simplest_cause(finding)
+        if cause is not AnomalyCause.LOST_ON_THE_WAY:
+            return cause
+        mistakes = set(map(self._simplest_cause, self._losses)) - {cause}
+        if cause in self._error_free:
+            mistakes.discard(AnomalyCause.ERROR_SWALLOWED)
+        return next(filter(mistakes.__contains__, COMMITS_WITHOUT_RESULT), cause)
+
+    def _simplest_cause(self, finding: Finding) -> AnomalyCause:
         """Prefer an early commit without any failed write, a loss with fewer faults, and then an ignored error."""
         loss = self._with_observed_alternative(finding)
         if loss.cause not in COMMITS_WITHOUT_RESULT:

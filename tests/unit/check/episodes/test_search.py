@@ -2,7 +2,7 @@
 
 import pytest
 
-from minikafka.check.anomaly_cause import EARLY_COMMITS, AnomalyCause
+from minikafka.check.anomaly_cause import COMMITS_WITHOUT_RESULT, EARLY_COMMITS, AnomalyCause
 from minikafka.check.application_run import KafkaUsage, PlayedEpisode
 from minikafka.check.baseline import Baseline
 from minikafka.check.check_impossible import CheckImpossible
@@ -141,6 +141,21 @@ async def test_dropped_record_is_attributed_to_an_early_commit_or_ignored_error_
     search, _ = await search_with(list(loses), loses=loses, reports_errors=True)
     (finding,) = merge_findings(finding for run in search.finished_episodes_with_findings() for finding in run.findings)
     assert (finding.story, finding.cause) == (["refuse"], cause)
+
+
+@pytest.mark.parametrize("cause", [cause for cause in COMMITS_WITHOUT_RESULT if cause.name != "LOST_ON_THE_WAY"])
+async def test_loss_in_a_retry_topic_is_attributed_to_the_mistake_that_loses_other_records(cause):
+    loses = {"slow-result": AnomalyCause.LOST_ON_THE_WAY, "refuse": cause}
+    search, _ = await search_with(list(loses), loses=loses, reports_errors=True)
+    (finding,) = merge_findings(finding for run in search.finished_episodes_with_findings() for finding in run.findings)
+    assert (finding.story, finding.cause, finding.records) == (["refuse"], cause, 2)
+
+
+@pytest.mark.parametrize("others", [{}, {"refuse": AnomalyCause.ERROR_SWALLOWED}])
+async def test_loss_in_a_retry_topic_without_a_failed_write_keeps_its_story(others):
+    loses = {"kill-after-commit": AnomalyCause.LOST_ON_THE_WAY, **others}
+    search, _ = await search_with(list(loses), loses=loses)
+    assert {f.cause for run in search.finished_episodes_with_findings() for f in run.findings} == set(loses.values())
 
 
 @pytest.mark.parametrize("inferred", [AnomalyCause.HIGHEST_OFFSET, AnomalyCause.ERROR_SWALLOWED])
