@@ -16,7 +16,7 @@ from tools.versions import combinations
 
 _JAVA = ("java", "mvn")
 _PYTEST_SUMMARY = r"\d+ (?:passed|failed|skipped|error).* in [\d.]+s"
-_JUDGE_SEED = 7311
+_JUDGE_SEED = 8467
 """Choose another seed as soon as one of its services has served to improve the check."""
 _CLIENT_CHECKOUTS = {
     "kafka-python": "$CHECKOUT_OF_KAFKA_PYTHON",
