@@ -7,6 +7,7 @@ Passes: kafka-python 3.0.6
 
 import itertools
 import statistics
+import time
 
 import pytest
 from kafka import KafkaConsumer
@@ -28,7 +29,9 @@ def test_backlog_of_an_earlier_leader_is_read(kafka):
     settings = {"auto_offset_reset": "earliest", "consumer_timeout_ms": 60_000}
     settings["max_partition_fetch_bytes"] = 1  # one batch for each fetch
     consumer = KafkaConsumer("orders", **kafka.client_settings("kafka-python"), **settings)
-    offsets = [order.offset for order in itertools.islice(consumer, 20)]
+    deadline = time.monotonic() + 60  # the consumer's own timeout starts again with each record
+    in_time = itertools.takewhile(lambda _: time.monotonic() < deadline, consumer)
+    offsets = [order.offset for order in itertools.islice(in_time, 20)]
 
     api = statistics.mode(request.api for request in kafka.requests)
     assert offsets == list(range(20)), f"the consumer repeats {api}"
