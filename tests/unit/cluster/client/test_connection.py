@@ -56,7 +56,7 @@ async def test_non_kafka_response_raises_connection_lost(answer: bytes, said: st
 async def test_silent_broker_times_out() -> None:
     async with server(None) as port:
         with pytest.raises(ConnectionLost, match="did not answer in time"):
-            await ClientConnection.open("127.0.0.1", port, "test", timeout_s=0.05)
+            await ClientConnection.open("127.0.0.1", port, "test", timeout_s=2.0)  # also the limit for connecting
 
 
 async def test_connection_refused_error_names_the_address() -> None:
