@@ -58,7 +58,8 @@ def start_from_package_that_is_then_removed(project: Project, line: str) -> None
     shutil.copytree(Path(minikafka.__file__).parent, package)
     (package / "only_in_this_release.py").write_text("VALUE = 1")
     project.run(line, PYTHONPATH=str(package.parent))
-    shutil.rmtree(package.parent)
+    # The running cluster can still write bytecode, so move the folder out of its reach first.
+    shutil.rmtree(package.parent.rename(project.folder / "uninstalled"))
 
 
 def enter_state(project: Project, state: str) -> None:
