@@ -144,7 +144,7 @@ async def test_dropped_record_is_attributed_to_an_early_commit_or_ignored_error_
 
 
 @pytest.mark.parametrize("cause", [cause for cause in COMMITS_WITHOUT_RESULT if cause.name != "LOST_ON_THE_WAY"])
-async def test_loss_in_a_retry_topic_is_attributed_to_the_mistake_that_loses_other_records(cause):
+async def test_bug_that_loses_records_from_both_the_input_and_the_retry_topic_is_reported_once(cause):
     loses = {"slow-result": AnomalyCause.LOST_ON_THE_WAY, "refuse": cause}
     search, _ = await search_with(list(loses), loses=loses, reports_errors=True)
     (finding,) = merge_findings(finding for run in search.finished_episodes_with_findings() for finding in run.findings)
@@ -152,7 +152,7 @@ async def test_loss_in_a_retry_topic_is_attributed_to_the_mistake_that_loses_oth
 
 
 @pytest.mark.parametrize("others", [{}, {"refuse": AnomalyCause.ERROR_SWALLOWED}])
-async def test_loss_in_a_retry_topic_without_a_failed_write_keeps_its_story(others):
+async def test_record_lost_from_a_retry_topic_is_not_blamed_on_an_ignored_error_if_no_write_failed(others):
     loses = {"kill-after-commit": AnomalyCause.LOST_ON_THE_WAY, **others}
     search, _ = await search_with(list(loses), loses=loses)
     assert {f.cause for run in search.finished_episodes_with_findings() for f in run.findings} == set(loses.values())
