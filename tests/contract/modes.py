@@ -16,6 +16,7 @@ from typing import NamedTuple
 from minikafka import Cluster, sim
 from minikafka.cluster.client.cluster_connections import parse_bootstrap_servers
 from minikafka.cluster.timing.fast_defaults import faster_timing_defaults
+from tests.contract.stage import BystandersFencedError
 from tests.histories.kafka_nodes import kafka_nodes
 from tests.histories.recording import prepare_java
 from tests.support.processes import HOST, BrokerProcess, free_ports
@@ -150,7 +151,13 @@ def _on_apache_kafka(scenario, layout):
             await scenario(_ApacheNodes(layout, nodes))
 
     prepare_java()
-    asyncio.run(play())
+    try:
+        asyncio.run(play())
+    except BystandersFencedError as error:
+        # By chance, Kafka fences a broker that is not a voter; see "Timing under faults" in docs/divergence.md.
+        if error.brokers & set(layout.voter_ids):
+            raise
+        asyncio.run(play())
 
 
 MODES = {

@@ -6,6 +6,7 @@ import asyncio
 
 from minikafka.broker.net.steady_time import SteadyTime
 from minikafka.cluster.timing.cluster_clock import sleep_on_timers
+from tests.contract.stage import BystandersFencedError
 from tests.contract.writers import SETTINGS, assert_harm, open_writers, steady_load
 
 RETRIES = ("acks-1 repeated", "acks-all repeated")
@@ -31,11 +32,14 @@ async def _cast(stage, role):
 async def one_fault_fences_only_its_victim(stage, fault, role):
     victim, replicas = await _cast(stage, role)
     survivor = next(broker for broker in replicas if broker != victim)
+    silences_controller = role.endswith("controller") and fault in ("pause", "isolate")
     async with open_writers(stage, replicas) as writers:
         async with steady_load(writers):
             await stage.inject(fault, victim)
             await stage.wait_for_live_brokers(stage.healthy)
             await stage.controller(other_than=victim)
+            if silences_controller and (bystanders := await stage.ever_fenced() - {victim}):
+                raise BystandersFencedError(bystanders)
             await stage.wait_for_writes(survivor, "acks-all")
             await asyncio.sleep(1)  # long enough for the short session of a bystander to expire
             await stage.repair(victim)

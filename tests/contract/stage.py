@@ -15,6 +15,14 @@ REPAIRS = {"stop": "restart", "kill": "restart", "power": "restart", "pause": "r
 """The action that ends each fault."""
 
 
+class BystandersFencedError(AssertionError):
+    """Healthy brokers were fenced while the controller did not respond."""
+
+    def __init__(self, brokers):
+        super().__init__(f"the healthy brokers {sorted(brokers)} were fenced")
+        self.brokers = brokers
+
+
 async def eventually(observe, what):
     """Return the first true result of a coroutine function."""
     now = asyncio.get_running_loop().time
