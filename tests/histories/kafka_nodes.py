@@ -52,8 +52,12 @@ class KafkaNodes:
         self._relay.close()
 
     def log_tails(self) -> str:
-        logs = sorted(self._folder.glob("*.log"))
-        return "\n".join(f"{log.name}: {log.read_text(errors='replace')[-1000:]}" for log in logs)
+        """Return the end of each node's log, without the stack frames, which would displace the messages."""
+        tails = []
+        for log in sorted(self._folder.glob("*.log")):
+            messages = [line for line in log.read_text(errors="replace").splitlines() if not line.startswith("\t")]
+            tails += [f"{log.name}: {line[:400]}" for line in messages[-20:]]
+        return "\n".join(tails)
 
     async def kill(self, node: int) -> None:
         self._processes[node].kill()
