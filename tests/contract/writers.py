@@ -47,8 +47,14 @@ class Writer:
     async def read_back(self):
         """Return the numbers that a new consumer reads."""
         await self.producer.flush()
+
+        async def leader_accepts_a_write():
+            # A controller that has just resumed can still replace the leader, so look it up each time.
+            leader = await self._stage.leader(self.topic)
+            return leader is not None and await self._stage.write(leader, self.topic) == "NONE"
+
         # A write with acks=all moves the high watermark past all earlier records.
-        await self._stage.wait_for_writes(await self._stage.leader(self.topic), self.topic)
+        await eventually(leader_accepts_a_write, f"the leader of {self.topic} accepts a write")
         partition = TopicPartition(self.topic, 0)
         consumer = AIOKafkaConsumer(self.topic, bootstrap_servers=self._stage.servers, auto_offset_reset="earliest")
         try:
