@@ -64,7 +64,7 @@ def _test_steps() -> Iterator[Step]:
 
 def _comparison_steps() -> Iterator[Step]:
     for file in _files_with_marker("conformance"):
-        yield Step(f"conformance {file}", f"make conformance T={file}", _JAVA)
+        yield from _conformance_steps(file)
     yield Step("coverage", "make coverage", _JAVA)
     drawn = 'python -m tests.conformance.drawn --record "$WORK/counts.jsonl"'
     comparison = [
@@ -81,6 +81,18 @@ def _comparison_steps() -> Iterator[Step]:
         # These steps only measure, and exit with 1 for a known difference, too. The nightly tests judge each history.
         command = f"python -m tests.histories {action} --jobs 2 $(seq 101 120)"
         yield Step(f"histories {action}", command, _JAVA, r"^.+: \d+ of \d+ agree$", exit_codes=(0, 1))
+
+
+def _conformance_steps(file: str) -> Iterator[Step]:
+    """Yield one step for the file, but several for the fault contracts, which take half an hour."""
+    name, command = f"conformance {file}", f"make conformance T={file}"
+    if file != "tests/contract/test_faults.py":
+        yield Step(name, command, _JAVA)
+        return
+    faults = ("kill", "pause", "isolate")
+    for fault in faults:
+        yield Step(f"{name} {fault}", f"{command} ARGS='-k {fault}'", _JAVA)
+    yield Step(f"{name} others", f"""{command} ARGS='-k "not ({" or ".join(faults)})"'""", _JAVA)
 
 
 def _measurement_steps() -> Iterator[Step]:
