@@ -175,7 +175,8 @@ async def broker_with_a_new_disk_copies_all_records(stage, fault):
             await stage.wait_for_live_brokers(stage.healthy)
             await stage.nodes.do("replace_disk", victim)
             await stage.repair(victim)
-            await stage.wait_in_sync()
+            # On Kafka, the victim's witness partition can stay offline; see `empty-disk-elected` in docs/divergence.md.
+            await stage.wait_for_full_isrs(writers)
         await assert_harm(writers)
 
 

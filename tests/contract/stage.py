@@ -113,6 +113,15 @@ class Stage:
 
         await self._wait_at_healthy_brokers(self._probe.describe, are_in_sync, "all replicas are in sync")
 
+    async def wait_for_full_isrs(self, topics):
+        """Wait for the first partition of these topics only, whatever the state of the other partitions."""
+
+        def are_full(partitions):
+            views = [partitions[f"{topic}-0"] for topic in topics]
+            return all(set(each.isr) == set(each.replicas) for each in views)
+
+        await self._wait_at_healthy_brokers(self._probe.describe, are_full, f"the ISRs of {list(topics)} are full")
+
     async def _wait_at_healthy_brokers(self, ask, holds, what):
         answers = []
 
