@@ -17,6 +17,8 @@ from tests.histories.relay import HOST, Relay
 from tests.support.processes import free_ports
 
 _LISTENERS = ("CLIENT", "REPLICATION", "CONTROLLER")
+_ACTIVATION = b"Performing controller activation"
+_FIRST_ELECTION_TIMEOUT_S = 120
 
 
 class KafkaNodes:
@@ -42,8 +44,19 @@ class KafkaNodes:
             for name in _LISTENERS[1:]:
                 ports[name] = await self._relay.listen(node, ports[name])
         voters = ",".join(f"{node}@{self._controller_address(node)}:{kafka_uuid()}" for node in self._voters)
-        for node in self._ports:
-            self.launch(node, voters if node in self._voters else None)
+        for node in self._voters:
+            self.launch(node, voters)
+        observers = [node for node in self._ports if node not in self._voters]
+        if observers and len(self._voters) > 1:
+            # A broker that starts during a contested first election may never register, and then exits.
+            await self._wait_for_active_controller()
+        for node in observers:
+            self.launch(node)
+
+    async def _wait_for_active_controller(self) -> None:
+        async with asyncio.timeout(_FIRST_ELECTION_TIMEOUT_S):
+            while not any(_ACTIVATION in (self._folder / f"{node}.log").read_bytes() for node in self._voters):
+                await asyncio.sleep(0.1)
 
     def close(self) -> None:
         for process in self._processes.values():
