@@ -11,9 +11,7 @@ from tests.release.releases import recordings
 
 *_, PREVIOUS = recordings("surface.txt")
 
-OUTDATED: dict[str, dict[str, str]] = {
-    "0.5.0": {"test_plugin_imports_neither_brokers_nor_an_event_loop": "lists the internal modules of the plugin"}
-}
+OUTDATED: dict[str, dict[str, str]] = {}
 """By release, the tests that check something that it does not promise, each with the reason."""
 
 
