@@ -13,7 +13,7 @@ from tests.release.probes.prober import Prober
 from tests.release.shapes import json_shape
 from tests.support.patience import PATIENCE_S, until
 
-__all__ = ["probe_changes", "probe_ends", "probe_faults", "probe_state", "probe_waits", "probe_writes"]
+__all__ = ["probe_changes", "probe_ends", "probe_faults", "probe_history", "probe_state", "probe_waits", "probe_writes"]
 
 RECORDS = "/v1/topics/{topic}/partitions/{partition}/records"
 
@@ -154,6 +154,15 @@ def probe_ends(prober: Prober, api: HttpClient) -> None:
     if prober.since("0.3.0"):
         api.probe("POST /v1/brokers/{broker}/replace-disk")
         api.probe("POST /v1/brokers/{broker}/restart")
+
+
+def probe_history(prober: Prober, api: HttpClient) -> None:
+    """Add a repeated write to a history that has a requested election and a truncation, and read their events."""
+    producer = api.ask("POST /v1/producers")
+    for _ in range(2):
+        api.ask(f"POST {RECORDS}", {"records": [{"value": "tea"}], "base_sequence": 0, **producer})
+    with api.open("GET /v1/events?past=true") as events:
+        _events(prober, events, "truncation", "producer", "injection")
 
 
 def _probe_later_faults(api: HttpClient) -> None:

@@ -74,6 +74,8 @@ def probe(prober: Prober) -> None:
         commands.probe_detach(prober)
     if prober.since("0.6.0"):
         _probe_voters(prober)
+    if prober.since("0.7.0"):
+        _probe_unclean_election(prober)
 
 
 def _probe_voters(prober: Prober) -> None:
@@ -85,6 +87,24 @@ def _probe_voters(prober: Prober) -> None:
             api.probe(f"POST /v1/cluster/{change}", {"broker": 4})
         for change in ("add-voter", "remove-voter"):
             prober.command(f"{change} 4 {commands.PATIENT}", lines_shape)
+
+
+def _probe_unclean_election(prober: Prober) -> None:
+    """Lose a record in a requested election, and read the events that tell of it."""
+    with Cluster(2, controllers=1, topics=["orders"]) as cluster, HttpServer(cluster) as server:
+        os.environ["MINIKAFKA_HTTP"] = server.url
+        api = HttpClient(prober, server.url, {"topic": "orders", "partition": 0})
+        leader, follower = cluster.describe("orders", 0).replicas
+        cluster.stop(follower)
+        cluster.produce("orders", b"tea")
+        cluster.crash(leader)
+        cluster.restart(follower)
+        cluster.wait_until(lambda: cluster.leader("orders", 0) is None, timeout=PATIENCE_S)
+        api.probe("POST /v1/cluster/elect-leader", {"topic": "orders", "partition": 0, "unclean": True})
+        cluster.restart(leader)
+        cluster.wait_in_sync("orders", timeout=PATIENCE_S)
+        prober.command(f"elect-leader orders 0 {commands.PATIENT}", lines_shape)
+        routes.probe_history(prober, api)
 
 
 def _probe_tls_and_registry_faults(prober: Prober) -> None:
