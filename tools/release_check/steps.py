@@ -30,6 +30,7 @@ _CLIENT_CHECKOUTS = {
 _CORE = ("minikafka/core", "minikafka/broker")
 _CLUSTER = (*_CORE, "minikafka/cluster")
 _SIMULATOR = (*_CORE, "minikafka/sim", "minikafka/selftest")
+_EVENT_LOOP = ("minikafka/sim/engine",)
 _EXPERIMENTS = (*_CORE, "minikafka/bench")
 _LONG_NIGHTLY = {
     "tests/clients/test_experiment_table.py": _EXPERIMENTS,
@@ -37,19 +38,31 @@ _LONG_NIGHTLY = {
     "tests/clients/test_start_under_load.py": _CLUSTER,
     "tests/cluster/test_bench_failover.py": _EXPERIMENTS,
     "tests/cluster/test_damaged_files.py": _CLUSTER,
+    "tests/cluster/test_folder_mishaps.py": _CLUSTER,
     "tests/cluster/test_operator_mistakes.py": _CLUSTER,
     "tests/contract/test_calls_end.py": _CLUSTER,
     "tests/contract/test_faults.py": _CLUSTER,
     "tests/contract/test_views.py": _CLUSTER,
     "tests/histories/test_replay.py": _CORE,
+    "tests/release/test_installed.py": ("pyproject.toml", "examples"),
     "tests/simulation/test_best_copy.py": _SIMULATOR,
     "tests/simulation/test_determinism.py": _SIMULATOR,
     "tests/simulation/test_event_replay.py": _SIMULATOR,
     "tests/simulation/test_experiment_table.py": _EXPERIMENTS,
     "tests/simulation/test_experiment_truth.py": _EXPERIMENTS,
     "tests/simulation/test_matrix.py": (*_CORE, "minikafka/bench/matrix"),
+    "tests/unit/sim/engine/test_loop_connections.py": _EVENT_LOOP,
+    "tests/unit/sim/engine/test_transports_ending.py": _EVENT_LOOP,
+    "tests/unit/sim/engine/test_transports_flow.py": _EVENT_LOOP,
+    "tests/unit/sim/engine/test_transports_protocols.py": _EVENT_LOOP,
+    "tests/unit/sim/engine/test_transports_resets.py": _EVENT_LOOP,
+    "tests/unit/sim/engine/test_transports_tls.py": _EVENT_LOOP,
 }
 """The subjects of the files that take long. Any other file, and so any new one, is required."""
+_INCIDENT_SAMPLE = "all_brokers_move disk_error idempotence_after_timeout sasl_session_expires"
+"""One incident for each client library."""
+_LIBRDKAFKA_SAMPLE = "0012 0018 0029 0030 0049 0056 0068 0075 0090 0094 0098"
+"""Tests of produce and fetch requests, groups, lost connections, idempotence and transactions."""
 _REQUIRED_BENCHMARKS = ("bench_groups", "bench_ordinary_test", "bench_restore")
 
 
@@ -99,13 +112,16 @@ def _test_steps() -> Iterator[Step]:
     for file in _files_with_marker("nightly"):
         step = Step(f"nightly {file}", f"make nightly T={file} ARGS='-n 4'")
         yield step.as_long_step(*_LONG_NIGHTLY[file], file) if file in _LONG_NIGHTLY else step
+    manual = "make nightly T=tests/release/test_installed.py ARGS='-n 4 -k \"not examples/\"'"
+    yield Step("nightly installed sample", manual)
     yield Step("versions sample", "make versions ONLY=newest TIERS=quick,test")
     for name in combinations(tomllib.loads((ROOT / "pyproject.toml").read_text("utf-8"))["project"]):
         yield Step(f"versions {name}", f"make versions ONLY={name}").as_long_step(
             "pyproject.toml", "minikafka/system.py"
         )
     yield Step("windows", "make windows", ("wine", "micromamba"))
-    yield Step("incidents", "make incidents", figures=None)
+    yield Step("incidents sample", f"make incidents ARGS='{_INCIDENT_SAMPLE}'", figures=None)
+    yield Step("incidents", "make incidents", figures=None).as_long_step(*_CORE, "examples/incidents")
 
 
 def _comparison_steps() -> Iterator[Step]:
@@ -120,15 +136,20 @@ def _comparison_steps() -> Iterator[Step]:
         f"{drawn} --total --publish",
     ]
     yield Step("requests", " && ".join(comparison), _JAVA, figures=None).as_long_step(*_CORE)
-    for suite, checkout in _CLIENT_CHECKOUTS.items():
-        command = f'python -m tools.client_suites {suite} "{checkout}" --record --resume --results "$WORK"'
-        step = Step(f"client-suite {suite}", command, (*_JAVA, checkout), r"^\d+ differences")
-        yield step if suite == "librdkafka-consumer-protocol" else step.as_long_step(*_CORE)
+    yield _client_suite_step("sample", "librdkafka", f"--tests {_LIBRDKAFKA_SAMPLE}")
+    for suite in _CLIENT_CHECKOUTS:
+        yield _client_suite_step(suite, suite, "--record").as_long_step(*_CORE)
     for action in ("replay", "simulate", "spread"):
         # These steps only measure, and exit with 1 for a known difference, too. The nightly tests judge each history.
         command = f"python -m tests.histories {action} --jobs 2 $(seq 101 120)"
         step = Step(f"histories {action}", command, _JAVA, r"^.+: \d+ of \d+ agree$", exit_codes=(0, 1))
         yield step.as_long_step(*_CORE) if action == "replay" else step
+
+
+def _client_suite_step(name: str, suite: str, options: str) -> Step:
+    checkout = _CLIENT_CHECKOUTS[suite]
+    command = f'python -m tools.client_suites {suite} "{checkout}" {options} --resume --results "$WORK"'
+    return Step(f"client-suite {name}", command, (*_JAVA, checkout), r"^\d+ differences")
 
 
 def _conformance_steps(file: str) -> Iterator[Step]:
