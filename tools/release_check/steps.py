@@ -59,7 +59,7 @@ _LONG_NIGHTLY = {
     "tests/unit/sim/engine/test_transports_tls.py": _EVENT_LOOP,
 }
 """The subjects of the files that take long. Any other file, and so any new one, is required."""
-_INCIDENT_SAMPLE = "all_brokers_move disk_error idempotence_after_timeout sasl_session_expires"
+_INCIDENT_SAMPLE = "broker_changes_address disk_error idempotence_after_timeout markers_as_records"
 """One incident for each client library."""
 _LIBRDKAFKA_SAMPLE = "0012 0018 0029 0030 0049 0056 0068 0075 0090 0094 0098"
 """Tests of produce and fetch requests, groups, lost connections, idempotence and transactions."""
