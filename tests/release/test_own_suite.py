@@ -12,6 +12,7 @@ from tests.release.releases import recordings, version_key
 *_, PREVIOUS = recordings("surface.txt")
 
 OUTDATED: dict[str, dict[str, str]] = {
+    "0.4.0": {"test_marker_lists_the_options_of_a_cluster": "`Cluster` now takes `topics`, too"},
     "0.5.0": {
         "test_plugin_imports_neither_brokers_nor_an_event_loop": "it lists the plugin's internal modules by name"
     },
