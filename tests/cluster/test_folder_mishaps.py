@@ -75,8 +75,7 @@ def first_days(tmp_path_factory):
             cluster.process.send_signal(signal.SIGCONT)
             records |= write(cluster, 2)
             cluster.process.send_signal(signal.Signals[ending])
-            if signal.getsignal(signal.Signals[ending]) != signal.SIG_IGN:  # as under nohup
-                cluster.process.wait()
+            cluster.process.wait()
         return root, records
 
     return run
