@@ -163,7 +163,9 @@ def _conformance_steps(file: str) -> Iterator[Step]:
         faults = ("kill", "pause", "isolate")
         for fault in faults:
             yield Step(f"{name} {fault}", f"{command} ARGS='-k {fault}'", _JAVA).as_long_step(*_CORE, file)
-        yield Step(f"{name} others", f"""{command} ARGS='-k "not ({" or ".join(faults)})"'""", _JAVA)
+        others = Step(f"{name} others", f"""{command} ARGS='-k "not ({" or ".join(faults)})"'""", _JAVA)
+        yield others.as_long_step(*_CORE, file)
+        yield Step(f"{name} sample", f"""{command} ARGS='-k "unclean or retry"'""", _JAVA)
 
 
 def _measurement_steps() -> Iterator[Step]:
