@@ -174,7 +174,8 @@ def _measurement_steps() -> Iterator[Step]:
     yield Step("judge sample", f"make judge ARGS='{options} --services 10'", needs, counts)
     judge = Step("judge", f"make judge ARGS='{options}'", needs, counts)
     yield judge.as_long_step("minikafka/check", "minikafka/harness", "benchmarks/judge")
-    yield Step("matrix sample", "minikafka matrix --seeds 1", figures=None)
+    # A single seed does not show every harm that the matrix demands.
+    yield Step("matrix sample", "minikafka matrix --seeds 3", figures=None)
     matrix = Step("matrix", "minikafka matrix --seeds 25 --write docs/reliability-matrix.md", figures=None)
     yield matrix.as_long_step(*_CORE, "minikafka/bench/matrix")
     for command in commands(PAGE.read_text("utf-8")):
