@@ -69,8 +69,8 @@ class Example:
 
     @property
     def test_file(self) -> str:
-        """The file that pytest runs: the example, or a test that runs it as a script."""
-        return self.file if "def test_" in self.code else f"test_{self.file}"
+        """The file that pytest runs. It is named after the place, as two pages may give their files the same name."""
+        return "test_" + re.sub(r"\W", "_", self.place) + ".py"
 
 
 def manual_examples(tree: Path) -> Iterator[Example]:
@@ -108,8 +108,8 @@ def run_examples(
     """
     for each in manual:
         (folder / each.file).write_text(each.code, "utf-8")
-        if each.test_file != each.file:
-            (folder / each.test_file).write_text(SCRIPT.format(each.file), "utf-8")
+        test = each.code if "def test_" in each.code else SCRIPT.format(each.file)
+        (folder / each.test_file).write_text(test, "utf-8")
     (folder / "conftest.py").write_text(CONFTEST, "utf-8")
     (folder / "pytest.ini").write_text("[pytest]\n", "utf-8")
     # Plugins that the examples do not use would only add to the time of the start.

@@ -39,3 +39,13 @@ def test_example_runner_detects_failing_scripts_tests_and_imports(tmp_path: Path
     outcomes, _ = run_examples(examples, examples, tmp_path)
     wanted = ["passes", "raises ZeroDivisionError", "raises AssertionError", "not run"]
     assert list(outcomes.values()) == wanted
+
+
+def test_examples_whose_files_have_the_same_name_each_get_their_own_outcome(tmp_path: Path) -> None:
+    examples = [
+        Example("a.md:1", "test_a.py", "raises AssertionError", "def test_a(): assert 0\n"),
+        Example("b.md:1", "test_a.py", "passes", "def test_a(): ...\n"),
+        Example("c.md:1", "a.py", "raises ZeroDivisionError", "1 / 0\n"),
+    ]
+    outcomes, _ = run_examples(examples, examples, tmp_path)
+    assert outcomes == {each.place: each.outcome for each in examples}
