@@ -45,7 +45,7 @@ __all__ = [
     "run_check",
 ]
 
-__version__ = "0.7.0"
+__version__ = "0.8.0.dev0"
 
 sys.meta_path.append(MovedModules())
 

@@ -29,6 +29,8 @@ COMMANDS = {
 
 def test_each_example_that_is_recorded_as_not_run_has_a_command() -> None:
     assert {each.file for each in EXAMPLES} == {file for files in COMMANDS for file in files}
+    *_, latest = MANUALS.values()
+    assert {each.key for each in latest if each.outcome == "not run"} <= {each.key for each in EXAMPLES}
 
 
 @pytest.fixture(scope="module")
