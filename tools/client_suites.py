@@ -29,7 +29,7 @@ from tools.release_check.record import current_commit
 __all__ = ["KafkaPython", "Librdkafka", "Suite", "differences", "main", "recorded", "run_test"]
 
 ROOT = Path(__file__).resolve().parent.parent
-RECORD = ROOT / "docs" / "coverage.json"
+RECORD = ROOT / "docs" / "reference" / "coverage.json"
 SIDES = ("kafka", "minikafka")
 AUTHORIZER = {
     "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
@@ -327,7 +327,7 @@ def differences(results: Mapping[str, Any]) -> list[str]:
 
 
 def recorded(results: Mapping[str, Any]) -> dict[str, Any]:
-    """Return the entry of docs/coverage.json, which counts the tests that ran on both sides."""
+    """Return the entry of docs/reference/coverage.json, which counts the tests that ran on both sides."""
     ran = [
         (outcome, results["minikafka"][test])
         for test, outcome in results["kafka"].items()
@@ -393,7 +393,7 @@ def _parse_options(arguments: list[str]) -> argparse.Namespace:
     parser.add_argument("--differing", action="store_true", help="only tests that passed on Apache Kafka alone")
     parser.add_argument("--resume", action="store_true", help="on each side, skip the tests that have passed")
     parser.add_argument("--limit", type=float, default=300, help="seconds for one test")
-    parser.add_argument("--record", action="store_true", help="write the counts to docs/coverage.json")
+    parser.add_argument("--record", action="store_true", help="write the counts to docs/reference/coverage.json")
     parser.add_argument("--results", type=Path, default=ROOT / "build" / "client-suites")
     return parser.parse_args(arguments)
 

@@ -1,4 +1,4 @@
-"""Makes docs/coverage.md: what of Kafka is there, and which clients and tools have shown it."""
+"""Makes docs/reference/coverage.md: what of Kafka is there, and which clients and tools have shown it."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ _HEAD = """\
 # Coverage
 
 This page lists the supported APIs and configs of Apache Kafka {release}, and the clients and tools that were tested. `make coverage` runs them against minikafka and writes this page.
-Kafka's tools and the conformance tests run against Apache Kafka, too, and the responses are compared. [Differences from Apache Kafka](divergence.md)
+Kafka's tools and the conformance tests run against Apache Kafka, too, and the responses are compared. [Differences from Apache Kafka](../divergence.md)
 explains what differs.
 
 ## APIs
@@ -57,7 +57,7 @@ minikafka accepts and reports all {configs} broker configs. {unused} of them hav
 _SUITES = """
 ### Integration tests of client libraries
 
-kafka-python and librdkafka have integration tests of their own. [A tool](maintainers/testing.md#what-each-kind-of-test-shows) runs them on Apache Kafka and on
+kafka-python and librdkafka have integration tests of their own. [A tool](../maintainers/testing.md#what-each-kind-of-test-shows) runs them on Apache Kafka and on
 minikafka. `librdkafka-consumer-protocol` stands for tests of librdkafka with `group.protocol=consumer`.
 
 | library | version | tests | pass on Apache Kafka | of these, pass on minikafka | at commit |
@@ -77,8 +77,8 @@ _SEQUENCES = """
 ## Requests compared with Apache Kafka
 
 `make conformance` sends the same sequences of at least 30 requests to Apache Kafka and to minikafka, and compares every field of the responses.
-[Testing minikafka](maintainers/testing.md#what-each-kind-of-test-shows) describes the sequences. The last long comparison, at commit {commit}, had {sequences:,} of them, with {requests:,}
-requests. {unexplained} A difference is explained if [the list](divergence.md) has it.
+[Testing minikafka](../maintainers/testing.md#what-each-kind-of-test-shows) describes the sequences. The last long comparison, at commit {commit}, had {sequences:,} of them, with {requests:,}
+requests. {unexplained} A difference is explained if [the list](../divergence.md) has it.
 A difference that does not recur is attributed to timing; this applied to {fleeting} of the sequences.
 
 The requests covered {apis} APIs, each at least {requests_min:,} times; [coverage.json](coverage.json) has their versions and counts. These APIs had differences:
@@ -92,7 +92,7 @@ def coverage_document(results: Mapping[str, Any]) -> str:
     """Return the page.
 
     Args:
-        results: content of docs/coverage.json.
+        results: content of docs/reference/coverage.json.
     """
     release = get_release()
     listed = {key for key, _, _ in release.listed}

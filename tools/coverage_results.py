@@ -1,4 +1,4 @@
-"""Stores what clients and tools have shown in this run, for docs/coverage.md.
+"""Stores what clients and tools have shown in this run, for docs/reference/coverage.md.
 
 Used by `make coverage`. A run replaces the results of the same commit test by test, and drops those of any other.
 """
@@ -20,7 +20,7 @@ from tools.release_check.record import current_commit
 __all__ = ["CLIENTS", "CoverageResults", "description"]
 
 ROOT = Path(__file__).resolve().parent.parent
-FILE = ROOT / "docs" / "coverage.json"
+FILE = ROOT / "docs" / "reference" / "coverage.json"
 NODE = ROOT / "tests" / "clients" / "node" / "package.json"
 
 CLIENTS = {

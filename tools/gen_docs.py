@@ -1,9 +1,7 @@
-"""Writes the documents that are made from code: docs/apis.md from the table of versions,
-docs/reference-*.md from docstrings, docs/maintainers/mutations.md from the planted bugs and the results of
-`score_mutations.py`, docs/reliability-matrix.md from the results of `minikafka matrix --write`, and
-docs/coverage.md from those of `make coverage`. It also writes the marked tables of docs/http.md and
-docs/command-line.md, and the figures of README.md and benchmarks/README.md from the record of
-`make release-check`.
+"""Writes the documents that are made from code or from recorded results.
+
+These are all pages in docs/reference/, docs/maintainers/mutations.md, the marked tables of docs/http.md, and the figures
+of README.md and benchmarks/README.md, which come from the record of `make release-check`.
 
 python tools/gen_docs.py            write what is stale
 python tools/gen_docs.py --check    exit 1, with one line per document, if any is stale
@@ -23,7 +21,7 @@ from minikafka.core.wire.releases import get_release
 from minikafka.core.wire.versions import ApiKey
 from minikafka.selftest.mutations.all_mutations import MUTATIONS
 from tools.coverage_page import coverage_document
-from tools.generated_tables import with_current_tables
+from tools.generated_tables import events_page, faults_page, options_page, with_current_tables
 from tools.mutation_scores import SearchResult, render_scores_document
 from tools.readme_figures import with_figures
 from tools.reference import cluster_reference, simulation_reference
@@ -37,7 +35,7 @@ APIS_HEAD = """\
 The requests of Kafka's protocol that minikafka serves.
 
 - "Listed" are the versions in an ApiVersions response of Kafka 4.4, the default release.
-- "Served" are the versions that any [release](testing-your-application.md#an-older-kafka) can use. A request in another version closes the
+- "Served" are the versions that any [release](../testing-your-application.md#an-older-kafka) can use. A request in another version closes the
   connection, as in Kafka.
 - "Flexible from" is the first version with compact types and tagged fields (KIP-482).
 - Each handler is named after its key and API, as in `minikafka/broker/apis/k02_list_offsets.py`.
@@ -86,7 +84,7 @@ def internal_row(row: ApiKey) -> str:
 
 
 def apis_document() -> str:
-    """Return the whole text of docs/apis.md."""
+    """Return the whole text of docs/reference/apis.md."""
     rows = sorted(ApiKey)
     parts = [APIS_HEAD, CLIENT_HEAD]
     parts += [client_row(row) for row in rows if not row.internal]
@@ -103,30 +101,33 @@ def mutations_document() -> str:
 
 
 def matrix_document() -> str:
-    """Return the whole text of docs/reliability-matrix.md."""
-    return render_page(results_from_json((ROOT / "docs" / "reliability-matrix.json").read_text("utf-8")))
+    """Return the whole text of docs/reference/reliability-matrix.md."""
+    return render_page(results_from_json((ROOT / "docs" / "reference" / "reliability-matrix.json").read_text("utf-8")))
 
 
 def coverage_page() -> str:
-    """Return the whole text of docs/coverage.md."""
-    return coverage_document(json.loads((ROOT / "docs" / "coverage.json").read_text("utf-8")))
+    """Return the whole text of docs/reference/coverage.md."""
+    return coverage_document(json.loads((ROOT / "docs" / "reference" / "coverage.json").read_text("utf-8")))
 
 
 def stale_documents(root: Path) -> list[tuple[Path, str]]:
     """Return (path, text it must have) of each document that differs from the code."""
     record = read_record()
+    reference = root / "docs" / "reference"
     wanted = [
         (root / "README.md", with_figures((ROOT / "README.md").read_text("utf-8"), record)),
-        (root / "docs" / "apis.md", apis_document()),
-        (root / "docs" / "maintainers" / "mutations.md", mutations_document()),
-        (root / "docs" / "reliability-matrix.md", matrix_document()),
-        (root / "docs" / "coverage.md", coverage_page()),
-        (root / "docs" / "reference-cluster.md", cluster_reference()),
-        (root / "docs" / "reference-simulation.md", simulation_reference()),
         (root / "benchmarks" / "README.md", with_results(PAGE.read_text("utf-8"), record.values())),
+        (root / "docs" / "http.md", with_current_tables((ROOT / "docs" / "http.md").read_text("utf-8"))),
+        (root / "docs" / "maintainers" / "mutations.md", mutations_document()),
+        (reference / "apis.md", apis_document()),
+        (reference / "cluster.md", cluster_reference()),
+        (reference / "coverage.md", coverage_page()),
+        (reference / "events.md", events_page()),
+        (reference / "faults.md", faults_page()),
+        (reference / "options.md", options_page()),
+        (reference / "reliability-matrix.md", matrix_document()),
+        (reference / "simulation.md", simulation_reference()),
     ]
-    with_tables = ("docs/http.md", "docs/command-line.md")
-    wanted += [(root / page, with_current_tables((ROOT / page).read_text("utf-8"))) for page in with_tables]
     return [(path, text) for path, text in wanted if not path.exists() or path.read_text("utf-8") != text]
 
 

@@ -1,4 +1,4 @@
-"""Renders the tables of routes, metrics and options, and puts them into hand-written pages.
+"""Renders the tables of faults, events, options, routes and metrics.
 
 A page marks the place of a table with a line such as `<!-- make docs writes this table: routes -->`.
 """
@@ -7,16 +7,21 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable, Iterable, Mapping, Sequence
-from functools import partial
+from inspect import isclass
+from typing import Any
 
 from msgspec import structs
 
+from minikafka import faults
 from minikafka.cli.typer_runner import build_commands
+from minikafka.cluster.exposed_methods import cli_command_for_method
+from minikafka.cluster.views.fault_events import FaultInjected
+from minikafka.core.base import event_reasons, events
 from minikafka.http.broker_fault_routes import FAULT_ROUTES
 from minikafka.http.metrics import METRICS
 from minikafka.http.route_table import ROUTES
 
-__all__ = ["with_current_tables"]
+__all__ = ["events_page", "faults_page", "options_page", "with_current_tables"]
 
 _MARKED_TABLE = re.compile(r"^(<!-- make docs writes this table: (.+) -->\n\n)(?:\|.*\n)*", re.MULTILINE)
 _CODE_IN_HELP = re.compile(r"`[^`]+`|--[a-z-]+|\b[A-Z]+_[A-Z_]*\*?|\S+=\S*\w|::1?")
@@ -25,6 +30,92 @@ _CODE_IN_HELP = re.compile(r"`[^`]+`|--[a-z-]+|\b[A-Z]+_[A-Z_]*\*?|\S+=\S*\w|::1
 def with_current_tables(page: str) -> str:
     """Return the text of a page, with each marked table as the code defines it."""
     return _MARKED_TABLE.sub(lambda match: match[1] + _TABLES[match[2]](), page)
+
+
+FAULTS_PAGE = """\
+# Reference: faults
+
+Made from `minikafka/faults.py` by `tools/gen_docs.py`; do not edit. [Faults](../faults.md) explains how to use these.
+
+Each method links to its full description. All routes use POST. Routes under `/v1/brokers` take their arguments in the query string, and the
+others take a JSON body. `minikafka COMMAND --help` lists the arguments of a command.
+
+{faults}"""
+
+EVENTS_PAGE = """\
+# Reference: events
+
+Made from the event classes by `tools/gen_docs.py`; do not edit. [Events](../events.md) explains how to read the history.
+
+## Kinds
+
+{kinds}
+## Reasons
+
+The reason of a `fault`, `partition` or `heal` event is the name of [the fault's method](faults.md). It is `rule` when a `FaultRule` hits its
+first request. For the other kinds, the table shows how the history describes each reason, with example numbers.
+
+{reasons}"""
+
+OPTIONS_PAGE = """\
+# Reference: options
+
+Made from `--help` by `tools/gen_docs.py`; do not edit. [Command line](../command-line.md) explains the commands.
+"""
+
+_WORDS_FOR_REASON: Mapping[str, Callable[[Any], str]] = {
+    "broker": lambda reason: event_reasons.describe_broker_change(reason, 9_000),
+    "controller": event_reasons.describe_controller_cause,
+    "isr": lambda reason: event_reasons.describe_isr_cause(reason, 9_000),
+    "leader": event_reasons.describe_election,
+    "truncation": lambda reason: f"a replica {event_reasons.describe_truncation(reason)} records",
+    "producer": lambda reason: event_reasons.describe_unstored_write(reason, 7, 1),
+    "rebalance": lambda reason: event_reasons.describe_rebalance_trigger(reason, "a member"),
+    "transaction": lambda reason: event_reasons.describe_abort_cause(reason, 60_000),
+}
+"""The history has no words of its own for the reasons of the other kinds."""
+
+
+def faults_page() -> str:
+    """Return the whole text of docs/reference/faults.md."""
+    rows = []
+    for kind in faults.cluster_faults():
+        method = f"network.{kind.name}" if issubclass(kind, faults.LinkFault) else kind.name
+        arguments = ", ".join(field.name for field, _ in kind.arguments())
+        link = f"[`{method}({arguments})`](cluster.md#{method.replace('.', '')})"
+        command = cli_command_for_method(kind.name)
+        rows.append((link, f"`{kind.path}/{command}`", f"`{command}`", kind.summary()))
+    return FAULTS_PAGE.format(faults=_table(("method", "route", "command", "effect"), rows))
+
+
+def events_page() -> str:
+    """Return the whole text of docs/reference/events.md."""
+    kinds = [_event_row("`fault`, `partition`, `heal`", FaultInjected)]
+    classes: list[Any] = [each for each in vars(events).values() if isclass(each) and "_kind" in vars(each)]
+    kinds += [_event_row(f"`{vars(each)['_kind']}`", each) for each in classes]
+    reasons = [
+        (f"`{kind}`", "; ".join(_describe_reason(kind, reason) for reason in words))
+        for kind, words in event_reasons.REASONS.items()
+    ]
+    return EVENTS_PAGE.format(
+        kinds=_table(("kind", "meaning", "further attributes"), kinds), reasons=_table(("kind", "reasons"), reasons)
+    )
+
+
+def _event_row(kind: str, event: type[events.Event]) -> tuple[str, str, str]:
+    properties = [name for name, member in vars(event).items() if isinstance(member, property)]
+    own = [name for name in (*event.__struct_fields__, *properties) if not hasattr(events.Event, name)]
+    return kind, (event.__doc__ or "").partition("\n")[0], ", ".join(f"`{name}`" for name in own)
+
+
+def _describe_reason(kind: str, reason: str) -> str:
+    words = _WORDS_FOR_REASON[kind](reason) if kind in _WORDS_FOR_REASON else ""
+    return f"`{reason}` ({words})" if words not in ("", reason) else f"`{reason}`"
+
+
+def options_page() -> str:
+    """Return the whole text of docs/reference/options.md."""
+    return OPTIONS_PAGE + "".join(f"\n## `{command}`\n\n{_options(command)}" for command in ("up", "matrix"))
 
 
 def _routes() -> str:
@@ -64,6 +155,4 @@ def _row(cells: Sequence[str]) -> str:
 _TABLES: Mapping[str, Callable[[], str]] = {
     "routes": _routes,
     "metrics": _metrics,
-    "options of up": partial(_options, "up"),
-    "options of matrix": partial(_options, "matrix"),
 }

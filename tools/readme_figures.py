@@ -27,15 +27,15 @@ _SECTION = re.compile(r"(?<=^## How close it is to Apache Kafka\n\n).*?(?=\n^## 
 _TEXT = """\
 We measured minikafka {version} beside Apache Kafka 4.4. <!-- tools/readme_figures.py writes this section -->
 
-- We sent the same {requests:,} generated requests to both, and compared [every field of the responses](docs/coverage.md#requests-compared-with-apache-kafka).
+- We sent the same {requests:,} generated requests to both, and compared [every field of the responses](docs/reference/coverage.md#requests-compared-with-apache-kafka).
   Every reproducible difference is [documented](docs/divergence.md).
 - We played the same {histories} [histories of faults](benchmarks/README.md#do-we-predict-kafka) on both, with shortened timeouts and `defaults="kafka"`.
   In {replay} of them, minikafka had Kafka's leaders and ISRs, and lost, duplicated and reordered about as many records. Kafka agreed
   with its own earlier runs in {spread}, and a double that never harms a record would agree in {harmless}. In two histories, only some of
   Kafka's runs lose or reorder a record; minikafka [avoids that](docs/divergence.md#instant-replication).
-- Every [integration test of two client libraries](docs/coverage.md#integration-tests-of-client-libraries) that passed on Kafka also passed on
+- Every [integration test of two client libraries](docs/reference/coverage.md#integration-tests-of-client-libraries) that passed on Kafka also passed on
   minikafka: {librdkafka} from librdkafka and {kafka_python} from kafka-python.
-- Kafka's Java clients, Kafka Streams and Kafka Connect [run on minikafka](docs/coverage.md#clients-and-tools), and Kafka's command-line
+- Kafka's Java clients, Kafka Streams and Kafka Connect [run on minikafka](docs/reference/coverage.md#clients-and-tools), and Kafka's command-line
   tools print the same output for both.
 - On {cores} cores, `minikafka up` [starts](benchmarks/README.md#start) {start:.0f} times as fast as three brokers of Kafka, and takes {memory:.0f} % of their memory when idle.
   With `acks=all` and three replicas, it accepts records of 1 KiB at {large:.0f} % of [the rate of librdkafka's mock](benchmarks/README.md#speed), which does not

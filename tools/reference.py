@@ -190,7 +190,7 @@ RESULTS = (
 
 
 def cluster_reference() -> str:
-    """Return the whole text of docs/reference-cluster.md."""
+    """Return the whole text of docs/reference/cluster.md."""
     found = members(AsyncCluster)
     shared = list(members(Cluster))
     only_async = [name for name in found if name not in (*shared, *FOR_SIMULATOR)]
@@ -265,7 +265,7 @@ SIMULATION_HEAD = """\
 
 Made from docstrings by `tools/gen_docs.py`; do not edit.
 
-Import these names with `from minikafka import sim`. [Simulation](simulation.md) explains how they work together.
+Import these names with `from minikafka import sim`. [Simulation](../simulation.md) explains how they work together.
 """
 
 
@@ -281,7 +281,7 @@ FAULTS = [
 
 
 def simulation_reference() -> str:
-    """Return the whole text of docs/reference-simulation.md."""
+    """Return the whole text of docs/reference/simulation.md."""
     kinds = {kind.__name__: kind for kind in sim.ALL_KINDS}
     checks = [no_acked_lost, no_duplicates, offsets_monotonic, replicas_agree]
     errors = [value for name in sim.__all__ if _is_error(value := getattr(sim, name))]
@@ -295,7 +295,7 @@ def simulation_reference() -> str:
         _member("TraceEvent", TraceEvent),
         "## Check an application\n",
         _member("check_application", sim.check_application),
-        "[`minikafka.run_check`](reference-check.md) also checks programs, and returns a `Verdict`.\n",
+        "[`minikafka.run_check`](../reference-check.md) also checks programs, and returns a `Verdict`.\n",
         *map(_returned, (Verdict, Finding)),
         "## `Simulation`\n",
         described("Simulation", sim.Simulation),

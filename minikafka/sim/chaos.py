@@ -1,7 +1,7 @@
 """The kinds of temporary faults that `Simulation.chaos` can inject.
 
 A kind takes the simulation and the random generator of its `chaos` call. Durations are virtual
-seconds. docs/reference-simulation.md lists all kinds.
+seconds. docs/reference/simulation.md lists all kinds.
 """
 
 from __future__ import annotations

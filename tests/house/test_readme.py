@@ -40,7 +40,7 @@ def missing_pages(root: Path) -> list[str]:
     docs = root / "docs"
     index = (docs / "README.md").read_text("utf-8")
     linked = {target.partition("#")[0] for target in links(index)} | {"README.md"}
-    pages = [*docs.glob("*.md"), *docs.glob("maintainers/*.md")]
+    pages = [*docs.glob("*.md"), *docs.glob("reference/*.md"), *docs.glob("maintainers/*.md")]
     return sorted({page.relative_to(docs).as_posix() for page in pages} - linked)
 
 

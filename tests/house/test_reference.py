@@ -22,7 +22,7 @@ def test_generated_documents_are_current() -> None:
 def test_a_changed_docstring_makes_the_reference_stale(monkeypatch: pytest.MonkeyPatch) -> None:
     """The check above can fail."""
     monkeypatch.setattr(AsyncCluster.crash, "__doc__", "Do something else.")
-    assert [path.name for path, _ in stale_documents(ROOT)] == ["reference-cluster.md"]
+    assert [path.name for path, _ in stale_documents(ROOT)] == ["cluster.md"]
 
 
 def test_a_new_metric_makes_its_table_stale(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -43,7 +43,7 @@ def test_a_new_metric_makes_its_table_stale(monkeypatch: pytest.MonkeyPatch) -> 
 )
 def test_every_public_method_is_described(page: str, owner: str, kind: type) -> None:
     """Each method and property has a heading or a row in a table."""
-    text = (ROOT / "docs" / f"reference-{page}.md").read_text("utf-8")
+    text = (ROOT / "docs" / "reference" / f"{page}.md").read_text("utf-8")
     described = {title.strip("`") for title in headings(text, 3)}
     missing = [
         name for name in reference.members(kind) if f"{owner}{name}" not in described and f"| `{name}` |" not in text
@@ -53,14 +53,14 @@ def test_every_public_method_is_described(page: str, owner: str, kind: type) -> 
 
 def test_every_public_name_of_the_simulator_is_described() -> None:
     """The reference describes the simulator's classes, functions, checks, faults and errors."""
-    text = (ROOT / "docs" / "reference-simulation.md").read_text("utf-8")
+    text = (ROOT / "docs" / "reference" / "simulation.md").read_text("utf-8")
     missing = [name for name in sim.__all__ if f"`{name}`" not in text]
     assert [name for name in missing if f"`sim.{name}`" not in text] == []
 
 
 def test_simulation_reference_documents_each_link_disk_and_broker_fault() -> None:
     """The method is found under the object on which `apply` calls it."""
-    text = (ROOT / "docs" / "reference-simulation.md").read_text("utf-8")
+    text = (ROOT / "docs" / "reference" / "simulation.md").read_text("utf-8")
     described = {title.strip("`") for title in headings(text, 3)}
     owners = {faults.LinkFault: ["network"], faults.DiskFault: ["disk"], faults.BrokerFault: ["broker", "host"]}
     missing = [
@@ -75,7 +75,9 @@ def test_simulation_reference_documents_each_link_disk_and_broker_fault() -> Non
 
 
 def test_reference_names_each_class_that_a_documented_member_returns() -> None:
-    text = "".join((ROOT / "docs" / f"reference-{page}.md").read_text("utf-8") for page in ("cluster", "simulation"))
+    text = "".join(
+        (ROOT / "docs" / "reference" / f"{page}.md").read_text("utf-8") for page in ("cluster", "simulation")
+    )
     code = "".join(path.read_text("utf-8") for path in modules(ROOT, "minikafka"))
     ours = set(re.findall(r"^class (\w+)", code, re.MULTILINE))
     annotations = re.findall(r"(?:\) -> |```text\n\w+: )(.+)", text)

@@ -201,7 +201,7 @@ def test_recording_and_logging_change_no_hash(monkeypatch, caplog):
 
 
 def test_manual_lists_every_reason():
-    rows = Path(__file__).parents[2].joinpath("docs", "events.md").read_text(encoding="utf-8").splitlines()
+    rows = Path(__file__).parents[2].joinpath("docs", "reference", "events.md").read_text(encoding="utf-8").splitlines()
     for kind, words in REASONS.items():
         section = " ".join(row for row in rows if row.startswith("|") and f"`{kind}`" in row.split("|")[1])
         assert [word for word in words if f"`{word}`" not in section] == [], kind

@@ -2,11 +2,9 @@
 
 from __future__ import annotations
 
-import re
 import struct
 from contextlib import suppress
 from math import inf, nan
-from pathlib import Path
 
 import pytest
 
@@ -263,11 +261,3 @@ def test_simulator_has_a_method_for_each_fault(owner):
     base = faults.LinkFault if owner is SimNetwork else faults.BrokerFault
     names = [kind.name for kind in faults.cluster_faults() if issubclass(kind, base)]
     assert [name for name in names if not hasattr(owner, name)] == []
-
-
-def test_manual_has_a_row_for_each_fault():
-    """The row begins with the method, and has the route and the command."""
-    page = (Path(__file__).parents[2] / "docs" / "faults.md").read_text(encoding="utf-8")
-    rows = re.findall(r"^\| `(?:network\.)?(\w+)\(.*?\| `(/v1/\S+)` \| `([\w-]+)", page, re.MULTILINE)
-    verbs = {kind: kind.name.replace("_", "-") for kind in faults.cluster_faults()}
-    assert sorted(rows) == sorted((kind.name, f"{kind.path}/{verb}", verb) for kind, verb in verbs.items())

@@ -197,7 +197,7 @@ def _measurement_steps() -> Iterator[Step]:
     yield judge.as_long_step("minikafka/check", "minikafka/harness", "benchmarks/judge")
     # A single seed does not show every harm that the matrix demands.
     yield Step("matrix sample", "minikafka matrix --seeds 3", figures=None)
-    matrix = Step("matrix", "minikafka matrix --seeds 25 --write docs/reliability-matrix.md", figures=None)
+    matrix = Step("matrix", "minikafka matrix --seeds 25 --write docs/reference/reliability-matrix.md", figures=None)
     yield matrix.as_long_step(*_CORE, "minikafka/bench/matrix")
     for command in commands(PAGE.read_text("utf-8")):
         name = command.removeprefix("python -m benchmarks.")

@@ -20,7 +20,7 @@ In short:
 - With three replicas, `acks=all` and `min.insync.replicas=2`, records survive any single fault. Only a power cut of all replicas destroys them. Unclean
   elections weaken this, and so does a cluster without ELR.
 - Without idempotence, a producer that retries duplicates and reorders records. Idempotence prevents both, with one exception: a restarted replica
-  [recognizes only a producer's last batch](reliable-delivery.md#15-an-idempotent-producer-numbers-its-batches). Idempotence does not prevent a loss.
+  [recognizes only a producer's last batch](../reliable-delivery.md#15-an-idempotent-producer-numbers-its-batches). Idempotence does not prevent a loss.
 - An unclean election makes a topic available again, but loses records.
 - If a consumer commits before it processes and is killed, records are lost. If it commits afterwards, they are repeated. A transaction avoids both.
 
@@ -60,7 +60,7 @@ _END = """\
 
 - The topic of the first tables has one partition with replicas on brokers 2, 3 and 4. Broker 1 is the controller.
 - Its producer behaves as Kafka's Java client: five requests in flight, a batch for each record, and retries without a limit.
-- Timeouts are shorter than Kafka's defaults, in about the same proportion. The brokers of the first tables have no [shortcuts](divergence.md#shortcuts).
+- Timeouts are shorter than Kafka's defaults, in about the same proportion. The brokers of the first tables have no [shortcuts](../divergence.md#shortcuts).
 - Each fault of a broker strikes at a random moment while a write is under way.
 - Before a leader is killed, stopped or loses power, its followers are a tenth of a second behind, as under load. Without this delay, records are lost more rarely.
 - After the fault, all brokers and links work again, except a leader that is lost for good. Records in a partition without a leader do not count as lost.

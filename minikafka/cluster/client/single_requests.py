@@ -292,7 +292,7 @@ class Client:
         Args:
             broker_id: the broker that gets the request.
             key: the API, for example "Metadata" or `ApiKey.METADATA` from `minikafka.core.wire.versions`.
-            version: the API version; see docs/apis.md.
+            version: the API version; see docs/reference/apis.md.
             request: the fields as a dict with Kafka's names in snake case, for example
                 {"topics": None}; or the result of `minikafka.core.wire.shapes.build_request`. Fields
                 that are missing have Kafka's defaults.

@@ -2,7 +2,7 @@
 
 The code that makes a decision creates its event, and the history adds the time. `kind` says what
 happened, `reason` is a word that tests compare, and `str` gives one sentence. `event_reasons.py` has
-the words for each reason, and docs/events.md lists every kind and reason.
+the words for each reason, and docs/reference/events.md lists every kind and reason.
 """
 
 from __future__ import annotations

@@ -29,7 +29,7 @@ class ApiKey(IntEnum):
         flexible_from: the first version in which an API has request header v2, response header v1 and
             compact types (KIP-482); above `max` if there is no such version.
         internal: served to other brokers, and not advertised to clients.
-        note: a remark for docs/apis.md.
+        note: a remark for docs/reference/apis.md.
     """
 
     _value_: int

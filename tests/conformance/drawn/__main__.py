@@ -29,7 +29,9 @@ def main() -> int:
     parser.add_argument("--portion", type=int, default=100, help="sequences for each line of the record")
     parser.add_argument("--record", type=Path, help="a file that keeps the counts of all runs")
     parser.add_argument("--total", action="store_true", help="only print the sums of the record")
-    parser.add_argument("--publish", action="store_true", help="with --total: write them for docs/coverage.md")
+    parser.add_argument(
+        "--publish", action="store_true", help="with --total: write them for docs/reference/coverage.md"
+    )
     parser.add_argument("--play", type=Path, help="a file with one program, instead of drawing")
     parser.add_argument("--kafka", help="a running Apache Kafka, instead of one started here")
     options = parser.parse_args()

@@ -14,7 +14,7 @@ from tools.release_check.record import current_commit
 
 __all__ = ["append", "publish", "total"]
 
-PAGE = Path(__file__).resolve().parents[3] / "docs" / "coverage.json"
+PAGE = Path(__file__).resolve().parents[3] / "docs" / "reference" / "coverage.json"
 
 
 def append(file: Path, count: Count, **about: object) -> None:
@@ -49,7 +49,7 @@ def total(file: Path) -> Count:
 
 
 def publish(file: Path) -> None:
-    """Write the sums of a file, and the commits that they belong to, where docs/coverage.md is made from."""
+    """Write the sums of a file, and the commits that they belong to, where docs/reference/coverage.md is made from."""
     count = total(file)
     commits = dict.fromkeys(json.loads(line)["commit"] for line in file.read_text().splitlines())
     apis = {}

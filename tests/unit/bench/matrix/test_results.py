@@ -62,7 +62,7 @@ def test_cell_is_confirmed_only_if_apache_kafka_showed_the_same_outcomes() -> No
 
 
 def test_published_matrix_shows_every_harm_that_apache_kafka_has_shown() -> None:
-    stored = Path(__file__).parents[4] / "docs" / "reliability-matrix.json"
+    stored = Path(__file__).parents[4] / "docs" / "reference" / "reliability-matrix.json"
     results = results_from_json(stored.read_text("utf-8"))
     assert [each.cell.key for each in results if each.outcome_codes_only_on_kafka] == []
     assert [line for each in results for line in each.describe_unexpected_results()] == []

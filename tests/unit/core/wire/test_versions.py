@@ -1,4 +1,4 @@
-"""The table of API versions, and docs/apis.md, which is generated from it."""
+"""The table of API versions, and docs/reference/apis.md, which is generated from it."""
 
 from __future__ import annotations
 
@@ -30,19 +30,19 @@ def test_version_table_covers_every_api_key() -> None:
 
 
 def test_document_of_apis_is_up_to_date() -> None:
-    """docs/apis.md says what the table says."""
-    assert (ROOT / "docs" / "apis.md").read_text("utf-8") == apis_document()
+    """docs/reference/apis.md says what the table says."""
+    assert (ROOT / "docs" / "reference" / "apis.md").read_text("utf-8") == apis_document()
 
 
 def test_api_docs_check_fails_on_a_stale_file_and_passes_after_regeneration(
     tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
     """The check fails with one line until the document is made again."""
-    path = tmp_path / "docs" / "apis.md"
-    path.parent.mkdir()
+    path = tmp_path / "docs" / "reference" / "apis.md"
+    path.parent.mkdir(parents=True)
     path.write_text("old")
     assert main(["--check"], tmp_path) == 1
-    assert "docs/apis.md is stale: make docs" in capsys.readouterr().out.splitlines()
+    assert "docs/reference/apis.md is stale: make docs" in capsys.readouterr().out.splitlines()
     assert path.read_text() == "old"
     assert main([], tmp_path) == 0
     assert main(["--check"], tmp_path) == 0
