@@ -1,6 +1,6 @@
 """Where minikafka is known to answer unlike Apache Kafka, and why.
 
-Each entry names a heading of docs/divergence.md. A difference that no entry covers fails
+Each entry names a row of docs/divergence.md. A difference that no entry covers fails
 the comparison; so does an entry that covers no difference any more.
 
 Kafka counterpart: none.

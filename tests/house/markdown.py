@@ -40,9 +40,10 @@ def headings(text: str, level: int) -> list[str]:
 
 
 def anchors(text: str) -> set[str]:
-    """Return the anchors of the headings."""
+    """Return the anchors of the headings, and those that table rows declare."""
     found = re.findall(r"^#+ (.+)$", prose(text), re.MULTILINE)
-    return {re.sub(r"[^\w\- ]", "", title.lower()).strip().replace(" ", "-") for title in found}
+    declared = set(re.findall(r'<a id="([\w-]+)">', prose(text)))
+    return declared | {re.sub(r"[^\w\- ]", "", title.lower()).strip().replace(" ", "-") for title in found}
 
 
 def links(text: str) -> list[str]:

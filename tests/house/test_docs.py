@@ -14,8 +14,8 @@ DESIGN_HEADINGS = ["Context", "Options", "Decision", "Cost"]
 DESIGN_LINES_MAX = 150
 README_LINES_MAX = 200
 MARKER = re.compile(r"DIVERGENCE\(([\w-]+)\)")
-ENTRY = re.compile(r"^(?:### |\| (?=`\w+(?:-\w+)+` \|))`([\w-]+)`", re.MULTILINE)
-"""The name of a divergence, in a heading or in the first cell of a row."""
+ENTRY = re.compile(r'^\| <a id="([\w-]+)"></a>`\1` \|', re.MULTILINE)
+"""The first cell of a divergence's row, with its anchor and its name."""
 
 
 def broken_links(root: Path) -> list[str]:
@@ -131,6 +131,7 @@ def test_documentation_checks_discover_the_documents_and_design_notes() -> None:
 
 
 GOOD_NOTE = "# T\n\n## Context\n\n## Options\n\n## Decision\n\n## Cost\n"
+KNOWN_ROW = '| <a id="known"></a>`known` | a |\n'
 
 
 @pytest.mark.parametrize(
@@ -147,15 +148,15 @@ GOOD_NOTE = "# T\n\n## Context\n\n## Options\n\n## Decision\n\n## Cost\n"
         (misshapen_design_notes, "docs/maintainers/design/0001-a.md", GOOD_NOTE + "x\n" * 150),
         (unmatched_divergences, "minikafka/a.py", "# DIVERGENCE(no-quotas): none"),
         (unmatched_divergences, "tests/conformance/a.py", 'entry="no-quotas"'),
-        (unmatched_divergences, "docs/divergence.md", "### `known`\n\n### `gone`\n"),
-        (unmatched_divergences, "docs/divergence.md", "### `known`\n\n### `known`\n"),
-        (unmatched_divergences, "docs/divergence.md", "### `known`\n\n| `is-gone` | a |\n"),
+        (unmatched_divergences, "docs/divergence.md", KNOWN_ROW + KNOWN_ROW.replace("known", "gone")),
+        (unmatched_divergences, "docs/divergence.md", KNOWN_ROW * 2),
+        (unmatched_divergences, "docs/divergence.md", "| `known` | a row without an anchor |\n"),
         (broken_diagrams, "a.md", "```text\nno end\n"),
         (unused_words, "docs/maintainers/glossary.md", "| record | `never_used` | x | y |\n"),
     ],
 )
 def test_each_kind_of_documentation_error_is_reported(rule: Rule, name: str, text: str, tmp_path: Path) -> None:
-    plant(tmp_path, "docs/divergence.md", "### `known`\n")
+    plant(tmp_path, "docs/divergence.md", KNOWN_ROW)
     plant(tmp_path, "minikafka/known.py", "# DIVERGENCE(known): why\n")
     assert len(rule(plant(tmp_path, name, text))) == 1
 
