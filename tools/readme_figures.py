@@ -30,9 +30,9 @@ We measured minikafka {version} beside Apache Kafka 4.4. <!-- tools/readme_figur
 - We sent the same {requests:,} generated requests to both, and compared [every field of the responses](docs/reference/coverage.md#requests-compared-with-apache-kafka).
   Every reproducible difference is [documented](docs/divergence.md).
 - We played the same {histories} [histories of faults](benchmarks/README.md#do-we-predict-kafka) on both, with shortened timeouts and `defaults="kafka"`.
-  In {replay} of them, minikafka had Kafka's leaders and ISRs, and lost, duplicated and reordered about as many records. Kafka agreed
-  with its own earlier runs in {spread}, and a double that never harms a record would agree in {harmless}. In two histories, only some of
-  Kafka's runs lose or reorder a record; minikafka [avoids that](docs/divergence.md#instant-replication).
+  In {replay} of them, minikafka chose the same leaders and ISRs as Kafka, and lost, duplicated and reordered about as many records. For comparison, Kafka matched
+  its own earlier runs in {spread} histories, and a mock that never loses, repeats or reorders a record would match in {harmless}. In two histories,
+  Kafka occasionally loses or reorders a record, and minikafka [does not](docs/divergence.md#instant-replication).
 - Every [integration test of two client libraries](docs/reference/coverage.md#integration-tests-of-client-libraries) that passed on Kafka also passed on
   minikafka: {librdkafka} from librdkafka and {kafka_python} from kafka-python.
 - Kafka's Java clients, Kafka Streams and Kafka Connect [run on minikafka](docs/reference/coverage.md#clients-and-tools), and Kafka's command-line

@@ -43,7 +43,7 @@ def test_readme_gets_the_recorded_figures_and_names_their_release_once(record):
         "12,345 generated requests",
         "In 18 of them",
         "earlier runs in 17",
-        "would agree in 4",
+        "would match in 4",
         "90 from librdkafka and 50 from kafka-python",
         "40 times as fast",
         "7 % of their memory",
