@@ -4,8 +4,10 @@ import gc
 import tracemalloc
 
 import pytest
+from confluent_kafka import Producer
 
 from minikafka import Cluster
+from minikafka.broker.net.connection import Connection
 from minikafka.cluster.internals import brokers_of
 from minikafka.sim.scenario import run
 
@@ -27,6 +29,30 @@ def test_removed_records_are_freed_without_the_garbage_collector(restores):
             assert tracemalloc.get_traced_memory()[0] < 10_000_000
         finally:
             tracemalloc.stop()
+            gc.enable()
+
+
+@pytest.mark.client
+@pytest.mark.parametrize("security", [None, "sasl_ssl"])
+def test_closed_connections_are_freed_without_the_garbage_collector(security):
+    """The brokers' thread collects no garbage, and the application's threads may be blocked."""
+
+    def connections():
+        return sum(type(each) is Connection for each in gc.get_referrers(Connection))
+
+    with Cluster(brokers=1, topics=["orders"], security=security) as cluster:
+        gc.collect()
+        gc.disable()
+        try:
+            before = connections()
+            for _ in range(10):
+                producer = Producer({**cluster.client_settings("confluent-kafka"), "log_level": 0})
+                producer.produce("orders", b"one coffee")
+                assert producer.flush(120) == 0
+                producer.close()
+            cluster.wait_until(lambda: all(each.state == "closed" for each in cluster.connections), timeout=120)
+            assert connections() < before + 5
+        finally:
             gc.enable()
 
 

@@ -52,6 +52,16 @@ def _do_nothing() -> None:
     pass
 
 
+def end_cycle_of_transport(transport: object) -> None:
+    """Let a transport that has lost its connection be freed without a garbage collection.
+
+    asyncio's transport keeps one of its own methods. While the application's threads are blocked,
+    such garbage would stay.
+    """
+    if hasattr(transport, "_read_ready_cb"):
+        transport._read_ready_cb = None  # noqa: SLF001 - as its method `close` does since Python 3.12
+
+
 def _describe_bad_frame(data: bytes, frame_bytes_max: int) -> str:
     """Describe what a client sent instead of a frame with a valid length."""
     if data.startswith(_HTTP_METHODS):
@@ -255,6 +265,7 @@ class Connection(asyncio.BufferedProtocol):
         self.blackhole_if_idle_too_long()
         self.client_has_left = True
         self._departure.reason = _describe_disconnect(exc)
+        end_cycle_of_transport(self._transport)
         self._writer = None
         self._writing_paused = False
         link = self.link

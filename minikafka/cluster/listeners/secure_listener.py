@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+import weakref
 from collections.abc import Callable, Mapping
 from functools import partial
 from typing import TYPE_CHECKING
@@ -150,9 +151,8 @@ class SecureListener:
             connection.close_for_client_error("it does not accept a certificate that has ended")
             return connection
         if self._sasl is not None:
-            connection.session = SaslSession(
-                self._sasl, partial(connection.close_after_pending_responses, "its login failed")
-            )
+            # A cycle would keep the connection's buffer until a garbage collection.
+            connection.session = SaslSession(self._sasl, partial(_close_after_failed_login, weakref.ref(connection)))
         if not self._has_tls:
             return connection
         from minikafka.broker.net.tls.tls_transport import TlsTransport
@@ -211,3 +211,9 @@ def _modified_time_ns(path: str | None) -> int:
         return os.stat(path).st_mtime_ns if path else 0
     except OSError:
         return 0
+
+
+def _close_after_failed_login(reference: weakref.ref[Connection]) -> None:
+    connection = reference()
+    if connection is not None:
+        connection.close_after_pending_responses("its login failed")

@@ -14,7 +14,7 @@ from collections.abc import Callable, Iterable
 from contextlib import suppress
 from typing import Any, cast
 
-from minikafka.broker.net.connection import Buffer, Connection
+from minikafka.broker.net.connection import Buffer, Connection, end_cycle_of_transport
 from minikafka.unpatched import asyncio
 
 _PLAINTEXT = ("WRONG_VERSION_NUMBER", "HTTP_REQUEST", "HTTPS_PROXY_REQUEST")
@@ -67,6 +67,9 @@ class TlsTransport(asyncio.Transport, asyncio.Protocol):
     def connection_lost(self, exc: Exception | None) -> None:
         self._closing = True
         self._connection.connection_lost(exc)
+        # These cycles would keep the buffers until a garbage collection.
+        del self._connection, self._on_open
+        end_cycle_of_transport(self._socket)
 
     def _process_incoming(self) -> None:
         """Continue with the data that has arrived."""
