@@ -31,6 +31,9 @@ CLOSE_S = 30.0
 _HANDOVER_S = 0.0005
 """The approximate processor time for passing a call to the loop's thread and back."""
 
+_WAKE_S = 0.25
+"""A caller wakes so often, because the main thread collects the brokers' garbage only while it runs."""
+
 _CLOSED = "the cluster is closed: create a new one"
 
 
@@ -178,7 +181,8 @@ class LoopThread:
                 coroutine.close()
                 self._running_loop()  # raises a clearer error than a closed loop
                 raise
-            call.done.wait()
+            while not call.done.wait(_WAKE_S):
+                pass
         finally:
             del self._calls[call]
         SHARED_PROCESS.flush_logs()

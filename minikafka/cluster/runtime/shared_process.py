@@ -1,7 +1,7 @@
 """Keeps the application's log handlers and finalizers away from the event loops that run brokers.
 
-The first such loop of a process starts a log relay and a garbage collector, and the last one stops
-them. See docs/maintainers/design/0026-shared-process.md.
+The first such loop of a process starts a log relay and a guard for garbage collections, and the last
+one stops them. See docs/maintainers/design/0026-shared-process.md.
 """
 
 from __future__ import annotations
@@ -10,7 +10,7 @@ from collections import Counter
 from collections.abc import Callable
 
 from minikafka.broker.own_tasks import is_own_loop
-from minikafka.cluster.runtime.garbage_collector import FINALIZER_WAIT_S, GarbageCollector
+from minikafka.cluster.runtime.collection_guard import end_guarding_collections, guard_collections
 from minikafka.cluster.runtime.log_relay import LogRelay
 from minikafka.cluster.runtime.system_threads import call_in_thread, new_lock
 from minikafka.core.base.logs import BrokerLogger
@@ -23,7 +23,6 @@ class _SharedProcess:
 
     def __init__(self) -> None:
         self.relay: LogRelay | None = None
-        self._collector = GarbageCollector()
         self._users: Counter[asyncio.AbstractEventLoop] = Counter()
         self._lock = new_lock()
 
@@ -31,8 +30,8 @@ class _SharedProcess:
         """Protect the brokers on a loop until `release`. Several clusters may share a loop."""
         with self._lock:
             if self.relay is None:
+                guard_collections()
                 self.relay = BrokerLogger.relay = LogRelay()
-                self._collector.start()
             self.relay.loops[loop] = True
             self._users[loop] += 1
 
@@ -48,10 +47,9 @@ class _SharedProcess:
             if self._users:
                 return
             self.relay = BrokerLogger.relay = None
-            thread = self._collector.stop()
-        # The application's code runs in these two threads, and may start a cluster.
+        # Without the lock, because a log handler may start a cluster.
         relay.close()
-        thread.join(FINALIZER_WAIT_S)
+        end_guarding_collections()
 
     def silence(self, loop: asyncio.AbstractEventLoop) -> None:
         """Drop the log entries of a loop from now on."""
@@ -87,7 +85,7 @@ class _SharedProcess:
     def forget_clusters_of_parent(self) -> None:
         """Undo all changes in a forked process, which has none of the threads."""
         if self.relay is not None:
-            self._collector.restore_module()
+            end_guarding_collections()
         BrokerLogger.relay = None
         self.__init__()  # type: ignore[misc]
 

@@ -15,7 +15,7 @@ from _thread import LockType
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
 from contextvars import ContextVar
-from functools import cache
+from functools import cache, partial
 from importlib import import_module
 from typing import Any, TypeVar
 
@@ -101,6 +101,16 @@ def is_threading_patched() -> bool:
     return not is_original or thread.__name__ != "Thread" or is_patched_for_greenlets()
 
 
+def is_own_thread() -> bool:
+    """Return True in a thread that minikafka has started, from the thread's first instruction to its last."""
+    frame = sys._getframe()  # noqa: SLF001 - of Python
+    while frame.f_back is not None:
+        frame = frame.f_back
+    if frame.f_globals is vars(threading):
+        return str(getattr(frame.f_locals.get("self"), "name", "")).startswith("minikafka")
+    return frame.f_globals is globals()
+
+
 def unlist_this_thread() -> None:
     """Hide this thread from `threading`, which lists any thread as soon as code in it asks for its name."""
     _listed_threads().pop(threading.get_ident(), None)
@@ -149,6 +159,7 @@ class SystemThread:
     """A running thread that does not keep the process alive.
 
     Args:
+        name: begins with "minikafka", by which `is_own_thread` recognizes the thread.
         is_hidden: `threading` does not list the thread.
 
     Attributes:
@@ -193,6 +204,33 @@ class SystemThread:
         if self._thread is not None and not is_threading_patched():
             self._thread.join()
         return True
+
+
+class MainThreadCall:
+    """A function that the main thread calls between two bytecodes, as it calls a signal handler.
+
+    The object must live as long as the process.
+    """
+
+    def __init__(self, function: Callable[[], object]) -> None:
+        self._function = function
+        self._add_pending_call: Callable[[], object] | None = None
+        with suppress(ImportError):  # Python can be built without it
+            import ctypes
+
+            # A callback of ctypes would swallow KeyboardInterrupt. `PyObject_IsTrue` passes it on.
+            signature = ctypes.PYFUNCTYPE(ctypes.c_int, ctypes.c_void_p, ctypes.py_object)
+            add = signature(("Py_AddPendingCall", ctypes.pythonapi))
+            self._add_pending_call = partial(add, ctypes.cast(ctypes.pythonapi.PyObject_IsTrue, ctypes.c_void_p), self)
+
+    def request(self) -> None:
+        """Ask for one call. A main thread that is blocked makes it when it continues."""
+        if self._add_pending_call is not None:
+            self._add_pending_call()
+
+    def __bool__(self) -> bool:
+        self._function()
+        return False  # a pending call returns 0 if it has succeeded
 
 
 def call_in_thread(loop: asyncio.AbstractEventLoop, function: Callable[..., T], *args: Any) -> asyncio.Future[T]:

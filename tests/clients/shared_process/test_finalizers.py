@@ -1,13 +1,15 @@
-"""Garbage collections never run in the brokers' thread, and follow the application's settings.
+"""Finalizers run in the application's threads, and garbage collections follow the application's settings.
 
 Each test has a process of its own, in which no other cluster runs.
 """
 
 from __future__ import annotations
 
+import re
+
 import pytest
 
-from tests.support.user_project import run_program
+from tests.support.user_project import run_program, run_python
 
 pytestmark = [pytest.mark.client, pytest.mark.slow]
 
@@ -25,6 +27,10 @@ class Garbage:
 
 def allocate():
     return [[] for _ in range(3 * gc.get_threshold()[0] + 5000)]
+
+def allocate_in_brokers_thread(cluster, kept):
+    cluster.on_fault[:] = [lambda fault: kept.append(allocate())]
+    cluster.network.heal()
 """
 
 FINALIZERS = """
@@ -33,7 +39,6 @@ from confluent_kafka import Producer
 with Cluster(brokers=1, topics=["farewells"]) as cluster:
     producer = Producer({"bootstrap.servers": cluster.bootstrap_servers, "linger.ms": 0, "log_level": 0})
     kept = []
-    cluster.on_fault.append(lambda fault: kept.append(allocate()))  # lets the brokers' thread allocate
     for number in range(COLLECTIONS):
         ended = threading.Event()
 
@@ -48,8 +53,7 @@ with Cluster(brokers=1, topics=["farewells"]) as cluster:
             gc.set_threshold(100 + number % 700)
         Garbage(finalize)
         while not ended.is_set():
-            cluster.network.heal()
-            ended.wait(0.03)
+            allocate_in_brokers_thread(cluster, kept)
         kept.clear()
     print(len(cluster.records("farewells")))
 """
@@ -66,47 +70,135 @@ def test_finalizers_that_use_the_cluster_end_while_the_brokers_allocate(collecti
     assert output_of(f"COLLECTIONS = {collections}" + FINALIZERS) == str(collections)
 
 
-def test_finalizer_with_a_blocking_client_ends_beside_an_async_cluster():
+def test_finalizers_stay_in_the_main_thread_while_it_competes_with_allocating_brokers():
+    """Another callback and a short switch interval let the main thread run in the middle of a collection."""
+    code = """
+threads, kept = [], []
+with Cluster(brokers=1) as cluster:
+    gc.callbacks.append(lambda *_: time.sleep(0))
+    gc.set_threshold(50)
+    sys.setswitchinterval(0.00001)
+    loop_thread = async_cluster_and_thread_of(cluster)[1]
+    loop = loop_thread.call(asyncio.get_running_loop)
+
+    def keep_allocating():
+        kept[:] = [[] for _ in range(200)], kept[:1]
+        loop.call_soon(keep_allocating)
+
+    loop.call_soon_threadsafe(keep_allocating)
+    for number in range(3000):
+        Garbage(lambda: threads.append(threading.get_ident()))
+        tuple(time.sleep(0) for _ in range(number % 3))
+while len(threads) < 3000:
+    gc.collect()
+print(set(threads) == {threading.get_ident()})
+"""
+    assert output_of("from minikafka.cluster.sync import async_cluster_and_thread_of" + code) == "True"
+
+
+def test_finalizer_with_a_blocking_client_is_named_as_blocking_an_async_cluster(tmp_path):
     code = """
 from confluent_kafka import Producer
 
 async def main():
     async with AsyncCluster(topics=["farewells"]) as cluster:
         producer = Producer({"bootstrap.servers": cluster.bootstrap_servers, "log_level": 0})
-        Garbage(lambda: (producer.produce("farewells", b"goodbye"), producer.flush()))
-        await cluster.create_topic("orders", partitions=200)
-        print(len(await cluster.wait_for_records("farewells", 1, timeout=60)))
+
+        def say_goodbye():
+            producer.produce("farewells", b"goodbye")
+            producer.flush(2)
+
+        while "producer.flush(2)" not in str(cluster.summary()):  # the watch needs turns on a busy machine
+            Garbage(say_goodbye)
+            gc.collect()
+        await asyncio.to_thread(producer.flush)
+        print(cluster.summary())
 
 asyncio.run(main())
 """
-    assert output_of(code) == "1"
+    (tmp_path / "shop.py").write_text(PRELUDE + code)
+    assert re.search(
+        r"was blocked for \d+ s by shop.py:\d+: producer.flush\(2\)", run_python(tmp_path / "shop.py").stdout
+    )
 
 
-def test_young_and_old_garbage_is_collected_while_the_tests_thread_is_blocked():
+def test_main_thread_collects_young_and_old_garbage_if_only_the_brokers_allocate():
     code = """
 with Cluster(brokers=1) as cluster:
-    young, old = threading.Event(), threading.Event()
-    survivor = Garbage(old.set)
+    threads, kept = [], []
+    survivor = Garbage(lambda: threads.append(threading.current_thread().name))
     gc.collect()
     del survivor
-    Garbage(young.set)
-    kept = allocate()
-    print(young.wait(60))
-    while not old.wait(0.05) and len(kept) < 5_000_000:
-        kept += [[] for _ in range(50_000)]
-    print(old.is_set())
+    Garbage(lambda: threads.append(threading.current_thread().name))
+    while len(threads) < 2 and len(kept) < 100:
+        allocate_in_brokers_thread(cluster, kept)
+    print(*threads)
 """
-    assert output_of(code).split() == ["True", "True"]
+    assert output_of(code) == "MainThread MainThread"
 
 
-@pytest.mark.parametrize("turn_off", ["gc.disable()", "gc.set_threshold(0)", "set_threshold(0); time.sleep(0.5)"])
+def test_objects_that_the_application_has_frozen_stay_frozen():
+    code = """
+frozen = weakref.ref(Garbage())
+gc.freeze()
+with Cluster(brokers=1) as cluster:
+    kept = []
+    for _ in range(20):
+        allocate_in_brokers_thread(cluster, kept)
+gc.collect()
+print(frozen() is not None)
+"""
+    assert output_of("gc.collect()" + code) == "True"
+
+
+def test_collections_in_the_applications_thread_run_no_code_of_ours():
+    code = """
+with Cluster(brokers=1):
+    called = []
+    sys.setprofile(lambda frame, event, _: called.append(frame.f_code.co_name))
+    for _ in range(10):
+        gc.collect(0)
+    sys.setprofile(None)
+print({"on_start", "_hold_objects"} & set(called))
+"""
+    assert output_of(code) == "set()"
+
+
+@pytest.mark.long
+def test_garbage_is_collected_in_an_extra_thread_if_the_main_thread_stays_blocked():
+    code = """
+from minikafka.cluster.runtime.collection_guard import BLOCKED_MAIN_THREAD_S
+from minikafka.cluster.sync import async_cluster_and_thread_of
+
+with Cluster(brokers=1, topics=["orders"]) as cluster:
+    loop = async_cluster_and_thread_of(cluster)[1].call(asyncio.get_running_loop)
+    ended = threading.Event()
+
+    def finalize():
+        cluster.leader("orders", 0)
+        ended.set()
+
+    def leave_garbage():
+        garbage = allocate()
+        garbage.append(garbage)
+        loop.call_later(0.2, leave_garbage)
+
+    def begin():
+        Garbage(finalize)
+        leave_garbage()
+
+    began = time.monotonic()
+    loop.call_soon_threadsafe(loop.call_later, 2, begin)
+    print(ended.wait(200), time.monotonic() - began > BLOCKED_MAIN_THREAD_S)
+"""
+    assert output_of(code) == "True True"
+
+
+@pytest.mark.parametrize("turn_off", ["gc.disable()", "gc.set_threshold(0)"])
 def test_nothing_is_collected_while_the_application_has_turned_collections_off(turn_off):
     code = f"""
-from gc import set_threshold
-
 with Cluster(brokers=1) as cluster:
     {turn_off}
-    time.sleep(0.2)  # a collection may have begun
     garbage = weakref.ref(Garbage())
     kept = allocate()
     cluster.create_topic("orders", partitions=50)
@@ -139,20 +231,6 @@ while state() != before and time.monotonic() < deadline:  # a thread needs a mom
 print(gc.get_threshold()[:2], state() == before)
 """
     assert output_of(code).splitlines() == ["(500, 7) True", "(900, 8)", "(901, 8) True"]
-
-
-def test_explicit_collection_frees_garbage_although_an_automatic_one_is_under_way():
-    code = """
-with Cluster(brokers=1):
-    begun = threading.Event()
-    Garbage(lambda: (begun.set(), time.sleep(0.05)))
-    kept = allocate()
-    begun.wait()
-    garbage = weakref.ref(Garbage())
-    gc.collect()
-    print(garbage())
-"""
-    assert output_of(code) == "None"
 
 
 def test_collections_do_not_disturb_a_thread_that_builds_tuples():

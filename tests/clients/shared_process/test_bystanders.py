@@ -1,0 +1,22 @@
+"""A program behaves beside a cluster as it does without one."""
+
+from __future__ import annotations
+
+import pytest
+
+from tests.support import bystanders
+from tests.support.user_project import run_python
+
+pytestmark = [pytest.mark.client, pytest.mark.nightly]
+
+
+def output_of(program, surroundings):
+    done = run_python("-P", bystanders.__file__, program, surroundings)
+    return done.stdout, done.stderr
+
+
+@pytest.mark.parametrize("program", bystanders.PROGRAMS)
+def test_program_prints_the_same_alone_and_beside_an_idle_and_a_busy_cluster(program):
+    alone = output_of(program, "alone")
+    assert alone[0]
+    assert (output_of(program, "idle"), output_of(program, "busy")) == (alone, alone)
