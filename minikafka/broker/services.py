@@ -194,8 +194,8 @@ class Races(Protocol):
     def on_request(self, key: ApiKey, request: Any, context: Any) -> None:
         """Prepare the `RequestContext` of a client's request; raise KafkaError if the request fails as a whole."""
 
-    def on_response(self, key: ApiKey, request: Any, response: Any, broker_id: int) -> None:
-        """Note a response before the client gets it."""
+    def on_response(self, key: ApiKey, request: Any, response: Any, image: MetadataImage) -> None:
+        """Note a response before the client gets it, with the metadata of its broker."""
 
     async def hold_markers(self, markers: PendingMarkers, purgatory: Purgatory, now_ms: int) -> None:
         """Wait until the markers of a commit may be sent."""

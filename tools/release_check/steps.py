@@ -37,6 +37,7 @@ _EVENT_LOOP = ("minikafka/sim/engine",)
 _EXPERIMENTS = (*_CORE, "minikafka/bench")
 _LONG_NIGHTLY = {
     "tests/clients/races/test_races.py": _CLUSTER,
+    "tests/clients/races/test_races_under_faults.py": _CLUSTER,
     "tests/clients/shared_process/test_ingredients.py": _CLUSTER,
     "tests/clients/test_ended_clients.py": _CLUSTER,
     "tests/clients/test_experiment_table.py": _EXPERIMENTS,

@@ -551,7 +551,7 @@ class Dispatcher:
                 slot.close_instead_of_responding(_NO_RESPONSE)
                 return
             if client_frame is not None and self._races is not None:
-                self._races.on_response(REGISTERED[key].key, request, response, self._broker.node_id)
+                self._races.on_response(REGISTERED[key].key, request, response, self._broker.image)
         connection = slot.connection
         if connection.client_has_left and buffers:
             connection.note_response_to_closed_socket()

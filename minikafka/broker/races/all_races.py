@@ -31,7 +31,7 @@ class AllRaces:
         self._races = (
             CoordinatorRace(now_ms),
             MetadataRace(now_ms, images),
-            ReplicationRace(now_ms, images),
+            ReplicationRace(now_ms),
             transactions,
         )
 
@@ -40,10 +40,10 @@ class AllRaces:
         for race in self._races:
             race.on_request(key, request, context)
 
-    def on_response(self, key: ApiKey, request: Any, response: Any, broker_id: int) -> None:
+    def on_response(self, key: ApiKey, request: Any, response: Any, image: MetadataImage) -> None:
         """Note a response."""
         for race in self._races:
-            race.on_response(key, request, response, broker_id)
+            race.on_response(key, request, response, image)
 
     def end(self) -> None:
         """Show clients all changes so far."""

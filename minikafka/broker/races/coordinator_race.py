@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, Any
 from minikafka.broker.races.race import HOLD_MS, Race
 from minikafka.broker.requests.request_parts import resources_named_in
 from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.metadata.image import MetadataImage
 from minikafka.core.wire.shapes import field_or_default
 from minikafka.core.wire.versions import ApiKey
 
@@ -64,7 +65,7 @@ class CoordinatorRace(Race):
             self._record_loss(key, context, "NOT_COORDINATOR, although the broker had just been named", group=group)
             raise KafkaError(ErrorCode.NOT_COORDINATOR)
 
-    def on_response(self, key: ApiKey, request: Any, response: Any, broker_id: int) -> None:
+    def on_response(self, key: ApiKey, request: Any, response: Any, image: MetadataImage) -> None:
         """Start the time limit again when a client learns its coordinator."""
         if key == ApiKey.FIND_COORDINATOR:
             key_type = field_or_default(request, "key_type", _GROUP)

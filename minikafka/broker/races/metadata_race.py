@@ -78,7 +78,7 @@ class MetadataRace(Race):
             context.former_image = None
             self.end()  # the replicas and the coordinators serve the present topics
 
-    def on_response(self, key: ApiKey, request: Any, response: Any, broker_id: int) -> None:
+    def on_response(self, key: ApiKey, request: Any, response: Any, image: MetadataImage) -> None:
         """Start the time limit when the admin request has its response."""
         if key in _CHANGES and self._former:
             self._acknowledged_offset = self._newest_offset()

@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, Any
 
 from minikafka.core.base.event_reasons import RaceReason
 from minikafka.core.base.events import RaceLost
+from minikafka.core.metadata.image import MetadataImage
 from minikafka.core.wire.versions import ApiKey
 
 if TYPE_CHECKING:
@@ -35,8 +36,8 @@ class Race:
             KafkaError: the whole request fails with this error.
         """
 
-    def on_response(self, key: ApiKey, request: Any, response: Any, broker_id: int) -> None:
-        """Look at a response before the client gets it."""
+    def on_response(self, key: ApiKey, request: Any, response: Any, image: MetadataImage) -> None:
+        """Look at a response before the client gets it, with the metadata of a broker that may be stopping."""
 
     def end(self) -> None:
         """Show clients all changes so far, because a method of the cluster has shown them."""

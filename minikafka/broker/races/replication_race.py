@@ -7,7 +7,7 @@ so a consumer that is waiting gets the record at once, and no further record is 
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Iterator
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from minikafka.broker.races.race import HOLD_MS, Race
@@ -31,17 +31,12 @@ class _HeldWatermark(NamedTuple):
 
 
 class ReplicationRace(Race):
-    """Keeps the high watermark of each partition from before its oldest write that no client has looked at.
-
-    Args:
-        images: returns the applied metadata of each running broker.
-    """
+    """Keeps the high watermark of each partition from before its oldest write that no client has looked at."""
 
     reason = "replication"
 
-    def __init__(self, now_ms: Callable[[], int], images: Callable[[], Mapping[int, MetadataImage]]) -> None:
+    def __init__(self, now_ms: Callable[[], int]) -> None:
         super().__init__(now_ms)
-        self._images = images
         self._held: dict[TopicPartition, _HeldWatermark] = {}
 
     def on_request(self, key: ApiKey, request: Any, context: RequestContext) -> None:
@@ -63,12 +58,12 @@ class ReplicationRace(Race):
             seen = f"the end offset {offset} of {name}, although a later record had been acknowledged with acks=1"
             self._record_loss(key, context, seen, topic=name.topic, partition=name.partition)
 
-    def on_response(self, key: ApiKey, request: Any, response: Any, broker_id: int) -> None:
+    def on_response(self, key: ApiKey, request: Any, response: Any, image: MetadataImage) -> None:
         """Begin a race for a write with acks=1; end it if a response proves that the followers have the record."""
         if key == ApiKey.PRODUCE and request.acks == 1:
-            self._hold_watermarks(response, self._images()[broker_id])
+            self._hold_watermarks(response, image)
         elif key in (ApiKey.PRODUCE, ApiKey.FETCH) and self._held:
-            for name, result in _partition_results(response, self._images()[broker_id]):
+            for name, result in _partition_results(response, image):
                 held = self._held.get(name)
                 if held is not None and (key == ApiKey.PRODUCE or result.high_watermark > held.offset):
                     del self._held[name]
