@@ -18,6 +18,7 @@ from typing import Any, NamedTuple
 
 from minikafka.broker.net.connection import CLOSED_BY_CLIENT, RESET_BY_CLIENT
 from minikafka.broker.net.connection_log import ConnectionRecord
+from minikafka.broker.requests.request_journal import RequestJournal
 from minikafka.cluster.cluster import AsyncCluster
 from minikafka.cluster.internals import brokers_of, schema_registry_of, snapshots_of
 from minikafka.cluster.nodes.waking import let_sockets_be_read
@@ -26,6 +27,7 @@ from minikafka.cluster.runtime.system_threads import Latch
 from minikafka.cluster.sync import Cluster, async_cluster_and_thread_of
 from minikafka.core.base.addresses import ClientListener
 from minikafka.core.base.errors import KafkaError
+from minikafka.core.wire.codec import RequestHeader
 from minikafka.core.wire.versions import ApiKey
 from minikafka.system import register_after_fork_in_child
 from minikafka.unpatched import asyncio
@@ -36,8 +38,8 @@ CLUSTERS_MAX = 32
 PROCESSOR_S_MAX = 2.0
 """A cluster closes after its clients have cost so much processor time: they are still working."""
 
-RECONNECT_S = 12.0
-"""How long a cluster waits without a connection. Clients try again after at most 10 s by default."""
+RECONNECT_S = 40.0
+"""How long a cluster waits without a connection. By default, kafka-python tries again after up to 36 s."""
 
 _AUTO_COMMIT_S = 5.5
 """The default of auto.commit.interval.ms, and the time for a commit."""
@@ -90,6 +92,7 @@ class LingeringCluster:
         """Remove all that could call the test's code, or that the next test may need."""
         self._cluster.on_fault.clear()
         self._cluster.faults.clear()
+        brokers_of(self._cluster).traffic.journal = _WriterJournal(self.owner)
         await schema_registry_of(self._cluster).close()
         self._note_clients()
 
@@ -152,6 +155,26 @@ class LingeringCluster:
             connection.awaited_api_key not in (None, *_LONG_POLLS) or connection.has_buffered_bytes
             for connection in connections
         )
+
+
+class _WriterJournal(RequestJournal):
+    """Notes only which clients send records, because no test can read the requests any more."""
+
+    def __init__(self, owner: str) -> None:
+        super().__init__()
+        self._owner = owner
+
+    def add_socket_request(self, broker: int, header: RequestHeader, *_: Any, **__: Any) -> None:
+        if header.api_key == ApiKey.PRODUCE:
+            _WRITERS[header.client_id or "", self._owner] = None
+
+
+_WRITERS: dict[tuple[str, str], None] = {}
+
+
+def take_writers() -> list[tuple[str, str]]:
+    """Return each client id that has sent records to a lingering cluster since the last call, with the owner."""
+    return [_WRITERS.popitem()[0] for _ in range(len(_WRITERS))][::-1]
 
 
 _LINGERING: dict[LingeringCluster, None] = {}

@@ -10,6 +10,7 @@ The plugin uses only what pytest 6.2 and pluggy 0.12 have: no `StashKey`, and no
 
 from __future__ import annotations
 
+import sys
 from collections.abc import Generator
 from contextlib import suppress
 from importlib.util import find_spec
@@ -55,6 +56,7 @@ __all__ = [
     "pytest_report_header",
     "pytest_runtest_makereport",
     "pytest_runtest_setup",
+    "pytest_terminal_summary",
 ]
 
 _MARKER = (
@@ -166,9 +168,25 @@ def pytest_pyfunc_call(pyfuncitem: pytest.Function) -> bool | None:
 
 @pytest.hookimpl(hookwrapper=True)
 def pytest_runtest_makereport(item: pytest.Item) -> Generator[None, Any, None]:
-    """Add the state of the test's cluster to the report of a failure."""
+    """Add the state of the test's cluster to the report of a failure, and the notes for the closing summary."""
     outcome = yield
-    if outcome.excinfo is None and outcome.get_result().failed and hasattr(item, "_minikafka_clusters"):
+    if outcome.excinfo is not None:
+        return
+    report = outcome.get_result()
+    if report.failed and hasattr(item, "_minikafka_clusters"):
         from minikafka.pytest_plugin.failure_report import add_cluster_sections
 
-        add_cluster_sections(item, outcome.get_result())
+        add_cluster_sections(item, report)
+    if "minikafka.cluster.lingering" in sys.modules:
+        from minikafka.pytest_plugin.stray_writes import note_stray_writes
+
+        note_stray_writes(report)
+
+
+def pytest_terminal_summary(terminalreporter: Any) -> None:
+    """Write the notes of all tests."""
+    reports = [each for kind in terminalreporter.stats.values() for each in kind if hasattr(each, "minikafka_notes")]
+    if reports:
+        from minikafka.pytest_plugin.summary_notes import write_notes
+
+        write_notes(terminalreporter, reports)

@@ -12,6 +12,8 @@ if TYPE_CHECKING:
     from minikafka.cluster.cluster import AsyncCluster
     from minikafka.cluster.sync import Cluster
 
+SESSION_OWNER = "the session"
+
 
 @contextmanager
 def run_cluster(options: Mapping[str, Any], owner: str) -> Iterator[Cluster]:

@@ -14,7 +14,7 @@ from minikafka.pytest_plugin.bootstrap_option import (
     existing_cluster_from_bootstrap_option,
     is_existing_cluster,
 )
-from minikafka.pytest_plugin.cluster_lifetime import run_cluster
+from minikafka.pytest_plugin.cluster_lifetime import SESSION_OWNER, run_cluster
 from minikafka.pytest_plugin.cluster_setup import create_topics
 from minikafka.pytest_plugin.failure_report import report_cluster_state_on_failure
 from minikafka.pytest_plugin.marker import (
@@ -40,7 +40,7 @@ def session_cluster(config: pytest.Config, session_options: Mapping[str, Any]) -
     # `--kafka-bootstrap` replaces the cluster that the other options describe.
     needed = {name: options.get(name) for name in ("brokers", "config", "racks", "import_from")}
     unstarted = existing_cluster_from_bootstrap_option(config, needed) or run_cluster(
-        with_run_options(config, options, "kafka_session"), "the session"
+        with_run_options(config, options, "kafka_session"), SESSION_OWNER
     )
     if options.get("data") is not None and not is_existing_cluster(unstarted):
         raise invalid_marker_error(

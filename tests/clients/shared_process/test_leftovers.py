@@ -9,6 +9,7 @@ import time
 
 import pytest
 from confluent_kafka import Consumer, Producer
+from kafka import KafkaProducer
 
 from minikafka import Cluster
 from minikafka.cluster import lingering
@@ -35,6 +36,12 @@ def _no_cluster_lingers():
     lingering.close_lingering_clusters()
     yield
     lingering.close_lingering_clusters()
+
+
+def forget_writers():
+    """Keep a write that the test has made on purpose out of pytest's summary."""
+    lingering.close_lingering_clusters()
+    assert lingering.take_writers()
 
 
 def reading_consumer(cluster, **settings):
@@ -104,6 +111,7 @@ def test_clock_of_a_lingering_cluster_stands_still_until_a_client_needs_it():
     assert clock.last_time - began < 1
     producer.produce("farewells", b"from a finalizer")
     assert producer.flush(120) == 0
+    forget_writers()
 
 
 def test_request_behind_a_waiting_fetch_gets_its_response():
@@ -123,6 +131,8 @@ def test_cluster_closes_after_its_last_client():
         lingering.linger_if_clients_remain(cluster, "a test")
     [waiting] = lingering.lingering_clusters()
     consumer.close()
+    while lingering.lingering_clusters():
+        waiting.join()
     waiting.join()
     assert not is_listening(cluster.bootstrap_server)
 
@@ -138,6 +148,7 @@ def test_cluster_closes_if_a_leftover_keeps_working():
         producer.produce("orders", b"one more")
         producer.flush(0.1)
     producer.purge()
+    forget_writers()
 
 
 @pytest.mark.long
@@ -249,3 +260,78 @@ def test_failure_report_names_the_open_clients_of_this_test_and_of_earlier_ones(
     output = run_pytest(tmp_path, {"test_shop.py": tests}, EXIT_CODE="1").stdout
     assert "'audit', 'billing': still connected to the cluster of test_shop.py::test_leaks" in output
     assert re.search(r"^client shipping\b.*\(connected", output, re.MULTILINE)
+
+
+KEPT_PRODUCER = """
+import functools
+import pytest
+from confluent_kafka import Producer
+
+pytestmark = pytest.mark.kafka(topics=["orders"])
+servers = []
+
+@functools.cache
+def producer():
+    return Producer({"bootstrap.servers": servers[0], "client.id": "till\\x1b", "log_level": 0})
+
+@pytest.mark.parametrize("number", [1, 2, 3])
+def test_order(FIXTURE, number):
+    servers.append(FIXTURE.bootstrap_servers)
+    producer().produce("orders", b"one coffee")
+    assert producer().flush(120) == 0
+
+def test_without_kafka():
+    pass
+"""
+
+
+@pytest.mark.parametrize("options", [(), pytest.param(("-pxdist", "-n1"), marks=pytest.mark.long)], ids=str)
+def test_closing_summary_names_a_client_that_writes_to_the_cluster_of_an_earlier_test(options, tmp_path):
+    tests = KEPT_PRODUCER.replace("FIXTURE", "kafka")
+    output = run_pytest(tmp_path, {"test_shop.py": tests}, "-Werror", *options).stdout
+    assert "Kafka clients that wrote to the cluster of an earlier test" in output
+    assert (
+        "'till\\x1b' wrote to the cluster of test_shop.py::test_order[1]\n"
+        "  during test_shop.py::test_order[2] and 1 other test\n"
+    ) in output
+    assert "kafka_session" in output
+    assert "4 passed in" in output
+
+
+@pytest.mark.long
+def test_closing_summary_is_silent_about_a_shared_cluster_and_a_producer_that_its_own_test_flushes(tmp_path):
+    flushed_late = """
+        import pytest
+        from confluent_kafka import Producer
+
+        @pytest.fixture
+        def producers():
+            yield (created := [])
+            created[0].produce("orders", b"farewell")
+            assert created[0].flush(120) == 0
+
+        def test_order(producers, kafka):
+            producers.append(Producer({"bootstrap.servers": kafka.bootstrap_servers, "log_level": 0}))
+            producers[0].produce("orders", b"one coffee")
+            assert producers[0].flush(120) == 0
+    """
+    files = {"test_late.py": flushed_late, "test_shop.py": KEPT_PRODUCER.replace("FIXTURE", "kafka_session")}
+    output = run_pytest(tmp_path, files).stdout
+    assert "5 passed in" in output
+    assert "earlier test" not in output
+
+
+@pytest.mark.nightly
+def test_cluster_lingers_until_a_client_has_ended_its_longest_backoff():
+    """After an outage of a minute, kafka-python waits 24 to 36 s before it connects again."""
+    with Cluster(brokers=1, topics=["orders"]) as cluster:
+        producer = KafkaProducer(bootstrap_servers=cluster.bootstrap_servers, reconnect_backoff_ms=30_000)
+        producer.send("orders", b"one coffee").get(120)
+        cluster.crash(1)
+        time.sleep(2)  # the producer fails to connect
+        lingering.linger_if_clients_remain(cluster, "a test")
+    try:
+        assert producer.send("orders", b"one tea").get(120).offset == 1
+    finally:
+        producer.close(0)
+    forget_writers()
