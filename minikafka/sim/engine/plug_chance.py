@@ -8,7 +8,9 @@ import random
 import sys
 import uuid
 import weakref
+from _thread import RLock
 from collections.abc import Callable
+from functools import partial
 from types import FrameType
 from typing import TYPE_CHECKING, Any
 
@@ -20,21 +22,25 @@ if TYPE_CHECKING:
 
 _GLOBAL_FUNCTIONS = (
     "betavariate", "choice", "choices", "expovariate", "gammavariate", "gauss", "getrandbits",
-    "lognormvariate", "normalvariate", "paretovariate", "randbytes", "randint", "random",
-    "randrange", "sample", "seed", "shuffle", "triangular", "uniform", "vonmisesvariate",
+    "getstate", "lognormvariate", "normalvariate", "paretovariate", "randbytes", "randint", "random",
+    "randrange", "sample", "seed", "setstate", "shuffle", "triangular", "uniform", "vonmisesvariate",
     "weibullvariate",
 )  # fmt: skip
+
+_METHODS_WITH_STATE = ("gauss", "getrandbits", "getstate", "random", "seed", "setstate")
+"""All other methods of a generator call these."""
 
 
 def patch_random_sources(loop: SimLoop, patches: Patches) -> None:
     """Let every random source of Python return values drawn from the run's seed."""
     entropy = SeededRandom(loop.seed, "entropy")
     _patch_os_entropy(patches, entropy)
-    _patch_random_generators(loop, patches, entropy)
+    global_generator = _patch_random_generators(loop, patches, entropy)
     replacements: dict[Any, Any] = {}
     for name in _GLOBAL_FUNCTIONS:
         real = getattr(random, name)
-        replacements[real] = _wrap_to_reject_forbidden_callers(f"random.{name}()", real, patches)
+        function = patches.choose_by_thread(real, partial(global_generator.call_outside_run, name))
+        replacements[real] = _wrap_to_reject_forbidden_callers(f"random.{name}()", function, patches)
     for name in ("uuid1", "uuid4"):
         real = getattr(uuid, name)
         replacements[real] = _wrap_to_reject_forbidden_callers(f"uuid.{name}()", real, patches)
@@ -56,17 +62,19 @@ def _patch_os_entropy(patches: Patches, entropy: random.Random) -> None:
         patches.raise_if_caller_forbidden("os.urandom()")
         return entropy.randbytes(count)
 
-    patches.queue_replacements_in_all_modules({os.urandom: urandom})  # noqa: TID251 - the plug replaces it
-    patches.patch_attribute(random, "_urandom", urandom)
+    real = os.urandom  # noqa: TID251 - the plug replaces it
+    replacement = patches.choose_by_thread(urandom, real)
+    patches.queue_replacements_in_all_modules({real: replacement})
+    patches.patch_attribute(random, "_urandom", replacement)
     # By default, uuid1 reads the time and the node from the C library.
     patches.patch_attribute(uuid, "_generate_time_safe", None)
     patches.patch_attribute(uuid, "_UuidCreate", None)
     patches.patch_attribute(uuid, "_last_timestamp", None)
-    patches.patch_attribute(uuid, "getnode", lambda: 0x02_00_00_00_00_01)
+    patches.patch_function_in_run(uuid, "getnode", lambda: 0x02_00_00_00_00_01)
 
 
-def _patch_random_generators(loop: SimLoop, patches: Patches, entropy: random.Random) -> None:
-    """Seed the global generator, those made at import time, and those made without a seed."""
+def _patch_random_generators(loop: SimLoop, patches: Patches, entropy: random.Random) -> _SharedGenerator:
+    """Seed the generators made at import time, those made without a seed, and the global one, which is returned."""
     real_seed = random.Random.seed
 
     def seed(self: random.Random, a: Any = None, version: int = 2) -> None:
@@ -77,14 +85,56 @@ def _patch_random_generators(loop: SimLoop, patches: Patches, entropy: random.Ra
             vars(self)[_OF_A_RUN] = True
         real_seed(self, a, version)
 
-    state = random.getstate()
-    patches.add_undo_callback(lambda: random.setstate(state))
-    random.seed(f"{loop.seed}:global")  # noqa: TID251 - the plug seeds it
     own = random._inst
     for item in find_import_time_rngs():
         if item is not own:
-            _reseed_until_undo(item, f"{loop.seed}:captured", patches)
-    patches.patch_attribute(random.Random, "seed", seed)
+            _SharedGenerator(item, f"{loop.seed}:captured", patches)
+    patches.patch_function_in_run(random.Random, "seed", seed)
+    return _SharedGenerator(own, f"{loop.seed}:global", patches)
+
+
+class _SharedGenerator:
+    """Seeds an existing generator for one run, while other threads continue its former sequence in a copy.
+
+    The run gets the generator itself, because a module may have kept one of its built-in methods.
+    """
+
+    def __init__(self, generator: random.Random, seed: str, patches: Patches) -> None:
+        self._generator = self._outside_run = generator
+        self._seed = seed
+        self._patches = patches
+        self._lock = RLock()
+        patches.add_start_callback(self._split)
+
+    def call_outside_run(self, name: str, /, *args: Any, **kwargs: Any) -> Any:
+        """Call a method for another thread."""
+        with self._lock:
+            return _call_method(self._outside_run, name, *args, **kwargs)
+
+    def _split(self) -> None:
+        generator = self._generator
+        # A test may have mocked a method of this instance.
+        names = [name for name in _METHODS_WITH_STATE if name not in vars(generator)]
+        for name in names:
+            in_run = partial(_call_method, generator, name)
+            vars(generator)[name] = self._patches.choose_by_thread(in_run, partial(self.call_outside_run, name))
+        self._patches.add_undo_callback(partial(self._join, names))
+        with self._lock:
+            self._outside_run = SeededRandom(self._seed, "other threads")
+            self._outside_run.setstate(random.Random.getstate(generator))
+            random.Random.seed(generator, self._seed)
+
+    def _join(self, names: list[str]) -> None:
+        with self._lock:
+            random.Random.setstate(self._generator, self._outside_run.getstate())
+            self._outside_run = self._generator
+        for name in names:
+            vars(self._generator).pop(name, None)
+
+
+def _call_method(generator: random.Random, name: str, /, *args: Any, **kwargs: Any) -> Any:
+    """Call the method of the class, and not its replacement in the instance."""
+    return getattr(random.Random, name)(generator, *args, **kwargs)
 
 
 _OF_A_RUN = "of_a_run"
@@ -140,9 +190,3 @@ def find_import_time_rngs() -> list[random.Random]:
         ]
         _captured[:] = [(LoadedModules(), references)]
     return [item for ref in _captured[0][1] if (item := ref()) is not None]
-
-
-def _reseed_until_undo(generator: random.Random, seed: str, patches: Patches) -> None:
-    state = generator.getstate()
-    patches.add_undo_callback(lambda: generator.setstate(state))
-    generator.seed(seed)

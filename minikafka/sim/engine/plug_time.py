@@ -12,6 +12,7 @@ from __future__ import annotations
 import datetime
 import sys
 import time
+from _thread import get_ident
 from collections.abc import Callable
 from typing import TYPE_CHECKING, Any
 
@@ -56,34 +57,30 @@ def patch_clocks(loop: SimLoop, patches: Patches) -> None:
         getattr(time, name): make_caller_checking_clock(name, read) for name, read in readers.items()
     }
 
+    real_sleep = time.sleep  # noqa: TID251 - the plug refuses it
+
     def sleep(seconds: float) -> None:
-        if not patches.over:
+        if patches.is_in_run():
             patches.raise_nondeterminism_error("time.sleep() blocks the simulation")
-        time.sleep(seconds)  # noqa: TID251 - outside of the run
+        (time.sleep if patches.over else real_sleep)(seconds)  # noqa: TID251 - outside of the run
 
     wall_ns = _make_clock_virtual_until_undo(patches, "time_ns", loop.wall_ns)
-    replacements[time.sleep] = sleep  # noqa: TID251 - the plug refuses it
+    replacements[real_sleep] = sleep
     replacements |= _virtual_time_functions(loop, wall_ns, patches)
     replacements[datetime.datetime], replacements[datetime.date] = _virtual_date_classes(wall_ns, patches)
     patches.queue_replacements_in_all_modules(replacements, except_modules=_KEPT)
 
 
 def _make_clock_virtual_until_undo(patches: Patches, name: str, virtual_clock: Callable[[], Any]) -> Callable[[], Any]:
-    """Return a clock that calls `virtual_clock` during the run, and `time.<name>` afterwards."""
-    read = virtual_clock
-
-    def read_real_clock() -> Any:
-        # Look the function up by name, because a later run replaces it.
-        return getattr(time, name)()
-
-    def restore_real_clock() -> None:
-        nonlocal read
-        read = read_real_clock
+    """Return a clock that calls `virtual_clock` in the run, and `time.<name>` in other threads and afterwards."""
+    real_clock = getattr(time, name)
+    thread = patches.thread
 
     def now() -> Any:
-        return read()
+        if patches.over:
+            return getattr(time, name)()  # by name, because a later run replaces the function
+        return virtual_clock() if get_ident() == thread else real_clock()
 
-    patches.add_undo_callback(restore_real_clock)
     return now
 
 
@@ -110,10 +107,14 @@ def _virtual_time_functions(loop: SimLoop, wall_ns: Callable[[], int], patches: 
     def asctime(t: Any = None) -> str:
         return real_asctime(localtime() if t is None else t)
 
+    real_clock_gettime_ns: Any = getattr(time, "clock_gettime_ns", None)
+
     def clock_gettime(clock: int) -> float:
         return clock_gettime_ns(clock) / NS
 
     def clock_gettime_ns(clock: int) -> int:
+        if get_ident() != patches.thread:
+            return int(real_clock_gettime_ns(clock))
         patches.raise_if_frame_forbidden("time.clock_gettime()", sys._getframe(1))
         return wall_ns() if clock == vars(time)["CLOCK_REALTIME"] else monotonic_ns()
 
@@ -143,8 +144,14 @@ class _AcceptsRealTypeMeta(type):
 def _virtual_date_classes(wall_ns: Callable[[], int], patches: Patches) -> tuple[type, type]:
     """Return replacements for `datetime.datetime` and `datetime.date`."""
 
+    def create(cls: Any, *args: Any, **kwargs: Any) -> Any:
+        # Other threads get the real type, because sqlite3 and others look for exactly that.
+        is_for_other_thread = "real" in vars(cls) and get_ident() != patches.thread
+        return cls.real.__new__(cls.real if is_for_other_thread else cls, *args, **kwargs)
+
     class SimDatetime(datetime.datetime, metaclass=_AcceptsRealTypeMeta):
         real = datetime.datetime
+        __new__ = create
 
         @classmethod
         def now(cls, tz: datetime.tzinfo | None = None) -> Any:
@@ -164,6 +171,7 @@ def _virtual_date_classes(wall_ns: Callable[[], int], patches: Patches) -> tuple
 
     class SimDate(datetime.date, metaclass=_AcceptsRealTypeMeta):
         real = datetime.date
+        __new__ = create
 
         @classmethod
         def today(cls) -> Any:

@@ -4,6 +4,8 @@ Clocks of client code return virtual time, and random sources return draws from 
 Threads, real sockets, processes and blocking sleeps raise `Leak`. Clocks and random sources
 also raise `Leak` if a package in `forbidden` uses them, because such a package must get time
 and random numbers as arguments. The error names the line.
+
+A replacement is visible in the whole process, so each one calls the original in all other threads.
 """
 
 from __future__ import annotations
@@ -11,12 +13,14 @@ from __future__ import annotations
 import contextlib
 import gc
 import sys
+from _thread import RLock, get_ident
 from collections.abc import Callable, Collection, Iterator, Sequence
 from itertools import takewhile
 from types import FrameType
 from typing import TYPE_CHECKING, Any
 
 from minikafka.sim.engine.sim_errors import Leak
+from minikafka.system import register_after_fork_in_child
 
 if TYPE_CHECKING:
     from minikafka.sim.engine.loop import SimLoop
@@ -39,6 +43,8 @@ class Patches:
 
     Attributes:
         allowed: cache of module names that are not in `forbidden`.
+        thread: the identifier of the run's thread.
+        was_collecting: automatic garbage collection was enabled before the run.
         over: the run has ended.
     """
 
@@ -46,10 +52,13 @@ class Patches:
         self._loop = loop
         self._forbidden = tuple(f"{name}." for name in forbidden)
         self.allowed: set[str] = set()
+        self.thread = get_ident()
+        self._starts: list[Callable[[], None]] = []
         self._undo: list[Callable[[], None]] = []
         self._everywhere: dict[int, tuple[Any, Any, Sequence[str]]] = {}
         self._replaced: dict[int, tuple[Any, Any]] = {}
         self._modules = LoadedModules()
+        self.was_collecting = gc.isenabled()
         self.over = False
 
     def patch_attribute(self, owner: Any, name: str, value: Any) -> None:
@@ -61,6 +70,27 @@ class Patches:
                 # A module with two names is patched twice; the first old value is the real one.
                 self._replaced.setdefault(id(value), (value, old))
             setattr(owner, name, value)
+
+    def patch_function_in_run(self, owner: Any, name: str, replacement: Callable[..., Any]) -> None:
+        """Replace a function or method for the run's thread, if it exists."""
+        if hasattr(owner, name):
+            self.patch_attribute(owner, name, self.choose_by_thread(replacement, getattr(owner, name)))
+
+    def choose_by_thread(self, in_run: Callable[..., Any], elsewhere: Callable[..., Any]) -> Callable[..., Any]:
+        """Return a function that calls `in_run` in the run's thread, and `elsewhere` in all others."""
+
+        def call(*args: Any, **kwargs: Any) -> Any:
+            return (in_run if get_ident() == self.thread else elsewhere)(*args, **kwargs)
+
+        return call
+
+    def is_in_run(self) -> bool:
+        """Return True in the run's thread, until the run has ended."""
+        return get_ident() == self.thread and not self.over
+
+    def add_start_callback(self, action: Callable[[], None]) -> None:
+        """Call `action` when all replacements have been made."""
+        self._starts.append(action)
 
     def add_undo_callback(self, action: Callable[[], None]) -> None:
         """Call `action` after the run."""
@@ -80,11 +110,13 @@ class Patches:
             _, new, but = asked[key]
             if getattr(module, "__name__", "") not in but:
                 self.patch_attribute(module, name, new)
+        for action in self._starts:
+            action()
 
     def raise_if_frame_forbidden(self, function_name: str, frame: FrameType) -> None:
         """Raise `Leak` if the line that called `function_name` belongs to a forbidden package."""
         module = frame.f_globals.get("__name__", "")
-        if module not in self.allowed and not self.over:
+        if module not in self.allowed and self.is_in_run():
             if f"{module}.".startswith(self._forbidden):
                 self.raise_nondeterminism_error(function_name, frame)
             self.allowed.add(module)
@@ -103,11 +135,11 @@ class Patches:
 
     def undo(self) -> None:
         """Restore everything in reverse order, also in modules that the run has imported."""
-        self.over = True
         while self._undo:
             self._undo.pop()()
         for module, name, key in _find_references(self._replaced, self._modules.imported_since_snapshot()):
             setattr(module, name, self._replaced[key][1])
+        self.over = True  # only now, because a replacement then looks its original up by name
 
 
 class LoadedModules:
@@ -119,13 +151,17 @@ class LoadedModules:
 
     def __init__(self) -> None:
         self._count = len(sys.modules)
-        self._last = next(reversed(sys.modules.values()))
+        self._last = None
+        with contextlib.suppress(RuntimeError):  # another thread has imported a module
+            self._last = next(reversed(sys.modules.values()))
 
     def imported_since_snapshot(self) -> list[Any]:
         """Return the modules imported since the snapshot; all modules if any was removed."""
-        imported = list(takewhile(lambda module: module is not self._last, reversed(sys.modules.values())))
-        complete = len(imported) == len(sys.modules) - self._count
-        return imported if complete else list(sys.modules.values())
+        with contextlib.suppress(RuntimeError):  # another thread has imported a module
+            imported = list(takewhile(lambda module: module is not self._last, reversed(sys.modules.values())))
+            if len(imported) == len(sys.modules) - self._count:
+                return imported
+        return list(sys.modules.values())
 
 
 _ModuleAttribute = tuple[Any, str, int]
@@ -168,21 +204,27 @@ def _first_user_frame(frame: FrameType) -> FrameType:
     return frame
 
 
+_ONE_RUN = RLock()
+"""Runs in different threads take turns, because each would undo the other's replacements."""
+if hasattr(_ONE_RUN, "_at_fork_reinit"):  # not on Windows
+    register_after_fork_in_child(_ONE_RUN._at_fork_reinit)
+
+
 @contextlib.contextmanager
-def apply_library_patches(loop: SimLoop, plugs: Sequence[Patcher], forbidden: Sequence[str] = ()) -> Iterator[None]:
+def apply_library_patches(loop: SimLoop, plugs: Sequence[Patcher], forbidden: Sequence[str] = ()) -> Iterator[Patches]:
     """Apply all plugs during the block."""
-    patches = Patches(loop, forbidden)
-    collects = gc.isenabled()
-    gc.disable()
-    try:
-        for plug in plugs:
-            plug(loop, patches)
-        patches.apply_queued_replacements()
-        # Freeze older objects, so that the collector neither frees nor scans them in the run.
-        gc.freeze()
-        yield
-    finally:
-        patches.undo()
-        gc.unfreeze()
-        if collects:
-            gc.enable()
+    with _ONE_RUN:
+        patches = Patches(loop, forbidden)
+        gc.disable()
+        try:
+            for plug in plugs:
+                plug(loop, patches)
+            patches.apply_queued_replacements()
+            # Freeze older objects, so that the collector neither frees nor scans them in the run.
+            gc.freeze()
+            yield patches
+        finally:
+            patches.undo()
+            gc.unfreeze()
+            if patches.was_collecting:
+                gc.enable()

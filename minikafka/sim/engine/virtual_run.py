@@ -16,6 +16,7 @@ import time
 import warnings
 from collections.abc import Callable, Coroutine, Sequence
 from dataclasses import dataclass, field
+from types import SimpleNamespace
 from typing import TYPE_CHECKING, Any
 
 from minikafka.sim.engine.adapters import ADAPTERS
@@ -43,19 +44,20 @@ def patch_threads_sockets_and_processes(loop: SimLoop, patches: Patches) -> None
     def make_rejecting_stub(function_name: str) -> Callable[..., None]:
         return lambda *_, **__: patches.raise_nondeterminism_error(function_name)
 
-    patches.patch_attribute(threading.Thread, "start", reject_thread_start)
-    patches.patch_attribute(_thread, "start_new_thread", make_rejecting_stub("a thread started"))
+    patches.patch_function_in_run(threading.Thread, "start", reject_thread_start)
+    patches.patch_function_in_run(_thread, "start_new_thread", make_rejecting_stub("a thread started"))
     for name in ("connect", "connect_ex", "sendto", "sendmsg"):
-        patches.patch_attribute(socket.socket, name, reject_real_connect)
-    patches.patch_attribute(socket.socket, "listen", make_rejecting_stub("a real socket listened"))
-    patches.patch_attribute(subprocess.Popen, "__init__", make_rejecting_stub("a process started"))
-    patches.patch_attribute(os, "fork", make_rejecting_stub("os.fork()"))
+        patches.patch_function_in_run(socket.socket, name, reject_real_connect)
+    patches.patch_function_in_run(socket.socket, "listen", make_rejecting_stub("a real socket listened"))
+    patches.patch_function_in_run(subprocess.Popen, "__init__", make_rejecting_stub("a process started"))
+    patches.patch_function_in_run(os, "fork", make_rejecting_stub("os.fork()"))
+    simulated: dict[Callable[..., Any], Callable[..., Any]] = {
+        os.getpid: lambda: 1000,
+        socket.gethostname: lambda: loop.running_incarnation.host.name,
+        socket.getaddrinfo: lambda host, port, *_, **__: loop.network.getaddrinfo(host, port),
+    }
     patches.queue_replacements_in_all_modules(
-        {
-            os.getpid: lambda: 1000,
-            socket.gethostname: lambda: loop.running_incarnation.host.name,
-            socket.getaddrinfo: lambda host, port, *_, **__: loop.network.getaddrinfo(host, port),
-        }
+        {real: patches.choose_by_thread(replacement, real) for real, replacement in simulated.items()}
     )
 
 
@@ -116,10 +118,10 @@ def simulate(
     """
     loop = SimLoop(seed, keep_trace=keep_trace, time_limit_s=time_limit_s)
     outcome = Outcome(seed)
-    # A process that has disabled the collector exits soon, and needs no cleanup.
-    collects = gc.isenabled()
     began = _perf_counter()
-    with apply_library_patches(loop, plugs, forbidden):
+    with apply_library_patches(loop, plugs, forbidden) as patches:
+        # A process that has disabled the collector exits soon, and needs no cleanup.
+        collects = patches.was_collecting
         try:
             outcome.value = loop.run_until_complete(main())
         except Exception as error:  # noqa: BLE001 - the outcome carries it
@@ -134,6 +136,7 @@ def simulate(
         outcome.unhandled = loop.unhandled
         outcome.situations = loop.situations
         outcome.events = loop.trace.events
+        _silence_run(patches)
         _tear_down(loop, collect_garbage=collects)
         if collects:
             mark_clients_closed(loop)
@@ -142,14 +145,13 @@ def simulate(
 
 def _tear_down(loop: SimLoop, *, collect_garbage: bool) -> None:
     """End the simulation, so that none of its code runs or reports errors afterwards."""
-    with _suppress_teardown_errors():
-        loop.set_exception_handler(lambda *_: None)
-        _close_all_coroutines(loop.network.incarnations())
-        loop.network.forget()
-        loop.close()
-        asyncio.set_event_loop(None)
-        if collect_garbage:
-            gc.collect()
+    loop.set_exception_handler(lambda *_: None)
+    _close_all_coroutines(loop.network.incarnations())
+    loop.network.forget()
+    loop.close()
+    asyncio.set_event_loop(None)
+    if collect_garbage:
+        gc.collect()
 
 
 def _close_all_coroutines(incarnations: Sequence[Incarnation]) -> None:
@@ -168,17 +170,13 @@ def _close_all_coroutines(incarnations: Sequence[Incarnation]) -> None:
         incarnation.runq.clear()
 
 
-@contextlib.contextmanager
-def _suppress_teardown_errors() -> Any:
-    """Suppress the logs, warnings and errors from closing unfinished coroutines."""
-    hook = sys.unraisablehook
-    sys.unraisablehook = lambda _: None
-    disabled = logging.root.manager.disable
-    logging.disable(logging.CRITICAL)
-    try:
-        with warnings.catch_warnings():
-            warnings.simplefilter("ignore")
-            yield
-    finally:
-        logging.disable(disabled)
-        sys.unraisablehook = hook
+def _silence_run(patches: Patches) -> None:
+    """Suppress the logs, warnings and errors from closing unfinished coroutines, but not those of other threads."""
+    patches.patch_function_in_run(sys, "unraisablehook", lambda _: None)
+    patches.patch_function_in_run(logging.Logger, "handle", lambda *_: None)
+    # Python calls only the method `match` of a filter's pattern.
+    any_message_of_run = SimpleNamespace(match=lambda _: patches.is_in_run())
+    ignore = ("ignore", any_message_of_run, Warning, None, 0)
+    filters: Any = warnings.filters
+    filters.insert(0, ignore)
+    patches.add_undo_callback(lambda: filters.remove(ignore) if ignore in filters else None)

@@ -23,14 +23,30 @@ def make_aiokafka_deterministic(loop: SimLoop, patches: Patches) -> None:
         if sys.flags.hash_randomization:
             # Sets of partitions iterate in the order of salted string hashes. Without salt, as
             # in a worker, the order is fixed already, and the built-in hash is faster.
-            patches.patch_attribute(structs.TopicPartition, "__hash__", _partition_hash)
+            patches.patch_function_in_run(structs.TopicPartition, "__hash__", _partition_hash)
         # `ClusterMetadata.brokers()` is a set of these tuples. Their rack may be None, and the
         # hash of None is an address before Python 3.12.
-        patches.patch_attribute(structs.BrokerMetadata, "__hash__", _broker_hash)
+        patches.patch_function_in_run(structs.BrokerMetadata, "__hash__", _broker_hash)
     producer = sys.modules.get("aiokafka.producer.producer")
     if producer is not None:
-        # aiokafka builds client ids from this counter, which is global to the process.
-        patches.patch_attribute(producer.AIOKafkaProducer, "_PRODUCER_CLIENT_ID_SEQUENCE", 0)
+        _ClientIdCounter(producer.AIOKafkaProducer, patches)
+
+
+class _ClientIdCounter:
+    """Replaces the number from which aiokafka builds client ids, so that each run counts from 0."""
+
+    def __init__(self, producer_class: Any, patches: Patches) -> None:
+        self._patches = patches
+        self._counts = {True: 0, False: producer_class._PRODUCER_CLIENT_ID_SEQUENCE}  # by `is_in_run`
+        producer_class._PRODUCER_CLIENT_ID_SEQUENCE = self
+        patches.add_undo_callback(lambda: setattr(producer_class, "_PRODUCER_CLIENT_ID_SEQUENCE", self._counts[False]))
+
+    def __iadd__(self, step: int) -> _ClientIdCounter:
+        self._counts[self._patches.is_in_run()] += step
+        return self
+
+    def __str__(self) -> str:
+        return str(self._counts[self._patches.is_in_run()])
 
 
 def mark_clients_closed(loop: SimLoop) -> None:
@@ -44,11 +60,14 @@ def mark_clients_closed(loop: SimLoop) -> None:
     from aiokafka import AIOKafkaConsumer, AIOKafkaProducer
     from aiokafka.conn import AIOKafkaConnection
 
-    kinds = (AIOKafkaConnection, AIOKafkaConsumer, AIOKafkaProducer)
-    # `get_objects` omits objects from before the run, because they are frozen.
-    for client in gc.get_objects():
+    kinds: list[type] = [AIOKafkaConnection, AIOKafkaConsumer, AIOKafkaProducer]
+    for kind in kinds:  # the list grows meanwhile
+        kinds += kind.__subclasses__()
+    # An instance refers to its class. Objects from before the run are omitted, because they are frozen.
+    # The references of `get_objects` would break a tuple that another thread is building.
+    for client in gc.get_referrers(*kinds):
         # `isinstance` would run the code of proxies.
-        if issubclass(type(client), kinds) and getattr(client, "_loop", None) is loop:
+        if type(client) in kinds and getattr(client, "_loop", None) is loop:
             # Clients check `_closed`, and connections check `_reader`.
             client._closed = True
             client._reader = None
@@ -66,7 +85,7 @@ def _patch_record_timestamps(loop: SimLoop, patches: Patches) -> None:
             timestamp = loop.wall_ns() // 1_000_000
         return real(self, timestamp=timestamp, **kw)
 
-    patches.patch_attribute(module.BatchBuilder, "append", append_with_virtual_timestamp)
+    patches.patch_function_in_run(module.BatchBuilder, "append", append_with_virtual_timestamp)
 
 
 _topic_hashes: dict[str, int] = {}
