@@ -1,0 +1,112 @@
+"""Judge the waits with generated services and tests. The exit code is 1 if a seed is wrong or fails.
+
+python -m tests.wait_judge --seeds 0:3000 --output now.jsonl
+python -m tests.wait_judge --seeds 0:300 --sockets --jobs 8
+python -m tests.wait_judge --seeds 0:3000 --source ../minikafka-0.8.0 --output before.jsonl
+python -m tests.wait_judge --read now.jsonl --compare before.jsonl
+python -m tests.wait_judge --seeds 17:18 --explain
+"""
+
+from __future__ import annotations
+
+import argparse
+import json
+import multiprocessing
+import os
+import sys
+from collections import defaultdict
+from collections.abc import Iterator
+from concurrent.futures import ProcessPoolExecutor
+from functools import partial
+from pathlib import Path
+from typing import Any
+
+from tests.wait_judge.workers import judge_seed, prepare
+
+Result = dict[str, Any]
+
+
+def parse_arguments() -> argparse.Namespace:
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("--seeds", default="0:100", metavar="FIRST:END")
+    parser.add_argument("--sockets", action="store_true", help="use real sockets and all three client libraries")
+    parser.add_argument("--jobs", type=int, default=1, help="how many seeds run at once; those on sockets mostly wait")
+    parser.add_argument("--source", type=lambda path: Path(path).resolve(), help="the source tree of another release")
+    parser.add_argument("--bug", help="plant this bug of planted_bugs.py")
+    parser.add_argument("--explain", action="store_true", help="print each plan, and all that happened")
+    parser.add_argument("--output", type=Path, help="write the verdicts to this file")
+    parser.add_argument("--read", type=Path, help="read the verdicts from this file, instead of running seeds")
+    parser.add_argument("--compare", type=Path, help="name the seeds that are right in this file, but not now")
+    return parser.parse_args()
+
+
+def run_seeds(options: argparse.Namespace) -> Iterator[Result]:
+    os.environ["PYTHONHASHSEED"] = "0"  # aiokafka iterates over sets
+    seeds = range(*map(int, options.seeds.split(":")))
+    context = multiprocessing.get_context("spawn")
+    with (
+        ProcessPoolExecutor(options.jobs, context, prepare, (options.source, options.bug)) as pool,
+        Path(options.output or os.devnull).open("w", buffering=1, encoding="utf-8") as file,
+    ):
+        for result in pool.map(partial(judge_seed, sockets=options.sockets, explain=options.explain), seeds):
+            file.write(json.dumps(result) + "\n")
+            if options.explain:
+                print(result.get("explanation"), *result["verdicts"], sep="\n")
+            yield result
+
+
+def read_results(path: Path) -> list[Result]:
+    return [json.loads(line) for line in path.read_text("utf-8").splitlines()]
+
+
+def faults(result: Result) -> list[Result]:
+    return [verdict for verdict in result["verdicts"] if verdict["fault"]]
+
+
+def print_counts(results: list[Result]) -> int:
+    """Print the calls of each kind of fault with their first seeds, and return the number of bad seeds."""
+    seeds = defaultdict(list)
+    for result in results:
+        if result["error"]:
+            seeds[f"failed: {result['error'][:100]}"].append(result["seed"])
+        for verdict in faults(result):
+            label = f"exception, {verdict['exception']}" if verdict["exception"] else f"WRONG, {verdict['kind']}"
+            seeds[f"{label}: {verdict['wait']} {verdict['fault']}"].append(result["seed"])
+    for label, numbers in sorted(seeds.items()):
+        print(f"{len(numbers):5}  {label}  (seeds {' '.join(map(str, list(dict.fromkeys(numbers))[:6]))})")
+    wrong = sum(any(not verdict["exception"] for verdict in faults(result)) for result in results)
+    failed = sum(result["error"] is not None for result in results)
+    calls = sum(len(result["verdicts"]) for result in results)
+    seconds = sum(result["processor_s"] for result in results)
+    print(f"{len(results)} seeds, {calls} calls, {seconds:.0f} s of processor time: {wrong} wrong, {failed} failed")
+    return wrong + failed
+
+
+def print_regressions(results: list[Result], earlier: list[Result]) -> None:
+    """Name the seeds that had no fault, and have one now in a wait that both runs called."""
+    right = {
+        (result["seed"], result["sockets"]): {(verdict["step"], verdict["wait"]) for verdict in result["verdicts"]}
+        for result in earlier
+        if not faults(result) and not result["error"]
+    }
+    shared = [result for result in results if (result["seed"], result["sockets"]) in right]
+    worse = defaultdict(list)
+    for result in shared:
+        for verdict in faults(result):
+            if (verdict["step"], verdict["wait"]) in right[result["seed"], result["sockets"]]:
+                label = f"the exception {verdict['exception']!r}" if verdict["exception"] else "WRONG"
+                worse[f"{label}: {verdict['wait']} {verdict['fault']}"].append(result["seed"])
+    print(f"{len(shared)} of these seeds were right in the other run. Now with a fault: {dict(worse) or 'none'}")
+
+
+def main() -> int:
+    options = parse_arguments()
+    results = read_results(options.read) if options.read else list(run_seeds(options))
+    bad = print_counts(results)
+    if options.compare:
+        print_regressions(results, read_results(options.compare))
+    return int(bad > 0)
+
+
+if __name__ == "__main__":
+    sys.exit(main())
