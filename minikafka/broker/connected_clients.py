@@ -2,12 +2,19 @@
 
 from __future__ import annotations
 
-from collections import deque
 from collections.abc import Iterable, Iterator, Mapping
 from typing import Any
 
-from minikafka.broker.requests.consumer_fetches import NO_POSITION, RECENT_READERS_MAX, PartitionFetch, Reader
+from minikafka.broker.requests.consumer_fetches import (
+    NO_POSITION,
+    FetchHistory,
+    PartitionFetch,
+    PartitionReading,
+    Reader,
+)
 from minikafka.core.base.clock import Clock
+from minikafka.core.base.deferred import Deferred
+from minikafka.core.base.ids import Offset
 from minikafka.core.metadata.image import MetadataImage
 
 PARTITIONS_MAX = 100_000
@@ -20,39 +27,64 @@ class ConnectedClients:
     Attributes:
         software: the name and version of the client's library (KIP-511).
         transactional_ids: the id that the connection has used last.
-        recent_readers: the connections that began to fetch last, at any broker of the cluster.
+        history: the fetches at any broker of the cluster.
     """
 
     def __init__(self, clock: Clock) -> None:
         self._clock = clock
         self.software: dict[int, tuple[str, str]] = {}
         self.transactional_ids: dict[int, str] = {}
-        self.recent_readers: deque[Reader] = deque(maxlen=RECENT_READERS_MAX)
+        self.history = FetchHistory()
         self._readers: dict[int, Reader] = {}
+        self._waiting_fetches: dict[int, Deferred[Any]] = {}
 
     def record_fetch_time(
         self, connection_id: int, record_id: int, client_id: str | None, partitions: Mapping[Any, object]
-    ) -> None:
+    ) -> Reader:
         """Store the time of a consumer's fetch; the keys are (topic name or id, index)."""
         now_ms = self._clock.unadvanced_monotonic_ms()
         reader = self._readers.get(connection_id)
         if reader is None or len(reader.fetch_times) > PARTITIONS_MAX:
-            reader = self._readers[connection_id] = Reader(record_id, client_id or "", now_ms, {})
-            self.recent_readers.append(reader)
+            reader = self._readers[connection_id] = Reader(record_id, client_id or "", now_ms)
+            self.history.recent_readers.append(reader)
+        reader.last_ms = now_ms
         reader.fetch_times.update(dict.fromkeys(partitions, now_ms))
+        return reader
+
+    def record_fetch_offset(self, reader: Reader, key: tuple[Any, int], offset: Offset, image: MetadataImage) -> None:
+        """Store the offset at which a consumer fetches a partition, if it is the lowest so far."""
+        reading = reader.readings.get(key)
+        if reading is None:
+            label, index = key
+            topic = image.topics.get(image.topic_names.get(label, label))
+            if topic is not None:
+                reading = reader.readings[key] = PartitionReading(reader, reader.last_ms, offset)
+                self.history.add_reading(topic.topic_id, index, reading)
+        elif reading.lowest_offset is not None and offset < reading.lowest_offset:
+            reading.lowest_offset = offset
+
+    def record_waiting_fetch(self, connection_id: int, answer: Deferred[Any]) -> None:
+        """Note that the connection's last fetch waits until it has this answer."""
+        if connection_id in self._readers:  # a follower is no reader
+            self._waiting_fetches[connection_id] = answer
 
     def record_refused_position(self, connection_id: int, keys: Iterable[tuple[Any, int]]) -> None:
         """Note that the last fetch of a partition, which may have any of these keys, proves no position."""
         reader = self._readers.get(connection_id)
-        if reader is not None:
-            reader.fetch_times.update({key: NO_POSITION for key in keys if key in reader.fetch_times})
+        for key in keys:
+            if reader is not None and key in reader.fetch_times:
+                reader.fetch_times[key] = NO_POSITION
+                # The consumer begins again where its reset takes it, perhaps in a new topic of this name.
+                if (reading := reader.readings.pop(key, None)) is not None:
+                    reading.lowest_offset = None
 
     def last_fetches(self, image: MetadataImage) -> Iterator[PartitionFetch]:
         """Yield each connection's last fetch of each partition, except for topic ids that `image` lacks."""
-        for reader in self._readers.values():
-            yield from reader.last_fetches(image.topic_names)
+        for connection_id, reader in self._readers.items():
+            answer = self._waiting_fetches.get(connection_id)
+            yield from reader.last_fetches(image.topic_names, is_waiting=answer is not None and not answer.done)
 
     def on_disconnect(self, connection_id: int) -> None:
         """Forget the client of a closed connection."""
-        for table in (self.software, self.transactional_ids, self._readers):
+        for table in (self.software, self.transactional_ids, self._readers, self._waiting_fetches):
             table.pop(connection_id, None)

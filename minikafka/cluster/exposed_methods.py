@@ -76,14 +76,20 @@ class WaitForGroup(WaitCall, frozen=True):
 
 
 class WaitConsumed(WaitCall, frozen=True):
-    """Wait until a group has committed all records of its topics.
+    """Wait until a group has committed every record that it is going to read.
 
     Args:
         group: id of the group.
+        topics: only these topics count; the default is all topics of the group.
     """
 
     name = "wait_consumed"
     group: str
+    topics: list[str] | None = None
+
+    def apply(self, target: Any) -> Any:
+        """Call the method, whose `topics` follow `timeout`."""
+        return target.wait_consumed(self.group, self.timeout, topics=self.topics)
 
 
 class WaitForRecords(WaitCall, frozen=True):

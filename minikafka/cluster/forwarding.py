@@ -12,10 +12,12 @@ from contextvars import ContextVar
 from functools import wraps
 from typing import Any, Concatenate, ParamSpec, TypeVar, cast, overload
 
-from minikafka.cluster.polling import add_blocked_loop_hint
+from minikafka.cluster.polling import add_blocked_loop_hint, hide_frames_of_wait_timeout, is_wait_timeout
 from minikafka.cluster.runtime.loop_thread import LoopThread
 from minikafka.cluster.runtime.shared_process import SHARED_PROCESS
 from minikafka.core.base.arguments import is_async
+
+__tracebackhide__ = hide_frames_of_wait_timeout
 
 P = ParamSpec("P")
 T = TypeVar("T")
@@ -55,8 +57,10 @@ def cluster_method(method: F) -> F:
         _end_races(self)
         try:
             result = await method(self, *args, **kwargs)
-        except Exception:  # a cancellation must not wait
+        except Exception as error:  # a cancellation must not wait
             await SHARED_PROCESS.flush_logs_without_blocking()
+            if is_wait_timeout(error):
+                error.__traceback__ = None  # the inner frames would hide the test's own line
             raise
         _end_races(self)  # those that began during a wait
         await SHARED_PROCESS.flush_logs_without_blocking()

@@ -37,6 +37,7 @@ _UNFINISHED_S = 0.5
 KAFKA_SESSION_MS = 9_000
 """Kafka's default of `broker.session.timeout.ms`."""
 
+_TIMED_OUT = "timed out after"
 _IN_LOOP = (
     "This wait blocked the event loop that runs in this thread, so the loop's own tasks stood "
     "still meanwhile. In `async def` code use minikafka.AsyncCluster, or the pytest fixture "
@@ -200,6 +201,7 @@ class ConditionPoller:
         Raises:
             TimeoutError: something is still missing, and the time is up.
         """
+        __tracebackhide__ = hide_frames_of_wait_timeout
         began_s = 0.0 if self._processor_time is None else self._processor_time()
         try:
             missing = self._condition()
@@ -213,7 +215,7 @@ class ConditionPoller:
         if self._processor_time is not None and not self.is_unfinished:
             self.rest_s = self._pace.delay_before_next_check_s(self._processor_time() - began_s)
         if self.seconds_until_timeout <= (-_UNFINISHED_S if self.is_unfinished else 0):
-            heading = f"timed out after {self._timeout_s:g} s: {escape_control_characters(missing)}"
+            heading = f"{_TIMED_OUT} {self._timeout_s:g} s: {escape_control_characters(missing)}"
             details: list[str] = []
             if isinstance(self._condition, Detailed):
                 details = lines_or_error("details", self._condition.details)
@@ -289,6 +291,16 @@ def is_retriable_error(error: KafkaError | ConnectionLost) -> bool:
     # A client that cannot reach a broker connects again, although Kafka does not call
     # BROKER_NOT_AVAILABLE retriable.
     return isinstance(error, ConnectionLost) or error.retriable or error.code == ErrorCode.BROKER_NOT_AVAILABLE
+
+
+def is_wait_timeout(error: object) -> bool:
+    """Return True for the error of a wait whose time is up, in whose traceback only the caller's frames matter."""
+    return isinstance(error, TimeoutError) and str(error).startswith(_TIMED_OUT)
+
+
+def hide_frames_of_wait_timeout(excinfo: Any) -> bool:
+    """Tell pytest to leave out a frame if a wait has timed out. This is a module's `__tracebackhide__`."""
+    return excinfo is not None and is_wait_timeout(excinfo.value)
 
 
 def add_blocked_loop_hint(error: TimeoutError) -> TimeoutError:

@@ -20,7 +20,12 @@ from minikafka.cluster.forwarding import Blocking, as_blocking_method, forward_w
 from minikafka.cluster.importing.importer import ImportSource
 from minikafka.cluster.initial_topics import TopicsInput
 from minikafka.cluster.local_requests import CLIENT_ID
-from minikafka.cluster.polling import Condition, ConditionPoller, add_blocked_loop_hint
+from minikafka.cluster.polling import (
+    Condition,
+    ConditionPoller,
+    add_blocked_loop_hint,
+    hide_frames_of_wait_timeout,
+)
 from minikafka.cluster.runtime.loop_thread import LoopThread
 from minikafka.cluster.timing.cluster_clock import ClusterClock
 from minikafka.cluster.waits.conditions import predicate_condition
@@ -34,6 +39,9 @@ if TYPE_CHECKING:
     from minikafka.cluster.sync_client import SyncClient
     from minikafka.cluster.views.event_log import EventLog
     from minikafka.cluster.views.partition_state import Record
+
+
+__tracebackhide__ = hide_frames_of_wait_timeout
 
 
 class SyncNetwork(Blocking):
@@ -224,7 +232,6 @@ class Cluster(Blocking):
 
         `where` runs in your thread, so it may block, for example to ask the schema registry.
         """
-        __tracebackhide__ = True
         if where is None:
             return self._wait_for_all_records(topic, count, timeout)
         from minikafka.cluster.waits.log_progress import MatchingRecordsCondition

@@ -67,6 +67,7 @@ _BOUNDED: Mapping[Any, Any] = {
     tuple[Endpoint, ...]: Annotated[list[Id | _Name], Meta(min_length=1, max_length=BROKERS_MAX)],
     str: _Name,
     str | None: _Name | None,
+    list[str] | None: Annotated[list[_Name], Meta(min_length=1, max_length=1_000)] | None,
     int: Id,
     float: _Amount,
     int | None: Id | None,

@@ -181,6 +181,10 @@ def pytest_runtest_makereport(item: pytest.Item) -> Generator[None, Any, None]:
         from minikafka.pytest_plugin.stray_writes import note_stray_writes
 
         note_stray_writes(report)
+    if "minikafka.cluster.waits.doubts" in sys.modules:
+        from minikafka.pytest_plugin.doubtful_waits import note_doubtful_waits
+
+        note_doubtful_waits(report)
 
 
 def pytest_terminal_summary(terminalreporter: Any) -> None:

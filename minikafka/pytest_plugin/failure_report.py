@@ -31,11 +31,27 @@ def add_cluster_sections(item: pytest.Item, report: pytest.TestReport) -> None:
     # The session's cluster is registered first, but the test's own cluster matters most.
     registered = reversed(getattr(item, "_minikafka_clusters", ()))
     used = [cluster for cluster, was_used in registered if was_used()]
-    for index, cluster in enumerate(used):
+    states = _without_state_in_error([_describe_cluster(cluster) for cluster in used], report)
+    for index, (cluster, state) in enumerate(zip(used, states, strict=True)):
         heading = f"Another Kafka cluster, at {cluster.bootstrap_servers}" if index else "Kafka cluster"
-        report.sections.append((heading, _describe_cluster(cluster)))
+        report.sections.append((heading, state))
     if used and (leftovers := _describe_clients_of_earlier_tests()):
         report.sections.append(("Kafka clients that earlier tests have left open", leftovers))
+
+
+def _without_state_in_error(states: list[str], report: pytest.TestReport) -> list[str]:
+    """Shorten the state of the cluster whose wait has timed out to what the error does not show."""
+    from minikafka.cluster.waits.summary import without_shown_lines
+
+    error = report.longreprtext
+    if "TimeoutError: timed out after" not in error or not states:
+        return states
+    shown = {line.removeprefix("E ").strip() for line in error.splitlines()}
+    shortened = [without_shown_lines(state, shown) for state in states]
+    waited = max(range(len(states)), key=lambda index: len(states[index]) - len(shortened[index]))
+    if shortened[waited] != states[waited]:
+        states[waited] = f"besides the state in the error above:\n{shortened[waited] or 'nothing has changed'}"
+    return states
 
 
 def _describe_clients_of_earlier_tests() -> str:

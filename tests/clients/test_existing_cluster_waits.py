@@ -59,12 +59,21 @@ def test_group_without_offsets_gets_time_for_its_positions(kafka, existing, prot
 
 
 @each_protocol
-def test_group_with_offsets_is_ready_at_once(kafka, existing, protocol, caplog):
+def test_old_commit_is_no_position(kafka, existing, protocol, caplog):
     commit_offset(kafka, "billing", "orders", 0)
     with billing(kafka, protocol, "orders"):
         kafka.wait_for_group("billing", timeout=PATIENCE_S)
         existing.wait_for_group("billing", timeout=0)
-    assert not caplog.messages
+    assert "may not have their positions yet" in caplog.text
+
+
+def test_wait_consumed_can_be_limited_to_topics(kafka, existing):
+    commit_offset(kafka, "billing", "orders", 0)
+    kafka.produce("orders", "one coffee")
+    existing.wait_consumed("billing", timeout=PATIENCE_S, topics=["refunds"])
+    kafka.produce("refunds", "one coffee")
+    with pytest.raises(TimeoutError, match="everything: refunds-0 ends at offset 1 and has no committed offset\n"):
+        existing.wait_consumed("billing", timeout=0.1, topics=["refunds"])
 
 
 def test_group_that_has_not_assigned_a_partition_is_in_doubt(kafka, existing, caplog):
@@ -80,7 +89,7 @@ def test_group_that_has_not_assigned_a_partition_is_in_doubt(kafka, existing, ca
 
 @each_protocol
 def test_member_that_leaves_before_it_has_had_its_time_is_not_ready(kafka, existing, protocol, monkeypatch):
-    doubt_about_members = remote_groups.SettlingGroup.doubt_about_members
+    doubt_about_members = remote_groups.SettlingGroup.doubt
     with billing(kafka, protocol, "orders") as consumer:
 
         def look_and_leave(*arguments):
@@ -89,7 +98,7 @@ def test_member_that_leaves_before_it_has_had_its_time_is_not_ready(kafka, exist
             kafka.wait_until(lambda: not kafka.group("billing").members, PATIENCE_S)
             return doubt
 
-        monkeypatch.setattr(remote_groups.SettlingGroup, "doubt_about_members", look_and_leave)
+        monkeypatch.setattr(remote_groups.SettlingGroup, "doubt", look_and_leave)
         with pytest.raises(TimeoutError, match="has 0 members"):
             existing.wait_for_group("billing", timeout=5)
 
@@ -101,7 +110,7 @@ def test_topic_of_a_member_that_has_left_counts_until_another_member_replaces_it
         consumer.commit(offsets=[TopicPartition("orders", 0, 0)], asynchronous=False)
         getattr(existing, look)("billing")
     kafka.produce("refunds", "one coffee")
-    with pytest.raises(TimeoutError, match="refunds-0 at None of 1"):
+    with pytest.raises(TimeoutError, match="refunds-0 ends at offset 1 and has no commit"):
         existing.wait_consumed("billing", timeout=0.1)
 
     with billing(kafka, protocol, "orders"):

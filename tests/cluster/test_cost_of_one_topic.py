@@ -5,6 +5,7 @@ The cost is the number of executed lines, because a count of calls misses plain 
 
 from __future__ import annotations
 
+import asyncio
 import inspect
 import sys
 from contextlib import asynccontextmanager
@@ -13,8 +14,9 @@ from functools import partial
 import pytest
 
 from minikafka import AsyncCluster
-from minikafka.cluster.client.cluster_connections import RemoteCluster
+from minikafka.cluster.client.cluster_connections import CLIENT_ID, RemoteCluster
 from minikafka.cluster.internals import admin_of
+from minikafka.cluster.polling import cancel_and_wait
 from minikafka.cluster.views.fetched_records import fetch_request
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import TopicPartition
@@ -74,18 +76,21 @@ async def heartbeat(cluster, group, topic, epoch):
         "topic_partitions": [],
     }
     broker = await cluster.coordinator(group=group)
-    response = await cluster.client().call(broker, "ConsumerGroupHeartbeat", 1, request)
+    response = await cluster.client(client_id=CLIENT_ID).call(broker, "ConsumerGroupHeartbeat", 1, request)
     assert not response.error_code
 
 
 @asynccontextmanager
 async def reader_of(cluster, topic):
-    """Keep a connection open that has fetched the topic once."""
+    """Keep a fetch waiting at the end of the topic, with the client id that `heartbeat` has."""
     remote = await RemoteCluster.connect(cluster.bootstrap_servers)
+    request = fetch_request({TopicPartition(topic, 0): len(cluster.records(topic))}, 20_000)
+    fetching = asyncio.create_task(remote.fetch(cluster.leader(topic, 0), request))
     try:
-        await remote.fetch(cluster.leader(topic, 0), fetch_request({TopicPartition(topic, 0): 0}, 0))
+        await cluster.wait_for_reader(topic, PATIENCE_S)
         yield
     finally:
+        await cancel_and_wait(fetching)
         await remote.close()
 
 
@@ -114,13 +119,13 @@ async def use_methods(api, costs):
     await use("log_bytes", 1, TOPIC, 0)
     await use("wait_in_sync", TOPIC)
     await use("wait_for_leader", TOPIC)
-    async with reader_of(cluster, TOPIC):
-        await use("wait_for_reader", TOPIC)
     await use("compact", TOPIC)
     await commit(cluster, "billing", TOPIC, 1)
     await heartbeat(cluster, "billing", TOPIC, 0)
-    for name in ("wait_for_group", "wait_consumed", "group"):
-        await use(name, "billing")
+    async with reader_of(cluster, TOPIC):
+        await use("wait_for_reader", TOPIC)
+        for name in ("wait_for_group", "wait_consumed", "group"):
+            await use(name, "billing")
     await use("coordinator", group="billing")
     await heartbeat(cluster, "billing", TOPIC, -1)
     await admin_of(cluster).delete_group("billing")
@@ -159,11 +164,11 @@ async def use_routes(api, costs):
     await use("change_topic_configs", config=CONFIG)
     await use("wait_in_sync", topic=TOPIC)
     await use("wait_for_leader", topic=TOPIC)
-    async with reader_of(cluster, TOPIC):
-        await use("wait_for_reader", topic=TOPIC)
     await use("reset_offsets", group="billing", topic=TOPIC, to="latest")
     await heartbeat(cluster, "billing", TOPIC, 0)
-    await use("wait_for_group", group="billing")
+    async with reader_of(cluster, TOPIC):
+        await use("wait_for_reader", topic=TOPIC)
+        await use("wait_for_group", group="billing")
     await use("wait_consumed", group="billing")
     await use("replicas")
     await use("replica_record", "?offset=0")

@@ -61,6 +61,9 @@ def as_command(up: Up, name: str, arguments: dict[str, Any]) -> None:
     words = ["wait", cli_command_for_method(name)] if KINDS[name] in WAIT_CALLS else [cli_command_for_method(name)]
     for field, _ in KINDS[name].arguments():
         if (value := arguments.get(field.name)) is not None:
+            if field.name == "topics":
+                words += [word for topic in value for word in ("--topic", topic)]
+                continue
             text = ",".join(map(str, value)) if isinstance(value, list) else str(value)
             words += [text] if field.required else [f"--{field.name}", text]
     if main([*words, "--http", up.url]):
@@ -184,6 +187,9 @@ def use_group(target: Target) -> None:
         target.waits_for(lambda: consumer.poll(PATIENCE_S), "wait_for_group", group="billing")
         target.do("wait_for_reader", topic="orders", timeout=PATIENCE_S)
         target.waits_for(lambda: consumer.commit(asynchronous=False), "wait_consumed", group="billing")
+        target.do("wait_consumed", group="billing", topics=["orders"])
+        with pytest.raises(Refused):
+            target.do("wait_consumed", group="billing", topics=["missing", "orders"], timeout=0)
     for broker in (1, 2):
         target.do("move_leader", topic="orders", partition=0, to=broker)
         assert target.partition()["leader"] == broker

@@ -169,7 +169,7 @@ def test_lag_and_record_count_are_unknown_while_the_leader_is_down(kafka, observ
     assert str(observer.group("billing")).endswith("lag unknown")
     with pytest.raises(TimeoutError, match="the lag of group 'billing' is unknown"):
         observer.wait_until(lambda: observer.group("billing").lag == 0, timeout=0)
-    with pytest.raises(TimeoutError, match="orders-0 at 1 of an unknown end"):
+    with pytest.raises(TimeoutError, match="orders-0 has no running leader"):
         observer.wait_consumed("billing", timeout=0)
     with pytest.raises(TimeoutError, match=r"(?s)no running leader.*records unknown"):
         observer.wait_for_records("orders", 1, timeout=0)

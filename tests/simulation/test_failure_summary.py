@@ -65,8 +65,9 @@ async def test_timed_out_wait_says_that_a_group_began_behind_the_record(s):
     async with consumer(s, enable_auto_commit=False):
         await s.cluster.wait_for_group("billing")
         with pytest.raises(TimeoutError) as timeout:
-            await s.cluster.wait_consumed("billing", 2)
+            await s.cluster.wait_for_records("orders", 2, 2)
     text = str(timeout.value)
+    assert text.index("group billing began to read") < text.index("brokers up")
     assert (
         "(connected): fetched orders-0 from offset 1, which was the end of the log, so it skipped the earlier records, "
         "and got no data" in text

@@ -118,7 +118,9 @@ async def leave_a_refund_behind(s):
     await s.cluster.produce("refunds", "ignored")
     await kill(s, service)
     await s.wait_until(lambda: not s.cluster.group("billing").members, 120)
-    with pytest.raises(TimeoutError, match=r"(?s)refunds-0 at None of 1.*group billing: Empty, 0 members, lag 1"):
+    with pytest.raises(
+        TimeoutError, match=r"(?s)refunds-0 ends at offset 1 and has no commit.*group billing: Empty, 0 members, lag 1"
+    ):
         await s.cluster.wait_consumed("billing", 1)
 
 
@@ -126,7 +128,7 @@ async def leave_a_refund_behind(s):
 async def test_abandoned_topic_counts_also_for_the_next_coordinator(s):
     await leave_a_refund_behind(s)
     await s.cluster.crash(await s.cluster.coordinator(group="billing"))
-    with pytest.raises(TimeoutError, match="refunds-0 at None of 1"):
+    with pytest.raises(TimeoutError, match="refunds-0 ends at offset 1 and has no commit"):
         await s.cluster.wait_consumed("billing", 30)
 
 
@@ -154,7 +156,7 @@ async def test_topic_that_is_not_assigned_yet_counts(s):
             start_service(s, "refunds", ["refunds"])
             await s.wait_until(lambda: len(s.cluster.group("billing").members) == 2)
             await s.cluster.produce("orders", "one")
-            with pytest.raises(TimeoutError, match="refunds-0 at None of 1"):
+            with pytest.raises(TimeoutError, match="refunds-0 ends at offset 1 and has no commit"):
                 await s.cluster.wait_consumed("billing", 0)
 
 
@@ -169,7 +171,7 @@ async def test_topics_of_a_regular_expression_count_after_the_member_has_left(s)
         epoch = (await call_coordinator(s, "ConsumerGroupHeartbeat", 1, beat)).member_epoch
         await s.sleep(1)
     await call_coordinator(s, "ConsumerGroupHeartbeat", 1, request | {"member_epoch": -1})
-    with pytest.raises(TimeoutError, match="refunds-0 at None of 1"):
+    with pytest.raises(TimeoutError, match="refunds-0 ends at offset 1 and has no commit"):
         await s.cluster.wait_consumed("billing", 20)
 
 
@@ -321,7 +323,7 @@ async def test_report_names_the_settings_in_which_consumers_differ_from_what_the
 async def test_report_does_not_claim_that_a_client_without_a_connection_has_exited(s):
     async with consumer(s, group_id="billing"):
         await s.sleep(1)
-        assert lines(s, r"\(disconnected\): .* or its library keeps no connection until it subscribes")
+        assert lines(s, r"\(disconnected\): completed no Produce or Fetch$")
 
 
 @simulated

@@ -87,6 +87,21 @@ def add_member_to_history(context: RequestContext, group_id: str, member_id: str
         history.record_subscription((group_id, member_id), topics)
 
 
+def add_offset_user_to_history(
+    context: RequestContext, group_id: str, asked: Iterable[TopicPartition] = (), *, commits: bool = False
+) -> None:
+    """Record for the waits that a connection asks for a group's offsets in some partitions, or commits offsets."""
+    if context.connection_record_id:
+        now_ms = context.broker.clock.unadvanced_monotonic_ms()
+        user = context.broker.groups.history.record_offset_request(
+            group_id, context.client_id or "", context.connection_record_id, now_ms
+        )
+        for partition in asked:
+            user.asked_ms.setdefault(partition, now_ms)
+        if commits and user.first_commit_ms is None:
+            user.first_commit_ms = now_ms
+
+
 def format_client_host(context: RequestContext) -> str:
     """Return a client's address as Java prints it: with a slash after the empty host name."""
     return f"/{context.client_host}"

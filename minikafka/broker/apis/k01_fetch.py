@@ -29,7 +29,7 @@ Versions
 
 from __future__ import annotations
 
-from collections.abc import Collection
+from collections.abc import Collection, Mapping
 from functools import partial
 
 from minikafka.broker.apis.leader_hints import current_leader, with_leader_endpoint
@@ -121,10 +121,7 @@ def _fetch(request: FetchRequest, context: RequestContext) -> FetchResponse | De
     if request.replica_id >= 0:
         _record_follower_progress(request, context, targets, session)
     elif context.connection_id:
-        partitions = requested if session is None else session.targets
-        broker.clients.record_fetch_time(
-            context.connection_id, context.connection_record_id, context.client_id, partitions
-        )
+        _record_consumer_fetch(request, context, requested if session is None else session.targets, targets, idle)
     operation = FetchOperation(
         request,
         targets,
@@ -151,6 +148,7 @@ def _fetch(request: FetchRequest, context: RequestContext) -> FetchResponse | De
             session.parked = operation
         deadline_ms = context.received_ms + request.max_wait_ms
         broker.purgatory.watch(operation, conditions, deadline_ms)
+        broker.clients.record_waiting_fetch(context.connection_id, operation.answer)
         return operation.answer
     return operation.answer.result()
 
@@ -263,6 +261,28 @@ def _mark_unauthorized_partitions(
             if session is not None:
                 session.dirty.setdefault(key, target)
     return all(target.refused for target in targets.values())
+
+
+def _record_consumer_fetch(
+    request: FetchRequest,
+    context: RequestContext,
+    partitions: Mapping[TargetKey, object],
+    targets: Mapping[TargetKey, FetchTarget],
+    idle: IdlePartitionCache | None,
+) -> None:
+    """Record for the waits which partitions a consumer reads, and from which offsets."""
+    clients, image = context.broker.clients, context.broker.image
+    reader = clients.record_fetch_time(
+        context.connection_id, context.connection_record_id, context.client_id, partitions
+    )
+    reader.is_read_committed = request.isolation_level == READ_COMMITTED
+    for key, target in targets.items():
+        clients.record_fetch_offset(reader, key, target.fetch_offset, image)
+    # An idle partition is fetched at its end, which is the lowest offset only in the first fetch.
+    if idle is not None and not idle.requested.keys() <= reader.readings.keys():
+        for key, partition in idle.requested.items():
+            if partition is not None:
+                clients.record_fetch_offset(reader, key, partition.request.fetch_offset, image)
 
 
 def _record_follower_progress(

@@ -23,6 +23,7 @@ from __future__ import annotations
 from collections.abc import Container, Iterable, Mapping, Sequence
 from typing import TYPE_CHECKING, TypeAlias
 
+from minikafka.broker.apis.group_requests import add_offset_user_to_history
 from minikafka.broker.apis.registry import api_handler
 from minikafka.broker.context import RequestContext
 from minikafka.broker.purgatory import wait_for
@@ -115,14 +116,19 @@ async def _fetch_group_offsets(
         elsewhere = error.code in _LOOK_ELSEWHERE
         return (ErrorCode.NOT_COORDINATOR if elsewhere else error.code), []
     group_offsets = _GroupOffsets(offsets, unstable, context)
-    return (
-        ErrorCode.NONE,
-        group_offsets.all_topic_results() if topics is None else group_offsets.requested_topic_results(topics),
-    )
+    if topics is None:
+        return ErrorCode.NONE, group_offsets.all_topic_results()
+    results = group_offsets.requested_topic_results(topics)
+    add_offset_user_to_history(context, group_id, group_offsets.requested)
+    return ErrorCode.NONE, results
 
 
 class _GroupOffsets:
-    """The offsets of a group, and the partitions for which an open transaction has one."""
+    """The offsets of a group, and the partitions for which an open transaction has one.
+
+    Attributes:
+        requested: the partitions that `requested_topic_results` has returned without an error.
+    """
 
     def __init__(
         self,
@@ -130,6 +136,7 @@ class _GroupOffsets:
         unstable: Container[TopicPartition],
         context: RequestContext,
     ) -> None:
+        self.requested: list[TopicPartition] = []
         self._offsets = offsets
         self._unstable = unstable
         self._context = context
@@ -163,6 +170,7 @@ class _GroupOffsets:
             name = self._image.topic_names.get(topic_id) if by_id else topic.name
             if name is not None and self._may_describe(name):
                 shapes.append(self._topic_result(name, topic_id if by_id else ZERO_ID, partition_indexes))
+                self.requested += [TopicPartition(name, index) for index in partition_indexes]
                 continue
             code = ErrorCode.TOPIC_AUTHORIZATION_FAILED
             if name is None:

@@ -163,6 +163,7 @@ async def _fetch(request: ShareFetchRequest, context: RequestContext, session: S
     else:
         deadline_ms = context.received_ms + to_ms(request.max_wait)
         broker.purgatory.watch(fetch, fetch.wake_conditions(), deadline_ms)
+        broker.clients.record_waiting_fetch(context.connection_id, fetch.answer)
     fetched = await wait_for(fetch.answer)
     if context.connection_id:  # by now the partitions have their start offsets
         broker.clients.record_fetch_time(

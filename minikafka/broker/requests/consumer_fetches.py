@@ -1,14 +1,18 @@
-"""When a consumer's connection last fetched each of its partitions."""
+"""When the connections of consumers fetched each partition, and from which offset on."""
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections import deque
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass, field
 from typing import Any, NamedTuple
 
-from minikafka.core.base.ids import TopicId, TopicPartition
+from minikafka.core.base.ids import Offset, TopicId, TopicPartition
 
 RECENT_READERS_MAX = 100
 """The connections whose fetches a cluster keeps, even if they or their brokers have ended."""
+READ_PARTITIONS_MAX = 100_000
+"""The history forgets the readings of its oldest partition at this number."""
 NO_POSITION = -1
 """Takes the place of a fetch's time if the broker has refused its offset or its topic."""
 
@@ -20,6 +24,7 @@ class PartitionFetch(NamedTuple):
         connection: the id in `cluster.connections`.
         at_ms: the time of the fetch, or `NO_POSITION`.
         reading_since_ms: the time of the connection's first fetch of any partition.
+        is_waiting: True if the broker has not responded yet.
     """
 
     connection: int
@@ -27,25 +32,78 @@ class PartitionFetch(NamedTuple):
     partition: TopicPartition
     at_ms: int
     reading_since_ms: int
+    is_waiting: bool
 
 
-class Reader(NamedTuple):
+@dataclass(slots=True)
+class Reader:
     """A connection that has fetched.
 
-    Args:
-        fetch_times: the keys are (topic name or id, index).
+    Attributes:
+        since_ms, last_ms: the steady times of its first and its last fetch.
+        fetch_times, readings: the keys are (topic name or id, index).
     """
 
     connection: int
     client_id: str
     since_ms: int
-    fetch_times: dict[Any, int]
+    last_ms: int = 0
+    is_read_committed: bool = True
+    fetch_times: dict[Any, int] = field(default_factory=dict)
+    readings: dict[Any, PartitionReading] = field(default_factory=dict)
 
-    def last_fetches(self, topic_names: Mapping[TopicId, str]) -> Iterator[PartitionFetch]:
-        """Yield the last fetch of each partition, except for topic ids that have no name."""
+    def last_fetches(self, topic_names: Mapping[TopicId, str], *, is_waiting: bool = False) -> Iterator[PartitionFetch]:
+        """Yield the last fetch of each partition, except for topic ids that have no name.
+
+        Args:
+            is_waiting: True if the connection's last fetch has no response yet.
+        """
         for (topic, number), at_ms in self.fetch_times.items():
             name = topic if isinstance(topic, str) else topic_names.get(topic)
             if name is not None:
-                yield PartitionFetch(
-                    self.connection, self.client_id, TopicPartition(name, number), at_ms, self.since_ms
-                )
+                partition = TopicPartition(name, number)
+                is_part = is_waiting and at_ms == self.last_ms
+                yield PartitionFetch(self.connection, self.client_id, partition, at_ms, self.since_ms, is_part)
+
+
+@dataclass(slots=True)
+class PartitionReading:
+    """The fetches of one partition on one connection.
+
+    Attributes:
+        lowest_offset: the connection has got no record below it; None if the broker has refused its offset.
+    """
+
+    reader: Reader
+    began_ms: int
+    lowest_offset: Offset | None
+
+
+class FetchHistory:
+    """What consumers have fetched from any broker of a cluster. It outlasts their connections.
+
+    Attributes:
+        recent_readers: the connections that began to fetch last.
+    """
+
+    def __init__(self) -> None:
+        self.recent_readers: deque[Reader] = deque(maxlen=RECENT_READERS_MAX)
+        self._readings: dict[tuple[TopicId, int], list[PartitionReading]] = {}
+
+    def add_reading(self, topic_id: TopicId, index: int, reading: PartitionReading) -> None:
+        """Record that a connection has begun to fetch a partition."""
+        if len(self._readings) >= READ_PARTITIONS_MAX:
+            del self._readings[next(iter(self._readings))]
+        readings = self._readings.setdefault((topic_id, index), [])
+        readings.append(reading)
+        if len(readings) > RECENT_READERS_MAX:
+            # A later reading must not pass for the first one of its client, so it inherits the offset.
+            oldest = min(readings, key=lambda each: each.reader.last_ms)
+            readings[:] = [each for each in readings if each is not oldest]
+            heir = next((each for each in readings if each.reader.client_id == oldest.reader.client_id), None)
+            if heir is not None and heir.lowest_offset is not None and oldest.lowest_offset is not None:
+                heir.lowest_offset = min(heir.lowest_offset, oldest.lowest_offset)
+
+    def readings_of(self, topic_id: TopicId, index: int) -> Sequence[PartitionReading]:
+        """Return the latest readings of a partition, in the order in which they began."""
+        return self._readings.get((topic_id, index), ())

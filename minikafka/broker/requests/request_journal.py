@@ -12,7 +12,7 @@ from collections.abc import Callable, Sequence
 from contextlib import suppress
 from typing import TYPE_CHECKING, Any
 
-from minikafka.broker.requests.consumer_fetches import RECENT_READERS_MAX, Reader
+from minikafka.broker.requests.consumer_fetches import FetchHistory
 from minikafka.broker.requests.member_history import MemberHistory
 from minikafka.core.wire.codec import RequestHeader, decode_header
 from minikafka.core.wire.fetch import FetchResponse
@@ -135,18 +135,18 @@ class ClientTraffic:
     """The request journal, the history of group members and the fault rules, which all brokers of a cluster share.
 
     Attributes:
-        readers: the connections that began to fetch last. The journal lacks a fetch whose connection
+        fetches: what the consumers have fetched. The journal lacks a fetch whose connection
             has ended before the response.
         rules: None until the first rule is added, so that most clusters never import them.
         rules_added: the number of rules so far, including those that were removed.
     """
 
-    __slots__ = ("journal", "members", "readers", "rules", "rules_added")
+    __slots__ = ("fetches", "journal", "members", "rules", "rules_added")
 
     def __init__(self) -> None:
         self.journal = RequestJournal()
         self.members = MemberHistory()
-        self.readers: deque[Reader] = deque(maxlen=RECENT_READERS_MAX)
+        self.fetches = FetchHistory()
         self.rules: FaultRules | None = None
         self.rules_added = 0
 

@@ -29,6 +29,7 @@ _START_SECONDS = 30.0
 _WAIT_SECONDS = 600.0
 """More than the default of any wait."""
 _CONFIGS: Any = dict[str, Any] | None
+_NAMES: Any = list[str] | None
 _Power = Annotated[bool, typer.Option("--power", help="Also lose unflushed data; an alias of --mode power.")]
 
 
@@ -93,16 +94,20 @@ def _parameter_for_field(fault_class: type[Fault], field: FieldInfo, text: str) 
         return Parameter(field.name, Parameter.KEYWORD_ONLY, annotation=annotation)
     shown = field.type
     metavar = None
+    flag = field.name.replace("_", "-")
     if shown == _CONFIGS:
         shown = list[str] | None
         metavar = "KEY=VALUE"
+        text = f"{text} Can be repeated."
+    elif shown == _NAMES:
+        flag = flag.removesuffix("s")  # each use of the option names one
+        metavar = flag.upper()
         text = f"{text} Can be repeated."
     elif get_origin(shown) is Literal:
         metavar = "|".join(get_args(shown))
         shown = str
     elif field.default is None:
         shown = get_args(shown)[0] | None
-    flag = field.name.replace("_", "-")
     names = f"--{flag}/--no-{flag}" if field.default is True else f"--{flag}"
     option = typer.Option(names, metavar=metavar, help=text)
     annotation = Annotated[shown, option]
@@ -119,6 +124,8 @@ def _parse_fault_fields(fault_class: type[Fault], option_values: Mapping[str, An
             value = [int(part) if part.isdecimal() else part for part in parts]
         elif field.type == _CONFIGS:
             value = json.dumps(parse_key_value_pairs(f"--{field.name}", value)) if value else None
+        elif field.type == _NAMES:
+            value = value or None
         elif get_origin(field.type) is Literal:
             value = value.strip().lower()
         if value != field.default:

@@ -343,7 +343,7 @@ class Node:
             self._broker.groups.connected = former.groups.connected
         if self._traffic is not None:
             self._broker.groups.history = self._traffic.members
-            self._broker.clients.recent_readers = self._traffic.readers
+            self._broker.clients.history = self._traffic.fetches
         self._dispatcher = Dispatcher(self._broker, self._traffic, environment.network.links)
         self._client_dispatcher = self._dispatcher
         self._broker.on_quotas = self._apply_quotas

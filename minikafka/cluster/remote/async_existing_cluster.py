@@ -6,10 +6,12 @@ import asyncio
 from collections.abc import Callable, Coroutine
 from typing import Any
 
-from minikafka.cluster.polling import ConditionPoller
+from minikafka.cluster.polling import ConditionPoller, hide_frames_of_wait_timeout, is_wait_timeout
 from minikafka.cluster.remote.existing_cluster import ExistingCluster
 from minikafka.cluster.waits.conditions import predicate_condition
 from minikafka.core.base.arguments import with_argument_type_checks
+
+__tracebackhide__ = hide_frames_of_wait_timeout
 
 _POLL_S = 0.05
 # The coroutines of `AsyncCluster` among the methods of `ExistingCluster`.
@@ -72,6 +74,11 @@ def _as_coroutine_function(method: Callable[..., Any]) -> Callable[..., Coroutin
     """Return a coroutine function that calls a blocking method in a thread."""
 
     async def call_in_thread(*args: Any, **kwargs: Any) -> Any:
-        return await asyncio.to_thread(method, *args, **kwargs)  # noqa: TID251 - this is no broker
+        try:
+            return await asyncio.to_thread(method, *args, **kwargs)  # noqa: TID251 - this is no broker
+        except TimeoutError as error:
+            if is_wait_timeout(error):
+                error.__traceback__ = None  # the frames of the other thread would hide the test's own line
+            raise
 
     return call_in_thread

@@ -7,9 +7,8 @@ nothing else.
 from __future__ import annotations
 
 import asyncio
-import logging
 import warnings
-from collections.abc import Callable, Iterable, Iterator, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager, suppress
 from typing import TYPE_CHECKING, Any, NoReturn, Self
 
@@ -27,6 +26,7 @@ from minikafka.cluster.polling import (
     ConditionPoller,
     add_blocked_loop_hint,
     default_wait_timeout_s,
+    hide_frames_of_wait_timeout,
 )
 from minikafka.cluster.remote.cleanup import Cleanup, CleanupLog, Usage
 from minikafka.cluster.remote.remote_catch_up import CATCH_UP_S, RemoteCatchUp
@@ -42,13 +42,14 @@ from minikafka.cluster.views.fetched_records import Isolation
 from minikafka.cluster.views.partition_state import MaybeNone, PartitionState, Record
 from minikafka.cluster.waits.conditions import (
     LeadersCondition,
-    group_consumed_condition,
     predicate_condition,
     replicas_in_sync_condition,
 )
-from minikafka.cluster.waits.group_readiness import GroupReadiness
+from minikafka.cluster.waits.consumption import Consumption
+from minikafka.cluster.waits.doubts import announce_doubt
 from minikafka.cluster.waits.group_view import Group
 from minikafka.cluster.waits.log_progress import RecordCounter, records_condition
+from minikafka.cluster.waits.readiness import Readiness
 from minikafka.cluster.waits.summary import format_cluster_summary
 from minikafka.core.base.arguments import with_argument_type_checks
 from minikafka.core.base.clock import LoopClock
@@ -62,7 +63,8 @@ from minikafka.renamed_members import with_old_names
 if TYPE_CHECKING:
     from minikafka.cluster.client.client_security import ClientSecurity
 
-logger = logging.getLogger(__name__)
+
+__tracebackhide__ = hide_frames_of_wait_timeout
 
 TOPIC_TIMEOUT_S = 30.0
 _POLL_S = 0.05
@@ -374,22 +376,22 @@ class ExistingCluster:
         """
         self._usage.groups.add(name)
         now = self._thread.call(asyncio.get_running_loop).time
-        source = SettlingGroup(self._reader, self._subscriptions, now)
-        condition = GroupReadiness(source, name, members, now, doubt_s=default_wait_timeout_s() / 2)
+        group = SettlingGroup(self._reader, self._subscriptions, now, name, members)
+        condition = Readiness(group.reason_unready, group.doubt, now, doubt_s=default_wait_timeout_s() / 2)
         try:
             self._wait(condition, timeout)
         except TimeoutError:
             if condition.doubt is None:
                 raise
-        if condition.doubt is not None:
-            logger.warning("%s", condition.doubt)
+        announce_doubt("wait_for_group", condition.doubt)
 
-    def wait_consumed(self, name: str, timeout: float | None = None) -> None:
+    def wait_consumed(self, name: str, timeout: float | None = None, *, topics: Sequence[str] | None = None) -> None:
         """Wait until a group has committed everything, also in the topics of members that were seen to leave."""
+        condition = Consumption(self._subscriptions.group_work, self._reader.record_finder(), name, topics)
         self._usage.groups.add(name)
         with suppress(KafkaError, ConnectionLost):  # the wait retries or reports it
-            self._catch_up(sorted({partition.topic for partition in self.group(name).offsets}))
-        self._wait(group_consumed_condition(self._reader, name, self._subscriptions.group_with_subscriptions), timeout)
+            self._catch_up(topics or sorted({partition.topic for partition in self.group(name).offsets}))
+        self._wait(condition, timeout)
 
     def wait_for_records(
         self, topic: str, count: int, timeout: float | None = None, *, where: Callable[[Record], object] | None = None

@@ -7,12 +7,12 @@ offsets, and on the time for which they have not changed.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection
+from collections.abc import Callable, Collection, Sequence
 
 from minikafka.cluster.remote.remote_reader import RemoteReader
-from minikafka.cluster.waits.conditions import describe_unstable_group, format_truncated_list
-from minikafka.cluster.waits.group_view import Group, committed_offsets, read_subscriptions, with_offsets
-from minikafka.core.base.ids import TopicPartition
+from minikafka.cluster.waits.conditions import describe_unassigned_partitions, describe_unstable_group
+from minikafka.cluster.waits.consumption import GroupWork
+from minikafka.cluster.waits.group_view import Group, read_subscriptions, with_offsets
 
 SETTLE_S = 2.0
 """The time that members get for their positions. Client libraries need a few requests and a backoff."""
@@ -50,14 +50,14 @@ class SeenSubscriptions:
             seen[member.member_id] = topics
         return {topic for member_id, topics in seen.items() if member_id in present for topic in topics}
 
-    def group_with_subscriptions(self, name: str) -> Group:
-        """Return a group with the offsets of all topics that it is known to have subscribed to."""
-        group = self._reader.group(name)
+    def group_work(self, name: str, topics: Sequence[str] | None) -> GroupWork:
+        """Return a group with its offsets in `topics`, or in all topics that it is known to have subscribed to."""
+        group = self._reader.group(name, offsets=False)
         self.observe(group)
-        seen = {topic for topics in self._topics.get(name, {}).values() for topic in topics}
-        more = seen - {partition.topic for partition in group.offsets}
-        # Without an assignment and an offset, a group has consumed nothing, even if its topics are empty.
-        return with_offsets(self._reader, group, sorted(more)) if more and group.offsets else group
+        if group.state == "Dead":
+            return GroupWork(group)
+        seen = {topic for subscribed in self._topics.get(name, {}).values() for topic in subscribed}
+        return GroupWork(with_offsets(self._reader, group, seen, only=topics))
 
     def forget_all_but(self, groups: Collection[str]) -> None:
         """Forget the groups that were deleted, because a later test may use their names."""
@@ -65,62 +65,53 @@ class SeenSubscriptions:
 
 
 class SettlingGroup:
-    """The `ReadinessSource` of one `wait_for_group` over TCP.
+    """The two checks of one `wait_for_group` over TCP.
 
     Args:
         now: the time in seconds.
     """
 
-    def __init__(self, reader: RemoteReader, subscriptions: SeenSubscriptions, now: Callable[[], float]) -> None:
+    def __init__(
+        self, reader: RemoteReader, subscriptions: SeenSubscriptions, now: Callable[[], float], name: str, members: int
+    ) -> None:
         self._reader = reader
         self._subscriptions = subscriptions
         self._now = now
+        self._name = name
+        self._members = members
         self._group: Group | None = None
         self._topics: set[str] = set()
         self._unchanged_since = 0.0
         self._unchanged_checks = 0
 
-    def reason_group_unready(self, name: str, members: int) -> str | None:
-        """Return None if a group is stable with this many members."""
+    def reason_unready(self) -> str | None:
+        """Return None if the group is stable with the expected members."""
         previous, self._group = self._group, None  # an error interrupts the observation
-        group = self._reader.group(name, offsets=False)
+        group = self._reader.group(self._name, offsets=False)
         self._topics = self._subscriptions.observe(group)
         if previous is None or _membership(previous) != _membership(group):
             self._unchanged_since = self._now()
             self._unchanged_checks = 0
         self._unchanged_checks += 1
         self._group = group
-        return describe_unstable_group(group, members)
+        return describe_unstable_group(group, self._members)
 
-    def doubt_about_members(self, name: str, members: int) -> str | None:
+    def doubt(self) -> str | None:
         """Return None if the members of the stable group have had time for their positions, or else a warning."""
-        group = self._group
+        group, name = self._group, self._name
         assert group is not None
         if group.kind == "streams":
             return None  # a task pauses its partitions while it restores its state
-        assigned = {partition for member in group.members for partition in member.partitions}
-        # A classic leader that joins before it has its metadata assigns nothing, and rebalances again.
-        if unassigned := [str(each) for each in self._subscribed_partitions() if each not in assigned]:
-            return (
-                f"the group {name!r} has assigned {format_truncated_list(unassigned)} to no member yet, "
-                "so it can miss the next record there."
-            )
+        if (doubt := describe_unassigned_partitions(group, self._reader.partition_counts(self._topics))) is not None:
+            return doubt
         if not self._topics and group.protocol_type == "consumer":
             return f"the group {name!r} has no topics yet, so it can miss the next record."  # a pattern is unresolved
-        if assigned and group.kind != "share":
-            assert group.coordinator is not None
-            if assigned <= committed_offsets(self._reader, group.coordinator, name).keys():
-                return None
         if self._now() >= self._unchanged_since + SETTLE_S and self._unchanged_checks >= _SETTLE_CHECKS:
             return None
         return (
             f"the members of the group {name!r} may not have their positions yet, so one with "
             "auto.offset.reset=latest can miss the next record. Give the wait a longer timeout."
         )
-
-    def _subscribed_partitions(self) -> list[TopicPartition]:
-        counts = self._reader.partition_counts(self._topics)
-        return [TopicPartition(topic, number) for topic in sorted(counts) for number in range(counts[topic])]
 
 
 def _membership(group: Group) -> object:

@@ -12,6 +12,7 @@ from minikafka.broker.requests.request_log import RecordedRequest
 from minikafka.cluster.local_requests import CLIENT_ID
 from minikafka.cluster.waits.connection_activity import ConnectionActivity, Membership, Reading
 from minikafka.cluster.waits.group_starts import GroupStart, name_some
+from minikafka.cluster.waits.summary import Cause
 from minikafka.core.base.errors import ErrorCode
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.base.words import format_count, short_member_id
@@ -132,7 +133,9 @@ class ClientReport:
             facts.append("its earlier requests are not known")
         elif not facts:
             facts.append("completed no OffsetCommit" if self._memberships(client) else "completed no Produce")
-        return _line(client, role, "; ".join(facts), is_idle=False)
+        line = _line(client, role, "; ".join(facts), is_idle=False)
+        was_removed = any(fact in _REMOVALS.values() for fact in facts)
+        return line._replace(text=Cause(line.text)) if was_removed or _describe_last_errors(client) else line
 
     def _describe_idle(self, connections: Sequence[ConnectionActivity]) -> Iterator[_Line]:
         """Describe the connections of one client id that have only prepared for work, if that can matter."""
@@ -154,8 +157,10 @@ class ClientReport:
                 fact = "its earlier requests are not known"
             elif unused:
                 fact = f"asked for the metadata of {name_some(unused)}, but completed no Produce or Fetch"
+            elif len(related) > len(connections):
+                continue  # most clients have further connections, for metadata
             else:
-                fact = f"completed no Produce or Fetch{_explain_idleness(alike, len(related) > len(connections))}"
+                fact = "completed no Produce or Fetch"
             yield _line(alike, _name_connections(alike), fact, is_idle=not unused)
 
     def _facts(self, client: Client) -> list[str]:
@@ -234,19 +239,6 @@ def _line(connections: Client, role: str, facts: str, *, is_idle: bool) -> _Line
     else:
         text = f"client {name} (a call in this process, without a connection): {facts}"
     return _Line(is_idle, not is_connected, -connections[-1].id, text)
-
-
-def _explain_idleness(connections: Client, has_namesakes: bool) -> str:
-    """Keep a reader from taking idle connections for a client of their own, or their end for that of the client."""
-    if has_namesakes:
-        return (
-            "; a client above may use it for metadata"
-            if len(connections) == 1
-            else "; clients above may use them for metadata"
-        )
-    if all(each.record is not None and was_closed_by_client(each.record) for each in connections):
-        return "; the client has exited, or its library keeps no connection until it subscribes or sends"
-    return ""
 
 
 def _describe_state(connections: Client) -> str:

@@ -6,16 +6,15 @@ Kafka cluster over TCP.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Iterable
+from collections.abc import Callable, Collection, Iterable, Mapping
 from typing import TYPE_CHECKING, NamedTuple, Protocol
 
-from minikafka.cluster.polling import Condition, Unfinished, is_true
+from minikafka.cluster.polling import Condition, is_true
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.base.words import format_count
 
 if TYPE_CHECKING:
     from minikafka.cluster.waits.group_view import Group
-    from minikafka.cluster.waits.log_progress import RecordFinder
 
 _SHOWN_MAX = 5
 
@@ -44,14 +43,6 @@ class LeaderState(NamedTuple):
 
 class ConditionSource(Protocol):
     """The view of a cluster that the conditions read. Each method may raise `KafkaError`."""
-
-    def group(self, name: str, *, offsets: bool = True) -> Group:
-        """Return a group; `offsets=False` leaves out its offsets, which is quicker."""
-        ...
-
-    def record_finder(self) -> RecordFinder:
-        """Return a new finder for the logs of the cluster."""
-        ...
 
     def leader_states(self, topic: str, partition: int | None) -> Iterable[LeaderState]:
         """Return the leader of a partition, or of each partition of the topic."""
@@ -114,45 +105,22 @@ def describe_unstable_group(group: Group, members: int) -> str | None:
     )
 
 
-def group_consumed_condition(
-    cluster: ConditionSource, name: str, read_group: Callable[[str], Group] | None = None
-) -> Condition:
-    """Return a `Condition` for a group that has committed every record of its topics.
+def describe_unassigned_partitions(group: Group, partition_counts: Mapping[str, int]) -> str | None:
+    """Return a warning if a stable group has given a partition of its topics to no member, and otherwise None.
 
-    Args:
-        read_group: returns a group with the offsets of more topics than `cluster.group` knows of.
+    A classic leader that joins before it has its metadata assigns nothing, and rebalances again.
     """
-    finder = cluster.record_finder()
-
-    def reason_unmet() -> str | None:
-        group = (read_group or cluster.group)(name)
-        if group.kind == "share":
-            raise ValueError(f"{name!r} is a share group, which commits no offsets")
-        if group.state == "Dead" and not group.offsets:
-            return f"there is no group {name!r}"
-        if not group.offsets:
-            return f"group {name!r} has no partitions and has committed nothing ({group.state})"
-        return _describe_unconsumed_partitions(group, finder)
-
-    return reason_unmet
-
-
-def _describe_unconsumed_partitions(group: Group, finder: RecordFinder) -> str | None:
-    finder.reset_ranges_and_read_budget()
-    behind = []
-    for partition, offset in group.offsets.items():
-        if offset.lag is None:
-            behind.append(f"{partition} at {offset.committed} of an unknown end")
-        elif offset.lag:
-            # Offsets of transaction markers have no record: a lag alone proves nothing.
-            has_record = finder.has_unconsumed_record(partition, offset.committed)
-            if has_record is None and not behind:
-                return Unfinished(f"the rest of {partition} is still being read")
-            if has_record:
-                behind.append(f"{partition} at {offset.committed} of {offset.high_watermark}")
-    if not behind:
+    assigned = {partition for member in group.members for partition in member.partitions}
+    partitions = (
+        TopicPartition(topic, number) for topic in sorted(partition_counts) for number in range(partition_counts[topic])
+    )
+    unassigned = [str(partition) for partition in partitions if partition not in assigned]
+    if not unassigned:
         return None
-    return f"group {group.name!r} has not committed everything: {format_truncated_list(behind)}"
+    return (
+        f"the group {group.name!r} has assigned {format_truncated_list(unassigned)} to no member yet, "
+        "so it can miss the next record there."
+    )
 
 
 def replicas_in_sync_condition(cluster: ConditionSource, topic: str | None) -> Condition:

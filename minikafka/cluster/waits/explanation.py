@@ -11,7 +11,7 @@ from minikafka.cluster.polling import lines_or_error
 from minikafka.cluster.waits.client_report import ClientReport
 from minikafka.cluster.waits.group_starts import describe_group_starts, describe_unjoined_groups, find_group_starts
 from minikafka.cluster.waits.known_clients import KnownClients
-from minikafka.cluster.waits.summary import EVENTS_HEADING, truncate_lines
+from minikafka.cluster.waits.summary import EVENTS_HEADING, Cause, truncate_lines
 from minikafka.core.base.events import Event, LeaderChanged, PartitionAdded, RaceLost, RebalanceStarted
 from minikafka.core.base.words import escape_control_characters, format_count
 from minikafka.core.metadata.names import is_internal_topic
@@ -33,7 +33,7 @@ def explain_activity(brokers: Brokers, clients: KnownClients) -> list[str]:
     lines += lines_or_error(
         EVENTS_HEADING, lambda: _format_latest_events(brokers.events, min(_EVENTS_MAX, LINES_MAX - len(lines)))
     )
-    return [escape_control_characters(line) for line in lines]
+    return [type(line)(escape_control_characters(line)) for line in lines]
 
 
 def _describe_clients(brokers: Brokers, clients: KnownClients) -> list[str]:
@@ -63,7 +63,7 @@ def _describe_races(history: EventHistory) -> list[str]:
     """Return the latest race of each kind. The lines of events would soon push it out of the report."""
     latest = {event.reason: event for event in tuple(history.events) if isinstance(event, RaceLost)}
     races = sorted(latest.values(), key=lambda event: event.time_ms)
-    return [f"{event}. Kafka has this race, too: {event.cure}." for event in races]
+    return [Cause(f"{event}. Kafka has this race, too: {event.cure}.") for event in races]
 
 
 def _format_latest_events(history: EventHistory, lines_max: int) -> list[str]:

@@ -13,6 +13,7 @@ from dataclasses import dataclass, field
 from itertools import chain
 
 from minikafka.cluster.waits.connection_activity import ConnectionActivity, OffsetLookup, Reading
+from minikafka.cluster.waits.summary import Cause
 from minikafka.core.base.ids import Offset, TopicPartition
 from minikafka.core.base.words import format_list
 
@@ -103,7 +104,7 @@ def _broker(connection: ConnectionActivity) -> int | None:
 
 
 def describe_group_starts(starts: Sequence[GroupStart]) -> list[str]:
-    """Return a line for each way in which a group's latest consumers began; those that skipped records come first."""
+    """Return a line for each way in which a group's latest consumers began; those that name a cause come first."""
     latest = {(start.group, start.partition): start for start in starts}
     places: defaultdict[tuple[str, str, str], list[str]] = defaultdict(list)
     for (group, partition), start in sorted(latest.items()):
@@ -113,13 +114,11 @@ def describe_group_starts(starts: Sequence[GroupStart]) -> list[str]:
             verb = "began to read" if start.connection.memberships else "was not joined, but used with assign() to read"
             places[group, verb, origin].append(place)
         else:
-            origin = (
-                f"{start.connection.client_id} asked for the group's offsets, but has not fetched; "
-                "it may be paused, or may not have polled for long enough"
-            )
+            origin = f"{start.connection.client_id} asked for the group's offsets, but has not fetched"
             places[group, "has not read", origin].append(str(partition))
     lines = [f"group {group} {verb} {name_some(names)}: {origin}" for (group, verb, origin), names in places.items()]
-    return sorted(lines, key=lambda line: not line.endswith("skipped"))
+    lines = [Cause(line) if line.endswith(("skipped", "has not fetched")) else line for line in lines]
+    return sorted(lines, key=lambda line: not isinstance(line, Cause))
 
 
 def _explain_start(start: GroupStart) -> tuple[Offset | None, str]:
@@ -162,7 +161,7 @@ def describe_unjoined_groups(
         for group in connection.looked_up_groups if connection.id else ():
             if group not in used and not connection.readings and connection.transactional_id is None:
                 used.add(group)
-                yield (
+                yield Cause(
                     f"group {group}: {connection.client_id} found its coordinator, but never joined; "
                     "a consumer joins once it has subscribed to an existing topic, and polls"
                 )

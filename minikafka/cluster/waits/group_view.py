@@ -306,22 +306,32 @@ def _assigned_partitions(member: Any) -> Iterator[TopicPartition]:
             yield TopicPartition(topic, number)
 
 
-def with_offsets(source: GroupSource, group: Group, subscribed: Iterable[str] = ()) -> Group:
+def with_offsets(
+    source: GroupSource,
+    group: Group,
+    subscribed: Iterable[str] = (),
+    assigned: Iterable[TopicPartition] = (),
+    *,
+    only: Sequence[str] | None = None,
+) -> Group:
     """Return a group with its offsets.
 
     Args:
-        subscribed: topics that count even if the group has neither an offset nor an assignment there.
+        subscribed, assigned: topics and partitions that count even if the coordinator does not list them.
+        only: the topics to include. If the group is not known to read one, all its partitions count.
     """
     if group.kind == "share":
         return group
     committed = committed_offsets(source, group.coordinator, group.name)
-    read = [partition for member in group.members for partition in member.partitions]
-    topics = sorted({partition.topic for partition in (*committed, *read)}.union(subscribed))
+    shown = {*committed, *assigned, *(partition for member in group.members for partition in member.partitions)}
+    known = {partition.topic for partition in shown}
+    topics = sorted(known.union(subscribed) if only is None else set(only))
     offset_ranges = {topic: source.offset_ranges(topic) for topic in topics}
-    shown = {*committed, *read}
-    if group.protocol_type:
-        # The group subscribes to topics, so it reads all of their partitions.
-        shown |= {TopicPartition(topic, number) for topic in topics for number in range(len(offset_ranges[topic]))}
+    shown = {partition for partition in shown if partition.topic in offset_ranges}
+    for topic in topics:
+        # A group that subscribes to a topic reads all of its partitions.
+        if group.protocol_type or topic not in known:
+            shown.update(TopicPartition(topic, number) for number in range(len(offset_ranges[topic])))
     offsets = {}
     for partition in sorted(shown):
         own = offset_ranges[partition.topic]

@@ -8,16 +8,18 @@ from __future__ import annotations
 from collections import Counter, defaultdict
 from collections.abc import Iterator, Mapping
 from enum import Enum, auto
-from functools import cached_property
+from functools import cached_property, lru_cache
 from itertools import chain
+from math import inf
 from typing import TYPE_CHECKING
 
 from minikafka.broker.coordinators.group_registry import OFFSETS_TOPIC
 from minikafka.broker.net.connection_log import ConnectionRecord, was_closed_by_client
 from minikafka.broker.requests.consumer_fetches import NO_POSITION, PartitionFetch
+from minikafka.broker.requests.member_history import KnownMember
 from minikafka.cluster.brokers import Brokers
 from minikafka.cluster.nodes.local_hosting import LocalHosting
-from minikafka.cluster.waits.group_view import Group, GroupMember, committed_offsets, read_group
+from minikafka.cluster.waits.group_view import Group, GroupMember, read_group
 from minikafka.cluster.waits.local_groups import LocalGroups
 from minikafka.core.base.errors import KafkaError
 from minikafka.core.base.ids import TopicPartition
@@ -26,9 +28,17 @@ from minikafka.core.groups.state.classic_group import CONSUMER_PROTOCOL_TYPE, su
 if TYPE_CHECKING:
     from minikafka.broker.coordinators.group_runner import GroupCoordinatorRunner
     from minikafka.cluster.waits.connection_activity import ConnectionActivity
+    from minikafka.core.groups.state.consumer_group import ConsumerGroup
 
 RECONNECT_MS = 5_000
 """The time that a member has to reach its new coordinator, after it has closed the connection to the former one."""
+
+
+@lru_cache(maxsize=10_000)
+def _matches(regex: str, topic: str) -> bool:
+    from minikafka.core.groups.re2 import compile_regex
+
+    return compile_regex(regex).matches(topic)
 
 
 class Presence(Enum):
@@ -92,7 +102,10 @@ class KnownClients:
         coordinator = self._groups.coordinator_state(group.coordinator, group.name)
         modern = coordinator.consumer_group(group.name)
         if modern is not None:
-            return {member_id: modern.subscribed_topics_of(member) for member_id, member in modern.members.items()}
+            return {
+                member_id: (*modern.subscribed_topics_of(member), *self._unresolved_topics(group, modern, member.regex))
+                for member_id, member in modern.members.items()
+            }
         classic = coordinator.classic_group(group.name)
         if classic is None or classic.protocol_type != CONSUMER_PROTOCOL_TYPE:
             return {}
@@ -101,18 +114,24 @@ class KnownClients:
             for member_id, member in classic.members.items()
         }
 
-    def topics_to_consume(self, group: Group) -> list[str]:
-        """Return the topics that the present members subscribe to, and those that former ones have left behind."""
+    def _unresolved_topics(self, group: Group, state: ConsumerGroup, regex: str | None) -> list[str]:
+        """Return the topics that match a member's expression, and that the coordinator adds within ten seconds."""
+        if not regex or self._view.nodes[group.coordinator].broker.authorizer is not None:
+            return []  # with ACLs, the topics depend on the member's permissions
+        resolved = state.expressions[regex].topics if regex in state.expressions else ()
+        return [topic for topic in self._view.image().topics if topic not in resolved and _matches(regex, topic)]
+
+    def members_at_work(self, group: Group) -> dict[str, KnownMember]:
+        """Return the members of a group that are not gone, and the former ones that have no successor."""
         if not group.protocol_type:
-            return []  # it has never had a member, so the history is that of a deleted group
-        present = self.subscriptions(group)
-        alive = {member.member_id for member in group.members} - {
-            member.member_id for member in self.members_with(Presence.GONE, group)
-        }
-        return [
-            *(topic for member_id, topics in present.items() if member_id in alive for topic in topics),
-            *self.history.abandoned_topics(group.name, alive),
-        ]
+            return {}  # it has never had a member, so the history is that of a deleted group
+        alive = {member.member_id for member in group.members if self.presence(group, member) is not Presence.GONE}
+        return self.history.unreplaced_members(group.name, alive)
+
+    def is_open(self, connection: int) -> bool:
+        """Return True if the brokers still have the connection with this id."""
+        record = self._records.get(connection)
+        return record is not None and record.state != "closed"
 
     def runner_of(self, name: str) -> GroupCoordinatorRunner | None:
         """Return the running coordinator of a group; None if there is none, or if it is loading."""
@@ -134,11 +153,21 @@ class KnownClients:
 
     # --- readers -----------------------------------------------------------------------------
 
-    def members_have_positions(self, group: Group) -> bool:
-        """Return True if each member of a stable group has its position in all of its partitions.
+    def arrival_times_ms(self, group: Group) -> dict[str, int]:
+        """Return when a group first saw each client id. A connection that was reading then is not a member's."""
+        arrival_ms: dict[str, int] = {}
+        for known in self.history.members_of(group.name).values():
+            arrival_ms.setdefault(known.client_id, known.first_seen_ms)
+        return arrival_ms
+
+    def members_have_positions(self, group: Group, called_ms: int) -> bool:
+        """Return True if each member of a stable group is reading all of its partitions.
 
         A fetch names no group, only a client id. If connected members of several groups share
-        that id, each of them must have fetched the partition on a connection of its own.
+        that id, each of them must be fetching the partition on a connection of its own.
+
+        Args:
+            called_ms: the steady time at which the wait began.
         """
         if group.kind == "streams":
             return True  # a task pauses its partitions while it restores its state
@@ -146,29 +175,26 @@ class KnownClients:
         if runner is None:
             return False
         changed_ms = runner.changed_ms.get(group.name, -1)
-        committed = {} if group.kind == "share" else committed_offsets(self._groups, group.coordinator, group.name)
-        # A connection that has read since before the group knew its client id belongs to another consumer.
-        arrival_ms: dict[str, int] = {}
-        for known in self.history.members_of(group.name).values():
-            arrival_ms.setdefault(known.client_id, known.first_seen_ms)
+        arrival_ms = self.arrival_times_ms(group)
 
         def has_position(client_id: str, partition: TopicPartition) -> bool:
-            fetches = [fetch for fetch in self._fetches.get(partition, ()) if fetch.client_id == client_id]
+            fetches = [fetch for fetch in self._current_fetches(partition, called_ms) if fetch.client_id == client_id]
             return len(fetches) >= self._reading_members[client_id, partition] and any(
                 fetch.at_ms > changed_ms and fetch.reading_since_ms >= arrival_ms.get(client_id, -1)
                 for fetch in fetches
             )
 
         return all(
-            partition in committed or has_position(member.client_id, partition)
-            for member in group.members
-            for partition in member.partitions
+            has_position(member.client_id, partition) for member in group.members for partition in member.partitions
         )
 
-    def partitions_without_reader(self, topic: str) -> list[TopicPartition]:
-        """Return the partitions of a topic in which no connected client has its position.
+    def partitions_without_reader(self, topic: str, called_ms: int | None = None) -> list[TopicPartition]:
+        """Return the partitions of a topic that no connected client has fetched.
 
         A member can lose a partition in each change of its group, so its earlier fetches do not count.
+
+        Args:
+            called_ms: count only the clients that have been reading since this steady time, and are in no rebalance.
 
         Raises:
             KafkaError: UNKNOWN_TOPIC_OR_PARTITION.
@@ -176,16 +202,27 @@ class KnownClients:
         subscribers = dict.fromkeys(
             (name, member.client_id) for (name, _), member in self.history.subscribers_of(topic).items()
         )
-        changed_ms: defaultdict[str, int] = defaultdict(lambda: NO_POSITION)
+        changed_ms: defaultdict[str, float] = defaultdict(lambda: NO_POSITION)
         for name, client_id in subscribers:
             if (runner := self.runner_of(name)) is not None:
                 changed_ms[client_id] = max(changed_ms[client_id], runner.changed_ms.get(name, NO_POSITION))
+                if called_ms is not None:
+                    group = read_group(self._groups, name, offsets=False)
+                    if not group.is_stable and any(member.client_id == client_id for member in group.members):
+                        changed_ms[client_id] = inf
         partitions = (TopicPartition(topic, number) for number in self._view.partitions(topic))
         return [
             partition
             for partition in partitions
-            if not any(fetch.at_ms > changed_ms[fetch.client_id] for fetch in self._fetches.get(partition, ()))
+            if not any(
+                fetch.at_ms > changed_ms[fetch.client_id]
+                for fetch in self._current_fetches(partition, called_ms or NO_POSITION)
+            )
         ]
+
+    def _current_fetches(self, partition: TopicPartition, called_ms: int) -> list[PartitionFetch]:
+        """Return the fetches that are waiting or came after the call. An older one may be that of a stopped client."""
+        return [fetch for fetch in self._fetches.get(partition, ()) if fetch.is_waiting or fetch.at_ms >= called_ms]
 
     @cached_property
     def _fetches(self) -> Mapping[TopicPartition, list[PartitionFetch]]:
@@ -194,8 +231,7 @@ class KnownClients:
         fetches = defaultdict(list)
         for node in self._view.nodes.values():
             for fetch in () if image is None else node.broker.clients.last_fetches(image):
-                record = self._records.get(fetch.connection)
-                if record is not None and record.state != "closed":
+                if self.is_open(fetch.connection):
                     fetches[fetch.partition].append(fetch)
         return fetches
 
@@ -232,7 +268,7 @@ class KnownClients:
                 reader.connection(member.connection, member.client_id).memberships[key] = membership
         for request in RequestLog(journal, topic_names.get):
             reader.read(request)
-        recent = (each.last_fetches(topic_names) for each in self._brokers.traffic.readers)
+        recent = (each.last_fetches(topic_names) for each in self._brokers.traffic.fetches.recent_readers)
         for fetch in chain(*self._fetches.values(), *recent):
             if fetch.connection in self._records:
                 reader.connection(fetch.connection, fetch.client_id).add_waiting_fetch(fetch.partition)

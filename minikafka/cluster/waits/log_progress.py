@@ -226,13 +226,13 @@ class RecordFinder:
         self._ranges: dict[str, dict[int, ReadableRange | None]] = {}
         self._left_bytes = CHECK_BYTES_MAX
 
-    def has_unconsumed_record(self, partition: TopicPartition, committed_offset: int | None) -> bool | None:
+    def has_unconsumed_record(self, partition: TopicPartition, first_offset: int) -> bool | None:
         """Return True if a consumer would get a record; None if that takes another check."""
         topic, number = partition
         if topic not in self._ranges:
             self._ranges[topic] = dict(enumerate(self._source.readable_ranges(topic)))
         start, end, history = _require_leader(partition, self._ranges[topic].get(number))
-        offset = start if committed_offset is None else max(start, committed_offset)
+        offset = max(start, first_offset)
         search = self._searches.get(partition)
         if search is None or search.history != history or not search.start <= offset <= search.position:
             search = self._searches[partition] = _Search(history, offset, offset)

@@ -9,7 +9,7 @@ from minikafka.cluster.brokers import Brokers
 from minikafka.cluster.waits.group_starts import name_some
 from minikafka.cluster.waits.group_view import Group, GroupMember
 from minikafka.cluster.waits.known_clients import KnownClients, Presence
-from minikafka.cluster.waits.summary import describe_assignment
+from minikafka.cluster.waits.summary import Cause, describe_assignment
 from minikafka.core.base.words import format_member
 from minikafka.core.groups.group_coordinator import GroupCoordinator
 from minikafka.core.groups.state.classic_group import GroupState
@@ -47,9 +47,10 @@ class MemberReport:
         if member.member_id in self._awaited:
             state = absence or "is connected, but has not done its part"
             owned = f" and {holds}" if member.partitions else ""
-            return f"the rebalance waits for {name}, which {state}{owned}{self._describe_deadline(member, absence)}"
+            deadline = self._describe_deadline(member, absence)
+            return Cause(f"the rebalance waits for {name}, which {state}{owned}{deadline}")
         if absence is not None:
-            return f"{name} {absence}, and {holds}{self._describe_deadline(member, absence)}"
+            return Cause(f"{name} {absence}, and {holds}{self._describe_deadline(member, absence)}")
         if member.partitions:
             return f"{name} reads {describe_assignment(member)}"
         doing = "reads nothing" if self._group.is_stable else "waits for its assignment"

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from functools import cache
 
 from minikafka.broker.coordinators.group_registry import OFFSETS_TOPIC
@@ -11,23 +11,33 @@ from minikafka.cluster.overview import Overview
 from minikafka.cluster.views.fetched_records import consumer_records
 from minikafka.cluster.views.observe import unknown_topic_error
 from minikafka.cluster.views.replica_reading import CommittedLog
-from minikafka.cluster.waits.conditions import LeaderState, ReplicaSet, describe_unstable_group, format_truncated_list
+from minikafka.cluster.waits.conditions import (
+    LeaderState,
+    ReplicaSet,
+    describe_unassigned_partitions,
+    describe_unstable_group,
+    format_truncated_list,
+)
+from minikafka.cluster.waits.consumption import GroupWork
 from minikafka.cluster.waits.group_view import (
     Group,
     read_group,
     read_groups_of_coordinator,
-    with_offsets,
 )
+from minikafka.cluster.waits.group_work import GroupWorkReader
 from minikafka.cluster.waits.known_clients import KnownClients, Presence
 from minikafka.cluster.waits.local_groups import LocalGroups
 from minikafka.cluster.waits.log_progress import RecordCounter, RecordFinder
 from minikafka.cluster.waits.log_source import LogChunk, ReadableRange
-from minikafka.cluster.waits.summary import format_cluster_summary
+from minikafka.cluster.waits.summary import Cause, format_cluster_summary
 from minikafka.cluster.waits.unreadable_records import UnreadableCounter
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import NO_LEADER, TopicPartition
-from minikafka.core.base.words import format_count, format_member
+from minikafka.core.base.words import escape_control_characters, format_count, format_member
 from minikafka.core.log.partition_log import PartitionLog
+
+_MEMBER_CAUSES_MAX = 2
+_NOT_READING = "A consumer that is paused, still starting or no longer polling can miss the next record."
 
 
 class ObservedCluster:
@@ -72,37 +82,40 @@ class ObservedCluster:
         complete = [log for broker, log in logs.items() if broker in isr and not log.holes]
         return not complete or any(map(_has_key_without_tombstone, complete))
 
-    def group_with_subscriptions(self, name: str) -> Group:
-        """Return a group with the offsets of all topics that it has to consume."""
-        group = self.group(name)
-        # Without an assignment and an offset, a group has consumed nothing, even if its topics are empty.
-        return self._with_subscriptions(group, KnownClients(self._brokers)) if group.offsets else group
+    def group_work(self, name: str, topics: Sequence[str] | None) -> GroupWork:
+        """Return what a group has to consume, in all or some of its topics."""
+        group = self.group(name, offsets=False)
+        if group.coordinator is None or group.state == "Dead" or group.kind == "share":
+            return GroupWork(group)
+        return GroupWorkReader(self._brokers, KnownClients(self._brokers), group).work(topics)
 
-    def _with_subscriptions(self, group: Group, clients: KnownClients) -> Group:
-        known = {partition.topic for partition in group.offsets}
-        more = [topic for topic in clients.topics_to_consume(group) if topic not in known]
-        return with_offsets(LocalGroups(self._logs), group, more) if more else group
-
-    def summary(self, state: Overview, clients: KnownClients) -> str:
-        """Return the topics and groups as text."""
+    def summary(self, state: Overview, clients: KnownClients) -> list[str]:
+        """Return a `Cause` for the first members that hold up their groups, and then the topics and groups as text."""
         from minikafka.cluster.waits.member_report import MemberReport
+
+        causes: list[str] = []
+
+        def describe_members(group: Group) -> list[str]:
+            lines = MemberReport(self._brokers, clients, group).lines()
+            while lines and isinstance(lines[0], Cause) and len(causes) < _MEMBER_CAUSES_MAX:
+                causes.append(Cause(escape_control_characters(f"group {group.name}: {lines.pop(0)}")))
+            return lines
 
         groups: list[Group] = []
         problem = None
         for broker in sorted(self._view.nodes):
             try:
-                groups += [self._with_subscriptions(group, clients) for group in self.groups(broker, members=True)]
+                groups += [
+                    GroupWorkReader(self._brokers, clients, group).group_with_all_partitions()
+                    for group in self.groups(broker, members=True)
+                ]
                 self._require_coordinators_of_all_groups()
             except KafkaError as error:
                 problem = error
-        return format_cluster_summary(
-            state,
-            groups,
-            RecordCounter(self),
-            problem,
-            UnreadableCounter(self._logs),
-            lambda group: MemberReport(self._brokers, clients, group).lines(),
+        text = format_cluster_summary(
+            state, groups, RecordCounter(self), problem, UnreadableCounter(self._logs), describe_members
         )
+        return [*causes, text]
 
     def reason_group_unready(self, name: str, members: int) -> str | None:
         """Return None if a group is stable with this many members, none of which is gone."""
@@ -114,23 +127,36 @@ class ObservedCluster:
         are = "is" if len(gone) == 1 else "are"
         return f"group {name!r} has {format_count(len(group.members), 'member')}, but {names} {are} disconnected"
 
-    def doubt_about_members(self, name: str, members: int) -> str | None:
-        """Return None if all members of a stable group are known to be ready to read, or else a warning."""
+    def doubt_about_members(self, name: str, called_ms: int) -> str | None:
+        """Return None if all members of a stable group have been seen to read since a steady time, or else a warning."""
         group = self.group(name, offsets=False)
         clients = KnownClients(self._brokers)
         if clients.members_with(Presence.CONNECTED, group) != list(group.members):
             return f"not all members of the group {name!r} have connected to its coordinator again, so one may be gone."
-        if describe_unstable_group(group, members) is None and clients.members_have_positions(group):
+        image = self._view.image()
+        topics = {topic for topics in clients.subscriptions(group).values() for topic in topics}
+        counts = {topic: len(image.topics[topic].partitions) for topic in topics if topic in image.topics}
+        if (doubt := describe_unassigned_partitions(group, counts)) is not None:
+            return doubt
+        if clients.members_have_positions(group, called_ms):
             return None
         return (
-            f"not all members of the group {name!r} have fetched yet, so one with "
-            "auto.offset.reset=latest can miss the next record. Let each member poll."
+            f"not all members of the group {name!r} have fetched from their partitions during the wait. {_NOT_READING}"
         )
 
     def reason_topic_unread(self, topic: str) -> str | None:
-        """Return None if a connected client has its position in each partition of a topic."""
+        """Return None if a connected client has fetched each partition of a topic."""
         unread = KnownClients(self._brokers).partitions_without_reader(topic)
         return f"no connected client reads {format_truncated_list(list(map(str, unread)))}" if unread else None
+
+    def doubt_about_readers(self, topic: str, called_ms: int) -> str | None:
+        """Return None if each partition of a topic has been read since a steady time, or else a warning."""
+        unread = list(map(str, KnownClients(self._brokers).partitions_without_reader(topic, called_ms)))
+        return (
+            f"no client has fetched {format_truncated_list(unread)} during the wait, outside a rebalance. {_NOT_READING}"
+            if unread
+            else None
+        )
 
     def record_finder(self) -> RecordFinder:
         """Return a new finder for the logs of the cluster."""

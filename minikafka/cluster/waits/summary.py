@@ -5,7 +5,7 @@ Internal topics appear only if one of their partitions has no leader or too few 
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Iterator, Sequence
+from collections.abc import Callable, Container, Iterable, Iterator, Sequence
 from itertools import takewhile
 from typing import Protocol
 
@@ -24,6 +24,7 @@ LINES_MAX = 36
 """Lines about brokers, topics and groups. `explanation` adds those about clients and events."""
 EVENTS_HEADING = "latest events"
 
+_BROKERS_UP = "brokers up:"
 _PARTITIONS_MAX = 8
 _MEMBERS_MAX = 6
 
@@ -36,6 +37,12 @@ _REQUESTS_MAX = 6
 _EXAMINED_MAX = 1_000
 # Every consumer of the classic protocol gets this error once, and continues.
 _USUAL = frozenset({ErrorCode.MEMBER_ID_REQUIRED})
+
+
+class Cause(str):
+    """A line that names a likely cause of a failure. Such lines begin the summary."""
+
+    __slots__ = ()
 
 
 def format_cluster_summary(
@@ -81,7 +88,7 @@ def truncate_lines(lines: Sequence[str], lines_max: int) -> list[str]:
 def _format_brokers(state: Overview) -> list[str]:
     up = [str(broker.id) for broker in state.brokers if broker.condition == "up" and not broker.fenced]
     controller = "none" if state.controller is None else state.controller
-    line = f"brokers up: {', '.join(up) or 'none'}; controller: {controller}"
+    line = f"{_BROKERS_UP} {', '.join(up) or 'none'}; controller: {controller}"
     for broker in state.brokers:
         if broker.condition != "up":
             line += f"; broker {broker.id} is {broker.condition}"
@@ -194,14 +201,34 @@ def failure_report(cluster: SummarySource, notes: Sequence[str] = ()) -> str:
     faults = truncate_lines(lines_or_error("fault rules", lambda: _format_fault_rules(cluster)), _FAULTS_MAX)
     failed = lines_or_error("failed requests", lambda: _format_failed_requests(cluster.requests))
     lines = lines_or_error("topics and groups", lambda: cluster.summary().split("\n"))
+    first = next((index for index, line in enumerate(lines) if line.startswith(_BROKERS_UP)), 0)
+    causes, lines = [_without_repeated_reason(line, failed) for line in lines[:first]], lines[first:]
     # No topic has a space in its name, so no line of the state begins like this.
     state = list(takewhile(lambda line: not line.startswith(_EXPLANATION_STARTS), lines))
     activity = list(takewhile(lambda line: not line.startswith(EVENTS_HEADING), lines[len(state) :]))
     events = lines[len(state) + len(activity) :]
     activity = [_without_repeated_reason(line, failed) for line in activity]
     room = _LINES_MAX - len(faults) - len(failed)
-    report = [*faults, *truncate_lines(state, room), *failed, *activity, *notes, *events]
+    report = [*causes, *faults, *truncate_lines(state, room), *failed, *activity, *notes, *events]
     return "\n".join(map(escape_control_characters, report))
+
+
+def without_shown_lines(report: str, shown: Container[str]) -> str:
+    """Return the lines of a report that are new, with the line under which each is indented.
+
+    Args:
+        shown: the lines that the reader has seen, without their indentation.
+    """
+    kept: list[str] = []
+    heading = None
+    for line in report.split("\n"):
+        is_indented = line.startswith(" ")
+        if line.strip() in shown:
+            heading = heading if is_indented else line
+            continue
+        kept += [heading, line] if is_indented and heading is not None else [line]
+        heading = None
+    return "\n".join(kept)
 
 
 def _without_repeated_reason(line: str, failed_requests: Sequence[str]) -> str:

@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
-from functools import cached_property
+from collections.abc import Callable, Sequence
+from functools import cached_property, partial
 from typing import TYPE_CHECKING
 
 from minikafka.broker.coordinators.group_registry import OFFSETS_TOPIC
@@ -12,12 +12,11 @@ from minikafka.cluster.polling import Condition, ConditionPoller, Countdown, def
 from minikafka.cluster.waits.catch_up import CatchUp
 from minikafka.cluster.waits.conditions import (
     LeadersCondition,
-    group_consumed_condition,
     predicate_condition,
     replicas_in_sync_condition,
 )
+from minikafka.cluster.waits.doubts import announce_doubt
 from minikafka.core.base.arguments import with_argument_type_checks
-from minikafka.core.base.logs import BrokerLogger
 from minikafka.unpatched import asyncio
 
 if TYPE_CHECKING:
@@ -25,8 +24,6 @@ if TYPE_CHECKING:
     from minikafka.cluster.views.partition_state import MaybeNone, Record
     from minikafka.cluster.waits.group_view import Group
     from minikafka.cluster.waits.observed_cluster import ObservedCluster
-
-logger = BrokerLogger(__name__)
 
 _GROUP_REST_S = 0.04
 """A rebalance mostly waits for timers, so frequent checks would cost more than it does."""
@@ -83,23 +80,26 @@ class Waits:
     def summary(self) -> str:
         """Return the topics, groups, clients and latest events as text, in a few lines.
 
-        Internal topics are included if they have a problem, and so is a call that has blocked
-        the brokers' event loop. Failed waits show this text.
+        Lines that name a likely cause of a failure come first: a call that has blocked the brokers'
+        event loop, a member that holds up its group, a failed request, or skipped records. Internal
+        topics are included if they have a problem. Failed waits show this text.
 
         Each line about a client says whether it is still connected. Clients with the same
         `client.id` are told apart by their member id or producer id. A Fetch has neither, so the
         reading of a consumer appears under the ids of its `connections`, with the offset at which
-        each began. A group's lines name the members that are disconnected or hold up a rebalance,
-        and the time until the coordinator removes them. Its lag includes all topics that
+        each began. For a member that is disconnected or holds up a rebalance, it gives the time
+        until the coordinator removes it. A group's lag includes all topics that
         `wait_consumed` waits for. The wording is for people, and may change in any release.
         """
         from minikafka.cluster.waits.explanation import explain_activity
         from minikafka.cluster.waits.known_clients import KnownClients
+        from minikafka.cluster.waits.summary import Cause
 
         overview = self._overview()
         clients = KnownClients(self._brokers)
-        lines = lines_or_error("topics and groups", lambda: [self.observed.summary(overview, clients)])
-        state = "\n".join([*lines, *explain_activity(self._brokers, clients)])
+        lines = lines_or_error("topics and groups", lambda: self.observed.summary(overview, clients))
+        lines += explain_activity(self._brokers, clients)
+        state = "\n".join(sorted(lines, key=lambda line: not isinstance(line, Cause)))
         watch = self._brokers.watch
         blocked = None if watch is None else watch.describe_longest_blocking_call()
         return state if blocked is None else f"{blocked}\n{state}"
@@ -130,19 +130,24 @@ class Waits:
         await self._wait_for(lambda: None if is_done() else problem, timeout)
 
     async def wait_for_group(self, name: str, members: int = 1, timeout: float | None = None) -> None:
-        """Wait until a group has this many members and a stable assignment, and is ready to read.
+        """Wait until a group has this many members, and they are reading.
 
-        A member that has closed its connections is not ready, although it stays in the group until
+        Once the wait has returned, the next record reaches the service, even with
+        `auto.offset.reset=latest`. It returns as soon as the assignment is stable, and each member has
+        a fetch for each of its partitions that is waiting or has arrived since the call. The group may
+        be a consumer group of either protocol, a share group, or a streams group, which need not fetch.
+
+        A member that has closed its connections does not count, although it stays in the group until
         its session expires. If you have killed a consumer, wait for its process to exit, and skip its
-        session with `clock.advance`. A frozen member and one behind a cut link still count.
+        session with `clock.advance`.
 
-        A member has its position in a partition if it has fetched from it since the last
-        rebalance, or if the group has committed an offset there. A record that is written then
-        reaches it, even with `auto.offset.reset=latest`. A paused consumer never fetches, so a
-        stable group gets at most half of the default timeout for its positions; then the wait
-        logs a warning and returns. The same holds for a member that has lost its connection through
-        a fault, and has not returned yet. The group may be a consumer group of either protocol, a
-        share group or a streams group. A streams group needs no positions.
+        The brokers cannot tell a member that is paused, frozen or cut off from one that is about to
+        fetch. So a stable group gets at most half of the default timeout; then the wait returns with a
+        warning in the log and in pytest's closing summary.
+
+        The brokers cannot see that an application has stopped while its last fetch is waiting, or while
+        its library goes on fetching, nor that it is going to seek or pause after a fetch. They can take
+        a consumer with `assign()` for a member that has the same client id.
 
         Args:
             name: the group id.
@@ -152,28 +157,22 @@ class Waits:
         Raises:
             TimeoutError: the group did not become stable with these members.
         """
-        from minikafka.cluster.waits.group_readiness import GroupReadiness
-
-        now = self._brokers.hosting.time.time
-        condition = GroupReadiness(self.observed, name, members, now, doubt_s=self.seconds(None) / 2)
-        try:
-            await self._wait_for_clients(condition, timeout, _GROUP_REST_S)
-        except TimeoutError:
-            if condition.doubt is None:
-                raise
-        if condition.doubt is not None:
-            logger.warning("%s", condition.doubt)
+        reason_absent = partial(self.observed.reason_group_unready, name, members)
+        doubt_since = partial(self.observed.doubt_about_members, name)
+        announce_doubt(
+            "wait_for_group", await self._wait_until_ready(reason_absent, doubt_since, timeout, _GROUP_REST_S)
+        )
 
     async def wait_for_reader(self, topic: str, timeout: float | None = None) -> None:
-        """Wait until a connected client has its position in each partition of a topic.
+        """Wait until each partition of a topic has a client that is reading it.
 
-        A record that is written then reaches that client, even if it starts at the end of the log.
-        Use it for a consumer without a group. Any consumer counts, including one of your test, so
-        use `wait_for_group` to wait for a particular group.
+        Once the wait has returned, the next record reaches that client, even if it starts at the end
+        of the log. It returns as soon as each partition has a fetch at a valid offset that is waiting or
+        has arrived since the call. Use it for a consumer without a group. Any consumer counts, including
+        one of your test, so use `wait_for_group` to wait for a particular group and all its members.
 
-        A client has its position once it has fetched the partition at a valid offset, on a connection
-        that is still open. A member of a group must have done so since the group's last rebalance.
-        The brokers cannot see that a consumer without a group has stopped polling or was frozen.
+        If a connected client has only fetched earlier, the wait returns with a warning after half of
+        the default timeout. What `wait_for_group` cannot see, this wait cannot see either.
 
         Args:
             topic: name of the topic. It need not exist yet.
@@ -182,26 +181,46 @@ class Waits:
         Raises:
             TimeoutError: the message names the partitions without a reader.
         """
-        await self._wait_for_clients(lambda: self.observed.reason_topic_unread(topic), timeout)
+        reason_absent = partial(self.observed.reason_topic_unread, topic)
+        doubt_since = partial(self.observed.doubt_about_readers, topic)
+        announce_doubt("wait_for_reader", await self._wait_until_ready(reason_absent, doubt_since, timeout))
 
-    async def wait_consumed(self, name: str, timeout: float | None = None) -> None:
-        """Wait until a group has committed all records of its topics.
+    async def wait_consumed(
+        self, name: str, timeout: float | None = None, *, topics: Sequence[str] | None = None
+    ) -> None:
+        """Wait until a group has committed every acknowledged record that it is going to read.
 
-        These are the topics in which the group has an offset, and those that its members subscribe
-        to. The topics of a member that has left or died still count, unless a later member
-        subscribes to at least one of them and so replaces it.
+        The wait returns as soon as nothing is left that the group would ever read. Records that it has
+        skipped, by `auto.offset.reset` or a seek, stop counting when the consumer has closed or has kept its
+        position for a second. If the group has only skipped records and committed nothing, the wait returns
+        with a warning. Records in or behind an open transaction do not count.
+
+        A group reads the topics in which it has an offset, and those that its members subscribe to. The
+        topics of a member that has left or died still count, unless a later member subscribes to at least
+        one of them and so replaces it. With `assign()`, it reads the partitions whose offsets its
+        consumers have asked for. A consumer that chooses its own offsets is known from its first commit
+        on, by what its client id fetches in the topics of the group's offsets.
+
+        The brokers cannot know the partitions or the isolation level of a consumer that has not begun to
+        read, nor a new topic that the pattern of a classic member has yet to find. They cannot tell which
+        records were skipped if the consumer seeks after a fetch, or if another reader of the topic has
+        its client id. A group that only uses `assign()` does not exist until its first commit.
 
         Args:
             name: the group id.
             timeout: seconds to wait; see `wait_until` for the default.
+            topics: only these topics count, whether or not the group has an offset in them yet. Use it
+                if the service reads a topic without committing, such as the changelog of a table.
 
         Raises:
             TimeoutError: the message names the partitions that are left.
-            ValueError: it is a share group, which commits no offsets.
+            ValueError: it is a share group, which commits no offsets; or `topics` is empty.
         """
-        await self._wait_for(
-            group_consumed_condition(self.observed, name, self.observed.group_with_subscriptions), timeout
-        )
+        from minikafka.cluster.waits.consumption import Consumption
+
+        condition = Consumption(self.observed.group_work, self.observed.record_finder(), name, topics)
+        await self._wait_for(condition, timeout)
+        announce_doubt("wait_consumed", condition.doubt)
         await self.catch_up.wait_for_leaders(OFFSETS_TOPIC)
 
     async def wait_for_records(
@@ -292,11 +311,32 @@ class Waits:
         config = next(iter(self._brokers.configs.values()))
         return default_wait_timeout_s(config.get_int("broker.session.timeout.ms"))
 
-    async def _wait_for_clients(self, condition: Condition, timeout: float | None, rest_min_s: float = 0.0) -> None:
-        """Wait for a condition on clients, after the brokers have noticed which of them have just exited."""
+    async def _wait_until_ready(
+        self,
+        reason_absent: Condition,
+        doubt_since: Callable[[int], str | None],
+        timeout: float | None,
+        rest_min_s: float = 0.0,
+    ) -> str | None:
+        """Wait until consumers are reading, and return the doubt that is left.
+
+        Args:
+            doubt_since: gets the steady time of the call.
+        """
+        from minikafka.cluster.waits.readiness import Readiness
+
+        hosting = self._brokers.hosting
+        doubt = partial(doubt_since, hosting.clock.unadvanced_monotonic_ms())
+        condition = Readiness(reason_absent, doubt, hosting.time.time, doubt_s=self.seconds(None) / 2)
+        # Let the brokers notice which clients have just exited.
         for _ in range(0 if self._brokers.is_simulated else _DISCONNECT_TURNS):
             await asyncio.sleep(0)
-        await self._wait_for(condition, timeout, rest_min_s)
+        try:
+            await self._wait_for(condition, timeout, rest_min_s)
+        except TimeoutError:
+            if condition.doubt is None:
+                raise
+        return condition.doubt
 
     async def _wait_for(self, condition: Condition, timeout: float | None, rest_min_s: float = 0.0) -> None:
         await self._changes.wait_until(

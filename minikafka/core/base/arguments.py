@@ -159,6 +159,7 @@ def _wrap_with_type_checks(method: FunctionType, checks: Mapping[str, _Check]) -
 
         @wraps(method)
         async def async_wrapper(*given: Any, **named: Any) -> Any:
+            __tracebackhide__ = True
             return await call_with_plain_arguments(given, named)
 
         return async_wrapper

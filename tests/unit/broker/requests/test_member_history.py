@@ -24,6 +24,6 @@ def test_only_a_later_member_with_a_common_topic_replaces_a_former_one() -> None
     subscribe(history, "peer", "orders")
     subscribe(history, "old")  # it unsubscribes, and leaves
     subscribe(history, "stranger", "audit")
-    assert list(history.abandoned_topics("g", ["peer", "stranger"])) == ["orders", "refunds"]
+    assert list(history.unreplaced_members("g", ["peer", "stranger"])) == ["old", "peer", "stranger"]
     subscribe(history, "new", "orders")
-    assert not list(history.abandoned_topics("g", ["peer", "stranger", "new"]))
+    assert "old" not in history.unreplaced_members("g", ["peer", "stranger", "new"])

@@ -1,0 +1,16 @@
+"""A sample of the generated services, on sockets with each client library and group protocol."""
+
+import pytest
+
+from tests.wait_judge.seeds import run_seed
+from tests.wait_judge.verdicts import judge
+
+pytestmark = [pytest.mark.client, pytest.mark.long]
+
+
+@pytest.mark.parametrize("seed", [4, 17, 2, 31])
+def test_no_wait_ends_too_early(seed):
+    """A busy machine can delay a wait, so only the simulated sample judges delays."""
+    verdicts = list(judge(run_seed(seed, sockets=True)))
+    assert verdicts
+    assert [verdict for verdict in verdicts if verdict.is_wrong and verdict.fault == "early"] == []

@@ -1,0 +1,44 @@
+"""Bugs that show how much the judge finds. Each replaces a piece of the source of one function of the waits."""
+
+from __future__ import annotations
+import __future__
+
+import inspect
+from collections.abc import Callable
+from functools import cached_property
+from textwrap import dedent
+from typing import Any
+
+from minikafka.cluster.waits import group_work
+from minikafka.cluster.waits.group_work import GroupWorkReader
+from minikafka.cluster.waits.known_clients import KnownClients
+
+BUGS: dict[str, tuple[Any, str, str, str]] = {
+    "old-fetch-counts": (KnownClients, "_current_fetches", "fetch.at_ms >= called_ms", "fetch.at_ms >= 0"),
+    "one-partition-is-enough": (KnownClients, "members_have_positions", "return all(", "return any("),
+    "high-watermark-is-the-end": (group_work, "_has_record_outside_view", "log.log_end_offset if", "view.end if"),
+    "assign-is-ignored": (GroupWorkReader, "_assigned", "return claims", "return {}"),
+    "start-is-one-too-high": (GroupWorkReader, "work", "reading.lowest_offset or 0", "reading.lowest_offset + 1"),
+    "former-members-are-forgotten": (
+        KnownClients,
+        "members_at_work",
+        "self.history.unreplaced_members(group.name, alive)",
+        "{key: member for key, member in self.history.members_of(group.name).items() if key in alive}",
+    ),
+}
+"""The class or module, the name of its function, a piece of its source, and what replaces that piece."""
+
+
+def plant(bug: str, set_attribute: Callable[[Any, str, Any], None] = setattr) -> None:
+    """Replace a function of minikafka with one that has a bug."""
+    owner, name, right, wrong = BUGS[bug]
+    original = vars(owner)[name]
+    function = original.func if isinstance(original, cached_property) else original
+    source = dedent(inspect.getsource(function))
+    assert source.count(right) == 1, f"{name} has changed, so update the bug {bug}"
+    defined: dict[str, Any] = {}
+    code = compile(source.replace(right, wrong), bug, "exec", __future__.annotations.compiler_flag)
+    exec(code, function.__globals__, defined)
+    if isinstance(defined[name], cached_property):
+        defined[name].__set_name__(owner, name)
+    set_attribute(owner, name, defined[name])
