@@ -86,7 +86,15 @@ def _fault(pick, has_group):
 def experiment_files(draw):
     """Return the text of a file with one row."""
     # Uniform choices: Hypothesis would prefer the first and mildest value of each list.
-    pick = draw(st.randoms(use_true_random=True)).choice
+    return file_text(draw_tables(draw(st.randoms(use_true_random=True)).choice))
+
+
+def file_text(tables):
+    return "".join(f"{key} = {toml(value)}\n" for key, value in tables.items())
+
+
+def draw_tables(pick):
+    """Return the keys of a file with one row. `pick` chooses an item of a list."""
     partitions, brokers, expires = (pick([1, 1, 2, 3]), pick([3, 3, 4, 5]), pick([False] * 4 + [True]))
     replicas = pick([1, 2, 3, 3, 3])
     config = {
@@ -106,7 +114,7 @@ def experiment_files(draw):
     if any(each["writes_to"] for each in consumers):
         topics["invoices"] = {"partitions": partitions}
     faults = [_fault(pick, bool(consumers)) for _ in range(pick([1, 2, 3, 4]))]
-    file = {
+    return {
         "seconds": pick([8, 16, 28]),
         "seed": pick(range(1000)),
         "cluster": {"brokers": brokers, "config": {**pick([{}, SHORT_TIMEOUTS]), **(RETENTION if expires else {})}},
@@ -115,4 +123,3 @@ def experiment_files(draw):
         "consumers": consumers,
         "faults": [each for each in faults if replicas > 1 or "follower" not in str(each)],
     }
-    return "".join(f"{key} = {toml(value)}\n" for key, value in file.items())

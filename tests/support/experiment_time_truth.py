@@ -1,0 +1,313 @@
+"""Judges the pauses, latencies and rates of virtual experiments by the times of their single records.
+
+The times come from the calls of the client library, and the judge shares no code with the ledger.
+Some relations compare two runs, which are identical until their files begin to differ.
+
+    python -m tests.support.experiment_time_truth FIRST_SEED END_SEED [-v]
+"""
+
+from __future__ import annotations
+
+import asyncio
+import logging
+import math
+import random
+import sys
+from bisect import bisect_left
+from collections import Counter, defaultdict
+from contextlib import ExitStack
+from copy import deepcopy
+from itertools import count, takewhile
+from typing import NamedTuple
+from unittest import mock
+
+from aiokafka import AIOKafkaProducer
+
+from minikafka.bench.clients import consuming
+from minikafka.bench.experiment import ExperimentFailed
+from minikafka.bench.run.cluster_watch import ClusterMonitor
+from minikafka.bench.run.row_run import run_virtually
+from tests.support.experiment_files import draw_tables, file_text
+from tests.support.experiment_truth import experiment_of, record_name
+
+EXACT_S = 0.06
+"""Clients report their progress every 50 ms."""
+SCATTER_S = 0.6
+"""The effect of a run's end on the last records, such as a fetch that waits for half a second."""
+LONGER_S = 45
+"""The additional load, which outlasts the default timeouts of the ISR and of a request."""
+
+
+class Record(NamedTuple):
+    """A planned record. The initial records of a topic have the producer -1."""
+
+    producer: int
+    partition: int
+    number: int
+
+
+def draw_file(seed):
+    """Return the tables of a file whose faults may also last until the end of its load."""
+    pick = random.Random(seed).choice
+    tables = draw_tables(pick)
+    tables["seconds"] = pick([6, 11, 16])
+    tables["faults"] = tables["faults"][: pick([0, 1, 1, 1, 2, 3])]
+    for fault in tables["faults"]:
+        if pick([False, False, True]):
+            fault.pop("seconds", None)
+    for producer in tables["producers"]:
+        producer["config"]["linger.ms"] = pick([None, 100, 700])
+        producer["transaction_records"] = producer["transaction_records"] and pick([4, 15])
+    return tables
+
+
+class TimedRun:
+    """Runs a file, and notes when each record was planned, acknowledged and processed."""
+
+    def __init__(self, tables):
+        self.experiment = experiment_of(file_text(tables))
+        self.acked = {}
+        self.processed = []  # time and record
+        self._zero_s = math.inf
+        with ExitStack() as stack:
+            self._spy(stack)
+            self.row = run_virtually(self.experiment, lambda _: None)
+        self.planned = dict(self._plan_records())
+        self.lower_bounds = getattr(self.row, "lower_bounds", [])
+
+    def _now_s(self):
+        return max(0.0, asyncio.get_running_loop().time() - self._zero_s)
+
+    def _spy(self, stack):
+        send, commit = AIOKafkaProducer.send, AIOKafkaProducer.commit_transaction
+        build_events, begin = consuming._build_processed_range_events, ClusterMonitor.mark_load_start
+        uncommitted = defaultdict(list)
+
+        def acknowledge(records):
+            self.acked.update(dict.fromkeys(records, self._now_s()))
+
+        async def spied_send(producer, topic, value, key, partition, timestamp, headers):
+            future = await send(producer, topic, value, key, partition, timestamp, headers)
+            if topic == "orders":
+                index, number = map(int, record_name(0, key, headers).split("-"))
+                record = Record(index, partition, number)
+                if self.experiment.producers[index].transaction_records:
+                    uncommitted[producer].append(record)
+                else:
+                    future.add_done_callback(lambda done: done.cancelled() or done.exception() or acknowledge([record]))
+            return future
+
+        async def spied_commit(producer):
+            await commit(producer)
+            acknowledge(uncommitted.pop(producer, ()))
+
+        def spied_events(records, at_s):
+            self.processed += [(self._now_s(), Record(of, partition, n)) for partition, _, of, n in records]
+            return build_events(records, at_s)
+
+        def spied_begin(monitor):
+            self._zero_s = asyncio.get_running_loop().time()
+            begin(monitor)
+
+        stack.enter_context(mock.patch.object(AIOKafkaProducer, "send", spied_send))
+        stack.enter_context(mock.patch.object(AIOKafkaProducer, "commit_transaction", spied_commit))
+        stack.enter_context(mock.patch.object(consuming, "_build_processed_range_events", spied_events))
+        stack.enter_context(mock.patch.object(ClusterMonitor, "mark_load_start", spied_begin))
+
+    def _plan_records(self):
+        topic = self.experiment.topics["orders"]
+        for index in range(topic.records):
+            yield Record(-1, index % topic.partitions, index // topic.partitions), 0.0
+        for producer, plan in enumerate(self.experiment.producers):
+            numbers = defaultdict(count)
+            for index in takewhile(lambda index: index < self.experiment.seconds * plan.rate, count()):  # noqa: B023
+                partition = plan.partitions[index % len(plan.partitions)]
+                yield Record(producer, partition, next(numbers[partition])), index / plan.rate
+
+    def clients(self):
+        """Yield each producer and the group."""
+        for index, plan in enumerate(self.experiment.producers):
+            done = sorted((at_s, record) for record, at_s in self.acked.items() if record.producer == index)
+            planned = {record: at_s for record, at_s in self.planned.items() if record.producer == index}
+            yield Client(self, f"producers.{plan.name}", self.row.producers[plan.name], planned, done, [plan])
+        for plan in self.experiment.consumers:
+            figures = self.row.groups[plan.group]
+            yield Client(
+                self, f"groups.{plan.group}", figures, self.planned, self.processed, self.experiment.producers, plan
+            )
+
+
+class Client:
+    """The single records of a producer or a group.
+
+    Args:
+        done: the time and the record of each acknowledgement or processing, in order.
+        producers: those whose records these are.
+    """
+
+    def __init__(self, run, path, figures, planned, done, producers, consumer=None):
+        self.run, self.path, self.figures, self.planned, self.done = run, path, figures, planned, done
+        self.end_s = run.experiment.seconds
+        self.start_s = consumer.start if consumer else 0.0
+        self.first_done = {record: at_s for at_s, record in reversed(done)}
+        self.interval_s = max(len(plan.partitions) / plan.rate for plan in producers)
+        self.usual_s = 0.1 + (consumer.work_ms / 1000 if consumer else 0.0)
+        self.usual_s += max(
+            (plan.config.get("linger.ms") or 0) / 1000 + (plan.transaction_records or 0) / plan.rate
+            for plan in producers
+        )
+        self.has_several_inputs = len(producers) > 1
+        self._progress = defaultdict(list)
+        for at_s, record in done:
+            self._progress[record.partition].append(at_s)
+
+    def is_complete(self, figure):
+        return f"{self.path}.{figure}" not in self.run.lower_bounds
+
+    def latencies(self, before_s=math.inf):
+        """Return the latency of each record that was planned before a time, and is done."""
+        due = ((record, at_s) for record, at_s in self.planned.items() if at_s < before_s and record.producer >= 0)
+        return [self.first_done[record] - at_s for record, at_s in due if record in self.first_done]
+
+    def _longest_gap_s(self, partition, from_s, to_s):
+        """Return the longest time without progress in a partition, between two times."""
+        times = self._progress[partition]
+        within = times[bisect_left(times, from_s) : bisect_left(times, to_s)]
+        return max(later - earlier for earlier, later in zip([from_s, *within], [*within, to_s], strict=True))
+
+    def shortest_possible_pause_s(self, before_s=math.inf):
+        """Return the longest pause if only the records that were done in the end have been due."""
+        waits = (
+            self._longest_gap_s(record.partition, max(at_s, self.start_s), self.first_done[record])
+            for record, at_s in self.planned.items()
+            if record in self.first_done and at_s < before_s
+        )
+        return max(waits, default=0.0)
+
+    def longest_possible_pause_s(self):
+        """Return the longest pause if all records have been due for as long as their partition had no progress."""
+        pauses = [0.0]
+        for partition in {record.partition for record in self.planned}:
+            due_s = min(at_s for record, at_s in self.planned.items() if record.partition == partition)
+            last_s = max([self.end_s, *self._progress[partition]])
+            pauses.append(self._longest_gap_s(partition, max(due_s, self.start_s), last_s))
+        return max(pauses)
+
+    def is_punctual(self, from_s=0.0):
+        """Return True if each record from a time on was done as soon as the client's settings allow."""
+        return all(
+            self.first_done.get(record, math.inf) <= at_s + self.usual_s
+            for record, at_s in self.planned.items()
+            if at_s >= from_s
+        )
+
+
+def wrong_pauses(client):
+    """Each pause follows from the single records."""
+    pause_s = client.figures.longest_pause_s
+    # The ledger takes the record that ends a pause, which need not be the oldest of all producers.
+    least_s = client.shortest_possible_pause_s() - (client.interval_s if client.has_several_inputs else 0.0)
+    is_exact = client.first_done.keys() == client.planned.keys() and len(client.done) == len(client.planned)
+    most_s = client.shortest_possible_pause_s() if is_exact else client.longest_possible_pause_s()
+    if not least_s - EXACT_S <= pause_s <= most_s + EXACT_S:
+        yield "pause differs from the records", f"{pause_s} s is not within {least_s:.3f} to {most_s:.3f} s"
+    most_ms = 1000 * max(client.latencies(), default=0.0)
+    if not abs((client.figures.latency_ms.max or 0.0) - most_ms) <= 1000 * EXACT_S:
+        yield "latency differs from the records", f"{client.figures.latency_ms.max} ms is not {most_ms:.0f} ms"
+
+
+def wrong_rates(client):
+    """No rate exceeds its input, and a client that keeps up has the rate of its input."""
+    rate = client.figures.records_per_s
+    repeats = len(client.done) - len(client.first_done)
+    planned_rate = len(client.planned) / client.end_s
+    has_caught_up = client.is_punctual(client.end_s - 2)
+    # A group that starts late may work off its backlog as fast as it can.
+    if (has_caught_up or not client.start_s) and rate > planned_rate + repeats / client.end_s + 0.051:
+        yield "rate exceeds its input", f"{rate} a second from {planned_rate:.2f}"
+    if not client.start_s and rate > len(client.done) / client.end_s + 0.051:
+        yield "rate leaves a wait out", f"{rate} a second, but {len(client.done)} records in {client.end_s} s"
+    if client.is_punctual() and rate < planned_rate - 0.051:
+        yield "rate of a punctual client is low", f"{rate} a second from {planned_rate:.2f}"
+
+
+def needless_lower_bounds(client):
+    """A client that has long been punctual at the end of the load keeps its figures."""
+    marked = [figure for figure in ("longest_pause_s", "latency_ms.max") if not client.is_complete(figure)]
+    if marked and client.is_punctual(client.end_s - 2 - 3 * client.usual_s):
+        yield "needless lower bound", f"{marked}"
+
+
+def figures_that_grow_with_the_load(tables, run):
+    """In a longer load, the same records have no longer pause or latency than was reported as complete."""
+    unsettled = [
+        client
+        for client in run.clients()
+        if any(client.first_done.get(record, math.inf) > client.end_s for record in client.planned)
+        and (client.is_complete("longest_pause_s") or client.is_complete("latency_ms.max"))
+    ]
+    if not unsettled or not tables["faults"] or run.row.not_covered:
+        return  # the two runs would be identical for these records, or would have different faults
+    longer = {each.path: each for each in TimedRun(tables | {"seconds": tables["seconds"] + LONGER_S}).clients()}
+    for client in unsettled:
+        other = longer[client.path]
+        # The last transaction of a load is committed early, and the last fetch finds no further records.
+        scatter_s = SCATTER_S + client.usual_s
+        # A fault at the very end has had no effect that the run could have seen.
+        before_s = client.end_s - client.usual_s
+        pause_s = other.shortest_possible_pause_s(before_s)
+        if client.is_complete("longest_pause_s") and pause_s > client.figures.longest_pause_s + scatter_s:
+            yield (
+                "pause grows with the load",
+                f"{client.path}: {client.figures.longest_pause_s} s becomes {pause_s:.1f} s",
+            )
+        latency_s = max(other.latencies(before_s), default=0.0)
+        reported_s = (client.figures.latency_ms.max or math.inf) / 1000
+        if client.is_complete("latency_ms.max") and latency_s > reported_s + scatter_s:
+            yield "latency grows with the load", f"{client.path}: {reported_s} s becomes {latency_s:.1f} s"
+
+
+def faults_that_hide_at_the_start(tables):
+    """A single fault causes a pause at the start, too, if it causes one later."""
+    fault = deepcopy(tables["faults"][0])
+    fault.pop("after")
+    early, late = (TimedRun(tables | {"faults": [fault | {"at": at_s}]}) for at_s in (0, 2))
+    for first, second in zip(early.clients(), late.clients(), strict=True):
+        least_s = min(second.figures.longest_pause_s, fault["seconds"], first.end_s - 2) - first.start_s
+        if first.figures.longest_pause_s < least_s - SCATTER_S - first.interval_s - first.usual_s:
+            pauses = f"{first.figures.longest_pause_s} s, and {second.figures.longest_pause_s} s two seconds later"
+            yield "fault hides at the start", f"{first.path}: {pauses}"
+
+
+def wrong_times_and_rates(seed):
+    """Return the kind and the description of each broken relation, for the file of a seed."""
+    tables = draw_file(seed)
+    found = []
+    try:
+        run = TimedRun(tables)
+        for client in run.clients():
+            for judge in (wrong_pauses, wrong_rates, needless_lower_bounds):
+                found += [(kind, f"{client.path}: {text}") for kind, text in judge(client)]
+        found += figures_that_grow_with_the_load(tables, run)
+        faults = tables["faults"]
+        if len(faults) == 1 and faults[0].get("seconds", 0) >= 5 and faults[0]["do"] in ("crash", "pause", "stop"):
+            found += faults_that_hide_at_the_start(tables)
+    except ExperimentFailed as error:
+        if " is impossible: " not in str(error):  # two faults can exclude each other
+            raise
+    return found
+
+
+if __name__ == "__main__":
+    logging.disable()
+    kinds = Counter()
+    for seed in range(int(sys.argv[1]), int(sys.argv[2])):
+        found = wrong_times_and_rates(seed)
+        kinds.update({kind for kind, _ in found})
+        kinds["files"] += 1
+        kinds["files with a fault"] += bool(found)
+        for kind, text in found:
+            print(f"seed {seed}: {kind}: {text}", flush=True)
+        if found and "-v" in sys.argv:
+            print(file_text(draw_file(seed)))
+    print(dict(kinds))
