@@ -131,10 +131,15 @@ class Finding(Struct, frozen=True):
 
 
 class RunOutcome(Struct, frozen=True):
-    """The faults that took place in a run, and its findings."""
+    """The faults that took place in a run, and its findings.
+
+    Args:
+        missed: the reason for each fault that the run planned, in case it did not take place.
+    """
 
     faults: list[str]
     findings: list[Finding]
+    missed: dict[str, str] = {}
 
 
 def merge_findings(findings: Iterable[Finding]) -> list[Finding]:

@@ -129,6 +129,12 @@ class Verdict:
         policy = "any" if any(f.is_avoidable for f in self.findings) else "unavoidable"
         return f"The check failed. If readers tolerate these repeats, use --repeats {policy}."
 
+    @property
+    def caveats(self) -> list[str]:
+        """What a pass does not show; nothing for any other verdict."""
+        passed = not self.findings and not self.interrupted
+        return ["A mistake that depends on timing can escape this check."] if passed else []
+
     def _describe_coverage(self, *, is_brief: bool) -> str:
         kill = f"{FAULTS['kill']} "  # the moment of the kill follows
         moments = [name.removeprefix(kill) for name in self.covered if name.startswith(kill)]
@@ -161,7 +167,7 @@ class Verdict:
             lines.append("Only idempotent writes or transactions prevent such repeats.")
             stories.append("\n".join(lines))
         ending = [f"Remark: {remark}" for remark in self.remarks]
-        ending += [self._describe_coverage(is_brief=True), self.conclusion]
+        ending += [self._describe_coverage(is_brief=True), *self.caveats, self.conclusion]
         return "\n\n".join([f"{self.basis}\n{self.summary}", *stories, "\n".join(ending)])
 
     def without_secrets(self, *, is_shared: bool = False) -> Verdict:

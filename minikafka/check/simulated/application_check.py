@@ -17,7 +17,7 @@ from minikafka.check.baselines.baseline import Baseline
 from minikafka.check.baselines.baseline_gaps import refuse_gaps
 from minikafka.check.baselines.baseline_reading import derive_baseline
 from minikafka.check.check_impossible import CheckImpossible
-from minikafka.check.check_options import PARTITIONS, CheckOptions
+from minikafka.check.check_options import FAULTS, PARTITIONS, CheckOptions
 from minikafka.check.input.input_records import CheckInput, build_input_records, load_input_sources
 from minikafka.check.input.input_schemas import encode_input_with_schemas
 from minikafka.check.judging.findings import Finding, RunOutcome, TriedCure
@@ -34,6 +34,7 @@ CLIENTS = "aiokafka"
 ENOUGH_RUNS = 25
 """After a finding, the check ends if this many further runs show no other cause."""
 TRIED_RUNS = 20  # for each setting; runs are not a proof, so the verdict gives their number
+_OF_WRITES = ("lose-response", "refuse", "power")
 
 
 class ApplicationCheck:
@@ -47,13 +48,29 @@ class ApplicationCheck:
         self._baseline: Baseline
         self._runs: list[JudgedRun] = []
         self._broken: list[str] = []
+        self._missed: dict[str, str] = {}
 
     def verdict_so_far(self) -> Verdict | None:
         """Return the verdict of the runs that have ended, or None if there are none."""
         if not self._runs:
             return None
         remarks = [*self._baseline.remarks, *self._broken]
-        return build_verdict(self._options, self._baseline.basis, self._runs, remarks, {})
+        return build_verdict(self._options, self._baseline.basis, self._runs, remarks, self._reasons() | self._missed)
+
+    def _reasons(self) -> dict[str, str]:
+        """Return why no run may have planned each chosen fault. A single seed plans only a few."""
+        options = self._options
+        usage = self._baseline.usage
+        reasons = dict.fromkeys(options.faults if options.seed is None else (), "no run drew it")
+        if not self._baseline.output_topics:
+            reasons |= {name: "the application writes to no topic" for name in _OF_WRITES if name in reasons}
+        elif "power" in reasons and usage.waits_for_replicas:
+            reasons["power"] = "no run needed it, because the application's producers wait for all replicas"
+        if not (usage.transactional or options.is_fault_requested("abort-input")):
+            reasons.pop("abort-input", None)
+        elif "abort-input" in reasons and self._baseline.compare != "ids":
+            reasons["abort-input"] = "the results do not name their records"
+        return {FAULTS[name]: why for name, why in reasons.items()}
 
     def run(self) -> Verdict:
         """Run seeds until no new causes appear, then try settings against each finding.
@@ -135,6 +152,7 @@ class ApplicationCheck:
                     continue
                 outcome = msgspec.json.decode(report.text, type=RunOutcome)
                 runs.append(JudgedRun(report.seed, outcome.faults, outcome.findings))
+                self._missed |= outcome.missed
                 run_causes = {
                     (finding.anomaly, finding.cause)
                     for finding in outcome.findings

@@ -33,6 +33,11 @@ _PRODUCE_FAULTS: dict[str, tuple[str, dict[str, Any]]] = {
     "lose-response": ("lost its response", {"drop": True, "after": True}),
     "refuse": ("got TOPIC_AUTHORIZATION_FAILED", {"error": "TOPIC_AUTHORIZATION_FAILED"}),
 }
+_NO_MOMENT = "its moment did not come"
+_NO_TARGET = {
+    "second-instance": "the application does not subscribe with a group",
+    **dict.fromkeys(_PRODUCE_FAULTS, "no produce request followed"),
+}
 
 
 class ApplicationFaults:
@@ -47,6 +52,7 @@ class ApplicationFaults:
     Attributes:
         lasting: True while a fault keeps the application from its work.
         caused: the faults so far, in the words of the verdict.
+        missed: for each fault that was drawn, why it has not taken place unless it is in `caused`.
     """
 
     def __init__(
@@ -74,6 +80,7 @@ class ApplicationFaults:
         self._steps = [kind for kind in _STEPS if exists.get(kind, True)]
         self.lasting = False
         self.caused: list[str] = []
+        self.missed: dict[str, str] = {}
 
     async def inject_random_faults(self) -> None:
         """Cause one to three faults in sequence, or one broker fault with several brokers."""
@@ -91,12 +98,18 @@ class ApplicationFaults:
         # "kill" is listed twice, so it is twice as likely as any other fault.
         kinds = [name for name in ("kill", *acts) if name in self._allowed]
         for _ in range(draws.randint(1, _FAULTS_MAX) if kinds else 0):
-            fault = acts[draws.choice(kinds)]
+            name = draws.choice(kinds)
             # Prefer early steps, because some kinds of steps are rare.
             count = int(self._records ** draws.random())
-            await self._wait_for_steps(draws.choice(self._steps), count)
-            await fault()
+            await self._wait_for_moment(name, draws.choice(self._steps), count)
+            await acts[name]()
             self._simulation.faults += 1
+
+    async def _wait_for_moment(self, fault: str, kind: StepKind, count: int) -> None:
+        """Wait for the steps after which a fault is planned."""
+        self.missed[FAULTS[fault]] = _NO_MOMENT
+        await self._wait_for_steps(kind, count)
+        self.missed[FAULTS[fault]] = _NO_TARGET.get(fault, _NO_MOMENT)
 
     async def _wait_for_steps(self, kind: StepKind, count: int) -> None:
         """Wait until the application has made `count` more steps of a kind."""
@@ -134,7 +147,7 @@ class ApplicationFaults:
 
     async def _crash_output_partition_leader(self) -> None:
         """Let the leader of a partition with results fail, after some of the results."""
-        await self._wait_for_steps("acknowledged", int(self._records ** self._draws.random()))
+        await self._wait_for_moment("power", "acknowledged", int(self._records ** self._draws.random()))
         self.lasting = True
         self.caused.append(FAULTS["power"])
         topic = self._draws.choice(self._outputs)

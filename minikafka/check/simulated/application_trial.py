@@ -555,7 +555,8 @@ class _SimulatedApplicationRun:
         faults = [] if self._faults is None else self._faults.caused
         faults += [FAULTS["abort-input"]] if run.aborted else []
         name = application_display_name(self._application)
-        return RunOutcome(faults, compare_run_with_baseline(self.observed, baseline, name, self._seed, run))
+        findings = compare_run_with_baseline(self.observed, baseline, name, self._seed, run)
+        return RunOutcome(faults, findings, {} if self._faults is None else self._faults.missed)
 
 
 def _silence_loggers() -> None:

@@ -8,12 +8,14 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from contextlib import contextmanager
-from functools import wraps
+from functools import partial, wraps
 from types import SimpleNamespace
 from typing import Any, NamedTuple
+from weakref import WeakKeyDictionary
 
 from aiokafka import AIOKafkaConsumer, AIOKafkaProducer
 from aiokafka.admin import AIOKafkaAdminClient, NewTopic
+from aiokafka.producer.message_accumulator import BatchBuilder
 
 from minikafka.check.observation.application_run import Position
 from minikafka.check.observation.step_recorder import StepRecorder
@@ -34,6 +36,27 @@ class Membership(NamedTuple):
 
 
 _PRODUCER_SETTINGS = ("acks", "enable_idempotence")
+
+INTERCEPTED: Mapping[type, Mapping[str, str]] = {
+    AIOKafkaConsumer: {
+        "__init__": "_intercept_consumer_init",
+        "getone": "_intercept_getone",
+        "getmany": "_intercept_getmany",
+        "commit": "_intercept_commit",
+        "seek": "_intercept_seek",
+        "seek_to_beginning": "_intercept_seek_to_beginning_or_end",
+        "seek_to_end": "_intercept_seek_to_beginning_or_end",
+        "seek_to_committed": "_intercept_seek_to_committed",
+    },
+    AIOKafkaProducer: {
+        "__init__": "_intercept_producer_init",
+        "send": "_intercept_send",
+        "send_batch": "_intercept_send_batch",
+    },
+    BatchBuilder: {"append": "_intercept_append"},
+    AIOKafkaAdminClient: {"create_topics": "_intercept_create_topics"},
+}
+"""For each class, its watched methods and ours that replace them. A test classifies all other methods."""
 
 
 class ClientCallInterceptor:
@@ -57,6 +80,7 @@ class ClientCallInterceptor:
         self._brokers = brokers
         self.membership: Membership | None = None
         self._futures: dict[int, Any] = {}
+        self._batches: WeakKeyDictionary[BatchBuilder, list[SimpleNamespace]] = WeakKeyDictionary()
         self.leaders: dict[tuple[str, int], int] = {}
         self.session_s = 0.0
         self.consumers: list[AIOKafkaConsumer] = []
@@ -73,17 +97,10 @@ class ClientCallInterceptor:
     @contextmanager
     def patch_clients(self) -> Iterator[None]:
         """Replace the methods of aiokafka's clients during the block."""
-        replaced: dict[tuple[type, str], Callable[..., Any]] = {
-            (AIOKafkaConsumer, "__init__"): self._intercept_consumer_init,
-            (AIOKafkaConsumer, "getone"): self._intercept_getone,
-            (AIOKafkaConsumer, "getmany"): self._intercept_getmany,
-            (AIOKafkaConsumer, "commit"): self._intercept_commit,
-            (AIOKafkaConsumer, "seek"): self._intercept_seek,
-            (AIOKafkaConsumer, "seek_to_beginning"): self._intercept_seek_to_beginning_or_end,
-            (AIOKafkaConsumer, "seek_to_end"): self._intercept_seek_to_beginning_or_end,
-            (AIOKafkaProducer, "__init__"): self._intercept_producer_init,
-            (AIOKafkaProducer, "send"): self._intercept_send,
-            (AIOKafkaAdminClient, "create_topics"): self._intercept_create_topics,
+        replaced = {
+            (owner, name): getattr(self, replacement)
+            for owner, methods in INTERCEPTED.items()
+            for name, replacement in methods.items()
         }
         originals = {key: getattr(*key) for key in replaced}
         for (owner, name), call in replaced.items():
@@ -162,6 +179,13 @@ class ClientCallInterceptor:
                 self._recorder.add_seek(partition.topic, partition.partition, offset)
         return result
 
+    async def _intercept_seek_to_committed(self, original: Any, client: Any, *partitions: Any) -> Any:
+        offsets = await original(client, *partitions)
+        for partition, offset in sorted(offsets.items()):
+            if offset:  # otherwise aiokafka keeps its position
+                self._recorder.add_seek(partition.topic, partition.partition, offset)
+        return offsets
+
     # --- producers ---------------------------------------------------------------------------
 
     def _intercept_producer_init(self, original: Any, client: Any, **options: Any) -> None:
@@ -172,18 +196,44 @@ class ClientCallInterceptor:
             self._recorder.usage.waits_for_replicas = False
 
     async def _intercept_send(
-        self, original: Any, client: Any, topic: str, value: Any = None, key: Any = None, *args: Any, **options: Any
+        self,
+        original: Any,
+        client: Any,
+        topic: str,
+        value: Any = None,
+        key: Any = None,
+        partition: int | None = None,
+        timestamp_ms: int | None = None,
+        headers: Any = None,
+        **options: Any,
     ) -> Any:
-        future = await original(client, topic, value, key, *args, **options)
-        record = SimpleNamespace(key=key, value=value, headers=options.get("headers") or ())
-        self._recorder.note_written_topic(topic)
-        number = self._recorder.add_sent_result(topic, record)
-        self._futures[number] = future
-        future.add_done_callback(lambda _: self._on_send_done(number))
+        future = await original(client, topic, value, key, partition, timestamp_ms, headers, **options)
+        self._record_sent(topic, [SimpleNamespace(key=key, value=value, headers=headers or ())], future)
         return future
 
-    def _on_send_done(self, send_number: int) -> None:
-        future = self._futures[send_number]
+    def _intercept_append(self, original: Any, batch: BatchBuilder, **fields: Any) -> Any:
+        metadata = original(batch, **fields)
+        if metadata is not None:  # otherwise the batch is full
+            record = SimpleNamespace(key=fields["key"], value=fields["value"], headers=fields.get("headers") or ())
+            self._batches.setdefault(batch, []).append(record)
+        return metadata
+
+    async def _intercept_send_batch(
+        self, original: Any, client: Any, batch: BatchBuilder, topic: str, **options: Any
+    ) -> Any:
+        future = await original(client, batch, topic, **options)
+        self._record_sent(topic, self._batches.get(batch, []), future)
+        return future
+
+    def _record_sent(self, topic: str, records: list[SimpleNamespace], future: Any) -> None:
+        """Add the results of one call. `future` gets the offset of the first."""
+        self._recorder.note_written_topic(topic)
+        for index, record in enumerate(records):
+            number = self._recorder.add_sent_result(topic, record)
+            self._futures[number] = future
+            future.add_done_callback(partial(self._on_send_done, number, index))
+
+    def _on_send_done(self, send_number: int, index_in_batch: int, future: Any) -> None:
         if future.cancelled():
             return
         # `exception()` would mark the error as retrieved by the application.
@@ -193,7 +243,7 @@ class ClientCallInterceptor:
         elif (result := future.result()) is None:
             self._recorder.add_step("unconfirmed", number=send_number)
         else:
-            position = Position(result.topic, result.partition, result.offset)
+            position = Position(result.topic, result.partition, result.offset + index_in_batch)
             self._recorder.add_step("acknowledged", (), position, self.leader_name(*position[:2]), send_number)
 
     # --- topics ------------------------------------------------------------------------------

@@ -24,6 +24,7 @@ def test_report_starts_with_the_fault_free_run_and_ends_with_the_outcome() -> No
         "",
         "Remark: a remark",
         "Covered: a kill after a commit and before a fetch. Not covered: SIGTERM (a reason)",
+        "A mistake that depends on timing can escape this check.",
         "The check passed.",
     ]
 
