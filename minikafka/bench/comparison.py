@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Iterator, Mapping, Sequence
 from statistics import median
+from typing import NamedTuple
 
 from minikafka.bench.figures import count_records_that_could_change, format_metric, metric_value
 from minikafka.bench.rank_test import compare_ranks
@@ -21,6 +23,15 @@ LEVEL = 0.01
 """Two rows have several figures, so the usual 5 % for each would often claim a difference in one of them."""
 RUNS_MIN = 5
 """With fewer runs in both rows, no order of the values reaches that level."""
+_HARMS_OF_WRITES = ("lost", "failed", "duplicated", "reordered")
+_HARMS_OF_READS = ("skipped", "repeated", "dirty", "results_missing", "results_duplicated")
+_WITHOUT_DIFFERENCE = {
+    "chance": "Within chance",
+    "too few runs": "Too few runs to tell",
+    "unknown": "Unknown in some runs",
+    "equal": "Equal in all runs",
+}
+_CUT_SHORT = "Undecided, because some values are lower bounds"
 _METHOD = (
     "A difference exceeds chance if the two-sided Mann-Whitney U test gives p < 0.01. Chance alone does that for at "
     "most 1 figure in 100. A difference within chance may still be real; more runs can show it."
@@ -40,7 +51,8 @@ def summarize_figure(path: str, runs: Sequence[ExperimentRow]) -> FigureRange:
     if len(values) < len(runs):
         details.append(f"in {len(values)} of {len(runs)} runs")
     text = format_metric(path, middle) + (f" ({' '.join(details)})" if details else "")
-    return FigureRange(path, text, middle, min(values), max(values), len(values))
+    cut_short = sum(path in run.lower_bounds for run in runs)
+    return FigureRange(path, text, middle, min(values), max(values), len(values), cut_short)
 
 
 def summarize_row(rows: Sequence[ExperimentRow], indexes: Sequence[int], paths: Mapping[str, str]) -> RowSummary:
@@ -53,7 +65,17 @@ def summarize_row(rows: Sequence[ExperimentRow], indexes: Sequence[int], paths: 
     """
     runs = [rows[index] for index in indexes]
     figures = {title: summarize_figure(path, runs) for title, path in paths.items()}
-    return RowSummary(runs[0].settings, runs[0].setting, list(indexes), figures)
+    harmed_runs: dict[str, list[int]] = {}
+    for run in runs:
+        for harm in (harm for harm, count in _count_harms(run).items() if count):
+            harmed_runs.setdefault(harm, []).append(run.run)
+    return RowSummary(runs[0].settings, runs[0].setting, list(indexes), figures, harmed_runs)
+
+
+def _count_harms(run: ExperimentRow) -> dict[str, int]:
+    """Return the number of records with each bad outcome, for all producers and groups together."""
+    counts = {name: getattr(run, name) or 0 for name in _HARMS_OF_WRITES}
+    return counts | {name: sum(getattr(group, name) or 0 for group in run.groups.values()) for name in _HARMS_OF_READS}
 
 
 def compare_rows(results: ExperimentResults, positions: Sequence[tuple[int, ...]]) -> list[Comparison]:
@@ -72,7 +94,23 @@ def compare_rows(results: ExperimentResults, positions: Sequence[tuple[int, ...]
                 other = index_at.get((*position[:axis], earlier, *position[axis + 1 :]))
                 if other is not None:
                     comparisons.append(_compare_two_rows(results, other, index, axis))
+    shared = _titles_equal_in_all(comparisons)
+    for comparison in comparisons:
+        comparison.sentence += " ".join(_describe_verdicts(results, comparison, shared))
     return comparisons
+
+
+def _titles_equal_in_all(comparisons: Sequence[Comparison]) -> list[str]:
+    equal = FigureComparison("equal")
+    titles = comparisons[0].figures if len(comparisons) > 1 else ()
+    return [title for title in titles if all(each.figures.get(title) == equal for each in comparisons)]
+
+
+def describe_comparisons(comparisons: Sequence[Comparison]) -> Iterator[str]:
+    """Yield the sentence of each comparison, and then what they all leave out because they share it."""
+    yield from (comparison.sentence for comparison in comparisons)
+    if shared := _titles_equal_in_all(comparisons):
+        yield f"Equal in all runs of all rows: {format_list(shared)}."
 
 
 def describe_method(comparisons: Sequence[Comparison]) -> str:
@@ -97,11 +135,17 @@ def _compare_two_rows(results: ExperimentResults, against: int, row: int, axis: 
     ]
     label = f"{key}={second.setting[key]} against {first.setting[key]}"
     label += f", with {', '.join(others)}" if others else ""
-    sentence = f"{label}: {' '.join(_describe_verdicts(figures, first, second))}"
-    return Comparison(row, against, list(second.settings)[axis], figures, sentence)
+    return Comparison(row, against, list(second.settings)[axis], figures, f"{label}: ")
 
 
-def _values_as_shown(results: ExperimentResults, summary: RowSummary, title: str) -> list[float] | None:
+class _Sample(NamedTuple):
+    """A figure in each run of a row: as measured, and with infinity in place of each lower bound."""
+
+    measured: list[float]
+    highest: list[float]
+
+
+def _values_as_shown(results: ExperimentResults, summary: RowSummary, title: str) -> _Sample | None:
     """Return a figure of each run, or None if a run does not know it.
 
     The runs that lack a figure are often the worst ones, so the others are no fair sample. The values are rounded
@@ -113,12 +157,25 @@ def _values_as_shown(results: ExperimentResults, summary: RowSummary, title: str
         return None
     if any(count_records_that_could_change(run, figure.path) for run in runs):
         return None
-    return [float(format_metric(figure.path, metric_value(run, figure.path))) for run in runs]
+    values = [float(format_metric(figure.path, metric_value(run, figure.path))) for run in runs]
+    highest = [math.inf if figure.path in run.lower_bounds else value for run, value in zip(runs, values, strict=True)]
+    return _Sample(values, highest)
 
 
-def _compare_figure(first: list[float] | None, second: list[float] | None) -> FigureComparison:
+def _compare_figure(first: _Sample | None, second: _Sample | None) -> FigureComparison:
     if first is None or second is None:
         return FigureComparison("unknown")
+    if (first.measured, second.measured) == (first.highest, second.highest):
+        return _compare_values(first.measured, second.measured)
+    # A difference must also hold if the lower bounds of the lower row stand for much higher values.
+    if (comparison := _compare_values(first.highest, second.measured)).verdict == "higher":
+        return comparison
+    if (comparison := _compare_values(first.measured, second.highest)).verdict == "lower":
+        return comparison
+    return FigureComparison("unknown")
+
+
+def _compare_values(first: list[float], second: list[float]) -> FigureComparison:
     if len({*first, *second}) == 1:
         return FigureComparison("equal")
     if compare_ranks(range(len(first)), range(len(first), len(first) + len(second))).p_value >= LEVEL:
@@ -129,18 +186,17 @@ def _compare_figure(first: list[float] | None, second: list[float] | None) -> Fi
     return FigureComparison("higher" if is_higher else "lower", p_value)
 
 
-def _describe_verdicts(figures: Mapping[str, FigureComparison], first: RowSummary, second: RowSummary) -> Iterator[str]:
-    differences = [
-        f"{title} is {figure.verdict}, {second.figures[title].text} against {first.figures[title].text}"
-        for title, figure in figures.items()
-        if figure.verdict in ("higher", "lower")
-    ]
+def _describe_verdicts(results: ExperimentResults, comparison: Comparison, shared: Sequence[str]) -> Iterator[str]:
+    first, second = (results.summaries[index].figures for index in (comparison.against, comparison.row))
+    differences = []
+    titles: dict[str, list[str]] = {words: [] for words in (*_WITHOUT_DIFFERENCE.values(), _CUT_SHORT)}
+    for title, figure in comparison.figures.items():
+        if figure.verdict in ("higher", "lower"):
+            values = f"{second[title].marked_text} against {first[title].marked_text}"
+            differences.append(f"{title} is {figure.verdict}, {values}")
+        elif any(title in figures and figures[title].cut_short for figures in (first, second)):
+            titles[_CUT_SHORT].append(title)
+        elif title not in shared:
+            titles[_WITHOUT_DIFFERENCE[figure.verdict]].append(title)
     yield f"{'; '.join(differences)}." if differences else "no difference was shown."
-    for verdict, words in (
-        ("chance", "Within chance"),
-        ("too few runs", "Too few runs to tell"),
-        ("unknown", "Unknown in some runs"),
-        ("equal", "Equal in all runs"),
-    ):
-        if titles := [title for title, figure in figures.items() if figure.verdict == verdict]:
-            yield f"{words}: {format_list(titles)}."
+    yield from (f"{words}: {format_list(own)}." for words, own in titles.items() if own)

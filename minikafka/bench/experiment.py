@@ -122,3 +122,8 @@ class Experiment(Struct):
     figures: dict[str, str] = {}
     expect: dict[str, float | str] = {}
     folder: str = "."
+
+    def scheduled_producers_of(self, group: str) -> dict[int, ProducerPlan]:
+        """Return the producers whose records a group reads, by their indexes. A command has no schedule."""
+        topics = {plan.topic for plan in self.consumers if plan.group == group}
+        return {index: plan for index, plan in enumerate(self.producers) if plan.topic in topics and not plan.command}

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 import operator
 import re
 from typing import Any
@@ -146,10 +147,12 @@ def unmet_expectations(experiment: Experiment, row: ExperimentRow) -> list[str]:
     for path, expected in experiment.expect.items():
         value = metric_value(row, path)
         unknown = count_records_that_could_change(row, path)
+        is_lower_bound = path in row.lower_bounds
         for sign, bound in parse_expect_comparisons(expected):
             holds, words = _COMPARISONS[sign]
-            if value is None or not holds(value, bound) or unknown:
-                actual = "was not measured" if value is None else f"is {format_metric(path, value)}"
+            if value is None or not holds(value, bound) or unknown or (is_lower_bound and not holds(math.inf, bound)):
+                at_least = "at least " if is_lower_bound else ""
+                actual = "was not measured" if value is None else f"is {at_least}{format_metric(path, value)}"
                 actual += f", and the state of {unknown:,} records is unknown" if unknown else ""
                 unmet.append(f"{path} {actual}; the file expects {words} {bound:g}.")
     return unmet

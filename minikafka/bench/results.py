@@ -29,6 +29,7 @@ class Stall(Struct):
         group: the group that processed nothing; None for a pause of writes.
         cause: what the run observed during the pause, in sentences.
         producer: the producer that got no acknowledgement; None for a group or a command.
+        is_lower_bound: the end of the load, or the repair after it, has cut the pause short.
     """
 
     partition: str
@@ -37,6 +38,7 @@ class Stall(Struct):
     group: str | None = None
     cause: str = ""
     producer: str | None = None
+    is_lower_bound: bool = False
 
 
 class AffectedRecords(Struct):
@@ -261,6 +263,8 @@ class ExperimentRow(WriteFigures, kw_only=True):
         notes: limits of the measurement, for example that the load generator was too slow.
         unmet: a sentence for each line of `[expect]` that does not hold.
         violations: outcomes that Kafka rules out for the settings.
+        lower_bounds: the paths of the figures that the end of the load, or the repair after it, has cut short.
+        repaired_s: when the run repaired the faults that lasted until the end of the load; None if none did.
     """
 
     settings: dict[str, Any] = {}
@@ -291,6 +295,8 @@ class ExperimentRow(WriteFigures, kw_only=True):
     violations: list[str] = []
     controllers: list[int] = []
     run: int = 1
+    lower_bounds: list[str] = []
+    repaired_s: float | None = None
 
 
 class FigureRange(Struct):
@@ -300,6 +306,7 @@ class FigureRange(Struct):
         path: the figure's name in `[figures]`.
         text: the cell of the table.
         measured: the number of runs that have the figure. The median and the range cover only these.
+        cut_short: the number of runs in which it is a lower bound.
     """
 
     path: str
@@ -308,6 +315,12 @@ class FigureRange(Struct):
     min: float | None = None
     max: float | None = None
     measured: int = 0
+    cut_short: int = 0
+
+    @property
+    def marked_text(self) -> str:
+        """The cell for readers, which says if it is a lower bound."""
+        return f"at least {self.text}" if self.cut_short else self.text
 
 
 class RowSummary(Struct):
@@ -316,16 +329,21 @@ class RowSummary(Struct):
     Attributes:
         rows: the indexes of its runs in `ExperimentResults.rows`.
         figures: the columns of the table, by their titles.
+        harmed_runs: for each harm that occurred, such as "lost", the numbers of the runs with it.
     """
 
     settings: dict[str, Any]
     setting: dict[str, str]
     rows: list[int]
     figures: dict[str, FigureRange]
+    harmed_runs: dict[str, list[int]] = {}
 
 
 class FigureComparison(Struct):
-    """How a figure of a row relates to that of another row. It is "unknown" if a run lacks it."""
+    """How a figure of a row relates to that of another row.
+
+    It is "unknown" if a run lacks the figure, or if the full value of a lower bound could change the verdict.
+    """
 
     verdict: Literal["higher", "lower", "chance", "equal", "too few runs", "unknown"]
     p_value: float | None = None

@@ -157,3 +157,17 @@ def test_check_report_highlights_the_event_that_caused_the_bug_and_lists_its_run
     assert "0\tSIGTERM\tnone\n1\ta kill after a commit\tlost" in page.inner_text(".runs")
     assert page.inner_text(".output") == "no space left"
     shot(f"check-{width}")
+
+
+def test_table_of_a_sweep_with_ranges_and_lower_bounds_fits_1200_pixels(page: Any, show: Show) -> None:
+    titles = ["acknowledged", "longest pause (s)", "median (ms)", "99 % (ms)", "billing: pause (s)"]
+    titles += ["billing: repeated", "billing: most lag", "failed"]
+    rows = [paused_row(4.2, lost=7), paused_row(0.3, rate=200)]
+    for number, row in enumerate(rows):
+        row.setting = {"replica.lag.time.max.ms": f"{number}0000"}
+        row.figures = dict.fromkeys(["lost", "stored twice", "out of order"], "0")
+        row.figures |= dict.fromkeys(titles, f"at least 2540{number} (25390 to 25420)")
+    page.set_viewport_size({"width": 1200, "height": 800})
+    show(results_of(*rows))
+    assert page.locator(".panel.wide").evaluate("(panel) => panel.scrollWidth <= panel.clientWidth")
+    assert page.locator(".steady").inner_text() == "The same in all rows: lost 0; stored twice 0; out of order 0."

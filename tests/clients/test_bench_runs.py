@@ -69,6 +69,42 @@ def test_sweep_over_seeds_with_a_fixed_time_points_to_runs(run, capsys):
     assert not results["comparisons"]
 
 
+@pytest.mark.long
+def test_one_run_can_be_repeated_alone(run, capsys):
+    text = f"runs = 3\nseconds = 1\n{LOAD}"
+    assert run(text, "--only-run=2")["rows"] == run(text)["rows"][1:2]
+    assert run(text, "--only-run=4", code=2)
+    assert "there is no run 4, because a row has 3 runs" in capsys.readouterr().err
+
+
+@pytest.mark.long
+def test_pause_that_the_run_cuts_short_is_marked_everywhere_and_meets_only_a_lower_limit(run, capsys, tmp_path):
+    text = f'{CUT_FOLLOWER}[sweep]\n"cluster.config.replica.lag.time.max.ms" = [2000, 60000, 120000]\n'
+    text += '[expect]\nlongest_pause_s = ">= 1, <= 50"\n'
+    files = [f"--report={tmp_path / 'a.html'}", f"--chart={tmp_path / 'a.svg'}"]
+    healed, cut, _ = run(text, *files, code=1)["rows"]
+    assert (healed["lower_bounds"], healed["unmet"], healed["repaired_s"]) == (["recovered_s"], [], 8.0)
+    assert {"longest_pause_s", "latency_ms.p99"} <= set(cut["lower_bounds"])
+    shown = cut["figures"]["longest pause (s)"]
+    assert cut["unmet"] == [f"longest_pause_s is at least {float(shown):.2f}; the file expects at most 50."]
+    assert "Writes paused for at least" in cut["sentence"]
+    output = capsys.readouterr().out
+    assert f"\t{shown}\t" in output
+    assert output.count("raise the file's seconds") == 2
+    assert f"at least </span>{shown}" in (tmp_path / "a.html").read_text("utf-8")
+    chart = (tmp_path / "a.svg").read_text("utf-8")
+    assert chart.count('class="at-least"') >= 2
+    assert "end of the load; the run repairs the faults" in chart
+
+
+@pytest.mark.long
+def test_note_that_all_rows_share_is_printed_once(run, capsys):
+    rows = run(f'{CUT_FOLLOWER}[sweep]\n"producers.rate" = [4, 8]\n', "--set=seconds=2")["rows"]
+    [note, *_] = rows[0]["notes"]
+    assert note in rows[1]["notes"]
+    assert capsys.readouterr().out.count(note) == 1
+
+
 @pytest.mark.parametrize(
     ("start", "message"),
     [("runs = 0", "line 1: runs must be a whole number from 1 to 100"), ("runs = 100", "more than 5,000 runs")],

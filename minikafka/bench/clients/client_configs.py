@@ -140,6 +140,12 @@ def client_setting_value(plan: ClientPlan, name: str, default: Any = None) -> An
     return None if value is None else _convert_setting_for_library("confluent-kafka", name, value)
 
 
+def fetch_wait_setting(plan: ClientPlan) -> tuple[str, Any]:
+    """Return the name and the milliseconds of the longest time for which a leader may hold a member's fetch."""
+    name = "fetch.wait.max.ms" if plan.client == "confluent-kafka" else "fetch.max.wait.ms"
+    return name, client_setting_value(plan, name, 500)
+
+
 def resets_offset_to_latest(plan: ConsumerPlan) -> bool:
     """Return True if a member without a valid offset skips the stored records."""
     return client_setting_value(plan, "auto.offset.reset") in ("latest", "largest", "end")

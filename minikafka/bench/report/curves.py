@@ -13,7 +13,7 @@ from minikafka.harness.axes import Axis, format_number, linear_axis
 from minikafka.harness.page import Markup, html_element, join_markup
 
 STYLE = """
-svg .median-line, svg .range { fill: none; stroke: currentColor; stroke-width: 1.6 } svg .range { stroke-opacity: .55 }
+svg .median-line, svg .range, svg .at-least { fill: none; stroke: currentColor; stroke-width: 1.6 } svg .range { stroke-opacity: .55 }
 svg .mark { fill: currentColor; stroke: currentColor; stroke-width: 1.4 } svg .partial .mark { fill: var(--panel) }
 svg text.missing { fill: currentColor; font-weight: 600 }
 """
@@ -100,7 +100,8 @@ class Curves:
         steady = {
             title: ranges[0].text if ranges[0].measured else "?"
             for title, ranges in figures.items()
-            if len(ranges) == len(self._summaries) and {figure.text for figure in ranges} == {ranges[0].text.split()[0]}
+            if len(ranges) == len(self._summaries)
+            and {each.marked_text for each in ranges} == {ranges[0].text.split()[0]}
         }
         titles = [title for title in figures if title not in steady]
         parts = list(self._draw_legend(width))
@@ -134,6 +135,8 @@ class Curves:
         counts = [(f.measured, len(s.rows)) for s in self._summaries for f in s.figures.values()]
         if any(0 < measured < runs for measured, runs in counts):
             yield "A hollow mark lacks some runs."
+        if any(figure.cut_short for summary in self._summaries for figure in summary.figures.values()):
+            yield 'An arrow means "at least": the load ended too early. To measure the full value, raise the seconds.'
         if any(not measured for measured, _ in counts):
             yield "A question mark is a figure that was not measured."
         if not self._is_to_scale:
@@ -174,7 +177,7 @@ class Curves:
         marks = []
         for x, (value, summary) in points:
             figure = summary.figures.get(title) or FigureRange("", "-")
-            hint = html_element("title", "", f"{self.name}={format_number(value)}: {figure.text}")
+            hint = html_element("title", "", f"{self.name}={format_number(value)}: {figure.marked_text}")
             if figure.median is None or figure.min is None or figure.max is None:
                 y: float = _TOP + 14 * (index + 1)
                 marks.append(html_element("text", "missing", "?", hint, x=x, y=y, text_anchor="middle"))
@@ -184,8 +187,10 @@ class Curves:
             path += f"{move}{x:.1f} {y:.1f}"
             move = "L"
             bar = html_element("path", "range", d=f"M{x - 3:.1f} {low:.1f}h6h-3V{high:.1f}h-3h6")
-            mark = html_element("path", "mark", d=f"M{x:.1f} {y:.1f}{shape}")
-            marks.append(html_element("g", "partial" if figure.measured < len(summary.rows) else "", hint, bar, mark))
+            shapes = [hint, bar, html_element("path", "mark", d=f"M{x:.1f} {y:.1f}{shape}")]
+            if figure.cut_short:
+                shapes.append(html_element("path", "at-least", d=f"M{x:.1f} {high - 5:.1f}v-9m-3.5 4l3.5-4l3.5 4"))
+            marks.append(html_element("g", "partial" if figure.measured < len(summary.rows) else "", *shapes))
         yield html_element("path", "median-line", d=path)
         yield from marks
 

@@ -2,13 +2,15 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable, Iterator, Sequence
 from functools import cache, partial
 
+from minikafka.bench.comparison import describe_comparisons
 from minikafka.bench.report import curves
 from minikafka.bench.report.labels import row_names, shared_settings_text
-from minikafka.bench.report.shown_rows import RANGES_TEXT, rows_to_show
-from minikafka.bench.report.timeline import STYLE, Timeline
+from minikafka.bench.report.shown_rows import RANGES_TEXT, rows_to_show, shared_texts
+from minikafka.bench.report.timeline import STYLE, Timeline, format_length_of_pause
 from minikafka.bench.results import ExperimentResults, ExperimentRow, RowStory
 from minikafka.harness.axes import format_seconds
 from minikafka.harness.page import (
@@ -25,6 +27,7 @@ _WIDTH_ALONE = 1100
 _WIDTH_BESIDE = 620
 _ROLES_MAX = 100
 _LAYOUT = """
+.results td.number span { white-space: normal } .results th, .results td { padding: .25rem .35rem }
 .results tbody { border-bottom: 1px solid var(--line) }
 .results .remarks { position: sticky; left: .5rem; max-width: min(70rem, 100vw - 5rem) }
 .rows { display: grid; gap: 0 1rem; grid-template-columns: repeat(auto-fit, minmax(min(100%, 34rem), 1fr)) }
@@ -32,7 +35,7 @@ _LAYOUT = """
 .rows section > * { min-width: 0 }
 """
 _GUIDE = (
-    "A red line is a fault, and a red area lasts until its repair. Records are drawn at the time "
+    "A red line is a fault, and a red area lasts until its repair. The dashed line is the end of the load. Records are drawn at the time "
     "when they were planned, and latency counts from that time. In a pause, a record of a partition "
     "is due and none is acknowledged or processed. Point at a curve or a bar to see its values."
 )
@@ -57,7 +60,7 @@ def render_results_page(results: ExperimentResults) -> str:
         *(html_element("p", "warn", condition) for condition in conditions),
         *(html_element("p", "bad", problem) for problem in (results.failure, *results.left_behind) if problem),
         *_render_verdict(rows),
-        _render_results_table(rows),
+        *_render_results_table(rows),
         *([html_element("p", "dim", f"{RANGES_TEXT} The badges are those of the worst run.")] if has_runs else []),
         *_render_comparisons(results),
         html_element("h2", "", "The worst run of each row, over time" if has_runs else "Over time"),
@@ -77,7 +80,9 @@ def _render_comparisons(results: ExperimentResults) -> Iterator[Markup]:
         drawing = responsive_svg(f"The figures of the table against {sweep.name}", _WIDTH_ALONE, sweep.draw)
         yield html_element("div", "panel", drawing)
     if results.comparisons:
-        yield html_element("ul", "", *(html_element("li", "", each.sentence) for each in results.comparisons))
+        yield html_element(
+            "ul", "", *(html_element("li", "", text) for text in describe_comparisons(results.comparisons))
+        )
         yield html_element("p", "dim", results.comparison_method)
 
 
@@ -110,9 +115,13 @@ def _render_verdict(rows: Sequence[ExperimentRow]) -> Iterator[Markup]:
             yield html_element("p", "bad verdict", html_element("b", "", f"{text} is in {where}."))
 
 
-def _render_results_table(rows: Sequence[ExperimentRow]) -> Markup:
+def _render_results_table(rows: Sequence[ExperimentRow]) -> Iterator[Markup]:
+    """Yield the table, and below it the figures and the notes that several rows all share."""
     settings = list(dict.fromkeys(title for row in rows for title in row.setting))
+    shared_notes = shared_texts([row.notes for row in rows]) if len(rows) > 1 else []
     figures = list(dict.fromkeys(title for row in rows for title in row.figures))
+    steady = [title for title in figures if len(rows) > 1 and len({row.figures.get(title) for row in rows}) == 1]
+    figures = [title for title in figures if title not in steady]
     head = [html_element("th", "", title) for title in ("row", *settings, "records")]
     head += [html_element("th", "number", title) for title in figures]
     bodies = []
@@ -120,18 +129,28 @@ def _render_results_table(rows: Sequence[ExperimentRow]) -> Markup:
         cells = [html_element("td", "", html_element("a", "", str(number), href=f"#row-{number}"))]
         cells += [html_element("td", "", row.setting.get(title, "")) for title in settings]
         cells += [html_element("td", "", _render_badges(row))]
-        cells += [html_element("td", "number", row.figures.get(title, "")) for title in figures]
+        cells += [_render_figure(row.figures.get(title, "")) for title in figures]
         remarks = [
             html_element("div", "dim", row.sentence),
             *(html_element("div", "bad", f"Kafka rules this out: {e}") for e in row.violations),
             *(html_element("div", "bad", f"Not as expected: {unmet}") for unmet in row.unmet),
             *(html_element("div", "warn", f"Not covered: {n}, because {why}.") for n, why in row.not_covered.items()),
-            *(html_element("div", "", f"Note: {note}") for note in row.notes),
+            *(html_element("div", "", f"Note: {note}") for note in row.notes if note not in shared_notes),
         ]
         below = html_element("td", "", html_element("div", "remarks", *remarks), colspan=len(head))
         bodies.append(html_element("tbody", "", html_element("tr", "", *cells), html_element("tr", "", below)))
     titles = html_element("thead", "", html_element("tr", "", *head))
-    return html_element("div", "panel wide", html_element("table", "results", titles, *bodies))
+    yield html_element("div", "panel wide", html_element("table", "results", titles, *bodies))
+    if steady:
+        values = "; ".join(f"{title} {rows[0].figures[title]}" for title in steady)
+        yield html_element("p", "steady", f"The same in all rows: {values}.")
+    yield from (html_element("p", "", f"Note for all rows: {note}") for note in shared_notes)
+
+
+def _render_figure(text: str) -> Markup:
+    """Return a cell that can break before its range, and behind "at least"."""
+    parts = re.split(r"(?<=^at least) | (?=\()", text)
+    return html_element("td", "number", *(html_element("span", "", f"{part} ") for part in parts[:-1]), parts[-1])
 
 
 def _render_row_section(
@@ -182,7 +201,8 @@ def _render_event_tables(row: ExperimentRow) -> Iterator[Markup]:
         stalls = [
             (
                 f"writes to {stall.partition}" if stall.group is None else f"group {stall.group} in {stall.partition}",
-                *map(_format_time, (stall.from_s, stall.to_s, stall.to_s - stall.from_s)),
+                *map(_format_time, (stall.from_s, stall.to_s)),
+                format_length_of_pause(stall),
                 stall.cause,
             )
             for stall in row.stalls

@@ -8,15 +8,46 @@ from collections.abc import Iterator, Sequence
 from msgspec.structs import replace
 
 from minikafka.bench.results import ExperimentResults, ExperimentRow, RowSummary
+from minikafka.core.base.words import format_count, format_list
 
-RANGES_TEXT = "A figure is the median of a row's runs, followed by their range if they differ."
+RANGES_TEXT = (
+    "A figure is the median of a row's runs, followed by their range if they differ. "
+    "To repeat one run alone, add --only-run and its number."
+)
+_HARMS = {
+    "lost": "lost records",
+    "skipped": "skipped records",
+    "results_missing": "missing results",
+    "failed": "failed writes",
+    "duplicated": "duplicates",
+    "results_duplicated": "duplicate results",
+    "reordered": "records out of order",
+    "repeated": "repeated records",
+    "dirty": "processed records that were later lost or aborted",
+}
 
 
-def rows_to_show(results: ExperimentResults) -> list[ExperimentRow]:
-    """Return the worst run of each row, with the figures and the warnings of all its runs."""
-    if len(results.summaries) in (0, len(results.rows)):
+def rows_to_show(results: ExperimentResults, *, marks_lower_bounds: bool = True) -> list[ExperimentRow]:
+    """Return the worst run of each row, with the figures and the warnings of all its runs.
+
+    Args:
+        marks_lower_bounds: False leaves the words "at least" out of the figures, for programs.
+    """
+    if not results.summaries:
         return results.rows
-    return [_condense(summary, [results.rows[index] for index in summary.rows]) for summary in results.summaries]
+    has_runs = len(results.summaries) < len(results.rows)
+    rows = []
+    for summary in results.summaries:
+        runs = [results.rows[index] for index in summary.rows]
+        row = _condense(summary, runs) if has_runs else runs[0]
+        marked = {title: figure.marked_text for title, figure in summary.figures.items() if figure.cut_short}
+        rows.append(replace(row, figures=row.figures | marked) if marks_lower_bounds else row)
+    return rows
+
+
+def shared_texts(texts_of_rows: Sequence[Sequence[str]]) -> list[str]:
+    """Return the texts that all rows have, which a reader needs only once."""
+    return [text for text in texts_of_rows[0] if all(text in own for own in texts_of_rows)]
 
 
 def _condense(summary: RowSummary, runs: Sequence[ExperimentRow]) -> ExperimentRow:
@@ -26,13 +57,23 @@ def _condense(summary: RowSummary, runs: Sequence[ExperimentRow]) -> ExperimentR
     return replace(
         worst,
         figures=texts | {title: figure.text for title, figure in summary.figures.items()},
-        sentence=f"Run {worst.run} was the worst of {len(runs)}. {worst.sentence}",
+        sentence=f"{_describe_frequencies(summary)}Run {worst.run} was the worst of {len(runs)}. {worst.sentence}",
         unmet=[f"in run {run.run}, {text}" for run in runs for text in run.unmet],
         violations=[f"in run {run.run}, {text}" for run in runs for text in run.violations],
         not_covered={f"{name} in run {run.run}": why for run in runs for name, why in run.not_covered.items()},
         conditions=list(dict.fromkeys(text for run in runs for text in run.conditions)),
         notes=[*worst.notes, *_notes_of_other_runs(worst, runs)],
     )
+
+
+def _describe_frequencies(summary: RowSummary) -> str:
+    """Say how often each harm occurred, because a median hides a rare one."""
+    counts = [
+        f"{words} in {len(summary.harmed_runs[harm])} of {format_count(len(summary.rows), 'run')}"
+        for harm, words in _HARMS.items()
+        if harm in summary.harmed_runs
+    ]
+    return f"There were {format_list(counts)}. " if counts else ""
 
 
 def _harm(run: ExperimentRow) -> tuple[float, ...]:

@@ -10,7 +10,7 @@ from statistics import fmean, median
 from typing import NamedTuple
 
 from minikafka.bench.report.labels import text_width, truncate_to_width
-from minikafka.bench.results import ExperimentRow
+from minikafka.bench.results import ExperimentRow, Stall
 from minikafka.harness.axes import (
     Axis,
     format_number,
@@ -32,6 +32,7 @@ svg .length { font-weight: 600 } svg .inside { fill: var(--panel); stroke: none;
 svg .writes, svg .broker1 { color: var(--accent) } svg .median, svg .broker0 { color: var(--dim) }
 svg .isr { color: var(--text) } svg .group1, svg .broker2 { color: var(--blue) }
 svg .group0, svg .broker3 { color: var(--violet) } svg .group2, svg .broker4 { color: var(--good) }
+svg .load-end { stroke: var(--dim); stroke-dasharray: 4 3 }
 svg .gone { color: var(--bad) } svg .doubt { color: var(--warn) }
 svg .probe rect { fill: var(--text); opacity: 0 } svg .probe:hover rect { opacity: .12 }
 svg .probe text { display: none; pointer-events: none } svg .probe:hover text { display: block }
@@ -69,6 +70,15 @@ class _Bar(NamedTuple):
     label: str
     hint: str
     kind: str
+
+
+def format_length_of_pause(stall: Stall) -> str:
+    """Return the length of a pause, and say if the run has cut it short."""
+    return ("at least " if stall.is_lower_bound else "") + format_seconds(stall.to_s - stall.from_s)
+
+
+def _describe_end_of_load(row: ExperimentRow) -> str:
+    return "end of the load" if row.repaired_s is None else "end of the load; the run repairs the faults"
 
 
 def _non_null_values(lists: Iterable[Sequence[float | None]]) -> list[float]:
@@ -225,12 +235,13 @@ class Timeline:
         return _LEFT + self._time.fraction_along_axis(at_s) * (self._right - _LEFT)
 
     def _lay_out_fault_labels(self, row: ExperimentRow) -> Iterator[tuple[Markup, int]]:
-        """Yield the name of each fault that finds room, and its line."""
+        """Yield the name of each fault that finds room, and its line. The end of the load comes first."""
         lines: list[list[tuple[float, float]]] = [[] for _ in range(_FAULT_LINES_MAX)]
-        for fault in row.faults:
-            x = self._time_to_x(fault.at_s)
+        marks = [(row.seconds, _describe_end_of_load(row), "quiet")] if row.seconds else []
+        for at_s, name, kind in (*marks, *((fault.at_s, fault.text or fault.do, "named") for fault in row.faults)):
+            x = self._time_to_x(at_s)
             room = min(_FAULT_WIDTH_MAX, max(x, self.width - x) - 14)
-            text = truncate_to_width(fault.text or fault.do, room)
+            text = truncate_to_width(name, room)
             width = text_width(text) + 14
             # The arrow stays above the fault, so a name near the right edge extends to the left.
             fits = x + width <= self.width
@@ -240,7 +251,7 @@ class Timeline:
                     taken.append((left, left + width))
                     text, anchor = (f"▾ {text}", "start") if fits else (f"{text} ▾", "end")
                     x += -3 if fits else 3
-                    yield _svg_text_element("named", text, anchor, x, line * _LINE + 12), line
+                    yield _svg_text_element(kind, text, anchor, x, line * _LINE + 12), line
                     break
 
     def _draw_panel_header(self, title: str, curves: Sequence[Curve], top: int) -> tuple[list[Markup], int]:
@@ -272,12 +283,16 @@ class Timeline:
         for fault in row.faults:
             x = self._time_to_x(fault.at_s)
             text = f"{format_seconds(fault.at_s)}: {fault.text}"
-            if fault.ended_s is not None:
-                width = max(self._time_to_x(fault.ended_s) - x, 0)
-                hint = html_element("title", "", f"{text}; repair at {format_seconds(fault.ended_s)}")
+            ended_s = row.repaired_s if fault.lasts and fault.ended_s is None else fault.ended_s
+            if ended_s is not None:
+                width = max(self._time_to_x(ended_s) - x, 0)
+                hint = html_element("title", "", f"{text}; repair at {format_seconds(ended_s)}")
                 yield html_element("rect", "fault", hint, x=x, y=top, width=width, height=height)
             hint = html_element("title", "", text)
             yield html_element("line", "onset", hint, x1=x, x2=x, y1=top, y2=bottom)
+        x = self._time_to_x(row.seconds)
+        hint = html_element("title", "", f"{format_seconds(row.seconds)}: {_describe_end_of_load(row)}")
+        yield html_element("line", "load-end", hint, x1=x, x2=x, y1=top, y2=bottom)
 
     def _plot_curves(
         self, row: ExperimentRow, axis: Axis, curves: Sequence[Curve], top: int, height: int
@@ -343,7 +358,7 @@ class Timeline:
 
     def _bars_for_pauses(self, row: ExperimentRow) -> Iterator[tuple[str, list[_Bar]]]:
         for group, kind in ((None, "writes"), *self._groups.items()):
-            own = [(s, format_seconds(s.to_s - s.from_s)) for s in row.stalls if s.group == group]
+            own = [(s, format_length_of_pause(s)) for s in row.stalls if s.group == group]
             bars = [_Bar(s.from_s, s.to_s, text, f"{s.partition}: {text}. {s.cause}", kind) for s, text in own]
             yield group or "writes", bars
 

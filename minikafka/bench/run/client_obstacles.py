@@ -6,7 +6,7 @@ import math
 from collections.abc import Iterator
 from itertools import accumulate
 
-from minikafka.bench.clients.client_configs import client_setting_value
+from minikafka.bench.clients.client_configs import client_setting_value, fetch_wait_setting
 from minikafka.bench.clients.events import QUEUEING
 from minikafka.bench.experiment import ConsumerPlan, Experiment, ProducerPlan
 from minikafka.bench.results import Stall
@@ -29,7 +29,6 @@ _INITIAL_RECORD_BYTES = 110
 _UNBROKEN_SHARE = 0.9
 """A series of short waits that fills this part of its time counts as one state."""
 _SEND_DELAY_S = 0.05
-_FETCH_WAIT_MS = 500
 
 
 def downtimes(client: LoadClient, history: FaultHistory) -> Iterator[Obstacle]:
@@ -75,8 +74,7 @@ def held_fetch(
     """Yield the time for which the leader had records for a member, but fewer bytes than the member asks for."""
     plan = client.plan
     least = client_setting_value(plan, "fetch.min.bytes", 1)
-    name = "fetch.wait.max.ms" if plan.client == "confluent-kafka" else "fetch.max.wait.ms"
-    wait_ms = client_setting_value(plan, name, _FETCH_WAIT_MS)
+    name, wait_ms = fetch_wait_setting(plan)
     is_busy = any(
         busy.from_s < stall.to_s - STALL_S and busy.to_s > stall.from_s + STALL_S for busy in client.delays.busy
     )

@@ -114,6 +114,10 @@ class FaultRunner:
                 *(self._repair_fault(injection, is_shown=False) for injection in injections)
             )
 
+    def repaired_after_load(self) -> list[InjectedFault]:
+        """Return the faults that `repair_all` has ended."""
+        return [each for each in self._injections if each.repaired_s is not None and each.span.ended_s is None]
+
     def follow_faults_of_requests(self) -> None:
         """Note when they hit requests, and end those that have hit as many as they should."""
         now_s = round(self._monitor.now_s(), 3)

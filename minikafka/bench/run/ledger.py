@@ -68,6 +68,32 @@ class StallList:
 
 
 @dataclass(slots=True)
+class LastPauses:
+    """How the load ended for one client in one partition. A pause is given by its start and its end.
+
+    Attributes:
+        in_load: the last two pauses of at least `STALL_S` that ended during the load.
+        progress_s: the last time during the load at which a record was done.
+        after_load: the longest pause that ended after the load.
+        is_unfinished: a pause had begun well before the end of the load, and never ended.
+    """
+
+    in_load: deque[tuple[float, float]] = field(default_factory=lambda: deque(maxlen=2))
+    progress_s: float = -math.inf
+    after_load: tuple[float, float] | None = None
+    is_unfinished: bool = False
+
+    def add(self, from_s: float, to_s: float, load_end_s: float) -> None:
+        """Note that a record was done, after a wait of any length."""
+        if to_s <= load_end_s:
+            self.progress_s = to_s
+            if to_s - from_s >= STALL_S:
+                self.in_load.append((from_s, to_s))
+        elif self.after_load is None or to_s - from_s > self.after_load[1] - self.after_load[0]:
+            self.after_load = from_s, to_s
+
+
+@dataclass(slots=True)
 class RecordStream:
     """The records of one producer in one partition.
 
@@ -85,6 +111,8 @@ class RecordStream:
     acked_in_load: int = 0
     acked_s: float = 0.0
     longest_pause_s: float = 0.0
+    last_pauses: LastPauses = field(default_factory=LastPauses)
+    latency_min_s: float = math.inf
     samples: list[AckedRun] = field(default_factory=list)
     runs: int = 0
     stride: int = 1
@@ -202,6 +230,8 @@ class GroupAccount:
         again: the records that were processed more than once.
         processed_in_load: the part of `processed` that was done before the load ended.
         first_due_s: the time since when the first processed record had been available.
+        first_planned_s: the earliest planned time of a processed record; 0 for an initial record.
+        was_stopped_at_end: a partition had no working member at the end of the load.
         last_in_load_s: the time of the last record of that part.
         ahead: the records that a member would read if it started at the end of the run. A
             partition is missing if the run could not find out.
@@ -230,6 +260,9 @@ class GroupAccount:
         self.processed_in_load = 0
         self.stopped_s = self.last_in_load_s = self.first_due_s = 0.0
         self.first_s: float | None = None
+        self.first_planned_s = self.latency_min_s = math.inf
+        self.last_pauses: dict[TopicPartition, LastPauses] = defaultdict(LastPauses)
+        self.was_stopped_at_end = False
         self.repeats = [0]
         self.repeat_reasons: Counter[tuple[TopicPartition, Rewind, int]] = Counter()
         self.jumps: dict[TopicPartition, list[SkippedRange]] = defaultdict(lambda: [SkippedRange(0)])
@@ -243,8 +276,9 @@ class Ledger:
     """The account of all clients.
 
     Attributes:
-        load_end_s: the end of the load; infinite until it is known. Later work counts towards no rate.
+        load_end_s: the end of the load; infinite until it is known.
         grown_in_load: the offsets that commands have added to the logs until then.
+        last_write_in_load_s: the time of the last of these in each topic.
         ends: the offset behind the last record of each partition that is known to be committed.
         stable_ends: the last stable offsets of partitions whose acknowledgements may be delayed.
         sent: for each producer, the indexes in its schedule of the records that it sent.
@@ -257,6 +291,7 @@ class Ledger:
         self._experiment = experiment
         self.load_end_s = experiment.seconds or math.inf
         self.grown_in_load = 0
+        self.last_write_in_load_s: dict[str, float] = {}
         self.series = TimeSeries()
         self.sent: dict[int, NumberRanges] = defaultdict(NumberRanges)
         self.latencies: dict[tuple[int, str], LatencyHistogram] = defaultdict(LatencyHistogram)
@@ -286,6 +321,14 @@ class Ledger:
                 if plan.partitioner is not None:
                     siblings.append(self.streams[index, TopicPartition(plan.topic, number)])
 
+    def streams_of(self, producer: int) -> list[RecordStream]:
+        """Return the streams of the producer with an index; none for a command."""
+        return [stream for (index, _), stream in self.streams.items() if index == producer]
+
+    def record_initial_records(self, partition: TopicPartition, count: int) -> None:
+        """Count the records that a partition has before the load. They are due at its start."""
+        self._advance_end_offset(partition, count, 0.0)
+
     def record_acks(self, producer: int, run: AckedRun) -> None:
         """Count acknowledgements."""
         partition = TopicPartition(self._experiment.producers[producer].topic, run.partition)
@@ -294,11 +337,13 @@ class Ledger:
         due_s = max(stream.acked_s, min(stream.failed_s, stream.planned_s(min(stream.next_number, run.first))))
         stream.failed_s = math.inf
         self._record_write_stall(stream, partition, due_s, run.at_s)
+        stream.last_pauses.add(due_s, run.at_s, self.load_end_s)
         stream.acked.add(run.first, run.count)
         if run.at_s <= self.load_end_s:
             stream.acked_in_load += run.count
         stream.acked_s = run.at_s
         latencies = latencies_ms_with_counts(run.at_s, stream.planned_s, numbers, stream.spacing_s)
+        stream.latency_min_s = min(stream.latency_min_s, latencies[-1][0] / 1000)
         self.series.record_written(run.at_s, run.count, latencies)
         if stream.planned_s(run.first) >= self._experiment.warm_up:
             phase = self.phase_of(stream.planned_s(run.first))
@@ -330,7 +375,7 @@ class Ledger:
         key = (run.producer, partition)
         numbers = account.numbers[key]
         stream = self.streams.get(key)
-        due_s = max(account.processed_s.get(partition, run.at_s), plan.start)
+        due_s = max(account.processed_s.get(partition, 0.0), plan.start)
         jumps = account.jumps[partition]
         reason = account.owners.update_position_and_get_rewind_reason(member, partition, run)
         again = None
@@ -348,9 +393,13 @@ class Ledger:
             jumps.append(SkippedRange(run.position, account.kills))
         if stream is None:
             due_s = max(account.behind_s.get(partition, run.at_s), plan.start)
+            account.first_planned_s = 0.0
         else:
+            planned_s = stream.planned_s(run.first)
+            account.first_planned_s = min(account.first_planned_s, planned_s)
+            account.latency_min_s = min(account.latency_min_s, run.at_s - planned_s)
             due_s = max(due_s, stream.planned_s(run.first if stream.siblings else min(numbers.end, run.first)))
-            if again is None and stream.planned_s(run.first) >= self._experiment.warm_up:
+            if again is None and planned_s >= self._experiment.warm_up:
                 span = range(run.first, run.first + run.count)
                 latencies = latencies_ms_with_counts(run.at_s, stream.planned_s, span, stream.spacing_s)
                 account.latencies.add(latencies)
@@ -361,20 +410,28 @@ class Ledger:
         """Count the records that a command has committed."""
         account = self.groups[group]
         if (count := offset - account.positions.get(partition, 0)) > 0:
-            due_s = account.behind_s.get(partition, at_s)
+            start_s = min(plan.start for plan in self._experiment.consumers if plan.group == group)
+            due_s = max(account.behind_s.get(partition, at_s), start_s)
             self._advance_group_position(group, partition, offset, count, (due_s, at_s))
 
     def record_end_offset(self, partition: TopicPartition, offset: int, at_s: float | None) -> None:
         """Store the end of a partition; with a time, count its new records as a command's."""
         count = offset - self.ends[partition]
         if at_s is not None and count > 0:
-            self.stalls.add(partition, self._grown_s.get(partition, at_s), at_s)
+            self.stalls.add(partition, self._grown_s.get(partition, self._first_write_due_s(partition, at_s)), at_s)
             self.series.record_written(at_s, count, ())
             self._grown_s[partition] = at_s
             if at_s <= self.load_end_s:
                 self.grown_in_load += count
+                self.last_write_in_load_s[partition.topic] = at_s
             self._advance_end_offset(partition, offset, at_s)
         self.ends[partition] = offset
+
+    def _first_write_due_s(self, partition: TopicPartition, at_s: float) -> float:
+        """Return the start of a command for its first write to a topic. It need not write to all partitions."""
+        if any(other.topic == partition.topic for other in self._grown_s):
+            return at_s
+        return min((plan.start for plan in self._experiment.producers if plan.topic == partition.topic), default=at_s)
 
     def lag(self, group: str) -> int:
         """Return the records that a group has not processed yet."""
@@ -400,6 +457,7 @@ class Ledger:
             due_s = min(stream.failed_s, stream.planned_s(stream.next_number))
             if due_s < stop_s:
                 self._record_write_stall(stream, partition, max(due_s, stream.acked_s), end_s)
+                stream.last_pauses.is_unfinished = due_s <= end_s - STALL_S
         for plan in self._experiment.consumers:
             account = self.groups[plan.group]
             for partition, end in self.ends.items():
@@ -409,6 +467,8 @@ class Ledger:
                 if partition.topic == plan.topic and is_behind:
                     from_s = max(account.behind_s.get(partition, 0.0), plan.start)
                     account.stalls.add(partition, from_s, min(plan.stop or end_s, end_s))
+                    if (plan.stop or end_s) >= end_s >= from_s + STALL_S:
+                        account.last_pauses[partition].is_unfinished = True
 
     def _advance_end_offset(self, partition: TopicPartition, end: int, at_s: float) -> None:
         self.ends[partition] = end
@@ -422,6 +482,7 @@ class Ledger:
         account = self.groups[group]
         at_s = wait[1]
         account.stalls.add(partition, *wait)
+        account.last_pauses[partition].add(*wait, self.load_end_s)
         account.positions[partition] = new_offset
         account.processed_s[partition] = at_s
         if account.first_s is None:

@@ -140,6 +140,7 @@ class Load:
         self.end_s = self._ledger.load_end_s = min(self.end_s, self._monitor.now_s())
         for name, account in self._ledger.groups.items():
             account.lag_at_end = self._ledger.lag(name)
+            account.was_stopped_at_end = account.owners.has_idle_partition
             account.owners.end_idle_periods(self.end_s)
             account.stopped_s = account.owners.stopped_s
         for client in self.clients.values():

@@ -9,10 +9,12 @@ from typing import Any
 
 from msgspec import structs
 
-from minikafka.bench.experiment import ConsumerPlan, Experiment
+from minikafka.bench.experiment import Experiment
 from minikafka.bench.results import AffectedRecords, ExperimentRow, FaultSpan, GroupFigures, RoleChange, WriteFigures
-from minikafka.bench.run.ledger import STALL_S, GroupAccount, Ledger, StreamKey
+from minikafka.bench.run.ledger import Ledger, StreamKey
+from minikafka.bench.run.lower_bounds import LowerBounds
 from minikafka.bench.run.number_ranges import NumberRanges
+from minikafka.bench.run.rates import Rates
 from minikafka.bench.run.record_states import RecordNumbersByState, RecordStates
 from minikafka.bench.run.time_series import LatencyHistogram
 
@@ -27,13 +29,15 @@ def build_result_row(
     end_s: float,
     roles: Sequence[RoleChange],
     faults: list[FaultSpan],
+    lower_bounds: LowerBounds,
 ) -> ExperimentRow:
     """Return the row of a run that has ended, without its notes and sentences."""
     own = [index for index, plan in enumerate(experiment.producers) if not plan.command]
-    totals = structs.asdict(_compute_write_figures(ledger, states, own, end_s)) if own else {}
+    rates = Rates(experiment, ledger, end_s, lower_bounds.behind)
+    totals = structs.asdict(_compute_write_figures(ledger, states, own, rates)) if own else {}
     row = ExperimentRow(seconds=round(end_s, 3), roles=list(roles), faults=faults, **totals)
     row.producers = {
-        experiment.producers[index].name: _compute_write_figures(ledger, states, [index], end_s) for index in own
+        experiment.producers[index].name: _compute_write_figures(ledger, states, [index], rates) for index in own
     }
     row.stored = sum(log.count for log in ledger.stored.values())
     if not own:
@@ -48,14 +52,15 @@ def build_result_row(
     row.series = ledger.series.to_series(end_s, list(ledger.groups), roles)
     sizes = (len(role.isr) for role in roles if role.of != "controller" and role.at_s <= end_s)
     row.isr_min = min(sizes, default=None)
-    stalls = ledger.stalls.stalls()
-    for name, account in ledger.groups.items():
-        row.groups[name] = _compute_group_figures(experiment, ledger, states, name, end_s)
-        row.groups[name].caught_up_s = _catch_up_time_s(experiment, row, name)
-        stalls += account.stalls.stalls()
-    row.stalls = sorted(stalls, key=lambda stall: stall.from_s)
+    stall_lists = [ledger.stalls, *(account.stalls for account in ledger.groups.values())]
+    row.stalls = sorted((stall for each in stall_lists for stall in each.stalls()), key=lambda stall: stall.from_s)
+    for name in ledger.groups:
+        row.groups[name] = _compute_group_figures(experiment, ledger, states, name, rates)
+        if name not in lower_bounds.paused:
+            row.groups[name].caught_up_s = _catch_up_time_s(experiment, row, name)
     row.harms = list(_find_records_with_anomalies(ledger, states, end_s))
     _set_recovery_times(row)
+    lower_bounds.mark(row)
     return row
 
 
@@ -75,7 +80,7 @@ def _count_by_state(streams: Iterable[RecordNumbersByState]) -> Counter[str]:
 
 
 def _compute_write_figures(
-    ledger: Ledger, states: RecordStates, producers: Sequence[int], end_s: float
+    ledger: Ledger, states: RecordStates, producers: Sequence[int], rates: Rates
 ) -> WriteFigures:
     streams = {key: stream for key, stream in ledger.streams.items() if key[0] in producers}
     totals = _count_by_state(states.writes[key] for key in streams)
@@ -91,7 +96,7 @@ def _compute_write_figures(
         unknown=totals["unknown"],
         duplicated=sum(ledger.stored[partition].duplicated[producer] for producer, partition in streams),
         reordered=sum(ledger.stored[partition].reordered[producer] for producer, partition in streams),
-        records_per_s=round(sum(stream.acked_in_load for stream in streams.values()) / end_s, 1),
+        records_per_s=rates.of_producers(producers),
         longest_pause_s=round(max(stream.longest_pause_s for stream in streams.values()), 3),
         latency_ms=LatencyHistogram(latencies).percentiles(),
         states=dict(totals),
@@ -99,13 +104,13 @@ def _compute_write_figures(
 
 
 def _compute_group_figures(
-    experiment: Experiment, ledger: Ledger, states: RecordStates, name: str, end_s: float
+    experiment: Experiment, ledger: Ledger, states: RecordStates, name: str, rates: Rates
 ) -> GroupFigures:
     account = ledger.groups[name]
     plans = [plan for plan in experiment.consumers if plan.group == name]
     figures = GroupFigures(
         processed=account.processed,
-        records_per_s=_group_rate(account, plans, end_s),
+        records_per_s=rates.of_group(name),
         longest_pause_s=round(account.stalls.longest_s, 3),
         lag=account.lag_at_end,
         lag_max=account.lag_max,
@@ -140,27 +145,13 @@ def _compute_group_figures(
     return figures
 
 
-def _group_rate(account: GroupAccount, plans: Sequence[ConsumerPlan], end_s: float) -> float:
-    """Return the records a second during the load, from the group's first record until it had no more work."""
-    has_work_left = account.lag_at_end or account.processed > account.processed_in_load
-    is_due_at_end = any(plan.stop is None or plan.stop >= end_s for plan in plans)
-    until_s = end_s if has_work_left and is_due_at_end else account.last_in_load_s
-    from_s = account.first_s or 0.0
-    # Records that have piled up for a running group arrive at once, but they stand for the whole wait.
-    if from_s - account.first_due_s >= STALL_S and not any(plan.start for plan in plans):
-        from_s = account.first_due_s
-    span_s = until_s - from_s
-    return round(account.processed_in_load / span_s, 1) if span_s > 0 else 0.0
-
-
 def _catch_up_time_s(experiment: Experiment, row: ExperimentRow, group: str) -> float | None:
     """Return None if the group was still behind at the end of the load, when catching up is easy."""
     plans = [plan for plan in experiment.consumers if plan.group == group]
     topics = {plan.topic for plan in plans}
     step_s = row.series.step_s
     usual = sum(plan.rate for plan in experiment.producers if plan.topic in topics)
-    stalls = (stall for stall in row.stalls if stall.group == group)
-    if row.groups[group].lag > usual or any(s.from_s + 1 < row.seconds <= s.to_s for s in stalls):
+    if row.groups[group].lag > usual:
         return None
     lags = row.series.lag[group][: round(row.seconds / step_s)]
     behind = (index + 1 for index, lag in enumerate(lags) if lag is not None and lag > usual)

@@ -28,6 +28,7 @@ from minikafka.bench.run.fidelity import broker_configs, describe_differences
 from minikafka.bench.run.ledger import Ledger
 from minikafka.bench.run.load import Load
 from minikafka.bench.run.log_reading import LogReader
+from minikafka.bench.run.lower_bounds import LowerBounds
 from minikafka.bench.run.pauses import PauseCauses
 from minikafka.bench.run.phases import Phases
 from minikafka.bench.run.record_states import RecordStates
@@ -186,12 +187,16 @@ class _ExperimentRun:
         await self._reader.read_remaining_records(observations.may_have_lost_committed_records)
         ledger.record_unfinished_stalls(end_s)
         states = RecordStates(experiment, ledger, end_s)
-        row = build_result_row(experiment, ledger, states, end_s, roles, self._faults.spans)
+        repaired = self._faults.repaired_after_load()
+        lower_bounds = LowerBounds(experiment, ledger, end_s, [each.span for each in repaired])
+        row = build_result_row(experiment, ledger, states, end_s, roles, self._faults.spans, lower_bounds)
+        row.repaired_s = min((each.repaired_s or end_s for each in repaired), default=None)
         row.new_leader_s, row.new_controller_s = self._faults.failovers.longest_times_s(end_s)
         row.controllers = self._monitor.dedicated_controllers
         row.not_covered = self._faults.skipped_fault_reasons()
         row.conditions = self._conditions
         row.notes = [
+            *lower_bounds.describe(),
             *describe_risks(experiment, row, observations),
             *describe_measurement_limits(experiment, row, ledger, self._load.clients.values(), history),
             *describe_overload(row, self._late_s, self._cpu_s),
@@ -242,7 +247,7 @@ class _ExperimentRun:
             watch.topic_configs[name] = [(0.0, configs[name])]
             for number in range(topic.partitions):
                 end = len(range(number, topic.records, topic.partitions))
-                self._ledger.record_end_offset(TopicPartition(name, number), end, None)
+                self._ledger.record_initial_records(TopicPartition(name, number), end)
         self._conditions = list(describe_implicit_settings(experiment, await watch.describe_configs(None), configs))
         await self._load.connect_clients()
         if idle_s := phases.wait_for_clients_s():

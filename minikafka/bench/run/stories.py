@@ -163,20 +163,25 @@ def _describe_causes(row: ExperimentRow, outcome: str, group: str | None = None)
     return " ".join(filter(None, dict.fromkeys([*parts, *longest])))
 
 
+def _at_least(row: ExperimentRow, path: str) -> str:
+    return "at least " if path in row.lower_bounds else ""
+
+
 def _describe_longest_pause(row: ExperimentRow, stalls: StallList, group: str | None, partitions: int) -> str:
     """Return the end of a sentence about the longest pause, with its extent and its cause."""
     own = (stall for stall in row.stalls if stall.group == group)
     longest = max(own, key=lambda stall: stall.to_s - stall.from_s)
     count = sum(length_s >= stalls.longest_s / 2 for length_s in stalls.by_partition.values())
     extent = f" {count} of {partitions} partitions paused for at least half as long."
-    return f"paused for {stalls.longest_s:.1f} s.{extent if partitions > 1 else ''} {longest.cause}"
+    at_least = _at_least(row, "longest_pause_s" if group is None else f"groups.{group}.longest_pause_s")
+    return f"paused for {at_least}{stalls.longest_s:.1f} s.{extent if partitions > 1 else ''} {longest.cause}"
 
 
-def _describe_latency(figures: WriteFigures) -> str:
+def _describe_latency(figures: WriteFigures, at_least: str) -> str:
     latency = figures.latency_ms
     if latency.p50 is None:
         return ""
-    text = f"{latency.p50:,.0f} ms, and the p99 was {latency.p99:,.0f} ms"
+    text = f"{at_least}{latency.p50:,.0f} ms, and the p99 was {at_least}{latency.p99:,.0f} ms"
     if left_out := figures.planned - (figures.acknowledged or 0):
         text += f", not counting {format_count(left_out, 'record')} without an acknowledgement"
     return text
@@ -209,10 +214,11 @@ def _describe_writes(row: ExperimentRow, ledger: Ledger) -> Iterator[str]:
     if ledger.stalls.stalls():
         partitions = {partition for _, partition in ledger.streams} or ledger.ends
         yield f"Writes {_describe_longest_pause(row, ledger.stalls, None, len(partitions))}"
-    if latency := _describe_latency(row):
+    if latency := _describe_latency(row, _at_least(row, "latency_ms.p50")):
         yield f"The median write took {latency}."
     for name, own in row.producers.items() if len(row.producers) > 1 else ():
-        median = f"; its median write took {_describe_latency(own)}" if _describe_latency(own) else ""
+        latency = _describe_latency(own, _at_least(row, f"producers.{name}.latency_ms.p50"))
+        median = latency and f"; its median write took {latency}"
         yield f"{name} got {format_count(own.acknowledged or 0, 'acknowledgement')}{median}."
     if row.duplicated:
         yield f"The log has {format_count(row.duplicated, 'duplicate')}{_describe_causes(row, 'duplicated')}"
@@ -267,13 +273,14 @@ def _describe_group_delays(row: ExperimentRow, name: str, experiment: Experiment
         rebalances = format_count(figures.rebalances, "rebalance")
         yield f"It went through {rebalances}{revoked if figures.revoked else ''}."
     if figures.stopped_s:
-        yield f"Its partitions had no working member for {figures.stopped_s:.1f} s in all."
+        at_least = _at_least(row, f"groups.{name}.stopped_s")
+        yield f"Its partitions had no working member for {at_least}{figures.stopped_s:.1f} s in all."
     if ledger.groups[name].stalls.stalls():
         partitions = sum(experiment.topics[topic].partitions for topic in topics)
         yield f"It {_describe_longest_pause(row, ledger.groups[name].stalls, name, partitions)}"
     if figures.caught_up_s:
         yield f"It needed {figures.caught_up_s:.1f} s to catch up."
-    elif figures.caught_up_s is None and any(p.topic in topics for p in experiment.producers):
+    elif figures.caught_up_s is None and figures.lag and any(p.topic in topics for p in experiment.producers):
         yield f"It was {format_count(figures.lag, 'record')} behind at the end of the load."
 
 

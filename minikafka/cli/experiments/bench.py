@@ -28,7 +28,7 @@ from minikafka.cli.experiments.bench_output import format_settings_as_prefix, pr
 from minikafka.cli.terminal.failures import UsageFailed, translate_errors
 from minikafka.cli.terminal.output import print_to_stderr, progress_bar
 from minikafka.cli.terminal.running import interrupt_on_signals
-from minikafka.core.base.words import escape_control_characters
+from minikafka.core.base.words import escape_control_characters, format_count
 from minikafka.harness.passwords import make_password_masker, mask_passwords_in_json
 from minikafka.harness.user_files import read_text
 from minikafka.system import discard_buffered_stdout, is_closed_pipe
@@ -55,14 +55,17 @@ class BenchFiles:
     chart: str | None = None
 
 
+@dataclass(frozen=True, slots=True)
+class RunOptions:
+    """The values of `--virtual`, `--only-run` and `--scheduler`."""
+
+    is_virtual: bool = False
+    only_run: int | None = None
+    scheduler: str | None = None
+
+
 def run_experiment_file(
-    command: str,
-    file: Path,
-    changes: Mapping[str, Any],
-    files: BenchFiles,
-    *,
-    is_virtual: bool = False,
-    scheduler: str | None = None,
+    command: str, file: Path, changes: Mapping[str, Any], files: BenchFiles, options: RunOptions
 ) -> ExperimentResults:
     """Check a file and the targets of the reports, and then run all rows.
 
@@ -71,12 +74,13 @@ def run_experiment_file(
     Raises:
         UsageFailed: the file or an option has a mistake.
     """
+    is_virtual, scheduler = options.is_virtual, options.scheduler
     with translate_errors(command):
         _check_report_paths(files)
         text = read_text(file, "FILE")
         sweep = parse_and_expand_sweep(text, file, changes, is_virtual=is_virtual)
+        runs = _order_runs(sweep, options.only_run)
     _reject_parallel_runs_on_one_cluster(command, sweep, scheduler)
-    runs = _order_runs(sweep)
     experiments = [sweep[run.row].experiment_of_run(run.number) for run in runs]
     unit = "runs" if len(runs) > len(sweep) else "rows"
     rows: dict[_Run, ExperimentRow] = {}
@@ -111,17 +115,24 @@ def run_experiment_file(
         left_behind=left_behind,
     )
     _hide_passwords(results, changes, make_password_masker(_texts_with_possible_passwords(experiments)))
-    _summarize_and_compare(results, sweep, sorted(rows))  # from the masked settings
+    # From the masked settings.
+    _summarize_and_compare(results, sweep, sorted(rows), compares=options.only_run is None)
     return results
 
 
-def _order_runs(sweep: Sequence[SweepRow]) -> list[_Run]:
+def _order_runs(sweep: Sequence[SweepRow], only_run: int | None) -> list[_Run]:
     """Let the rows take turns, so that a machine that slows down does not look like a difference between them."""
     runs = [_Run(index, n) for index, row in enumerate(sweep) for n in range(1, (row.experiment.runs or 1) + 1)]
-    return sorted(runs, key=lambda run: run.number)
+    if only_run is None:
+        return sorted(runs, key=lambda run: run.number)
+    if only_run > (most := max(run.number for run in runs)):
+        raise ValueError(f"there is no run {only_run}, because a row has {format_count(most, 'run')}: add --runs")
+    return [run for run in runs if run.number == only_run]
 
 
-def _summarize_and_compare(results: ExperimentResults, sweep: Sequence[SweepRow], finished: Sequence[_Run]) -> None:
+def _summarize_and_compare(
+    results: ExperimentResults, sweep: Sequence[SweepRow], finished: Sequence[_Run], *, compares: bool
+) -> None:
     """Add the summaries and the comparisons. `finished` has the run of each of the results' rows."""
     indexes: dict[int, list[int]] = {}
     for index, run in enumerate(finished):
@@ -130,7 +141,7 @@ def _summarize_and_compare(results: ExperimentResults, sweep: Sequence[SweepRow]
         summarize_row(results.rows, own, metric_paths_by_column_title(sweep[row].experiment))
         for row, own in indexes.items()
     ]
-    if any(row.experiment.runs is not None for row in sweep):
+    if compares and any(row.experiment.runs is not None for row in sweep):
         results.comparisons = compare_rows(results, [sweep[row].position for row in indexes])
         results.comparison_method = describe_method(results.comparisons)
 

@@ -15,7 +15,7 @@ from minikafka.bench.figures import format_metric, metric_paths_by_column_title
 from minikafka.bench.file.sweep import parse_and_expand_sweep, parse_override_value
 from minikafka.bench.results import ExperimentResults, ExperimentRow, FaultSpan
 from minikafka.cli.arguments.parsing import parse_choice, parse_key_value_pairs
-from minikafka.cli.experiments.bench import BenchFiles, print_results_and_write_reports, run_experiment_file
+from minikafka.cli.experiments.bench import BenchFiles, RunOptions, print_results_and_write_reports, run_experiment_file
 from minikafka.cli.terminal.failures import translate_errors
 from minikafka.harness.passwords import make_password_masker, mask_passwords_in_json
 
@@ -93,10 +93,9 @@ def run_built_in_experiment(
     seed: int,
     settings: Sequence[str],
     files: BenchFiles,
+    options: RunOptions,
     name: str,
     flags: Mapping[str, Any],
-    *,
-    is_virtual: bool = False,
 ) -> int:
     """Run a built-in experiment with the values of its own flags; return the exit code."""
     command = f"minikafka bench {name}"
@@ -110,7 +109,7 @@ def run_built_in_experiment(
         }
         # Later changes win: `--config` replaces a sweep of the same config.
         changes = {"seed": seed, **plain, **derived, **parse_set_options(settings)}
-    results = run_experiment_file(command, file, changes, files, is_virtual=is_virtual)
+    results = run_experiment_file(command, file, changes, files, options)
     is_failover = name in ("failover", "unclean")
     for row in results.rows:
         if is_failover:

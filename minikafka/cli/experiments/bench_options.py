@@ -58,6 +58,12 @@ Runs = Annotated[
         "It takes 5 runs to tell a difference from chance.",
     ),
 ]
+OnlyRun = Annotated[
+    int | None,
+    typer.Option(
+        min=1, metavar="N", help="Of each row's runs, repeat only the one with this number, with the same seed."
+    ),
+]
 Virtual = Annotated[
     bool,
     typer.Option(
@@ -106,6 +112,7 @@ def bench_run(
     file: Annotated[str, typer.Argument(metavar="FILE", help="The experiment's TOML file.")],
     virtual: Virtual = False,
     runs: Runs = None,
+    only_run: OnlyRun = None,
     settings: Settings = None,
     report: ReportFile = None,
     json_file: JsonFile = None,
@@ -127,7 +134,12 @@ def bench_run(
     """
     from pathlib import Path
 
-    from minikafka.cli.experiments.bench import BenchFiles, print_results_and_write_reports, run_experiment_file
+    from minikafka.cli.experiments.bench import (
+        BenchFiles,
+        RunOptions,
+        print_results_and_write_reports,
+        run_experiment_file,
+    )
     from minikafka.cli.experiments.bench_built_in import parse_set_options
     from minikafka.cli.experiments.engines import resolve_dask_scheduler
     from minikafka.cli.terminal.failures import translate_errors
@@ -137,7 +149,7 @@ def bench_run(
     with translate_errors(command):
         changes = parse_set_options(_with_runs(settings, runs))
     address = resolve_dask_scheduler(command, engine, scheduler)
-    results = run_experiment_file(command, Path(file), changes, files, is_virtual=virtual, scheduler=address)
+    results = run_experiment_file(command, Path(file), changes, files, RunOptions(virtual, only_run, address))
     return print_results_and_write_reports(command, results, files)
 
 
@@ -161,17 +173,18 @@ def _built_in_experiment_runner(
     seed: Seed = 0,
     virtual: Virtual = False,
     runs: Runs = None,
+    only_run: OnlyRun = None,
     settings: Settings = None,
     json_file: JsonFile = None,
     report: ReportFile = None,
     chart: ChartFile = None,
 ) -> Callable[[str, dict[str, Any]], int]:
     """Return a function that runs the built-in experiment of a name with its own flags."""
-    from minikafka.cli.experiments.bench import BenchFiles
+    from minikafka.cli.experiments.bench import BenchFiles, RunOptions
     from minikafka.cli.experiments.bench_built_in import run_built_in_experiment
 
     files = BenchFiles(json_file, report, chart)
-    return partial(run_built_in_experiment, seed, _with_runs(settings, runs), files, is_virtual=virtual)
+    return partial(run_built_in_experiment, seed, _with_runs(settings, runs), files, RunOptions(virtual, only_run))
 
 
 @bench_app.command("failover")

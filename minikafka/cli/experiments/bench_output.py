@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 
-from minikafka.bench.comparison import summarize_figure
+from minikafka.bench.comparison import describe_comparisons, summarize_figure
 from minikafka.bench.figures import LEFT_OUT_OF_LATENCY
-from minikafka.bench.report.shown_rows import RANGES_TEXT, rows_to_show
+from minikafka.bench.report.shown_rows import RANGES_TEXT, rows_to_show, shared_texts
 from minikafka.bench.results import ExperimentResults, ExperimentRow
 from minikafka.cli.terminal.output import is_stdout_terminal, show_lines, show_table
 from minikafka.core.base.words import escape_control_characters
@@ -32,7 +32,7 @@ def format_settings_as_prefix(setting: Mapping[str, str]) -> str:
 
 def print_results(results: ExperimentResults) -> None:
     """Print a table and sentences. A pipe gets every column, separated by tabs."""
-    rows = rows_to_show(results)
+    rows = rows_to_show(results, marks_lower_bounds=is_stdout_terminal())
     first = rows[0]
     varying = [k for k, v in first.setting.items() if any(row.setting[k] != v for row in rows)]
     if is_stdout_terminal():
@@ -43,17 +43,18 @@ def print_results(results: ExperimentResults) -> None:
         show_lines("\t".join(map(escape_control_characters, line)) for line in lines)
     if len(rows) < len(results.rows):
         show_lines([RANGES_TEXT])
-    common = [text for text in first.conditions if all(text in row.conditions for row in rows)]
+    common = shared_texts([row.conditions for row in rows])
+    common += shared_texts([row.notes for row in rows]) if len(rows) > 1 else []
     for row in rows:
         label = format_settings_as_prefix({name: row.setting[name] for name in varying})
         unmet = [f"Not as expected: {text}" for text in row.unmet]
         show_lines([label + row.sentence])
         missing = [f"Not covered: {name}, because {why}." for name, why in row.not_covered.items()]
-        own = [text for text in row.conditions if text not in common]
-        show_lines(f"  {text}" for text in (*missing, *own, *row.notes, *unmet))
+        own = [text for text in (*row.conditions, *row.notes) if text not in common]
+        show_lines(f"  {text}" for text in (*missing, *own, *unmet))
     show_lines(common)
     if results.comparisons:
-        show_lines(["", *(comparison.sentence for comparison in results.comparisons), results.comparison_method])
+        show_lines(["", *describe_comparisons(results.comparisons), results.comparison_method])
 
 
 def _show_tables(results: ExperimentResults, rows: Sequence[ExperimentRow], varying: Sequence[str]) -> None:
@@ -67,7 +68,8 @@ def _show_tables(results: ExperimentResults, rows: Sequence[ExperimentRow], vary
         cells = []
         for summary in results.summaries:
             runs = [results.rows[index] for index in summary.rows if name in results.rows[index].groups]
-            cells.append([summarize_figure(f"groups.{name}.{path}", runs).text for path in _GROUP_COLUMNS.values()])
+            paths = (f"groups.{name}.{path}" for path in _GROUP_COLUMNS.values())
+            cells.append([summarize_figure(path, runs).marked_text for path in paths])
         _show_figures(f"Group {name}", [*varying, *_GROUP_COLUMNS], labels, cells)
     if same := format_settings_as_prefix({k: v for k, v in first.setting.items() if k not in varying}):
         show_lines([f"In all rows: {same[:-2]}.", ""])

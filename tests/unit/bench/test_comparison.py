@@ -2,7 +2,7 @@
 
 import pytest
 
-from minikafka.bench.comparison import RUNS_MIN
+from minikafka.bench.comparison import RUNS_MIN, describe_comparisons
 from tests.support.experiment_results import results_with_runs
 
 
@@ -58,3 +58,36 @@ def test_row_is_compared_with_the_first_and_the_previous_value_of_each_key():
     last = [(each.key, each.against) for each in results.comparisons if each.row == 7]
     assert last == [("acks", 3), ("limit", 4), ("limit", 6)]
     assert results.comparisons[-1].sentence.startswith("limit=4 against 3, with acks=all: no difference was shown.")
+
+
+def runs_with_pauses(values):
+    """A text such as "5+" is a lower bound."""
+    return [
+        {"longest_pause_s": float(value.rstrip("+")), "lower_bounds": ["longest_pause_s"] * value.endswith("+")}
+        for value in values.split()
+    ]
+
+
+@pytest.mark.parametrize(
+    ("first", "second", "expected"),
+    [
+        ("1 2 3 4 5", "6+ 7+ 8+ 9+ 10+", "higher"),
+        ("6+ 7+ 8 9 10", "1 2 3 4 5", "lower"),
+        ("1+ 2+ 3+ 4+ 5+", "6 7 8 9 10", "unknown"),
+        ("1 2 3 4 5+", "6 7 8 9 10", "unknown"),
+        ("6 7 8 9 10", "1+ 2 3 4 5", "unknown"),
+        ("5+ 5+ 5+ 5+ 5+", "5+ 5+ 5+ 5+ 5+", "unknown"),
+    ],
+)
+def test_lower_bound_decides_only_a_comparison_that_a_higher_value_cannot_reverse(first, second, expected):
+    results = results_with_runs({"limit": [1, 2]}, lambda n: runs_with_pauses((first, second)[n - 1]))
+    assert verdict(results) == expected
+    sentence = results.comparisons[0].sentence
+    assert ("lower bounds: pause (s)." if expected == "unknown" else "at least") in sentence
+
+
+def test_figure_that_is_equal_in_all_comparisons_is_named_once():
+    results = results_with_runs({"limit": [1, 2, 3]}, lambda n: [{"longest_pause_s": float(n)}] * 5)
+    text = " ".join(describe_comparisons(results.comparisons))
+    assert text.count("lost") == 1
+    assert text.endswith("Equal in all runs of all rows: lost.")

@@ -12,7 +12,7 @@ def test_summary_row_describes_the_worst_run_and_keeps_the_warnings_of_all_runs(
         {"notes": ["It stalled for 12.0 s.", "It was late."]},
     ]
     [row] = rows_to_show(results_with_runs({}, lambda: runs))
-    assert row.sentence == "Run 3 was the worst of 4. 1 was lost."
+    assert row.sentence == "There were lost records in 2 of 4 runs. Run 3 was the worst of 4. 1 was lost."
     assert row.figures["lost"] == "0.50 (0 to 3)"
     assert row.unmet == ["in run 1, it paused."]
     assert row.violations == ["in run 3, lost"]

@@ -8,6 +8,7 @@ from minikafka.bench.results import RoleChange
 from minikafka.bench.run.causes import Observations
 from minikafka.bench.run.fault_history import FaultHistory
 from minikafka.bench.run.ledger import STALL_S, Ledger
+from minikafka.bench.run.lower_bounds import LowerBounds
 from minikafka.bench.run.record_states import RecordStates
 from minikafka.bench.run.row_figures import build_result_row
 from minikafka.bench.run.stories import add_explanations, describe_unused_settings
@@ -47,7 +48,7 @@ def test_experiment_summary_mentions_a_pause_only_if_it_reaches_the_stall_thresh
     (ledger.groups[group] if group else ledger).stalls.add(TopicPartition("orders", 0), 0.0, pause_s)
     roles = [RoleChange(0.0, str(partition), 1, [1]) for partition in ledger.ends]
     states = RecordStates(experiment, ledger, 1.0)
-    row = build_result_row(experiment, ledger, states, 1.0, roles, [])
+    row = build_result_row(experiment, ledger, states, 1.0, roles, [], LowerBounds(experiment, ledger, 1.0, []))
     observations = Observations(experiment, ledger, roles, FaultHistory(), {}, has_elr=True, internal_roles={})
     add_explanations(row, experiment, ledger, states, observations, {})
     assert ("paused for" in row.sentence) == bool(row.stalls) == (pause_s >= STALL_S)
