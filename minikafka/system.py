@@ -12,6 +12,7 @@ import asyncio
 import errno
 import gc
 import io
+import math
 import mmap
 import re
 import signal
@@ -28,12 +29,11 @@ from itertools import count
 from types import FrameType
 from typing import TYPE_CHECKING, Any
 
-from minikafka.unpatched.files import os, remove_tree
+from minikafka.unpatched.files import Path, os, remove_tree
 from minikafka.unpatched.modules import new_instance_of_c_module
 
 if TYPE_CHECKING:
     import subprocess
-    from pathlib import Path
 
     import psutil
 
@@ -744,6 +744,18 @@ def allocate_prefaulted(size: int) -> memoryview | None:
             flags = mmap.MAP_PRIVATE | mmap.MAP_ANONYMOUS | mmap.MAP_POPULATE
             return memoryview(mmap.mmap(-1, size, flags=flags))
     return None
+
+
+def usable_cores(cgroup_folder: str = "/sys/fs/cgroup") -> int:
+    """Return the number of cores that this process may use, also within the limit of a container."""
+    cores = len(os.sched_getaffinity(0)) if sys.platform == "linux" else os.cpu_count() or 1
+    # The quota and the period, in the two versions of control groups. "max" and -1 mean no limit.
+    for files in (("cpu.max",), ("cpu/cpu.cfs_quota_us", "cpu/cpu.cfs_period_us")):
+        with suppress(OSError, ValueError):
+            quota, period = (int(word) for file in files for word in Path(cgroup_folder, file).read_bytes().split())
+            if quota > 0:
+                return min(cores, math.ceil(quota / period))
+    return cores
 
 
 def physical_memory_bytes() -> int:

@@ -1,15 +1,14 @@
 """Runs each row in a process of its own: here, or on the workers of a Dask cluster.
 
-So a row has no effect on the next one, and a virtual run depends only on its seed. As a program,
-this module reads an `Experiment` from stdin, and writes lines of JSON: texts of progress, lists
-of the open changes of a user's cluster, and then the row or a failure. A signal or the end of stdin
-cancels the run.
+So a row has no effect on the next one. `virtual_rows.py` does this for virtual time. As a program,
+this module runs a row on sockets. It reads an `Experiment` from stdin, and writes lines of JSON: texts
+of progress, lists of the open changes of a user's cluster, and then the row or a failure. A signal or
+the end of stdin cancels the run.
 """
 
 from __future__ import annotations
 
 import asyncio
-import gc
 import os
 import sys
 from collections.abc import Iterator, Sequence
@@ -21,6 +20,7 @@ from msgspec import DecodeError, convert, json
 
 from minikafka.bench.experiment import Experiment, ExperimentFailed
 from minikafka.bench.results import ExperimentRow
+from minikafka.bench.virtual_rows import run_virtual_rows
 from minikafka.broker.own_tasks import has_no_application
 from minikafka.harness.child_process import ChildProcess, call_when_stdin_closes
 from minikafka.system import describe_exit_code, install_signal_handlers, interrupting_signals
@@ -31,7 +31,6 @@ if TYPE_CHECKING:
 _LINES = json.Decoder(str | list[str] | dict[str, Any])
 # Built at import: msgspec before 0.23 can crash if two threads decode a type for the first time.
 _EXPERIMENTS = json.Decoder(Experiment)
-_VIRTUAL = "--virtual"
 
 
 def run_row(experiment: Experiment, is_virtual: bool, progress: Progress = lambda _: None) -> ExperimentRow:
@@ -40,7 +39,12 @@ def run_row(experiment: Experiment, is_virtual: bool, progress: Progress = lambd
     Raises:
         ExperimentFailed: with the reason.
     """
-    command = [sys.executable, "-m", __name__, *([_VIRTUAL] if is_virtual else [])]
+    if is_virtual:
+        [(_, row)] = run_virtual_rows([experiment], jobs=1, on_progress=lambda _, text: progress(text))
+        if isinstance(row, ExperimentFailed):
+            raise row
+        return row
+    command = [sys.executable, "-m", __name__]
     outcome: dict[str, Any] = {}
 
     def on_output_line(_: int, line: str) -> None:
@@ -126,18 +130,12 @@ async def _run_until_interrupted(experiment: Experiment) -> ExperimentRow:
 
 
 def _main() -> None:
-    from minikafka.bench.run.row_run import run_virtually
     from minikafka.core.base.errors import KafkaError
 
     experiment = _EXPERIMENTS.decode(sys.stdin.buffer.readline())
     try:
-        if _VIRTUAL in sys.argv:
-            call_when_stdin_closes(partial(os._exit, 1))
-            gc.set_threshold(50_000, 20, 50)  # few objects of a run are in cycles
-            _write_json_line(run_virtually(experiment, _write_json_line))
-        else:
-            has_no_application.set(True)
-            _write_json_line(asyncio.run(_run_until_interrupted(experiment)))
+        has_no_application.set(True)
+        _write_json_line(asyncio.run(_run_until_interrupted(experiment)))
     except (ExperimentFailed, KafkaError, OSError, ValueError) as error:
         _write_json_line({"failure": str(error)})
     except asyncio.CancelledError:

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import dataclasses
-import os
 import re
 from collections.abc import Iterable, Sequence
 from functools import cached_property, partial
@@ -46,6 +45,7 @@ from minikafka.check.process.run_plan import RunPlan
 from minikafka.check.process.sqlite_sink import SQLITE
 from minikafka.cluster.runtime.seed_and_clock import wall_ms
 from minikafka.core.base.words import format_count
+from minikafka.system import usable_cores
 
 JOBS_PER_CORE = 4
 """Programs wait most of the time: for their group, for a timer, or for a new connection."""
@@ -350,7 +350,7 @@ class ProgramCheck:
         )
         if options.address or options.receiver_port or is_shared:
             return 1
-        cores = os.cpu_count() or 1
+        cores = usable_cores()
         return self._engine.slots or max(2, min(JOBS_MAX, int(cores / max(load, 1 / JOBS_PER_CORE))))
 
     # --- with faults ---------------------------------------------------------------------------

@@ -8,8 +8,9 @@ import signal
 import sys
 from collections import Counter
 from collections.abc import Callable, Iterator, Mapping, Sequence
-from contextlib import contextmanager, suppress
+from contextlib import closing, contextmanager, suppress
 from dataclasses import dataclass
+from functools import partial
 from importlib import metadata
 from pathlib import Path
 from typing import Any, NamedTuple
@@ -23,6 +24,7 @@ from minikafka.bench.figures import format_metric, metric_paths_by_column_title,
 from minikafka.bench.file.sweep import SweepRow, parse_and_expand_sweep
 from minikafka.bench.results import ExperimentResults, ExperimentRow
 from minikafka.bench.row_process import run_row, run_rows_on_dask
+from minikafka.bench.virtual_rows import run_virtual_rows
 from minikafka.cli.arguments.parsing import check_output_path
 from minikafka.cli.experiments.bench_output import format_settings_as_prefix, print_results
 from minikafka.cli.terminal.failures import UsageFailed, translate_errors
@@ -57,10 +59,11 @@ class BenchFiles:
 
 @dataclass(frozen=True, slots=True)
 class RunOptions:
-    """The values of `--virtual`, `--only-run` and `--scheduler`."""
+    """The values of `--virtual`, `--only-run`, `--jobs` and `--scheduler`."""
 
     is_virtual: bool = False
     only_run: int | None = None
+    jobs: int | None = None
     scheduler: str | None = None
 
 
@@ -74,50 +77,106 @@ def run_experiment_file(
     Raises:
         UsageFailed: the file or an option has a mistake.
     """
-    is_virtual, scheduler = options.is_virtual, options.scheduler
     with translate_errors(command):
         _check_report_paths(files)
         text = read_text(file, "FILE")
-        sweep = parse_and_expand_sweep(text, file, changes, is_virtual=is_virtual)
+        sweep = parse_and_expand_sweep(text, file, changes, is_virtual=options.is_virtual)
         runs = _order_runs(sweep, options.only_run)
-    _reject_parallel_runs_on_one_cluster(command, sweep, scheduler)
-    experiments = [sweep[run.row].experiment_of_run(run.number) for run in runs]
-    unit = "runs" if len(runs) > len(sweep) else "rows"
-    rows: dict[_Run, ExperimentRow] = {}
-    failure = ""
-    left_behind: list[str] = []
-
+    _reject_impossible_parallel_runs(command, sweep, options)
+    progress = _SweepProgress(sweep, runs)
     with interrupt_on_signals() as signals:
         try:
-            with _show_progress(len(runs)) as show:
-
-                def on_row_update(news: str | list[str]) -> None:
-                    if isinstance(news, list):
-                        left_behind[:] = news
-                    else:
-                        show(len(rows), _run_label(sweep, runs[len(rows)]) + news)
-
-                if scheduler is not None:
-                    for index, row in run_rows_on_dask(experiments, is_virtual, scheduler):
-                        rows[runs[index]] = row
-                        show(len(rows), unit)
-                while len(rows) < len(runs) and not left_behind:
-                    rows[runs[len(rows)]] = run_row(experiments[len(rows)], is_virtual, on_row_update)
-        except ExperimentFailed as error:
-            failure = str(error) if scheduler else f"{_run_label(sweep, runs[len(rows)])}{error}"
+            progress.run_all(options)
         except KeyboardInterrupt:
             signals.append(signal.SIGINT)
-            failure = f"interrupted after {len(rows)} of {len(runs)} {unit}"
+            progress.failure = f"interrupted after {len(progress.rows)} of {len(runs)} {progress.unit}"
+    rows = progress.rows
     results = msgspec.structs.replace(
-        _assemble_results(file, text, sweep, rows, is_virtual=is_virtual),
+        _assemble_results(file, text, sweep, rows, is_virtual=options.is_virtual),
         signal=int(next(iter(signals), 0)),
-        failure=failure,
-        left_behind=left_behind,
+        failure=progress.failure,
+        left_behind=progress.left_behind,
     )
-    _hide_passwords(results, changes, make_password_masker(_texts_with_possible_passwords(experiments)))
+    _hide_passwords(
+        results, changes, make_password_masker(_texts_with_possible_passwords([row.experiment for row in sweep]))
+    )
     # From the masked settings.
     _summarize_and_compare(results, sweep, sorted(rows), compares=options.only_run is None)
     return results
+
+
+class _SweepProgress:
+    """Runs a sweep, and keeps what has finished so far.
+
+    Attributes:
+        unit: what the progress counts.
+        failure: why the remaining runs did not take place.
+        left_behind: the changes of the user's cluster that are not undone.
+    """
+
+    def __init__(self, sweep: Sequence[SweepRow], runs: Sequence[_Run]) -> None:
+        self._sweep = sweep
+        self._runs = runs
+        self._experiments = [sweep[run.row].experiment_of_run(run.number) for run in runs]
+        self._show: Callable[[int, str], None] = lambda done, text: None
+        self.unit = "runs" if len(runs) > len(sweep) else "rows"
+        self.rows: dict[_Run, ExperimentRow] = {}
+        self.failure = ""
+        self.left_behind: list[str] = []
+
+    def run_all(self, options: RunOptions) -> None:
+        """Run until the end of the sweep, or until a run fails."""
+        with _show_progress(len(self._runs)) as self._show:
+            if options.scheduler is not None:
+                self._run_on_dask(options.is_virtual, options.scheduler)
+            elif options.is_virtual:
+                self._run_in_parallel(options.jobs)
+            else:
+                self._run_one_after_the_other()
+
+    def _run_on_dask(self, is_virtual: bool, scheduler: str) -> None:
+        try:
+            for index, row in run_rows_on_dask(self._experiments, is_virtual, scheduler):
+                self.rows[self._runs[index]] = row
+                self._show(len(self.rows), self.unit)
+        except ExperimentFailed as error:
+            self.failure = str(error)
+
+    def _run_in_parallel(self, jobs: int | None) -> None:
+        def show_oldest_run(index: int, text: str) -> None:
+            if index == oldest:
+                self._on_news(index, text)
+
+        oldest = 0
+        with closing(run_virtual_rows(self._experiments, jobs=jobs, on_progress=show_oldest_run)) as outcomes:
+            for index, outcome in outcomes:
+                if isinstance(outcome, ExperimentFailed):
+                    self._fail(index, outcome)
+                    return
+                self.rows[self._runs[index]] = outcome
+                while oldest < len(self._runs) and self._runs[oldest] in self.rows:
+                    oldest += 1
+
+    def _run_one_after_the_other(self) -> None:
+        """Runs on sockets would disturb each other."""
+        for index, experiment in enumerate(self._experiments):
+            try:
+                self.rows[self._runs[index]] = run_row(experiment, False, partial(self._on_news, index))
+            except ExperimentFailed as error:
+                self._fail(index, error)
+            if self.failure or self.left_behind:
+                return
+
+    def _on_news(self, index: int, news: str | list[str]) -> None:
+        if isinstance(news, list):
+            self.left_behind = news
+        else:
+            self._show(len(self.rows), _run_label(self._sweep, self._runs[index]) + news)
+
+    def _fail(self, index: int, error: ExperimentFailed) -> None:
+        """Keep only the runs before the failed one, so that the results do not depend on `--jobs`."""
+        self.failure = f"{_run_label(self._sweep, self._runs[index])}{error}"
+        self.rows = {run: self.rows[run] for run in self._runs[:index]}
 
 
 def _order_runs(sweep: Sequence[SweepRow], only_run: int | None) -> list[_Run]:
@@ -265,9 +324,13 @@ def _check_report_paths(files: BenchFiles) -> None:
         check_output_path(f"--{option}", getattr(files, option))
 
 
-def _reject_parallel_runs_on_one_cluster(command: str, sweep: Sequence[SweepRow], scheduler: str | None) -> None:
-    if scheduler is not None and any(row.experiment.cluster.bootstrap_servers for row in sweep):
+def _reject_impossible_parallel_runs(command: str, sweep: Sequence[SweepRow], options: RunOptions) -> None:
+    if options.scheduler is not None and any(row.experiment.cluster.bootstrap_servers for row in sweep):
         raise UsageFailed(command, "rows on Dask would share your cluster: leave out --engine")
+    if options.jobs is not None and options.scheduler is not None:
+        raise UsageFailed(command, "Dask uses all threads of its workers: leave out --jobs")
+    if options.jobs not in (None, 1) and not options.is_virtual:
+        raise UsageFailed(command, "runs on sockets would disturb each other: add --virtual, or leave out --jobs")
 
 
 def _assemble_results(

@@ -64,6 +64,9 @@ OnlyRun = Annotated[
         min=1, metavar="N", help="Of each row's runs, repeat only the one with this number, with the same seed."
     ),
 ]
+Jobs = Annotated[
+    int | None, typer.Option(min=1, help="Number of runs at a time, with --virtual. Default: one per core.")
+]
 Virtual = Annotated[
     bool,
     typer.Option(
@@ -113,6 +116,7 @@ def bench_run(
     virtual: Virtual = False,
     runs: Runs = None,
     only_run: OnlyRun = None,
+    jobs: Jobs = None,
     settings: Settings = None,
     report: ReportFile = None,
     json_file: JsonFile = None,
@@ -149,7 +153,7 @@ def bench_run(
     with translate_errors(command):
         changes = parse_set_options(_with_runs(settings, runs))
     address = resolve_dask_scheduler(command, engine, scheduler)
-    results = run_experiment_file(command, Path(file), changes, files, RunOptions(virtual, only_run, address))
+    results = run_experiment_file(command, Path(file), changes, files, RunOptions(virtual, only_run, jobs, address))
     return print_results_and_write_reports(command, results, files)
 
 
@@ -174,6 +178,7 @@ def _built_in_experiment_runner(
     virtual: Virtual = False,
     runs: Runs = None,
     only_run: OnlyRun = None,
+    jobs: Jobs = None,
     settings: Settings = None,
     json_file: JsonFile = None,
     report: ReportFile = None,
@@ -184,7 +189,9 @@ def _built_in_experiment_runner(
     from minikafka.cli.experiments.bench_built_in import run_built_in_experiment
 
     files = BenchFiles(json_file, report, chart)
-    return partial(run_built_in_experiment, seed, _with_runs(settings, runs), files, RunOptions(virtual, only_run))
+    return partial(
+        run_built_in_experiment, seed, _with_runs(settings, runs), files, RunOptions(virtual, only_run, jobs)
+    )
 
 
 @bench_app.command("failover")

@@ -107,6 +107,7 @@ def progress_bar() -> Progress:
         TimeRemainingColumn(),
         console=Console(stderr=True),
         transient=True,
+        speed_estimate_period=3600,  # rich would forget the steps of more than 30 seconds ago, and show no time
         # Otherwise rich would also redirect output for a file or a pipe to stderr.
         redirect_stdout=sys.stdout.isatty(),
     )

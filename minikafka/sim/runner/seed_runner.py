@@ -8,11 +8,10 @@ from __future__ import annotations
 
 import contextlib
 import json
-import os
 import selectors
 import socket
 import sys
-from collections.abc import Generator, Iterable
+from collections.abc import Callable, Generator, Iterable
 from dataclasses import asdict
 from queue import Empty, SimpleQueue
 from typing import Any
@@ -21,7 +20,7 @@ from minikafka import system
 from minikafka.sim.runner.job import Job, JobRefused, Report
 from minikafka.sim.runner.spawned_seeds import SpawnedSeed
 from minikafka.sim.runner.template import WorkerProcess, worker_environment
-from minikafka.sim.runner.worker import read_line
+from minikafka.sim.runner.worker import OnProgress, read_line, take_progress
 
 WALL_LIMIT_S = 120.0
 """Seconds of processor time that one seed may take."""
@@ -42,23 +41,27 @@ def run_seeds(
     wall_limit_s: float = WALL_LIMIT_S,
     trace_file: str | None = None,
     path: Iterable[str] | None = None,
+    options_of: Callable[[int], dict[str, Any]] | None = None,
+    on_progress: OnProgress = lambda seed, text: None,
 ) -> Generator[Report]:
     """Run seeds and yield their reports when they are ready.
 
     Closing the generator ends all processes.
 
     Args:
-        jobs: number of seeds that run at a time; None for one per core.
+        jobs: number of seeds that run at a time; None for one per usable core.
         wall_limit_s: limit of a seed's processor time in seconds. The limit of real time is
             three times as long.
         trace_file: file for the trace, if there is only one seed.
         path: the folders in which the worker finds modules; the default is `sys.path`.
+        options_of: returns further options of the job for one seed.
+        on_progress: gets each text that a seed passes to `worker.report_progress`, in any thread.
 
     Raises:
         JobRefused: the job's options are invalid.
         WorkerFailed: no seed can be run.
     """
-    at_once = jobs or os.cpu_count() or 1
+    at_once = jobs or system.usable_cores()
     asked = {"trace_file": trace_file, "wall_limit_s": wall_limit_s}
     waiting = iter(seeds)
     order = {
@@ -66,12 +69,12 @@ def run_seeds(
         "path": [str(entry) for entry in (sys.path if path is None else path)],
         "job": asdict(job),
     }
-    pool = _ForkingPool(job) if system.can_fork() else _SpawningPool(job)
+    pool = (_ForkingPool if system.can_fork() else _SpawningPool)(job, on_progress)
     try:
         pool.load_job(order)
         while True:
             while pool.running_seed_count < at_once and (seed := next(waiting, None)) is not None:
-                pool.start_seed({"seed": seed, **asked})
+                pool.start_seed({"seed": seed, **asked, **({"options": options_of(seed)} if options_of else {})})
             if not pool.running_seed_count:
                 return
             yield from pool.poll_reports()
@@ -97,8 +100,9 @@ def _worker_died_error(code: int) -> WorkerFailed:
 class _SpawningPool:
     """The running seeds, each of which imports the target itself."""
 
-    def __init__(self, job: Job) -> None:
+    def __init__(self, job: Job, on_progress: OnProgress) -> None:
         self._job = job
+        self._on_progress = on_progress
         self._order: dict[str, Any] = {}
         self._running: list[SpawnedSeed] = []
         self._ended: SimpleQueue[SpawnedSeed] = SimpleQueue()
@@ -114,7 +118,7 @@ class _SpawningPool:
 
     def start_seed(self, seed_request: dict[str, Any]) -> None:
         """Run one seed."""
-        self._running.append(SpawnedSeed(self._order, seed_request, self._ended.put))
+        self._running.append(SpawnedSeed(self._order, seed_request, self._on_progress, self._ended.put))
 
     def poll_reports(self) -> list[Report]:
         """Wait briefly, and return the report of a seed that has ended."""
@@ -138,8 +142,9 @@ class _SpawningPool:
 class _ForkingPool:
     """A worker, and the running seeds that it has forked."""
 
-    def __init__(self, job: Job) -> None:
+    def __init__(self, job: Job, on_progress: OnProgress) -> None:
         self._job = job
+        self._on_progress = on_progress
         self._ready = False
         self._running: dict[socket.socket, tuple[int, bytearray]] = {}
         self._sent: dict[socket.socket, socket.socket] = {}
@@ -172,10 +177,10 @@ class _ForkingPool:
         ours, theirs = socket.socketpair()
         self._running[ours] = seed_request["seed"], bytearray()
         self._selector.register(ours, selectors.EVENT_READ)
-        ours.sendall(json.dumps(seed_request).encode() + b"\n")
         self._sent[ours] = theirs  # until the supervisor has it, and writes an empty line
         system.send_descriptors(self._control, [theirs.fileno()])
         self._write_to_worker(b"+")
+        ours.sendall(json.dumps(seed_request).encode() + b"\n")  # last, because it may exceed the socket's buffer
 
     def _write_to_worker(self, data: bytes) -> None:
         try:
@@ -197,7 +202,10 @@ class _ForkingPool:
                 self._sent.pop(stream).close()
             data = stream.recv(1 << 20)
             if data:
-                self._running[stream][1].extend(data)
+                seed, output = self._running[stream]
+                output += data
+                for text in take_progress(output):
+                    self._on_progress(seed, text)
                 continue
             self._selector.unregister(stream)
             stream.close()

@@ -21,11 +21,13 @@ from typing import Any
 from minikafka import system
 from minikafka.sim.runner.job import Report
 from minikafka.sim.runner.worker import (
+    OnProgress,
     build_crash_report,
     build_timeout_report,
     kill_timeout_s,
     load_job_and_reply,
     run_seed_and_exit,
+    take_progress,
 )
 
 
@@ -33,6 +35,7 @@ class SpawnedSeed:
     """The process of one seed, and a thread that reads its output.
 
     Args:
+        on_progress: called in that thread.
         on_end: called in that thread when the process has ended.
 
     Attributes:
@@ -40,9 +43,15 @@ class SpawnedSeed:
     """
 
     def __init__(
-        self, job_request: dict[str, Any], seed_request: dict[str, Any], on_end: Callable[[SpawnedSeed], object]
+        self,
+        job_request: dict[str, Any],
+        seed_request: dict[str, Any],
+        on_progress: OnProgress,
+        on_end: Callable[[SpawnedSeed], object],
     ) -> None:
-        self.answer = self._output = b""
+        self.answer = b""
+        self._output = bytearray()
+        self._on_progress = on_progress
         self._seed: int = seed_request["seed"]
         self._is_late = False
         self._process = subprocess.Popen(
@@ -72,7 +81,10 @@ class SpawnedSeed:
             # Python's start may print lines of its own, for example from `sitecustomize`.
             self.answer = next((line for line in process.stdout if line[:1] == b"{"), b"")
             limit.start()
-            self._output = process.stdout.read()
+            for line in process.stdout:
+                self._output += line
+                for text in take_progress(self._output):
+                    self._on_progress(self._seed, text)
             process.wait()
         finally:
             limit.cancel()

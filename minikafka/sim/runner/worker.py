@@ -12,9 +12,10 @@ Standard input is a pipe from the runner: a line
 `{"environment": {...}, "path": [...], "job": {...}}`, then one byte for each seed. On its control
 socket the worker answers with one line: `{}`, `{"refused": why}` or
 `{"failed": why, "traceback": text}`. Later this socket passes each supervisor a socket of its own.
-A supervisor reads `{"seed": 17, "trace_file": null, "wall_limit_s": 120}` from its socket. It
-writes an empty line at once, and later a line with the report. If a socket is closed, its seed ends, so no process survives the
-runner.
+A supervisor reads `{"seed": 17, "trace_file": null, "wall_limit_s": 120}` from its socket, perhaps
+with `"options"` of that seed. It writes an empty line at once. Its child may write a line with a JSON
+string for each report of progress, and then a line with the report. If a socket is closed, its seed
+ends, so no process survives the runner.
 
 Output of the target goes to standard error. `template.py` starts the worker.
 """
@@ -30,10 +31,11 @@ import socket
 import sys
 import time
 import traceback
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
+from dataclasses import replace
 from functools import partial
 from types import FrameType
-from typing import Any, NoReturn
+from typing import Any, NoReturn, TypeAlias
 
 from minikafka import system
 from minikafka.sim.runner.job import Job, JobRefused, Report
@@ -48,6 +50,27 @@ _GRACE_S = 5.0
 
 _processor_s = partial(time.process_time)
 """A run replaces the clocks that a module refers to, but not the one in this object."""
+
+OnProgress: TypeAlias = Callable[[int, str], None]
+"""Gets a seed, and a text about its progress."""
+
+_senders: list[Callable[[bytes], object]] = []
+"""In the process of a seed, the function that writes to the runner."""
+
+
+def report_progress(text: str) -> None:
+    """Tell the runner what the seed of this process is doing."""
+    for send in _senders:
+        send(json.dumps(text).encode() + b"\n")
+
+
+def take_progress(output: bytearray) -> Iterator[str]:
+    """Remove the complete lines of progress from the start of a seed's output, and yield their texts."""
+    while output.startswith((b'"', b"\n")) and (end := output.find(b"\n") + 1):
+        line = output[:end].strip()
+        del output[:end]
+        if line:
+            yield json.loads(line)
 
 
 def load_job_and_run_seeds(control: socket.socket) -> None:
@@ -202,7 +225,12 @@ def encode_report_line(report: Report) -> bytes:
 
 
 def run_seed_and_exit(
-    job: Job, send: Callable[[bytes], object], seed: int, trace_file: str | None, wall_limit_s: float
+    job: Job,
+    send: Callable[[bytes], object],
+    seed: int,
+    trace_file: str | None,
+    wall_limit_s: float,
+    options: dict[str, Any] | None = None,
 ) -> NoReturn:
     """Run one seed within its time limit, send the report, and exit without any cleanup."""
     alarms = 0
@@ -225,6 +253,9 @@ def run_seed_and_exit(
         text = f"not done within {limit}; it was here:\n{stack}"
         report_and_exit(Report(seed, violations=["wall-clock"], text=text))
 
+    if options:
+        job = replace(job, options=job.options | options)
+    _senders.append(send)
     gc.disable()
     end_alarms = system.start_repeating_alarm(wall_limit_s, exit_if_over_time_limit)
     try:
