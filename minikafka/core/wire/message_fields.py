@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping
 from datetime import timedelta
 from typing import Any, TypeVar
+from uuid import UUID
 
 from msgspec import Struct, structs
 
@@ -17,6 +18,7 @@ from minikafka.core.base.errors import ErrorCode
 M = TypeVar("M")
 
 _MILLISECOND = timedelta(milliseconds=1)
+_WITHOUT_FIELDS = (int, str, type(None), bytes, UUID)
 
 
 def field_names(message_class: Any) -> Iterable[str]:
@@ -36,13 +38,18 @@ def replace_fields(message: M, **fields: object) -> M:
 
 def has_error(entity: Any, code: ErrorCode) -> bool:
     """Return True if a response, or any struct in it, has this error code."""
-    if isinstance(entity, tuple):
-        return any(has_error(item, code) for item in entity)
-    # A `BrokerMessage` does not list its fields, so the code at the top is read first.
-    error_code = getattr(entity, "error_code", None)
-    if error_code is not None and int(getattr(error_code, "value", error_code)) == code:
-        return True
-    return any(has_error(getattr(entity, name), code) for name in field_names(type(entity)))
+    unread = [entity]
+    while unread:
+        value = unread.pop()
+        if isinstance(value, tuple):
+            unread += value
+        elif not isinstance(value, _WITHOUT_FIELDS):
+            # A `BrokerMessage` does not list its fields, so the code at the top is read first.
+            error_code = getattr(value, "error_code", None)
+            if error_code is not None and int(getattr(error_code, "value", error_code)) == code:
+                return True
+            unread += [getattr(value, name) for name in field_names(type(value))]
+    return False
 
 
 def throttle_ms_of(response: Any) -> int:

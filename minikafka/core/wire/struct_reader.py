@@ -10,7 +10,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from functools import lru_cache
-from struct import Struct
+from struct import Struct, unpack_from
 from typing import Any, TypeAlias
 
 from minikafka.core.wire.primitives import (
@@ -34,6 +34,8 @@ from minikafka.core.wire.schemas import (
 )
 
 Reader: TypeAlias = Callable[[memoryview, int], tuple[Any, int]]
+_ElementsReader: TypeAlias = Callable[[memoryview, int, int], tuple[Any, int]]
+"""Also gets the number of elements."""
 
 
 @lru_cache(maxsize=2048)
@@ -74,12 +76,31 @@ def _read_tags(frame: memoryview, position: int, tagged: dict[int, tuple[str, Re
 
 def _field_reader(item: SchemaField, flexible: bool) -> Reader:
     if item.is_array:
-        element = _element_reader(item, flexible, nullable=False)
-        return _array_reader(element, flexible, item.nullable)
+        return _array_reader(_elements_reader(item, flexible), flexible, item.nullable)
     reader = _element_reader(item, flexible, item.nullable)
     if item.struct is not None and item.nullable:
         return _nullable_struct_reader(reader)
     return reader
+
+
+def _elements_reader(item: SchemaField, flexible: bool) -> _ElementsReader:
+    number_format = NUMBER_FORMATS.get(item.kafka_type or "")
+    if number_format is not None:
+        size = Struct(">" + number_format).size
+        return lambda frame, position, count: (
+            unpack_from(f">{count}{number_format}", frame, position),
+            position + count * size,
+        )
+    element = _element_reader(item, flexible, nullable=False)
+
+    def read(frame: memoryview, position: int, count: int) -> tuple[Any, int]:
+        elements = []
+        for _ in range(count):
+            value, position = element(frame, position)
+            elements.append(value)
+        return tuple(elements), position
+
+    return read
 
 
 def _element_reader(item: SchemaField, flexible: bool, nullable: bool) -> Reader:
@@ -116,7 +137,7 @@ def _converting_number_reader(struct_format: str, convert: Callable[[int], Any])
     return lambda frame, position: (convert(unpack(frame, position)[0]), position + size)
 
 
-def _array_reader(element: Reader, flexible: bool, nullable: bool) -> Reader:
+def _array_reader(elements: _ElementsReader, flexible: bool, nullable: bool) -> Reader:
     def read(frame: memoryview, position: int) -> tuple[Any, int]:
         if flexible:
             count, position = read_uvarint(frame, position)
@@ -130,11 +151,7 @@ def _array_reader(element: Reader, flexible: bool, nullable: bool) -> Reader:
             raise FrameError("an array must not be null")
         if count > len(frame) - position:
             raise FrameError(f"array of {count} elements in {len(frame) - position} bytes")
-        elements = []
-        for _ in range(count):
-            value, position = element(frame, position)
-            elements.append(value)
-        return tuple(elements), position
+        return elements(frame, position, count) if count else ((), position)
 
     return read
 
