@@ -127,7 +127,7 @@ class RecordStream:
     @property
     def next_number(self) -> int:
         """The number of the first record after those that were acknowledged."""
-        return max(stream.acked.end for stream in self.siblings or [self])
+        return max(stream.acked.end for stream in self.siblings) if self.siblings else self.acked.end
 
 
 class Duplicate(NamedTuple):
@@ -334,7 +334,10 @@ class Ledger:
         partition = TopicPartition(self._experiment.producers[producer].topic, run.partition)
         stream = self.streams[producer, partition]
         numbers = range(run.first, run.first + run.count)
-        due_s = max(stream.acked_s, min(stream.failed_s, stream.planned_s(min(stream.next_number, run.first))))
+        planned_s = stream.planned_s(run.first)
+        next_number = stream.next_number
+        oldest_s = stream.planned_s(next_number) if next_number < run.first else planned_s
+        due_s = max(stream.acked_s, min(stream.failed_s, oldest_s))
         stream.failed_s = math.inf
         self._record_write_stall(stream, partition, due_s, run.at_s)
         stream.last_pauses.add(due_s, run.at_s, self.load_end_s)
@@ -345,9 +348,8 @@ class Ledger:
         latencies = latencies_ms_with_counts(run.at_s, stream.planned_s, numbers, stream.spacing_s)
         stream.latency_min_s = min(stream.latency_min_s, latencies[-1][0] / 1000)
         self.series.record_written(run.at_s, run.count, latencies)
-        if stream.planned_s(run.first) >= self._experiment.warm_up:
-            phase = self.phase_of(stream.planned_s(run.first))
-            self.latencies[producer, phase].add(latencies)
+        if planned_s >= self._experiment.warm_up:
+            self.latencies[producer, self.phase_of(planned_s)].add(latencies)
         offset = self.ends[partition] if run.offset < 0 else run.offset
         self._advance_end_offset(partition, offset + run.count, run.at_s)
         if stream.runs % stream.stride == 0:
@@ -398,7 +400,8 @@ class Ledger:
             planned_s = stream.planned_s(run.first)
             account.first_planned_s = min(account.first_planned_s, planned_s)
             account.latency_min_s = min(account.latency_min_s, run.at_s - planned_s)
-            due_s = max(due_s, stream.planned_s(run.first if stream.siblings else min(numbers.end, run.first)))
+            is_oldest = stream.siblings or numbers.end >= run.first
+            due_s = max(due_s, planned_s if is_oldest else stream.planned_s(numbers.end))
             if again is None and planned_s >= self._experiment.warm_up:
                 span = range(run.first, run.first + run.count)
                 latencies = latencies_ms_with_counts(run.at_s, stream.planned_s, span, stream.spacing_s)

@@ -57,12 +57,17 @@ class LatencyHistogram:
             self._sketch.merge(other._sketch)
             self._max_ms = max(self._max_ms or 0.0, other._max_ms)
 
+    def percentile(self, part: float) -> float | None:
+        """Return the latency that this part of the records does not exceed."""
+        if self._max_ms is None:
+            return None
+        return round(min(self._sketch.get_quantile_value(part) or 0.0, self._max_ms), 2)
+
     def percentiles(self) -> Latency:
         """Return the percentiles."""
         if self._max_ms is None:
             return Latency()
-        percentiles = (self._sketch.get_quantile_value(part) or 0.0 for part in (0.5, 0.99, 0.999))
-        return Latency(*(round(min(value, self._max_ms), 2) for value in (*percentiles, self._max_ms)))
+        return Latency(*map(self.percentile, (0.5, 0.99, 0.999)), max=round(self._max_ms, 2))
 
 
 @dataclass(slots=True)
@@ -110,12 +115,11 @@ class TimeSeries:
         step_s = self._step_s
         used = (index for index, step in enumerate(steps) if step.written or step.processed)
         steps = steps[: max(1, round(end_s / step_s), *(index + 1 for index in used))]
-        latencies = [step.latencies.percentiles() for step in steps]
         return Series(
             step_s,
             [round(step.written / step_s, 1) for step in steps],
-            [latency.p50 for latency in latencies],
-            [latency.p99 for latency in latencies],
+            [step.latencies.percentile(0.5) for step in steps],
+            [step.latencies.percentile(0.99) for step in steps],
             {name: [round(s.processed[name] / step_s, 1) for s in steps] for name in groups},
             {name: [step.lag.get(name) for step in steps] for name in groups},
             _smallest_isr_size_per_step(roles, step_s, len(steps)),

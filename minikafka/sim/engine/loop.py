@@ -126,7 +126,7 @@ class SimLoop(base_events.BaseEventLoop):
 
     def wall_ns(self) -> int:
         """Return nanoseconds since 1970 on the wall clock of the running host."""
-        return EPOCH_NS + self.now_ns + self.lag_ns + self.running_incarnation.host.skew_ns
+        return EPOCH_NS + self.now_ns + self.lag_ns + HOST.get(self.current).host.skew_ns
 
     def wall_ms(self) -> int:
         """Return `wall_ns` in whole milliseconds, for the timestamp of a record."""
@@ -209,13 +209,17 @@ class SimLoop(base_events.BaseEventLoop):
         self, delay: float, callback: Callable[..., Any], *args: Any, context: contextvars.Context | None = None
     ) -> Any:
         """Run `callback` after `delay` virtual seconds plus `TIMER_SLACK_NS`."""
-        when = (self.now_ns + self.lag_ns) / NS + delay
-        return self.call_at(when, callback, *args, context=context)
+        return self._add_timer((self.now_ns + self.lag_ns) / NS + delay, callback, args, context)
 
     def call_at(
         self, when: float, callback: Callable[..., Any], *args: Any, context: contextvars.Context | None = None
     ) -> Any:
         """Run `callback` at `when` on this loop's clock, plus `TIMER_SLACK_NS`."""
+        return self._add_timer(when, callback, args, context)
+
+    def _add_timer(
+        self, when: float, callback: Callable[..., Any], args: tuple[Any, ...], context: contextvars.Context | None
+    ) -> SimHandle:
         current = self.current
         owner = HOST.get(current) if context is None else context.get(HOST, current)
         handle = SimHandle(callback, args, self, context, owner, when)

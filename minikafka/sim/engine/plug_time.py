@@ -33,13 +33,15 @@ def patch_clocks(loop: SimLoop, patches: Patches) -> None:
         what = f"time.{name}()"
         read = _make_clock_virtual_until_undo(patches, name, virtual_clock)
         allowed = patches.allowed
+        thread = patches.thread
         frame_of = sys._getframe
 
         def now() -> Any:
             frame = frame_of(1)
             if frame.f_globals.get("__name__") not in allowed:
                 patches.raise_if_frame_forbidden(what, frame)
-            return read()
+            # The usual case needs no further call.
+            return virtual_clock() if get_ident() == thread and not patches.over else read()
 
         return now
 
