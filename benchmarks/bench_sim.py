@@ -1,7 +1,8 @@
 """How fast is virtual time?
 
-Two questions: how long do ten idle minutes of a cluster with clients take, and how many seeds of
-the default trial run per second and core.
+Three questions: how long do ten idle minutes of a cluster with clients take, how many seeds of the
+default trial run per second and core, and how long does `bench run --virtual` take for the files in
+`benchmarks/experiments/`.
 
     python -m benchmarks.bench_sim [--seeds 200] [--jobs 1]
 """
@@ -11,7 +12,10 @@ from __future__ import annotations
 import argparse
 import asyncio
 import statistics
+import subprocess
+import sys
 import time
+from pathlib import Path
 from typing import Any
 
 from aiokafka import AIOKafkaConsumer, AIOKafkaProducer, TopicPartition
@@ -94,6 +98,15 @@ def measure_trials(seeds: int, jobs: int) -> dict[str, Any]:
     }
 
 
+def measure_experiment(name: str) -> float:
+    """Return the seconds that the command takes for a file, with its start and on all cores."""
+    file = Path(__file__).with_name("experiments") / f"{name}.toml"
+    began = time.perf_counter()
+    command = [sys.executable, "-m", "minikafka", "bench", "run", str(file), "--virtual"]
+    subprocess.run(command, stdout=subprocess.DEVNULL, check=True)
+    return time.perf_counter() - began
+
+
 def main() -> None:
     """Measure and print."""
     parser = argparse.ArgumentParser(description=__doc__)
@@ -102,13 +115,16 @@ def main() -> None:
     arguments = parser.parse_args()
     walls = measure_idle()
     found = measure_trials(arguments.seeds, arguments.jobs)
-    table = table_of("", "one core")
+    table = table_of("on one core", "")
     table.add_row("ten idle virtual minutes, s", f"{statistics.median(walls):.1f}")
     table.add_row("one trial of 60 virtual seconds, median, s", f"{found['median_s']:.2f}")
     table.add_row("operations of a trial, median", f"{found['ops']:,.0f}")
     table.add_row("faults of a trial, median", f"{found['faults']:.0f}")
     table.add_row("seeds per second and core", f"{found['per_core']:.2f}")
-    publish("sim", [table], {"idle_s": walls, "trials": found})
+    experiments = {name: measure_experiment(name) for name in ("minute", "sweep")}
+    table.add_row("an experiment of a minute at 100 records a second, s", f"{experiments['minute']:.1f}")
+    table.add_row("a sweep of 20 runs of 25 seconds, on all cores, s", f"{experiments['sweep']:.1f}")
+    publish("sim", [table], {"idle_s": walls, "trials": found, "experiments_s": experiments})
     for line in found["violations"]:
         print(line)
 

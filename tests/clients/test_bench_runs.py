@@ -1,10 +1,19 @@
 """`runs`: each row runs several times, with the timing that chance decides."""
 
 import json
+import os
+import re
+import signal
+import subprocess
+import sys
+import time
+from contextlib import suppress
 
+import psutil
 import pytest
 
 from minikafka.cli import main
+from minikafka.system import is_alive
 
 pytest.importorskip("aiokafka")
 pytestmark = [pytest.mark.client, pytest.mark.slow]
@@ -103,6 +112,60 @@ def test_note_that_all_rows_share_is_printed_once(run, capsys):
     [note, *_] = rows[0]["notes"]
     assert note in rows[1]["notes"]
     assert capsys.readouterr().out.count(note) == 1
+
+
+@pytest.mark.long
+def test_results_do_not_depend_on_the_number_of_jobs_or_on_fork(run, monkeypatch):
+    text = f'runs = 2\nseconds = 2\n{LOAD}[sweep]\n"producers.rate" = [40, 1]\n'
+    results = run(text, "--jobs=1")
+    assert run(text, "--jobs=4") == results
+    monkeypatch.setenv("MINIKAFKA_NO_FORK", "1")
+    assert run(text) == results
+
+
+@pytest.mark.long
+def test_failed_run_ends_the_sweep_after_the_runs_before_it_whatever_runs_beside_it(run, capsys):
+    text = f'{CUT_FOLLOWER}[[faults]]\nname = "last"\ndo = "stop"\nbroker = 1\n'
+    text += '[sweep]\n"faults.last.do" = ["stop", "restart", "pause"]\n'
+    results = run(text, "--jobs=3", code=1)
+    assert [row["setting"] for row in results["rows"]] == [{"do": "stop"}]
+    assert results["failure"].startswith("do=restart: restart at 1.0 s is impossible")
+    assert results["failure"] in capsys.readouterr().err
+
+
+@pytest.mark.long
+@pytest.mark.skipif(sys.platform == "win32", reason="needs a pseudo-terminal")
+def test_ctrl_c_keeps_the_finished_runs_and_leaves_no_process(tmp_path):
+    (tmp_path / "a.toml").write_text(f"{LOAD}[sweep]\nseconds = [50000, 1, 1, 50000]\n", "utf-8")
+    command = [sys.executable, "-m", "minikafka", "bench", "run", "a.toml", "--virtual", "--jobs=2", "--json=a.json"]
+    terminal, stderr = os.openpty()
+    environment = {**os.environ, "TERM": "xterm", "COLUMNS": "120"}
+    with psutil.Popen(command, cwd=tmp_path, env=environment, stdout=subprocess.DEVNULL, stderr=stderr) as process:
+        try:
+            shown = b""
+            while not re.search(rb"2/4.*\d:\d\d:\d\d", shown):  # the progress, and the time that is left
+                shown = shown[-1000:] + os.read(terminal, 10_000)
+            children = process.children(recursive=True)
+            process.send_signal(signal.SIGINT)
+            assert process.wait() == 130
+        finally:
+            with suppress(psutil.NoSuchProcess):
+                process.kill()
+            os.close(terminal)
+            os.close(stderr)
+    while any(map(is_alive, children)):
+        time.sleep(0.05)
+    results = json.loads((tmp_path / "a.json").read_text("utf-8"))
+    assert ([row["seconds"] for row in results["rows"]], results["failure"]) == (
+        [1, 1],
+        "interrupted after 2 of 4 rows",
+    )
+
+
+def test_jobs_are_refused_for_runs_on_sockets(tmp_path, capsys):
+    (tmp_path / "a.toml").write_text(f"seconds = 1\n{LOAD}", "utf-8")
+    assert main(["bench", "run", str(tmp_path / "a.toml"), "--jobs=2"]) == 2
+    assert "add --virtual, or leave out --jobs" in capsys.readouterr().err
 
 
 @pytest.mark.parametrize(

@@ -187,3 +187,21 @@ def test_substituted_value_stays_one_argument_in_a_nested_shell(form: str) -> No
     before, after = f"sh -c {form}".split("X")
     line = before + system.quote_for_shell("my 'files' $HOME", before) + after
     assert subprocess.check_output(line, shell=True, text=True) == "my 'files' $HOME:"
+
+
+@pytest.mark.parametrize(
+    ("files", "limit"),
+    [
+        ({"cpu.max": "50000 100000\n"}, 1),
+        ({"cpu.max": "150000 100000\n"}, 2),
+        ({"cpu.max": "max 100000\n"}, 10_000),
+        ({"cpu/cpu.cfs_quota_us": "100000\n", "cpu/cpu.cfs_period_us": "100000\n"}, 1),
+        ({"cpu/cpu.cfs_quota_us": "-1\n", "cpu/cpu.cfs_period_us": "100000\n"}, 10_000),
+    ],
+)
+def test_quota_of_a_control_group_limits_the_cores(files, limit, tmp_path):
+    unlimited = system.usable_cores(str(tmp_path))
+    (tmp_path / "cpu").mkdir()
+    for name, text in files.items():
+        (tmp_path / name).write_text(text, "utf-8")
+    assert system.usable_cores(str(tmp_path)) == min(unlimited, limit)

@@ -59,6 +59,7 @@ _LONG_NIGHTLY = {
     "tests/simulation/test_determinism.py": _SIMULATOR,
     "tests/simulation/test_event_replay.py": _SIMULATOR,
     "tests/simulation/test_experiment_table.py": _EXPERIMENTS,
+    "tests/simulation/test_experiment_times.py": _EXPERIMENTS,
     "tests/simulation/test_experiment_truth.py": _EXPERIMENTS,
     "tests/simulation/test_matrix.py": (*_CORE, "minikafka/bench/matrix"),
     "tests/unit/sim/engine/test_loop_connections.py": _EVENT_LOOP,

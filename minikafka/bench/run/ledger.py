@@ -376,8 +376,6 @@ class Ledger:
         partition = TopicPartition(plan.topic, run.partition)
         key = (run.producer, partition)
         numbers = account.numbers[key]
-        stream = self.streams.get(key)
-        due_s = max(account.processed_s.get(partition, 0.0), plan.start)
         jumps = account.jumps[partition]
         reason = account.owners.update_position_and_get_rewind_reason(member, partition, run)
         again = None
@@ -393,21 +391,26 @@ class Ledger:
             if len(jumps) > _JUMPS_MAX:  # each marker of a transaction makes one
                 jumps[:] = [jumps[0]._replace(end=run.offset)]
             jumps.append(SkippedRange(run.position, account.kills))
-        if stream is None:
-            due_s = max(account.behind_s.get(partition, run.at_s), plan.start)
-            account.first_planned_s = 0.0
-        else:
-            planned_s = stream.planned_s(run.first)
-            account.first_planned_s = min(account.first_planned_s, planned_s)
-            account.latency_min_s = min(account.latency_min_s, run.at_s - planned_s)
-            is_oldest = stream.siblings or numbers.end >= run.first
-            due_s = max(due_s, planned_s if is_oldest else stream.planned_s(numbers.end))
-            if again is None and planned_s >= self._experiment.warm_up:
-                span = range(run.first, run.first + run.count)
-                latencies = latencies_ms_with_counts(run.at_s, stream.planned_s, span, stream.spacing_s)
-                account.latencies.add(latencies)
+        due_s = max(self._record_wait(account, key, run, is_repeat=again is not None), plan.start)
         account.repeats[-1] += numbers.add(run.first, run.count)
         self._advance_group_position(plan.group, partition, run.position, run.count, (due_s, run.at_s))
+
+    def _record_wait(self, account: GroupAccount, key: StreamKey, run: ProcessedRun, *, is_repeat: bool) -> float:
+        """Count the latency of processed records; return since when their partition has had one due."""
+        _, partition = key
+        stream = self.streams.get(key)
+        if stream is None:
+            account.first_planned_s = 0.0
+            return account.behind_s.get(partition, run.at_s)
+        planned_s = stream.planned_s(run.first)
+        account.first_planned_s = min(account.first_planned_s, planned_s)
+        account.latency_min_s = min(account.latency_min_s, run.at_s - planned_s)
+        if not is_repeat and planned_s >= self._experiment.warm_up:
+            span = range(run.first, run.first + run.count)
+            account.latencies.add(latencies_ms_with_counts(run.at_s, stream.planned_s, span, stream.spacing_s))
+        next_number = account.numbers[key].end
+        oldest_s = planned_s if stream.siblings or next_number >= run.first else stream.planned_s(next_number)
+        return max(account.processed_s.get(partition, 0.0), oldest_s)
 
     def record_commit(self, group: str, partition: TopicPartition, offset: int, at_s: float) -> None:
         """Count the records that a command has committed."""
