@@ -10,7 +10,7 @@ from minikafka.bench.clients.client_configs import partition_for_each_key
 from minikafka.bench.experiment import ProducerPlan
 from minikafka.cli import main
 from minikafka.cli.experiments import bench_output
-from tests.support.dask_cluster import local_dask
+from tests.support.dask_cluster import ignore_sockets_of_dask, local_dask
 
 pytest.importorskip("aiokafka")
 pytestmark = [pytest.mark.client, pytest.mark.slow]
@@ -69,6 +69,7 @@ def test_isolated_leader_loses_records_only_with_acks_1(run, capsys):
 
 
 @pytest.mark.long
+@ignore_sockets_of_dask
 def test_same_seed_gives_the_same_simulated_benchmark_locally_and_on_dask(run, tmp_path):
     """Random times and brokers differ between seeds, and not between runs."""
     fault = 'do = "crash"\nbroker = "random"\nafter = [0, 2]\nseconds = 1\nrepeat = 2\n'

@@ -1,5 +1,6 @@
 """Dask clusters on loopback: in the process of a test, or in processes that it can kill."""
 
+import gc
 import subprocess
 import sys
 from collections.abc import Iterator
@@ -8,6 +9,9 @@ from pathlib import Path
 from typing import NamedTuple
 
 import pytest
+
+ignore_sockets_of_dask = pytest.mark.filterwarnings("ignore:unclosed <socket.socket:ResourceWarning")
+"""Dask leaves a socket open if it cancels an attempt to connect. The brokers' sockets have another class."""
 
 
 @contextmanager
@@ -26,6 +30,7 @@ def local_dask(folder: Path) -> Iterator[str]:
         local_directory=str(folder),
     ) as cluster:
         yield cluster.scheduler_address
+    gc.collect()  # while `ignore_sockets_of_dask` is active
 
 
 class DaskProcesses(NamedTuple):

@@ -19,9 +19,9 @@ from minikafka.sim.runner.dask_seeds import run_seeds_on_dask
 from minikafka.sim.runner.job import Job, JobRefused
 from minikafka.sim.runner.seed_runner import WorkerFailed, run_seeds
 from tests.house.tree import ROOT
-from tests.support.dask_cluster import local_dask
+from tests.support.dask_cluster import ignore_sockets_of_dask, local_dask
 
-pytestmark = pytest.mark.realtime
+pytestmark = [pytest.mark.realtime, ignore_sockets_of_dask]
 
 pytest.importorskip("distributed", reason="Dask is not installed")
 
