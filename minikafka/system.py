@@ -748,7 +748,9 @@ def allocate_prefaulted(size: int) -> memoryview | None:
 
 def usable_cores(cgroup_folder: str = "/sys/fs/cgroup") -> int:
     """Return the number of cores that this process may use, also within the limit of a container."""
-    cores = len(os.sched_getaffinity(0)) if sys.platform == "linux" else os.cpu_count() or 1
+    cores = os.cpu_count() or 1
+    if sys.platform == "linux":
+        cores = len(os.sched_getaffinity(0))
     # The quota and the period, in the two versions of control groups. "max" and -1 mean no limit.
     for files in (("cpu.max",), ("cpu/cpu.cfs_quota_us", "cpu/cpu.cfs_period_us")):
         with suppress(OSError, ValueError):

@@ -67,7 +67,8 @@ class LatencyHistogram:
         """Return the percentiles."""
         if self._max_ms is None:
             return Latency()
-        return Latency(*map(self.percentile, (0.5, 0.99, 0.999)), max=round(self._max_ms, 2))
+        p50, p99, p999 = map(self.percentile, (0.5, 0.99, 0.999))
+        return Latency(p50, p99, p999, round(self._max_ms, 2))
 
 
 @dataclass(slots=True)
