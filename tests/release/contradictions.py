@@ -63,7 +63,7 @@ CONTRADICTIONS = [
     Contradiction(BEFORE_0_3, "library", "simulation", "delays .*", "`heal()` in a simulation"),
     Contradiction(BEFORE_0_3, "library", "simulation", "host .*", "`s.cluster.stop(2)` in a simulation"),
     Contradiction(("0.2.0",), "library", "node.id", "brokers", "`node.id`"),
-    Contradiction(("0.2.0",), "library", "default user .*", "warnings", "The default user"),
+    Contradiction(("0.2.0",), "library", "default user .*", "warnings", "The default user and unsigned tokens"),
     Contradiction(
         ("0.2.0",),
         "running_cluster",
