@@ -24,7 +24,7 @@ from minikafka.http.route_table import ROUTES
 __all__ = ["events_page", "faults_page", "options_page", "with_current_tables"]
 
 _MARKED_TABLE = re.compile(r"^(<!-- make docs writes this table: (.+) -->\n\n)(?:\|.*\n)*", re.MULTILINE)
-_CODE_IN_HELP = re.compile(r"`[^`]+`|--[a-z-]+|\b[A-Z]+_[A-Z_]*\*?|\S+=\S*\w|::1?")
+_CODE_IN_HELP = re.compile(r"`[^`]+`|--[a-z-]+|\b[A-Z]+_[A-Z_]*\*?|\S+=\S*[\w}]|::1?")
 
 
 def with_current_tables(page: str) -> str:
@@ -115,7 +115,7 @@ def _describe_reason(kind: str, reason: str) -> str:
 
 def options_page() -> str:
     """Return the whole text of docs/reference/options.md."""
-    return OPTIONS_PAGE + "".join(f"\n## `{command}`\n\n{_options(command)}" for command in ("up", "matrix"))
+    return OPTIONS_PAGE + "".join(f"\n## `{command}`\n\n{_options(command)}" for command in ("up", "matrix", "check"))
 
 
 def _routes() -> str:
@@ -136,7 +136,7 @@ def _metrics() -> str:
 def _options(command: str) -> str:
     rows = []
     for option in build_commands(command).commands[command].params:
-        if not option.hidden:
+        if option.param_type_name == "option" and not option.hidden:
             value = "" if option.is_flag else f" {option.metavar or 'N'}"
             text = _CODE_IN_HELP.sub(lambda match: f"`{match[0].strip('`')}`", option.help)
             default = f" Default: {option.default}." if option.default and "Default" not in text else ""
