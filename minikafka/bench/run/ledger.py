@@ -271,6 +271,10 @@ class GroupAccount:
         self.generations: dict[int | None, bool] = {}
         self.joined_s: float | None = None
 
+    def has_records_left(self, partition: TopicPartition, end: int) -> bool:
+        """Return True, after the run, if the group is behind by more than markers and records that expired."""
+        return self.positions.get(partition, 0) < end and any(self.ahead.get(partition, {0: end}).values())
+
 
 class Ledger:
     """The account of all clients.
@@ -449,6 +453,12 @@ class Ledger:
             if partition.topic in topics
         )
 
+    def is_drained(self, group: str) -> bool:
+        """Return True, after the run, if a group has no record left to process."""
+        topics = [plan.topic for plan in self._experiment.consumers if plan.group == group]
+        ends = ((partition, end) for partition, end in self.ends.items() if partition.topic in topics)
+        return not any(self.groups[group].has_records_left(partition, end) for partition, end in ends)
+
     def sample_lags(self, at_s: float) -> None:
         """Put the lag of each group into the series."""
         for name, account in self.groups.items():
@@ -467,10 +477,7 @@ class Ledger:
         for plan in self._experiment.consumers:
             account = self.groups[plan.group]
             for partition, end in self.ends.items():
-                # The end may be that of a transaction's marker, or of records that expired.
-                has_work = any(account.ahead.get(partition, {0: end}).values())
-                is_behind = has_work and account.positions.get(partition, 0) < end
-                if partition.topic == plan.topic and is_behind:
+                if partition.topic == plan.topic and account.has_records_left(partition, end):
                     from_s = max(account.behind_s.get(partition, 0.0), plan.start)
                     account.stalls.add(partition, from_s, min(plan.stop or end_s, end_s))
                     if (plan.stop or end_s) >= end_s >= from_s + STALL_S:

@@ -77,7 +77,7 @@ class LowerBounds:
             self.paused.add(name)
         scheduled = experiment.scheduled_producers_of(name).values()
         has_backlog = account.lag_at_end > _RECENT_S * sum(plan.rate for plan in scheduled) > 0
-        was_drained = self._last_fault_s is None and not self._ledger.lag(name)
+        was_drained = self._last_fault_s is None and self._ledger.is_drained(name)
         if self.behind & inputs.keys() or (has_backlog and not was_drained):
             self.behind.add(name)
 

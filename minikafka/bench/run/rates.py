@@ -73,7 +73,7 @@ class Rates:
         self, name: str, plans: Sequence[ConsumerPlan], inputs: Mapping[int, ProducerPlan]
     ) -> bool:
         account = self._ledger.groups[name]
-        if name in self._behind or self._ledger.lag(name) or any(plan.command for plan in plans):
+        if name in self._behind or not self._ledger.is_drained(name) or any(plan.command for plan in plans):
             return False
         punctual = (index for index in inputs if self._is_producer_keeping_up(index))
         input_s = max([self._end_s, *(each.acked_s for index in punctual for each in self._ledger.streams_of(index))])
