@@ -73,13 +73,14 @@ class _Rules:
 
     def reading_since(self) -> float:
         """Return a time from which on all members were reading; infinity if they were not when the wait ended."""
-        changes = [note for note in self.notes if note.kind in ("assigned", "revoked", "resumed")]
+        # A later change can be the end of a rebalance that was under way.
+        horizon = self.call.ended + self.service.listener_s + self.history.slack_s
+        kinds = ("assigned", "revoked", "resumed")
+        changes = [note for note in self.notes if note.kind in kinds and note.time < horizon]
         assigned = {note.process for note in changes if note.kind == "assigned"}
         if not assigned or (len(assigned) < len(self.run.processes) and self.service.library != "confluent-consumer"):
             return inf
-        # A later change can be the end of a rebalance that was under way.
-        horizon = self.call.ended + self.service.listener_s + self.history.slack_s
-        last = max((note.time for note in changes if note.time < horizon), default=inf)
+        last = max(note.time for note in changes)
         return max(last + self.plan.lookup_s, self.history.fault_time + RECOVERY_S if self.had_fault else 0)
 
     @property
