@@ -5,7 +5,7 @@ import pytest
 pytest.importorskip("aiokafka")
 
 from minikafka.bench.run import lower_bounds
-from tests.support.experiment_time_truth import wrong_times_and_rates
+from tests.support.experiment_time_truth import TimedRun, wrong_times_and_rates
 
 # A killed client is never closed.
 pytestmark = [pytest.mark.slow, pytest.mark.filterwarnings("ignore::ResourceWarning")]
@@ -20,6 +20,19 @@ SAMPLE = [1, 3, 18, 21, 25, 29]
 )
 def test_times_and_rates_of_a_drawn_file_follow_from_its_records(seed):
     assert wrong_times_and_rates(seed) == []
+
+
+@pytest.mark.long
+def test_producer_that_stays_down_does_not_make_the_figures_of_others_lower_bounds():
+    producers = [{"name": name, "topic": "orders", "rate": 3} for name in ("dying", "healthy")]
+    tables = {
+        "seconds": 6,
+        "topics": {"orders": {"partitions": 1}},
+        "producers": producers,
+        "consumers": [{"topic": "orders", "group": "billing"}],
+        "faults": [{"at": 2, "do": "crash", "client": "dying"}],
+    }
+    assert TimedRun(tables).lower_bounds == ["longest_pause_s", "producers.dying.longest_pause_s"]
 
 
 @pytest.mark.long

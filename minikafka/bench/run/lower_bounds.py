@@ -30,7 +30,8 @@ class LowerBounds:
 
     Attributes:
         paused: the indexes of the producers, and the names of the groups, whose pause was cut short.
-        behind: the same for their latency. A client that was paused is behind, too.
+        behind: the same for their latency. A client that was paused is behind, too, unless it
+            is a producer that was down, whose records are never sent.
     """
 
     def __init__(self, experiment: Experiment, ledger: Ledger, end_s: float, repaired: Sequence[FaultSpan]) -> None:
@@ -42,9 +43,13 @@ class LowerBounds:
         self.behind: set[int | str] = set()
         for index in range(len(experiment.producers)):
             self._examine_producer(index)
+        down = {fault.client for fault in repaired if fault.exits}
+        self._blocked = {
+            index for index, plan in enumerate(experiment.producers) if plan.name not in down
+        } & self.paused
+        self.behind |= self._blocked
         for name in ledger.groups:
             self._examine_group(name)
-        self.behind |= self.paused
 
     def _examine_producer(self, index: int) -> None:
         plan = self._experiment.producers[index]
@@ -73,8 +78,9 @@ class LowerBounds:
         inputs = {index: plan for index, plan in enumerate(experiment.producers) if plan.topic in topics}
         waits_for_commit = any(plan.transaction_records for plan in inputs.values())
         pauses = account.last_pauses.values()
-        if self.paused & inputs.keys() or any(self._is_cut_short(each, waits_for_commit) for each in pauses):
+        if self._blocked & inputs.keys() or any(self._is_cut_short(each, waits_for_commit) for each in pauses):
             self.paused.add(name)
+            self.behind.add(name)
         scheduled = experiment.scheduled_producers_of(name).values()
         has_backlog = account.lag_at_end > _RECENT_S * sum(plan.rate for plan in scheduled) > 0
         was_drained = self._last_fault_s is None and self._ledger.is_drained(name)
@@ -125,12 +131,13 @@ class LowerBounds:
 
     def describe(self) -> Iterator[str]:
         """Yield a note that says why figures are lower bounds, and how to measure them in full."""
-        producers = [plan.name for index, plan in enumerate(self._experiment.producers) if index in self.behind]
+        unfinished = self.behind | self.paused
+        producers = [plan.name for index, plan in enumerate(self._experiment.producers) if index in unfinished]
         clients = [*producers, *(f"group {name}" for name in self._ledger.groups if name in self.behind)]
         if not clients:
             return
         repair = "" if self._last_fault_s is None else ", and the run then repaired the faults"
-        figures = "pauses and latencies" if self.paused else "latencies"
+        figures = " and ".join(["pauses"] * bool(self.paused) + ["latencies"] * bool(self.behind))
         yield (
             f"The load ended while {format_list(clients)} {'was' if len(clients) == 1 else 'were'} still waiting or "
             f"behind{repair}. So {'its' if len(clients) == 1 else 'their'} {figures} are lower bounds. To measure them "
