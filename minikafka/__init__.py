@@ -19,6 +19,7 @@ if TYPE_CHECKING:
     from minikafka.check.checking import run_check
     from minikafka.cluster.client.single_requests import Client, FetchResult, ProduceResult
     from minikafka.cluster.cluster import AsyncCluster
+    from minikafka.cluster.services.service import AsyncService, Service
     from minikafka.cluster.snapshots.saved_cluster import ClusterSnapshot
     from minikafka.cluster.sync import Cluster
     from minikafka.cluster.sync_client import SyncClient
@@ -29,6 +30,7 @@ if TYPE_CHECKING:
 
 __all__ = [
     "AsyncCluster",
+    "AsyncService",
     "Client",
     "Cluster",
     "ClusterSnapshot",
@@ -42,6 +44,7 @@ __all__ = [
     "ProduceResult",
     "Record",
     "ReplicaState",
+    "Service",
     "SyncClient",
     "__version__",
     "run_check",
@@ -54,6 +57,7 @@ install_module_keeper()
 
 _HOMES = {
     "AsyncCluster": "minikafka.cluster.cluster",
+    "AsyncService": "minikafka.cluster.services.service",
     "Client": "minikafka.cluster.client.single_requests",
     "Cluster": "minikafka.cluster.sync",
     "ClusterSnapshot": "minikafka.cluster.snapshots.saved_cluster",
@@ -67,6 +71,7 @@ _HOMES = {
     "ProduceResult": "minikafka.cluster.client.single_requests",
     "Record": "minikafka.cluster.views.partition_state",
     "ReplicaState": "minikafka.cluster.views.partition_state",
+    "Service": "minikafka.cluster.services.service",
     "SyncClient": "minikafka.cluster.sync_client",
     "run_check": "minikafka.check.checking",
 }

@@ -22,7 +22,7 @@ import sys
 import threading
 import time
 from _thread import allocate_lock
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from contextlib import suppress
 from functools import cache, partial
 from itertools import count
@@ -403,6 +403,24 @@ class ProcessFamily:
             self.known[process.pid] = process
         elif variables:  # a process has none for a moment while it executes a program
             self._foreign.add(process.pid)
+
+    def processes_of_program(self, ports: Collection[int]) -> list[psutil.Process]:
+        """Return the processes that are the program, and not a shell or another wrapper.
+
+        They are connected to one of the ports, or are the parent of such a process and run the
+        same executable, as the master of several workers does.
+        """
+        mains: dict[int, psutil.Process] = {}
+        for process in self.processes():
+            with self.suppress_exited_process_errors():
+                peers = (connection.raddr for connection in tcp_connections(process))
+                if not any(peer and peer.port in ports for peer in peers):
+                    continue
+                with self.suppress_exited_process_errors():
+                    while (parent := self.known.get(process.ppid())) and parent.exe() == process.exe():
+                        process = parent
+                mains[process.pid] = process
+        return list(mains.values())
 
     def send_signal(self, signal_number: int) -> None:
         """Forward a signal that this process received to the command's first process.

@@ -27,6 +27,7 @@ from minikafka.cluster.cluster import AsyncCluster
 from minikafka.cluster.faults.network_faults import ClusterNetwork
 from minikafka.cluster.faults.request_faults import RequestFaults
 from minikafka.cluster.overview import BrokerState, Overview, TopicState
+from minikafka.cluster.services.service import AsyncService
 from minikafka.cluster.snapshots.saved_cluster import ClusterSnapshot
 from minikafka.cluster.sync import Cluster, SyncBroker
 from minikafka.cluster.sync_client import SyncClient
@@ -208,6 +209,10 @@ def cluster_reference() -> str:
         "## One broker\n",
         "`cluster.broker(2)` returns a `BrokerHandle`, or its blocking counterpart, with these methods, without the argument `broker`:",
         _links(members(SyncBroker)),
+        "## A service\n",
+        "`cluster.service(...)` returns a `Service`. With `AsyncCluster` it returns an `AsyncService`, whose methods you await.\n",
+        _text(AsyncService),
+        *_members("service", AsyncService),
         "## Links\n",
         "`cluster.network`, a `ClusterNetwork`, has these methods. An endpoint is a broker id or a client id.\n",
         *_members("network", ClusterNetwork),

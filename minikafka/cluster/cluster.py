@@ -41,6 +41,7 @@ from minikafka.cluster.load_balancer import LoadBalancer
 from minikafka.cluster.local_requests import CLIENT_ID
 from minikafka.cluster.nodes.hosting import Hosting
 from minikafka.cluster.nodes.node import Node
+from minikafka.cluster.open_services import close_services, services_of
 from minikafka.cluster.runtime.seed_and_clock import fresh_seed
 from minikafka.cluster.security_plan import SecurityPlan
 from minikafka.cluster.snapshots.restoring import Snapshots
@@ -64,6 +65,8 @@ if TYPE_CHECKING:
     from minikafka.cluster.client.single_requests import Client
     from minikafka.cluster.client.values import Headers
     from minikafka.cluster.overview import Overview
+    from minikafka.cluster.services.service import AsyncService
+    from minikafka.cluster.services.service_host import ServiceHost
     from minikafka.cluster.views.event_log import EventLog
     from minikafka.cluster.views.partition_state import Record
 
@@ -374,6 +377,7 @@ class AsyncCluster:
 
     async def close(self) -> None:
         """Stop all brokers and release their ports. Further calls have no effect."""
+        close_services(services_of(self._brokers))
         self._brokers.events.is_quiet = True
         await self._brokers.end_faults_before_close()
         await self._registry.close()
@@ -611,6 +615,42 @@ class AsyncCluster:
         from minikafka.cluster.client.single_requests import produce_values
 
         return await produce_values(self.client(), topic, values, key, headers, partition, acks)
+
+    def service(
+        self,
+        command: Sequence[str | os.PathLike[str]],
+        *,
+        env: Mapping[str, str | os.PathLike[str]] | None = None,
+        cwd: str | os.PathLike[str] | None = None,
+    ) -> AsyncService:
+        """Return a service: a command that runs beside the cluster for the time of a `with` block.
+
+        The command starts when the block is entered, and the end of the block kills all its
+        processes. It inherits your environment, and gets the variables and placeholders of
+        `minikafka run`, such as `KAFKA_BOOTSTRAP_SERVERS`. With `AsyncCluster`, write `async with`.
+
+        If the service exits by itself with an error, each wait whose condition does not hold raises
+        `RuntimeError` with the exit code and the last output, and so does the end of the block.
+
+        Args:
+            command: the program and its arguments. No shell reads them.
+            env: further environment variables, for example {"BROKERS": "{addresses}"}.
+            cwd: the working directory of the command; the default is yours.
+
+        Raises:
+            OSError: on entering the block, if the program or `cwd` does not exist.
+            RuntimeError: the cluster is not started, or is simulated.
+            TypeError: the command is not a list of strings or paths.
+            ValueError: a placeholder is unknown, or the cluster has no value for it.
+        """
+        from minikafka.cluster.services.service import AsyncService
+
+        return AsyncService(self._service_host(), command, env, cwd)
+
+    def _service_host(self) -> ServiceHost:
+        from minikafka.cluster.services.local_host import local_host
+
+        return local_host(self._brokers, self._security, self._registry, self._waits, self.clock)
 
     # --- the methods of the parts --------------------------------------------------------
 

@@ -12,12 +12,12 @@ from contextvars import ContextVar
 from functools import wraps
 from typing import Any, Concatenate, ParamSpec, TypeVar, cast, overload
 
-from minikafka.cluster.polling import add_blocked_loop_hint, hide_frames_of_wait_timeout, is_wait_timeout
+from minikafka.cluster.polling import ServiceFailed, add_blocked_loop_hint, hide_frames_of_failed_wait, is_failed_wait
 from minikafka.cluster.runtime.loop_thread import LoopThread
 from minikafka.cluster.runtime.shared_process import SHARED_PROCESS
 from minikafka.core.base.arguments import is_async
 
-__tracebackhide__ = hide_frames_of_wait_timeout
+__tracebackhide__ = hide_frames_of_failed_wait
 
 P = ParamSpec("P")
 T = TypeVar("T")
@@ -59,7 +59,7 @@ def cluster_method(method: F) -> F:
             result = await method(self, *args, **kwargs)
         except Exception as error:  # a cancellation must not wait
             await SHARED_PROCESS.flush_logs_without_blocking()
-            if is_wait_timeout(error):
+            if is_failed_wait(error):
                 error.__traceback__ = None  # the inner frames would hide the test's own line
             raise
         _end_races(self)  # those that began during a wait
@@ -134,5 +134,7 @@ def as_blocking_method(method: Callable[..., Any]) -> Callable[..., Any]:
         except TimeoutError as error:
             # Drop the inner frames, which would hide the test's own line.
             raise add_blocked_loop_hint(error).with_traceback(None) from None
+        except ServiceFailed as error:
+            raise error.with_traceback(None) from None
 
     return call_in_loop

@@ -48,6 +48,14 @@ Condition: TypeAlias = Callable[[], str | None]
 """Checks a condition once: returns None if it holds, else a text about what is missing."""
 
 
+class ServiceFailed(RuntimeError):
+    """A service has exited with an error that the test has not expected."""
+
+
+FailureFinder: TypeAlias = Callable[[], ServiceFailed | None]
+"""Returns the error that ends a wait before its timeout, if there is one."""
+
+
 class Unfinished(str):
     """The result of a `Condition` that has more to read, and wants its next check at once."""
 
@@ -144,6 +152,7 @@ class ChangeNotifier:
         status: Callable[[], str],
         time: TimeSource | None = None,
         rest_min_s: float = 0.0,
+        find_failure: FailureFinder | None = None,
     ) -> None:
         """Return when the condition holds.
 
@@ -153,10 +162,10 @@ class ChangeNotifier:
             rest_min_s: the shortest time between two checks, except in a simulation.
 
         Raises:
-            TimeoutError: see `ConditionPoller`.
+            ServiceFailed, TimeoutError: see `ConditionPoller`.
         """
         time = time or asyncio.get_running_loop()
-        attempts = ConditionPoller(condition, timeout_s, time.time, status, self._processor_time)
+        attempts = ConditionPoller(condition, timeout_s, time.time, status, self._processor_time, find_failure)
         while not attempts.poll_condition():
             if self._processor_time is not None:
                 attempts.rest_s = max(attempts.rest_s, rest_min_s)
@@ -184,7 +193,9 @@ class ConditionPoller:
         now: Callable[[], float],
         status: Callable[[], str],
         processor_time: Callable[[], float] | None = None,
+        find_failure: FailureFinder | None = None,
     ) -> None:
+        self._find_failure = find_failure
         self.rest_s = 0.0
         self.is_unfinished = False
         self._pace = PollThrottle()
@@ -199,9 +210,12 @@ class ConditionPoller:
         """Check the condition once more; return True if the wait is over.
 
         Raises:
+            ServiceFailed: something is still missing, and a service has failed.
             TimeoutError: something is still missing, and the time is up.
         """
-        __tracebackhide__ = hide_frames_of_wait_timeout
+        __tracebackhide__ = hide_frames_of_failed_wait
+        # Look for it first, so that the condition sees all that the service has done.
+        failure = None if self._find_failure is None else self._find_failure()
         began_s = 0.0 if self._processor_time is None else self._processor_time()
         try:
             missing = self._condition()
@@ -212,6 +226,8 @@ class ConditionPoller:
         if missing is None:
             return True
         self.is_unfinished = isinstance(missing, Unfinished)
+        if failure is not None and not self.is_unfinished:
+            raise failure
         if self._processor_time is not None and not self.is_unfinished:
             self.rest_s = self._pace.delay_before_next_check_s(self._processor_time() - began_s)
         if self.seconds_until_timeout <= (-_UNFINISHED_S if self.is_unfinished else 0):
@@ -293,14 +309,14 @@ def is_retriable_error(error: KafkaError | ConnectionLost) -> bool:
     return isinstance(error, ConnectionLost) or error.retriable or error.code == ErrorCode.BROKER_NOT_AVAILABLE
 
 
-def is_wait_timeout(error: object) -> bool:
-    """Return True for the error of a wait whose time is up, in whose traceback only the caller's frames matter."""
-    return isinstance(error, TimeoutError) and str(error).startswith(_TIMED_OUT)
+def is_failed_wait(error: object) -> bool:
+    """Return True for the error of a wait that cannot succeed, in whose traceback only the caller's frames matter."""
+    return isinstance(error, ServiceFailed) or (isinstance(error, TimeoutError) and str(error).startswith(_TIMED_OUT))
 
 
-def hide_frames_of_wait_timeout(excinfo: Any) -> bool:
-    """Tell pytest to leave out a frame if a wait has timed out. This is a module's `__tracebackhide__`."""
-    return excinfo is not None and is_wait_timeout(excinfo.value)
+def hide_frames_of_failed_wait(excinfo: Any) -> bool:
+    """Tell pytest to leave out a frame if a wait has failed. This is a module's `__tracebackhide__`."""
+    return excinfo is not None and is_failed_wait(excinfo.value)
 
 
 def add_blocked_loop_hint(error: TimeoutError) -> TimeoutError:

@@ -20,11 +20,12 @@ from minikafka.cluster.forwarding import Blocking, as_blocking_method, forward_w
 from minikafka.cluster.importing.importer import ImportSource
 from minikafka.cluster.initial_topics import TopicsInput
 from minikafka.cluster.local_requests import CLIENT_ID
+from minikafka.cluster.open_services import close_services, services_of
 from minikafka.cluster.polling import (
     Condition,
     ConditionPoller,
     add_blocked_loop_hint,
-    hide_frames_of_wait_timeout,
+    hide_frames_of_failed_wait,
 )
 from minikafka.cluster.runtime.loop_thread import LoopThread
 from minikafka.cluster.timing.cluster_clock import ClusterClock
@@ -36,12 +37,13 @@ from minikafka.unpatched.files import os
 
 if TYPE_CHECKING:
     from minikafka.broker.requests.request_log import RequestLog
+    from minikafka.cluster.services.service import Service
     from minikafka.cluster.sync_client import SyncClient
     from minikafka.cluster.views.event_log import EventLog
     from minikafka.cluster.views.partition_state import Record
 
 
-__tracebackhide__ = hide_frames_of_wait_timeout
+__tracebackhide__ = hide_frames_of_failed_wait
 
 
 class SyncNetwork(Blocking):
@@ -113,7 +115,10 @@ class Cluster(Blocking):
 
     def close(self) -> None:
         """Stop all brokers and the cluster's thread. Further calls have no effect."""
-        self._thread.close()
+        try:
+            close_services(services_of(self._cluster._brokers))  # in this thread, which has started them
+        finally:
+            self._thread.close()
 
     def __enter__(self) -> Self:
         self.start()
@@ -218,6 +223,18 @@ class Cluster(Blocking):
         client = self._thread.call(self._cluster.client, client_id=client_id)
         return SyncClient(client, self._thread)
 
+    def service(
+        self,
+        command: Sequence[str | os.PathLike[str]],
+        *,
+        env: Mapping[str, str | os.PathLike[str]] | None = None,
+        cwd: str | os.PathLike[str] | None = None,
+    ) -> Service:
+        """Return a service that starts when its block is entered; see `AsyncCluster.service`."""
+        from minikafka.cluster.services.service import Service
+
+        return Service(self._thread.call(self._cluster._service_host), self._thread, command, env, cwd)
+
     def wait_until(self, predicate: Callable[[], object], timeout: float | None = None) -> None:
         """Wait until `predicate()` returns true; see `AsyncCluster.wait_until`.
 
@@ -248,7 +265,14 @@ class Cluster(Blocking):
         timeout = self._cluster._waits.seconds(timeout)
         countdown = self._thread.call(self._cluster._waits.start_countdown, timeout)
         # Only its calls of the cluster count, because a predicate may do the test's own work.
-        attempts = ConditionPoller(condition, timeout, countdown.elapsed_s, self.summary, lambda: self._thread.called_s)
+        attempts = ConditionPoller(
+            condition,
+            timeout,
+            countdown.elapsed_s,
+            self.summary,
+            lambda: self._thread.called_s,
+            self._cluster._waits.find_failure,
+        )
         record_cache = self._cluster._brokers.logs.record_cache
         self._thread.call(record_cache.begin_caching)
         try:

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 import os
-import re
 import sys
 import tempfile
 import threading
@@ -12,6 +11,7 @@ from collections.abc import Callable, Collection, Mapping, Sequence
 from contextlib import suppress
 from subprocess import DEVNULL, PIPE
 
+from minikafka.core.base.words import without_colours
 from minikafka.system import (
     EXIT_POLLS_MAX,
     POLL_S,
@@ -25,7 +25,6 @@ DRAIN_S = 1.0
 """Seconds to wait for the last output of killed processes."""
 
 _TAIL_BYTES = 4_000
-_COLOURS = re.compile(r"\x1b\[[0-9;]*m")
 
 
 class ChildProcess(asyncio.SubprocessProtocol):
@@ -112,7 +111,7 @@ class ChildProcess(asyncio.SubprocessProtocol):
             self._rests[fd] = bytearray()
         try:
             for line in lines:
-                self._on_line(fd, _COLOURS.sub("", line.decode(errors="replace").rstrip("\r")))
+                self._on_line(fd, without_colours(line.decode(errors="replace").rstrip("\r")))
         except Exception as error:  # noqa: BLE001 - `wait` raises it; the loop would only log it
             self._error = self._error or error
 

@@ -168,11 +168,15 @@ def pytest_pyfunc_call(pyfuncitem: pytest.Function) -> bool | None:
 
 @pytest.hookimpl(hookwrapper=True)
 def pytest_runtest_makereport(item: pytest.Item) -> Generator[None, Any, None]:
-    """Add the state of the test's cluster to the report of a failure, and the notes for the closing summary."""
+    """Add the state of the test's services and cluster to the report of a failure, and notes for the summary."""
     outcome = yield
     if outcome.excinfo is not None:
         return
     report = outcome.get_result()
+    if "minikafka.cluster.services.service" in sys.modules:
+        from minikafka.pytest_plugin.services import add_service_sections
+
+        add_service_sections(report)
     if report.failed and hasattr(item, "_minikafka_clusters"):
         from minikafka.pytest_plugin.failure_report import add_cluster_sections
 

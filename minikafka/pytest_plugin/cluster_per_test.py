@@ -23,6 +23,7 @@ from minikafka.pytest_plugin.failure_report import report_cluster_state_on_failu
 from minikafka.pytest_plugin.marker import read_marker_options_and_topics
 from minikafka.pytest_plugin.options import has_kafka_env_setting
 from minikafka.pytest_plugin.seeds import stable_test_id, with_run_options
+from minikafka.pytest_plugin.services import close_services_of_cluster
 
 if TYPE_CHECKING:
     from minikafka.cluster.cluster import AsyncCluster
@@ -43,6 +44,7 @@ def cluster_for_test(request: pytest.FixtureRequest) -> Iterator[Cluster]:
         unstarted as cluster,
         report_cluster_state_on_failure(request.node, cluster),
         cleanup_context_for_existing_cluster(cluster),
+        close_services_of_cluster(cluster),
     ):
         create_topics(cluster, missing_topics(cluster, topics, options))
         yield cluster
@@ -66,13 +68,14 @@ async def async_cluster_for_test(request: pytest.FixtureRequest) -> AsyncIterato
             existing,
             report_cluster_state_on_failure(request.node, existing),
             cleanup_context_for_existing_cluster(existing),
+            close_services_of_cluster(existing),
         ):
             create_topics(existing, topics)
             yield AsyncExistingCluster(existing)  # type: ignore[misc]  # its methods are the same
         return
     seeded = with_run_options(request.config, options, stable_test_id(request.node))
     async with run_async_cluster(seeded, request.node.nodeid) as cluster:
-        with report_cluster_state_on_failure(request.node, cluster):
+        with report_cluster_state_on_failure(request.node, cluster), close_services_of_cluster(cluster):
             for name, arguments in missing_topics(cluster, topics, options).items():
                 with report_topic_errors(name):
                     await cluster.create_topic(name, **arguments)

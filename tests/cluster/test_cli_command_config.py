@@ -11,7 +11,7 @@ import pytest
 
 from minikafka import Cluster
 from minikafka.cli import main
-from minikafka.cli.settings.broker_settings import security_lines
+from minikafka.core.base.properties import security_lines
 from tests.support.tls_files import TlsFiles
 
 PROTOCOLS = {

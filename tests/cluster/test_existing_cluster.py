@@ -7,8 +7,8 @@ import sys
 import pytest
 
 from minikafka import Cluster
-from minikafka.cli.settings.broker_settings import security_lines
 from minikafka.cluster.remote.existing_cluster import ExistingCluster
+from minikafka.core.base.properties import security_lines
 from minikafka.core.wire.releases import RELEASES
 from tests.support.portable_suite import PORTABLE
 

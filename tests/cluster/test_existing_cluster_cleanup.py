@@ -9,9 +9,9 @@ from pathlib import Path
 import pytest
 
 from minikafka import Cluster, KafkaError
-from minikafka.cli.settings.broker_settings import security_lines
 from minikafka.cluster.remote.cleanup import CleanupLog
 from minikafka.cluster.remote.existing_cluster import ExistingCluster
+from minikafka.core.base.properties import security_lines
 from minikafka.system import split_command
 from tests.support.offset_commits import commit_offset
 

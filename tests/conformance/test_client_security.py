@@ -12,8 +12,8 @@ import pytest
 
 from minikafka import Cluster
 from minikafka.cli import main
-from minikafka.cli.settings.broker_settings import security_lines
 from minikafka.cluster.security.client_settings import ConnectionDetails, client_settings
+from minikafka.core.base.properties import security_lines
 from minikafka.core.security.sasl.bearer_tokens import build_unsecured_jwt
 from minikafka.core.wire.versions import ApiKey
 from tests.conformance.java_tools import Tools

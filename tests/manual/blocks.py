@@ -5,7 +5,7 @@ commands, and the others are their expected output. There `…` matches any text
 `…` any lines or none, and a number any number. A command may fail only if the page shows its output.
 
 `python` blocks run as scripts, or under pytest if they define tests. A paragraph before the block
-that says "Save this as `name.py`" names the file, so that later commands can use it; so does one
+that says "Save this as `name.py`" names the file, so that later commands and services can use it; so does one
 before a `toml` block. `minikafka up`,
 `minikafka broker` and `make up` run until the end of the page, on free ports instead of the
 documented ones.
@@ -37,7 +37,7 @@ __all__ = ["Block", "blocks", "broken_blocks", "matches", "programs_of"]
 
 RUN = ("console", "diff", "python", "sh")
 
-OPTIONAL = ("faststream", "quixstreams")
+OPTIONAL = ("fastapi", "faststream", "quixstreams")
 """Libraries with many dependencies, which the tests do not install."""
 
 SHOWN = ("json", "mermaid", "text", "toml", "yaml")
@@ -170,7 +170,8 @@ def broken_blocks(page: Path, folder: Path) -> list[str]:
             (folder / block.name).write_text(block.code, "utf-8")
     if shell:
         complaints += _broken_commands(page.name, shell, folder, moved)
-    used = "\n".join(block.code for block in shell)
+    services = [line for block in python for line in block.code.splitlines() if ".service(" in line]
+    used = "\n".join([*(block.code for block in shell), *services])
     alone = [block for block in python if _file(block) not in used]
     if alone:
         complaints += _broken_python(page.name, alone, folder)

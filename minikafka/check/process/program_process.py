@@ -28,23 +28,8 @@ class ProcessTree(ChildProcess):
     _mains: Sequence[psutil.Process] = ()
 
     def mark_connected_processes_as_main(self, ports: Collection[int]) -> None:
-        """Find the processes that are the program, and not a shell or another wrapper.
-
-        They are connected to one of the ports, or are the parent of such a process and run the
-        same executable, as the master of several workers does.
-        """
-        processes = self.family.processes()
-        mains: dict[int, psutil.Process] = {}
-        for process in processes:
-            with ProcessFamily.suppress_exited_process_errors():
-                peers = (connection.raddr for connection in tcp_connections(process))
-                if not any(peer and peer.port in ports for peer in peers):
-                    continue
-                with ProcessFamily.suppress_exited_process_errors():
-                    while (parent := self.family.known.get(process.ppid())) and parent.exe() == process.exe():
-                        process = parent
-                mains[process.pid] = process
-        self._mains = list(mains.values()) or self._mains
+        """Remember the processes that are the program; see `ProcessFamily.processes_of_program`."""
+        self._mains = self.family.processes_of_program(ports) or self._mains
 
     @property
     def is_program_found(self) -> bool:

@@ -17,7 +17,7 @@ from minikafka.core.base.addresses import LISTENER_CONFIGS
 from minikafka.core.base.config_listeners import has_secured_listener
 from minikafka.core.base.config_names import unknown_configs_with_suggestions
 from minikafka.core.base.config_unused import configs_without_effect
-from minikafka.core.base.properties import parse_properties
+from minikafka.core.base.properties import parse_properties, security_lines
 from minikafka.core.base.words import escape_control_characters
 from minikafka.system import expand_home
 
@@ -117,23 +117,6 @@ def format_client_security_properties(command: str, access: ConnectionDetails) -
     if access.lacks:
         show_warnings(command, [f"to log in, a client must add {' and '.join(access.lacks)}"])
     return security_lines(client_settings("java", access))
-
-
-def security_lines(settings: Mapping[str, str]) -> str:
-    """Return the settings of a Java client that concern security, as lines of a properties file."""
-    return "".join(
-        f"{name}={''.join(map(_escape_for_properties, text))}\n"
-        for name, text in settings.items()
-        if name != "bootstrap.servers"
-    )
-
-
-def _escape_for_properties(character: str) -> str:
-    """Return a character as Java reads it: `\\` is doubled, and non-ASCII is escaped."""
-    if character.isascii():
-        return character * 2 if character == "\\" else character
-    units = character.encode("utf-16-be").hex()
-    return "".join(f"\\u{units[start : start + 4]}" for start in range(0, len(units), 4))
 
 
 def warn_about_unused_settings(command: str, config: Mapping[str, str], extra_unused_names: Iterable[str] = ()) -> None:

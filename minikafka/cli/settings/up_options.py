@@ -16,15 +16,14 @@ from typing import Any, NamedTuple
 from msgspec import Struct
 
 from minikafka.cli.settings.up_help import BROKER_HELP, RUN_HELP, UP_HELP, Help
+from minikafka.core.base import cluster_variables
 
 TOKEN_VARIABLE = "MINIKAFKA_HTTP_TOKEN"
 """Variable with the token of the HTTP API. Other users of a machine can see options."""
-BROKERS_VARIABLE = "MINIKAFKA_BOOTSTRAP_SERVERS"
-CONFIG_VARIABLE = "MINIKAFKA_COMMAND_CONFIG"
-HTTP_VARIABLE = "MINIKAFKA_HTTP"
-REGISTRY_VARIABLE = "MINIKAFKA_SCHEMA_REGISTRY"
-CLUSTER_VARIABLES = (BROKERS_VARIABLE, CONFIG_VARIABLE, HTTP_VARIABLE, REGISTRY_VARIABLE)
-"""The variables that name the cluster of a command."""
+BROKERS_VARIABLE = cluster_variables.BROKERS_VARIABLE
+CONFIG_VARIABLE = cluster_variables.CONFIG_VARIABLE
+HTTP_VARIABLE = cluster_variables.HTTP_VARIABLE
+REGISTRY_VARIABLE = cluster_variables.REGISTRY_VARIABLE
 DOCKER_HOST_NAME = "host.docker.internal"
 
 _SPELLINGS = {

@@ -3,15 +3,19 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Callable, Coroutine
+import os
+from collections.abc import Callable, Coroutine, Mapping, Sequence
+from functools import partial
 from typing import Any
 
-from minikafka.cluster.polling import ConditionPoller, hide_frames_of_wait_timeout, is_wait_timeout
+from minikafka.cluster.open_services import first_failure
+from minikafka.cluster.polling import ConditionPoller, ServiceFailed, hide_frames_of_failed_wait, is_failed_wait
 from minikafka.cluster.remote.existing_cluster import ExistingCluster
+from minikafka.cluster.services.service import AsyncService
 from minikafka.cluster.waits.conditions import predicate_condition
 from minikafka.core.base.arguments import with_argument_type_checks
 
-__tracebackhide__ = hide_frames_of_wait_timeout
+__tracebackhide__ = hide_frames_of_failed_wait
 
 _POLL_S = 0.05
 # The coroutines of `AsyncCluster` among the methods of `ExistingCluster`.
@@ -50,12 +54,22 @@ class AsyncExistingCluster:
         """Return a client that sends one request for each call and never retries."""
         return _AwaitedClient(self._cluster.client(client_id=client_id))
 
+    def service(
+        self,
+        command: Sequence[str | os.PathLike[str]],
+        *,
+        env: Mapping[str, str | os.PathLike[str]] | None = None,
+        cwd: str | os.PathLike[str] | None = None,
+    ) -> AsyncService:
+        """Return a service that starts when its block is entered; see `AsyncCluster.service`."""
+        return AsyncService(self._cluster.service_host(), command, env, cwd)
+
     async def wait_until(self, predicate: Callable[[], object], timeout: float | None = None) -> None:
         """Wait until `predicate()` returns true; see `AsyncCluster.wait_until`."""
         now = asyncio.get_running_loop().time
-        attempts = ConditionPoller(
-            predicate_condition(predicate), timeout, now, self._cluster.summary, self._cluster.client_thread_cpu_seconds
-        )
+        cluster = self._cluster
+        condition, cpu_s = predicate_condition(predicate), cluster.client_thread_cpu_seconds
+        attempts = ConditionPoller(condition, timeout, now, cluster.summary, cpu_s, partial(first_failure, cluster))
         while not attempts.poll_condition():  # noqa: ASYNC110 - a remote cluster reports no changes
             await asyncio.sleep(min(attempts.seconds_until_timeout, max(attempts.rest_s, _POLL_S)))
 
@@ -76,8 +90,8 @@ def _as_coroutine_function(method: Callable[..., Any]) -> Callable[..., Coroutin
     async def call_in_thread(*args: Any, **kwargs: Any) -> Any:
         try:
             return await asyncio.to_thread(method, *args, **kwargs)  # noqa: TID251 - this is no broker
-        except TimeoutError as error:
-            if is_wait_timeout(error):
+        except (TimeoutError, ServiceFailed) as error:
+            if is_failed_wait(error):
                 error.__traceback__ = None  # the frames of the other thread would hide the test's own line
             raise
 

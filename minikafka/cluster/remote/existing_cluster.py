@@ -7,9 +7,11 @@ nothing else.
 from __future__ import annotations
 
 import asyncio
+import os
 import warnings
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager, suppress
+from functools import partial
 from typing import TYPE_CHECKING, Any, NoReturn, Self
 
 from minikafka.broker.coordinators.group_registry import OFFSETS_TOPIC
@@ -19,14 +21,16 @@ from minikafka.cluster.client.single_requests import RemoteClient, produce_value
 from minikafka.cluster.client.values import Headers
 from minikafka.cluster.forwarding import refuse_client_method
 from minikafka.cluster.listeners.cluster_listeners import parse_security_protocol
+from minikafka.cluster.open_services import close_services, first_failure, services_of
 from minikafka.cluster.overview import Overview
 from minikafka.cluster.polling import (
     KAFKA_SESSION_MS,
     Condition,
     ConditionPoller,
+    ServiceFailed,
     add_blocked_loop_hint,
     default_wait_timeout_s,
-    hide_frames_of_wait_timeout,
+    hide_frames_of_failed_wait,
 )
 from minikafka.cluster.remote.cleanup import Cleanup, CleanupLog, Usage
 from minikafka.cluster.remote.remote_catch_up import CATCH_UP_S, RemoteCatchUp
@@ -36,6 +40,9 @@ from minikafka.cluster.remote.remote_reader import RemoteReader
 from minikafka.cluster.runtime.loop_thread import LoopThread
 from minikafka.cluster.runtime.seed_and_clock import thread_time_s, wall_ms
 from minikafka.cluster.security.client_settings import ClientLibrary, ConnectionDetails, client_settings
+from minikafka.cluster.services.command_template import ClusterAccess
+from minikafka.cluster.services.service import Service
+from minikafka.cluster.services.service_host import ServiceHost
 from minikafka.cluster.sync import Cluster
 from minikafka.cluster.sync_client import SyncClient
 from minikafka.cluster.views.fetched_records import Isolation
@@ -56,6 +63,7 @@ from minikafka.core.base.clock import LoopClock
 from minikafka.core.base.config import format_config_value
 from minikafka.core.base.config_keys import ConfigInput
 from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.properties import client_properties_file
 from minikafka.core.wire.shapes import Shape, field_or_default
 from minikafka.core.wire.versions import ApiKey
 from minikafka.renamed_members import with_old_names
@@ -64,7 +72,7 @@ if TYPE_CHECKING:
     from minikafka.cluster.client.client_security import ClientSecurity
 
 
-__tracebackhide__ = hide_frames_of_wait_timeout
+__tracebackhide__ = hide_frames_of_failed_wait
 
 TOPIC_TIMEOUT_S = 30.0
 _POLL_S = 0.05
@@ -155,8 +163,11 @@ class ExistingCluster:
         self._subscriptions = SeenSubscriptions(self._reader)
 
     def close(self) -> None:
-        """Close all connections."""
-        self._thread.close()
+        """Kill the services that are left, and close all connections."""
+        try:
+            close_services(services_of(self))
+        finally:
+            self._thread.close()
 
     def __enter__(self) -> Self:
         self.start()
@@ -187,6 +198,28 @@ class ExistingCluster:
         if self._security is None:
             return client_settings(client, ConnectionDetails(self.bootstrap_servers))
         return self._security.client_settings(client, self.bootstrap_servers)
+
+    def service(
+        self,
+        command: Sequence[str | os.PathLike[str]],
+        *,
+        env: Mapping[str, str | os.PathLike[str]] | None = None,
+        cwd: str | os.PathLike[str] | None = None,
+    ) -> Service:
+        """Return a service that starts when its block is entered; see `AsyncCluster.service`."""
+        return Service(self.service_host(), self._thread, command, env, cwd)
+
+    def service_host(self) -> ServiceHost:
+        """Return what a service needs. The cluster has no clock to skip its sessions."""
+        access = ClusterAccess(self.bootstrap_servers, client_properties_file(self.client_settings("java")))
+        return ServiceHost(
+            self,
+            access=lambda: access,
+            ports=lambda: [broker.port for broker in self._remote.brokers.values()],
+            refuse_registry=lambda: self._refuse("{registry}"),
+            timeout_s=default_wait_timeout_s(),
+            sleep=asyncio.sleep,
+        )
 
     # --- brokers and topics ------------------------------------------------------------------
 
@@ -241,7 +274,7 @@ class ExistingCluster:
                 return f"a leader of topic {name!r} is not ready"
             return None
 
-        self._wait(describe_unready_leader, TOPIC_TIMEOUT_S)
+        self._wait(describe_unready_leader, TOPIC_TIMEOUT_S, is_own_step=True)
 
     def delete_topic(self, name: str) -> None:
         """Delete a topic that was created during the test.
@@ -263,7 +296,7 @@ class ExistingCluster:
                     return f"broker {broker} still has topic {name!r}"
             return None
 
-        self._wait(describe_pending_deletion, TOPIC_TIMEOUT_S)
+        self._wait(describe_pending_deletion, TOPIC_TIMEOUT_S, is_own_step=True)
 
     def _metadata_of(self, broker: int, topic: str) -> Any:
         """Return a topic in a broker's Metadata response; it has no partitions if the broker lacks it."""
@@ -343,7 +376,7 @@ class ExistingCluster:
             return True
 
         # The first request fails while the cluster creates its internal topic.
-        self.wait_until(has_coordinator, TOPIC_TIMEOUT_S)
+        self._wait(predicate_condition(has_coordinator), TOPIC_TIMEOUT_S, is_own_step=True)
         return coordinators[-1]
 
     def summary(self) -> str:
@@ -421,9 +454,11 @@ class ExistingCluster:
         """Return the seconds that this object has spent on requests and responses."""
         return self._thread.call(thread_time_s)
 
-    def _wait(self, condition: Condition, timeout_s: float | None) -> None:
+    def _wait(self, condition: Condition, timeout_s: float | None, *, is_own_step: bool = False) -> None:
+        """Wait for a condition. A step of another method goes on if a service has failed."""
+        failure = None if is_own_step else partial(first_failure, self)
         now = self._thread.call(asyncio.get_running_loop).time
-        attempts = ConditionPoller(condition, timeout_s, now, self.summary, self.client_thread_cpu_seconds)
+        attempts = ConditionPoller(condition, timeout_s, now, self.summary, self.client_thread_cpu_seconds, failure)
         try:
             while not attempts.poll_condition():
                 if not attempts.is_unfinished:
@@ -431,6 +466,8 @@ class ExistingCluster:
                     self._thread.run(asyncio.sleep(rest_s))
         except TimeoutError as error:
             raise add_blocked_loop_hint(error).with_traceback(None) from None
+        except ServiceFailed as error:
+            raise error.with_traceback(None) from None
 
     # --- the end of a test -------------------------------------------------------------------
 

@@ -21,7 +21,8 @@ from minikafka.broker.coordinators.group_registry import OFFSETS_TOPIC
 from minikafka.cluster.local_requests import CLIENT_ID
 from minikafka.cluster.views.committed_logs import CommittedLogs
 from minikafka.cluster.views.replica_reading import CommittedLog
-from minikafka.core.base.errors import BrokerBug, ErrorCode, KafkaError
+from minikafka.core.base.coroutines import run_without_suspending
+from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.wire.shapes import Shape, build_request, build_response
 from minikafka.core.wire.versions import SERVED, ApiKey
 
@@ -51,7 +52,7 @@ class LocalGroups:
         context = RequestContext(broker, version, CLIENT_ID, 0, received_ms=broker.clock.monotonic_ms())
         result = REGISTERED[key].handler(request, context)
         if isinstance(result, CoroutineType):
-            result = _run_without_waiting(result)
+            result = run_without_suspending(result)
         return build_response(key, version, result)
 
     def group_coordinator(self, group_id: str) -> int | None:
@@ -140,13 +141,3 @@ class _UpToDateCoordinators:
                 raise KafkaError(ErrorCode.NOT_COORDINATOR, error.message) from error  # the log is damaged
         commits = [outcome.producer_id for outcome in log.outcomes.values() if outcome.committed]
         return coordinator.after_committed_transactions(commits) if commits else coordinator
-
-
-def _run_without_waiting(coroutine: CoroutineType[Any, Any, Any]) -> Any:
-    """Return the result of a coroutine that has nothing to wait for."""
-    try:
-        coroutine.send(None)
-    except StopIteration as done:
-        return done.value
-    coroutine.close()
-    raise BrokerBug("a request that only reads has to wait")

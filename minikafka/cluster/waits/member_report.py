@@ -26,7 +26,9 @@ class MemberReport:
         self._group = group
         runner = clients.runner_of(group.name)
         self._coordinator = None if runner is None else runner.coordinator
-        self._awaited = {} if self._coordinator is None else dict.fromkeys(_awaited(self._coordinator, group.name))
+        self._awaited = (
+            {} if self._coordinator is None else dict.fromkeys(awaited_members(self._coordinator, group.name))
+        )
         self._subscriptions = clients.subscriptions(group)
 
     def lines(self) -> list[str]:
@@ -82,7 +84,7 @@ class MemberReport:
         return f"; it is removed in {seconds} s, which clock.advance(seconds={seconds}) skips"
 
 
-def _awaited(coordinator: GroupCoordinator, name: str) -> Iterator[str]:
+def awaited_members(coordinator: GroupCoordinator, name: str) -> Iterator[str]:
     """Yield the ids of the members without which a rebalance cannot end."""
     modern = coordinator.consumer_group(name)
     classic = coordinator.classic_group(name)

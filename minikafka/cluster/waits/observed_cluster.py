@@ -176,7 +176,7 @@ class ObservedCluster:
 
     def leader_states(self, topic: str, partition: int | None) -> Iterator[LeaderState]:
         """Yield the leader of a partition, or of each partition of the topic."""
-        broker_problem = cache(self._broker_problem)
+        broker_problem = cache(self.broker_problem)
         for number in self._view.partitions(topic) if partition is None else [partition]:
             leader = self._view.leader(topic, number)
             if leader is None:
@@ -184,7 +184,8 @@ class ObservedCluster:
             else:
                 yield LeaderState(number, leader, broker_problem(leader) or self._replica_problem(topic, number))
 
-    def _broker_problem(self, broker: int) -> str | None:
+    def broker_problem(self, broker: int) -> str | None:
+        """Return why a broker cannot serve clients, for example "is paused"; None if it can."""
         view = self._view
         if broker not in view.nodes:
             return "is down"

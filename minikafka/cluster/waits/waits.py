@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING
 
 from minikafka.broker.coordinators.group_registry import OFFSETS_TOPIC
 from minikafka.cluster.brokers import Brokers
+from minikafka.cluster.open_services import first_failure
 from minikafka.cluster.polling import Condition, ConditionPoller, Countdown, default_wait_timeout_s, lines_or_error
 from minikafka.cluster.waits.catch_up import CatchUp
 from minikafka.cluster.waits.conditions import (
@@ -36,7 +37,8 @@ class Waits:
     """The part of `AsyncCluster` that shows groups, and waits.
 
     Each wait raises `TimeoutError` with the unmet condition and the state of topics and groups.
-    A wait continues after an error that a Kafka client would retry.
+    A wait continues after an error that a Kafka client would retry. It raises `RuntimeError` at once
+    if a service has failed.
     """
 
     def __init__(self, brokers: Brokers, overview: Callable[[], Overview]) -> None:
@@ -45,6 +47,7 @@ class Waits:
         self._changes = brokers.changes
         self._overview = overview
         self.catch_up = CatchUp(brokers)
+        self.find_failure = partial(first_failure, brokers)
 
     @cached_property
     def observed(self) -> ObservedCluster:
@@ -127,7 +130,9 @@ class Waits:
 
     async def wait_for_step(self, is_done: Callable[[], object], problem: str, timeout: float | None = None) -> None:
         """Wait for a step of one of the cluster's own methods; a TimeoutError states `problem`."""
-        await self._wait_for(lambda: None if is_done() else problem, timeout)
+        await self._changes.wait_until(
+            lambda: None if is_done() else problem, self.seconds(timeout), self.summary, self._brokers.hosting.time
+        )
 
     async def wait_for_group(self, name: str, members: int = 1, timeout: float | None = None) -> None:
         """Wait until a group has this many members, and they are reading.
@@ -138,8 +143,8 @@ class Waits:
         be a consumer group of either protocol, a share group, or a streams group, which need not fetch.
 
         A member that has closed its connections does not count, although it stays in the group until
-        its session expires. If you have killed a consumer, wait for its process to exit, and skip its
-        session with `clock.advance`.
+        its session expires. The `restart` of a `service` skips that time. If you have killed a consumer
+        in another way, wait for its process to exit, and skip its session with `clock.advance`.
 
         The brokers cannot tell a member that is paused, frozen or cut off from one that is about to
         fetch. So a stable group gets at most half of the default timeout; then the wait returns with a
@@ -340,5 +345,5 @@ class Waits:
 
     async def _wait_for(self, condition: Condition, timeout: float | None, rest_min_s: float = 0.0) -> None:
         await self._changes.wait_until(
-            condition, self.seconds(timeout), self.summary, self._brokers.hosting.time, rest_min_s
+            condition, self.seconds(timeout), self.summary, self._brokers.hosting.time, rest_min_s, self.find_failure
         )

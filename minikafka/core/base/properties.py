@@ -1,8 +1,9 @@
-"""Parses the format of java.util.Properties, which Kafka's brokers, clients and tools read."""
+"""Parses and writes the format of java.util.Properties, which Kafka's brokers, clients and tools read."""
 
 from __future__ import annotations
 
 import codecs
+from collections.abc import Mapping
 
 _BYTE_ORDER_MARKS = (
     (codecs.BOM_UTF8, "utf-8-sig"),
@@ -48,3 +49,26 @@ def parse_properties(data: bytes, *, trim: bool = True) -> dict[str, str]:
 
     properties = loads(decode_text_file(data))
     return {name: value.strip() if trim else value for name, value in properties.items() if name}
+
+
+def client_properties_file(settings: Mapping[str, str]) -> str:
+    """Return the settings of a Java client as a properties file; nothing if they have only the addresses."""
+    security = security_lines(settings)
+    return security and f"bootstrap.servers={settings['bootstrap.servers']}\n{security}"
+
+
+def security_lines(settings: Mapping[str, str]) -> str:
+    """Return the settings of a Java client that concern security, as lines of a properties file."""
+    return "".join(
+        f"{name}={''.join(map(_escape_for_properties, text))}\n"
+        for name, text in settings.items()
+        if name != "bootstrap.servers"
+    )
+
+
+def _escape_for_properties(character: str) -> str:
+    """Return a character as Java reads it: `\\` is doubled, and non-ASCII is escaped."""
+    if character.isascii():
+        return character * 2 if character == "\\" else character
+    units = character.encode("utf-16-be").hex()
+    return "".join(f"\\u{units[start : start + 4]}" for start in range(0, len(units), 4))

@@ -40,6 +40,15 @@ def format_member(client_id: str | None, member_id: str) -> str:
     return f"{client_id} ({short_member_id(member_id)})" if client_id else short_member_id(member_id)
 
 
+def without_colours(text: str) -> str:
+    r"""Remove the sequences with which a program colours its output.
+
+    >>> without_colours("\x1b[31merror\x1b[0m")
+    'error'
+    """
+    return re.sub(r"\x1b\[[0-9;]*m", "", text)
+
+
 def escape_control_characters(text: str) -> str:
     r"""Escape control characters, which could change the terminal or split a line.
 

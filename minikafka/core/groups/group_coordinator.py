@@ -229,6 +229,10 @@ class GroupCoordinator:
                 for member_id in group.members:
                     yield group_id, member_id
 
+    def session_timers(self, group_id: str) -> list[TimerKey]:
+        """Return the keys of a group's sessions, including those of pending members."""
+        return [key for key in self._table.timers if key[0] in _SESSIONS and key[1] == group_id]
+
     def expire_member_sessions(self, is_member_gone: Callable[[tuple[str, ...]], bool], now: Moment) -> None:
         """Expire the sessions of some members; `tick` removes them.
 

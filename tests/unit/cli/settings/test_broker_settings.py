@@ -6,8 +6,8 @@ from pathlib import Path
 
 import pytest
 
-from minikafka.cli.settings.broker_settings import read_properties, security_lines, warn_about_unused_settings
-from minikafka.core.base.properties import parse_properties
+from minikafka.cli.settings.broker_settings import read_properties, warn_about_unused_settings
+from minikafka.core.base.properties import parse_properties, security_lines
 
 
 @pytest.mark.parametrize(

@@ -1,0 +1,238 @@
+"""`Service` and `AsyncService`, which `cluster.service` returns."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Collection
+from typing import Self
+
+from minikafka.cluster.polling import ServiceFailed, hide_frames_of_failed_wait
+from minikafka.cluster.runtime.loop_thread import LoopThread
+from minikafka.cluster.runtime.seed_and_clock import monotonic_s
+from minikafka.cluster.runtime.system_threads import Latch
+from minikafka.cluster.services.service_host import ServiceHost
+from minikafka.cluster.services.supervisor import Supervisor
+from minikafka.core.base.arguments import with_argument_type_checks
+from minikafka.core.base.coroutines import run_without_suspending
+from minikafka.system import HAS_SIGTERM, POLL_S, is_alive
+
+__tracebackhide__ = hide_frames_of_failed_wait
+
+
+@with_argument_type_checks
+class AsyncService:
+    """A command that runs beside a cluster for the time of a `with` block.
+
+    The service consists of all processes that the command starts, and its exit code is that of the
+    first one. Outside the block, its methods raise `RuntimeError`.
+    """
+
+    def __init__(self, host: ServiceHost, command: object, env: object, cwd: object) -> None:
+        self._host = host
+        self._supervisor = Supervisor(host.owner, command, env, cwd)
+        self._has_former_members = False
+        if self._supervisor.template.uses("http"):
+            raise ValueError("{http} needs the HTTP API, which this cluster lacks: call the cluster's methods instead")
+
+    async def __aenter__(self) -> Self:
+        access = self._host.access()
+        if access.registry_url is None and self._supervisor.template.uses("registry"):
+            self._host.refuse_registry()
+        self._supervisor.open(access)
+        return self
+
+    async def __aexit__(self, _kind: object, error: BaseException | None, _traceback: object) -> None:
+        # Nothing is awaited here, so a cancellation cannot leave a process behind.
+        self._supervisor.close()
+        failure = self._supervisor.failure()
+        if failure is None:
+            return
+        if error is None:
+            raise failure
+        if not isinstance(error, ServiceFailed) or error.args != failure.args:
+            error.add_note(str(failure))
+
+    @property
+    def output(self) -> str:
+        """The last megabyte that the service has printed on both streams, over all its starts."""
+        return self._supervisor.output.text()
+
+    async def kill(self) -> None:
+        """Kill all processes of the service, as SIGKILL does, and wait until they have exited.
+
+        Its members stay in their groups until their sessions expire, as on Kafka.
+        """
+        self._supervisor.process.kill()
+
+    async def stop(self, timeout: float | None = None) -> int:
+        """Send SIGTERM, wait until all processes have exited, and return the exit code.
+
+        The signal goes to the program that is connected to the brokers, and not to a launcher such
+        as a shell script, which can then pass the program's exit code on. If no process is
+        connected, all get the signal. So do those that outlive the program. The exit code of a
+        process that a signal has ended is minus the signal's number.
+
+        Args:
+            timeout: seconds to wait; see `wait_until` for the default.
+
+        Raises:
+            NotImplementedError: on Windows, which has no SIGTERM.
+            RuntimeError: the service had already failed.
+            TimeoutError: a process was still running, and has been killed.
+        """
+        process = self._supervisor.process
+        if not HAS_SIGTERM:
+            raise NotImplementedError("stop() needs SIGTERM, which Windows lacks: use kill()")
+        self._raise_if_failed()
+        process.is_exit_expected = True
+        timeout = self._host.timeout_s if timeout is None else timeout
+        began_s = monotonic_s()
+        family = process.family
+        program = family.processes_of_program(self._host.ports()) or family.processes()
+        family.call_on_processes("terminate", program)
+        if await self._poll(lambda: not any(map(is_alive, program)), began_s + timeout):
+            # A launcher exits by itself now, unless it also waits for something else.
+            await self._poll(lambda: not process.is_running, (monotonic_s() + began_s + timeout) / 2)
+            family.call_on_processes("terminate")
+        has_ended = await self._poll(lambda: not family.processes(), began_s + timeout)
+        process.kill()
+        if not has_ended:
+            raise self._timeout_error(timeout, "did not exit after SIGTERM, and has been killed")
+        code = process.exit_code()
+        assert code is not None
+        return code
+
+    async def start(self) -> None:
+        """Start the service again after it has ended.
+
+        Raises:
+            OSError: the program cannot be started.
+            RuntimeError: the service is running, or it has failed and `wait` has not returned its exit code.
+        """
+        if self._supervisor.process.is_running:
+            raise RuntimeError(f"the service {self._supervisor.name} is already running: use restart()")
+        self._raise_if_failed()
+        self._has_former_members = True
+        self._supervisor.start(self._host.access())
+
+    async def restart(self) -> None:
+        """Kill the service, skip the time until its group members have expired, and start it again.
+
+        The time is skipped with `clock.advance`, so it also passes for transactions and retention.
+        While a group changes its coordinator or waits for running members, the method first waits for
+        at most half of the default timeout. A cluster with `data` and one of `--kafka-bootstrap` have
+        no such clock, so there the new process may have to wait for the session timeout.
+
+        Raises:
+            OSError: the program cannot be started.
+            RuntimeError: the service has failed, and `wait` has not returned its exit code.
+        """
+        process = self._supervisor.process
+        # After an earlier end, nothing tells its former members from those of other services.
+        earlier = self._host.gone_members() if process.is_running and not self._has_former_members else ()
+        process.kill()
+        self._raise_if_failed()
+        if self._host.expire_members is not None:
+            await self._host.expire_members(earlier)
+        await self.start()
+        self._has_former_members = False
+
+    async def wait(self, timeout: float | None = None) -> int:
+        """Wait until the service exits by itself, and return its exit code, which then is no failure.
+
+        Args:
+            timeout: seconds to wait; see `wait_until` for the default.
+
+        Raises:
+            TimeoutError: the service is still running.
+        """
+        process = self._supervisor.process
+        timeout = self._host.timeout_s if timeout is None else timeout
+        if not await self._poll(lambda: not process.is_running, monotonic_s() + timeout):
+            raise self._timeout_error(timeout, "is still running")
+        process.is_exit_expected = True
+        while (code := process.exit_code()) is None:
+            await self._host.sleep(POLL_S)
+        return code
+
+    async def _poll(self, is_done: Callable[[], bool], deadline_s: float) -> bool:
+        """Return True as soon as `is_done()`, or False at the deadline. No event reports the end of a grandchild."""
+        while not is_done():
+            if monotonic_s() >= deadline_s:
+                return False
+            await self._host.sleep(POLL_S)
+        return True
+
+    def _raise_if_failed(self) -> None:
+        process = self._supervisor.process
+        if process.has_failed:
+            process.kill()  # completes its output
+            failure = self._supervisor.failure()
+            assert failure is not None
+            raise failure
+
+    def _timeout_error(self, timeout_s: float, problem: str) -> TimeoutError:
+        supervisor = self._supervisor
+        output = supervisor.describe_output(supervisor.process)
+        return TimeoutError(f"timed out after {timeout_s:g} s: the service {supervisor.name} {problem}{output}")
+
+
+class Service:
+    """An `AsyncService` for synchronous code.
+
+    Args:
+        thread: runs the cluster's event loop. All other work happens in the caller's thread.
+    """
+
+    def __init__(self, host: ServiceHost, thread: LoopThread, command: object, env: object, cwd: object) -> None:
+        self._service = AsyncService(_blocking_host(host, thread), command, env, cwd)
+
+    def __enter__(self) -> Self:
+        run_without_suspending(self._service.__aenter__())
+        return self
+
+    def __exit__(self, kind: object, error: BaseException | None, traceback: object) -> None:
+        run_without_suspending(self._service.__aexit__(kind, error, traceback))
+
+    @property
+    def output(self) -> str:
+        """The end of what the service has printed; see `AsyncService.output`."""
+        return self._service.output
+
+    def kill(self) -> None:
+        """Kill all processes of the service; see `AsyncService.kill`."""
+        run_without_suspending(self._service.kill())
+
+    def stop(self, timeout: float | None = None) -> int:
+        """Send SIGTERM, and return the exit code; see `AsyncService.stop`."""
+        return run_without_suspending(self._service.stop(timeout))
+
+    def start(self) -> None:
+        """Start the service again after it has ended; see `AsyncService.start`."""
+        run_without_suspending(self._service.start())
+
+    def restart(self) -> None:
+        """Kill the service, let its members expire, and start it again; see `AsyncService.restart`."""
+        run_without_suspending(self._service.restart())
+
+    def wait(self, timeout: float | None = None) -> int:
+        """Wait until the service exits by itself, and return its exit code; see `AsyncService.wait`."""
+        return run_without_suspending(self._service.wait(timeout))
+
+
+def _blocking_host(host: ServiceHost, thread: LoopThread) -> ServiceHost:
+    """Return a host for another thread, whose coroutines block instead of suspending."""
+
+    async def sleep(seconds: float) -> None:
+        Latch().wait(seconds)
+
+    async def expire_members(earlier: Collection[tuple[str, ...]]) -> None:
+        if host.expire_members is not None:
+            thread.run(host.expire_members(earlier))
+
+    return host._replace(
+        access=lambda: thread.call(host.access),
+        ports=lambda: thread.call(host.ports),
+        sleep=sleep,
+        gone_members=lambda: thread.call(host.gone_members),
+        expire_members=expire_members,
+    )

@@ -1,0 +1,54 @@
+"""Kills the services that a test has left open, and shows their output in the report of a failure."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from contextlib import contextmanager
+
+import pytest
+
+from minikafka.cluster.open_services import (
+    OpenService,
+    close_services,
+    forget_closed_services,
+    open_services,
+    recent_services,
+    services_of,
+)
+
+
+@contextmanager
+def close_services_of_test() -> Iterator[list[OpenService]]:
+    """Kill the services that are opened meanwhile and stay open, except those that are added to the list."""
+    kept = open_services()
+    try:
+        yield kept
+    finally:
+        close_services(service for service in open_services() if service not in kept)
+
+
+@contextmanager
+def close_services_of_cluster(cluster: object) -> Iterator[None]:
+    """Kill the services that are left before a cluster is cleaned up, or lingers for its clients."""
+    try:
+        yield
+    finally:
+        from minikafka.cluster.cluster import AsyncCluster
+        from minikafka.cluster.internals import brokers_of
+        from minikafka.cluster.sync import Cluster, async_cluster_and_thread_of
+
+        inner = async_cluster_and_thread_of(cluster)[0] if isinstance(cluster, Cluster) else cluster
+        close_services(services_of(brokers_of(inner) if isinstance(inner, AsyncCluster) else inner))
+
+
+def add_service_sections(report: pytest.TestReport) -> None:
+    """Add a section for each service of a failed test, unless the error shows the same lines."""
+    services = recent_services() if report.failed else []
+    error = report.longreprtext if services else ""
+    shown = {line.removeprefix("E ").strip() for line in error.splitlines()}
+    for service in services:
+        lines = service.last_lines()
+        if not lines or not shown.issuperset(line.strip() for line in lines):
+            report.sections.append((f"Output of the service {service.name}", "\n".join(lines) or "(none)"))
+    if report.when == "teardown":
+        forget_closed_services()

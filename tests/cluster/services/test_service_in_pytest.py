@@ -1,0 +1,113 @@
+"""Services in a pytest run of its own: their end, and their output in the report."""
+
+from __future__ import annotations
+
+import signal
+import subprocess
+import sys
+
+import pytest
+
+from minikafka.system import HAS_SIGTERM
+from tests.cluster.services.programs import LAUNCHER, WORKER, processes_with, python
+
+PYTEST = [sys.executable, "-m", "pytest", "-Werror", "--disable-plugin-autoload", "-pminikafka", "--tb=short", "-rN"]
+
+LEFT_OPEN = """
+import psutil, pytest
+PRINTS_PID = [*PYTHON, "import os, time; print(os.getpid()); time.sleep(600)"]
+pids = []
+
+def pid_of(kafka, service):
+    kafka.wait_until(lambda: service.output.endswith("\\n"), 300)
+    return int(service.output)
+
+@pytest.fixture(scope="module")
+def shared(kafka_session):
+    with kafka_session.service(PRINTS_PID) as service:
+        yield pid_of(kafka_session, service)
+
+@pytest.mark.parametrize("name", ["kafka", "kafka_session"])
+def test_leaves_a_block_open(name, request):
+    kafka = request.getfixturevalue(name)
+    pids.append(pid_of(kafka, kafka.service(PRINTS_PID).__enter__()))
+
+def test_asks_for_the_shared_service_by_name(kafka_session, request):
+    request.getfixturevalue("shared")
+
+def test_only_the_shared_service_runs(shared):
+    assert [psutil.pid_exists(pid) for pid in (*pids, shared)] == [False, False, True]
+"""
+
+FAILING = """
+def test_assertion(kafka):
+    with kafka.service([*PYTHON, "for n in range(1000): print('line', n)"]) as service:
+        service.wait(300)
+        assert False
+
+def test_wait(kafka):
+    with kafka.service([*PYTHON, "exit = __import__('sys').exit; exit('no ' + 'database')"]):
+        kafka.wait_for_group("billing", timeout=300)
+"""
+
+INTERRUPTED = {
+    "sync": """
+def test_waits(kafka):
+    with kafka.service(COMMAND) as service:
+        kafka.wait_until(lambda: service.output, 300)
+        print("interrupt me", flush=True)
+        kafka.wait_until(lambda: False, 300)
+""",
+    "async": """
+import pytest
+
+@pytest.mark.asyncio
+async def test_waits(async_kafka):
+    async with async_kafka.service(COMMAND) as service:
+        await async_kafka.wait_until(lambda: service.output, 300)
+        print("interrupt me", flush=True)
+        await async_kafka.wait_until(lambda: False, 300)
+""",
+}
+
+
+def run_tests(folder, text):
+    (folder / "test_it.py").write_text(f"PYTHON = {python('')[:-1]!r}\n{text}", "utf-8")
+    return subprocess.run(PYTEST, cwd=folder, capture_output=True, text=True, check=False).stdout
+
+
+def test_service_ends_with_its_test_unless_a_wider_fixture_has_started_it(tmp_path):
+    output = run_tests(tmp_path, LEFT_OPEN)
+    assert " 4 passed in " in output, output
+
+
+def test_report_shows_the_end_of_each_output_once_and_no_frames_of_minikafka(tmp_path):
+    output = run_tests(tmp_path, FAILING)
+    assert " 2 failed in " in output, output
+    assert output.count("Output of the service") == output.count("line 999") == output.count("no database") == 1
+    assert "line 900" not in output
+    assert [line for line in output.splitlines() if ": in " in line and not line.startswith("test_it.py")] == []
+
+
+@pytest.mark.skipif(not HAS_SIGTERM, reason="only a console sends Ctrl-C on Windows")
+@pytest.mark.parametrize("kind", INTERRUPTED)
+def test_ctrl_c_leaves_no_process(kind, tmp_path):
+    command = python(LAUNCHER, *python(WORKER, tmp_path))
+    (tmp_path / "test_it.py").write_text(f"COMMAND = {command!r}\n{INTERRUPTED[kind]}", "utf-8")
+    # A shell ignores SIGINT in its background jobs, and their children inherit that.
+    main = "import pytest, signal; signal.signal(signal.SIGINT, signal.default_int_handler); pytest.main()"
+    words = [
+        sys.executable,
+        "-c",
+        main,
+        *PYTEST[3:],
+        "-s",
+        "-pasyncio",
+        "-oasyncio_default_fixture_loop_scope=function",
+    ]
+    with subprocess.Popen(words, cwd=tmp_path, stdout=subprocess.PIPE, text=True) as run:
+        assert any("interrupt me" in line for line in run.stdout)
+        assert len(processes_with(tmp_path)) == 2
+        run.send_signal(signal.SIGINT)
+        assert "KeyboardInterrupt" in run.stdout.read()
+    assert processes_with(tmp_path) == []
