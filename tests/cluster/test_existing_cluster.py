@@ -30,7 +30,7 @@ def test_same_tests_pass_on_an_embedded_and_an_existing_cluster(pytester: pytest
                 "SKIPPED * `crash` needs a cluster of minikafka*",
                 "SKIPPED * the test needs num.partitions=77, and the brokers have 1",
                 "*topic 'orders' has 0 records, expected 1",
-                "orders-0: leader=1 isr=1, 0 records",
+                "E * orders-0: leader=1 isr=1, 0 records",
             ]
         )
         topics = cluster.overview().topics.values()
