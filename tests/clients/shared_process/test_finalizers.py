@@ -65,7 +65,7 @@ def output_of(code):
     return done.stdout.strip()
 
 
-@pytest.mark.parametrize("collections", [20, pytest.param(1000, marks=pytest.mark.nightly)])
+@pytest.mark.parametrize("collections", [20, *[pytest.param(200, marks=pytest.mark.nightly)] * 5])
 def test_finalizers_that_use_the_cluster_end_while_the_brokers_allocate(collections):
     assert output_of(f"COLLECTIONS = {collections}" + FINALIZERS) == str(collections)
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import gc
 import re
 import socket
 import threading
@@ -322,6 +323,7 @@ def test_closing_summary_is_silent_about_a_shared_cluster_and_a_producer_that_it
 
 
 @pytest.mark.nightly
+@pytest.mark.filterwarnings("ignore::ResourceWarning")  # kafka-python drops the socket of a refused connection
 def test_cluster_lingers_until_a_client_has_ended_its_longest_backoff():
     """After an outage of a minute, kafka-python waits 24 to 36 s before it connects again."""
     with Cluster(brokers=1, topics=["orders"]) as cluster:
@@ -334,4 +336,6 @@ def test_cluster_lingers_until_a_client_has_ended_its_longest_backoff():
         assert producer.send("orders", b"one tea").get(120).offset == 1
     finally:
         producer.close(0)
+    del producer
+    gc.collect()
     forget_writers()
