@@ -324,8 +324,9 @@ def test_closing_summary_is_silent_about_a_shared_cluster_and_a_producer_that_it
 
 @pytest.mark.nightly
 @pytest.mark.filterwarnings("ignore::ResourceWarning")  # kafka-python drops the socket of a refused connection
-def test_cluster_lingers_until_a_client_has_ended_its_longest_backoff():
+def test_cluster_lingers_until_a_client_has_ended_its_longest_backoff(caplog):
     """After an outage of a minute, kafka-python waits 24 to 36 s before it connects again."""
+    caplog.set_level("CRITICAL", "kafka")  # a logged error would keep that socket until the session ends
     with Cluster(brokers=1, topics=["orders"]) as cluster:
         producer = KafkaProducer(bootstrap_servers=cluster.bootstrap_servers, reconnect_backoff_ms=30_000)
         producer.send("orders", b"one coffee").get(120)
