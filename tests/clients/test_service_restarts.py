@@ -88,3 +88,16 @@ def test_restart_during_a_failover_of_the_coordinator_removes_only_the_killed_me
             assert not killed & member_ids(kafka)
             kafka.wait_for_group("billing", members=2, timeout=LONG_S)
             assert running < member_ids(kafka)
+
+
+def test_restart_during_a_rebalance_removes_only_the_killed_member(kafka):
+    """The skipped session is longer than the time that the running member has to join."""
+    quick = {"session_timeout_ms": 30_000, "max_poll_interval_ms": 30_000}
+    with kafka.service(consumer(heartbeat_interval_ms=1500, **quick)):
+        kafka.wait_for_group("billing", timeout=LONG_S)
+        running = member_ids(kafka)
+        with kafka.service(consumer(**quick)) as second:
+            kafka.wait_until(lambda: len(member_ids(kafka)) == 2, LONG_S)
+            killed = member_ids(kafka) - running
+            second.restart()
+            assert running <= member_ids(kafka) - killed == member_ids(kafka)

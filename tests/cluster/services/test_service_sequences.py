@@ -31,6 +31,10 @@ GATE_SEEDS = 8
 NIGHTLY = [pytest.param(seed, marks=pytest.mark.nightly) for seed in range(GATE_SEEDS, 200)]
 
 
+class Interrupted(BaseException):
+    """Stands for Ctrl-C, so that a real one still ends the run."""
+
+
 @pytest.fixture(scope="module")
 def cluster():
     with Cluster(1) as kafka:
@@ -62,14 +66,14 @@ def run_block(cluster, chance, mark):
                 if "is already running" not in str(error) and "has failed (exit code 3)" not in str(error):
                     raise
         if chance.random() < 0.3:
-            raise KeyboardInterrupt
+            raise Interrupted
 
 
 @pytest.mark.parametrize("seed", [*range(GATE_SEEDS), *NIGHTLY])
 def test_no_process_is_left(cluster, seed, tmp_path):
     try:
         run_block(cluster, random.Random(seed), tmp_path)
-    except KeyboardInterrupt:
+    except Interrupted:
         pass
     except RuntimeError as error:
         if "has failed (exit code 3)" not in str(error):
