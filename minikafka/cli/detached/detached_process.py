@@ -6,6 +6,7 @@ import asyncio
 import io
 import os
 import sys
+from collections.abc import Iterator
 from contextlib import closing, redirect_stderr, suppress
 from functools import partial
 from pathlib import Path
@@ -14,11 +15,17 @@ import msgspec
 from msgspec.structs import replace
 
 from minikafka.broker.net.listening import is_port_in_use, is_this_machine
+from minikafka.cli.arguments.parsing import parse_topic
 from minikafka.cli.detached.cluster_record import POLL_S, ClusterRecorder
 from minikafka.cli.detached.cluster_repair import ClusterRepair
 from minikafka.cli.detached.detach import COMMAND, acquire_lock
 from minikafka.cli.detached.former_ports import FormerPorts
-from minikafka.cli.detached.resolved_settings import input_setting_name, resolve_settings, topic_setting_name
+from minikafka.cli.detached.resolved_settings import (
+    input_setting_name,
+    resolve_settings,
+    topic_setting_name,
+    with_topics_of_environment,
+)
 from minikafka.cli.discovery.project_state import Health, ProjectState
 from minikafka.cli.discovery.start_request import RepairRequest, StartRequest, format_up_command
 from minikafka.cli.serving.installation import keep_code_in_memory
@@ -34,6 +41,7 @@ from minikafka.cluster.cluster import AsyncCluster
 from minikafka.cluster.internals import brokers_of, metadata_image_of
 from minikafka.cluster.nodes.file_hosting import CLUSTER_FILE
 from minikafka.cluster.runtime.seed_and_clock import wall_ms
+from minikafka.cluster.stored_notes import describe_stored_topic_mismatch
 from minikafka.core.base.ids import TopicId
 
 
@@ -88,6 +96,17 @@ def _warn_about_unpublished_port(cluster: AsyncCluster) -> None:
             )
 
 
+def _topics_unlike_stored_ones(cluster: AsyncCluster, request: StartRequest) -> Iterator[str]:
+    """Yield each `--topic` that a start from a data folder could not apply."""
+    overview = cluster.overview()
+    for text in with_topics_of_environment(request).options.topics if request.options.data else ():
+        spec = parse_topic(text)
+        if spec.name in overview.topics and describe_stored_topic_mismatch(
+            overview, spec.name, spec.partitions, spec.replication_factor, spec.config
+        ):
+            yield text
+
+
 class _ReadyCluster:
     """Keeps the record of a started cluster current, and answers the questions of commands."""
 
@@ -107,9 +126,10 @@ class _ReadyCluster:
             _warn_about_unpublished_port(cluster)
         keep_code_in_memory(has_console=started.http_url is not None, has_registry=started.registry_url is not None)
         self._recorder = ClusterRecorder(state, request, started)
+        unapplied = set(map(topic_setting_name, _topics_unlike_stored_ones(cluster, request)))
         self._recorder.record = replace(
             self._recorder.record,
-            settings=resolve_settings(request),
+            settings={name: value for name, value in resolve_settings(request).items() if name not in unapplied},
             start_log_bytes=os.fstat(sys.stderr.fileno()).st_size,
         )
 
@@ -160,13 +180,10 @@ class _ReadyCluster:
         record = self._recorder.record
         start = request.start
         edited = [name for name, value in request.settings.items() if record.settings.get(name) != value]
+        input_names = dict(zip(start.readable_options.input, map(input_setting_name, start.options.input), strict=True))
         edits = Edits(
             topics=[text for text in start.options.topics if topic_setting_name(text) in edited],
-            inputs=[
-                readable
-                for text, readable in zip(start.options.input, start.readable_options.input, strict=True)
-                if input_setting_name(text) in edited
-            ],
+            inputs=[text for text, name in input_names.items() if name in edited],
             earlier_topics=record.options.get("topics", ()),
         )
         has_all = not edits.topics and not edits.inputs and self._known_topics <= self._topic_ids()
@@ -174,10 +191,15 @@ class _ReadyCluster:
             return
         os.chdir(record.directory)  # the directory may have been created again
         up_command = format_up_command(start.typed)
-        await add_topics_to_running_cluster(self._cluster, start.readable_options, edits, up_command)
+        refused = await add_topics_to_running_cluster(self._cluster, start.readable_options, edits, up_command)
         self._known_topics |= self._topic_ids()
+        # The record keeps the earlier form of a refused edit, so that the next `up` reports it again.
+        unapplied = {*map(topic_setting_name, refused.topics), *(input_names[text] for text in refused.inputs)}
+        topics = [text for text in start.options.topics if text not in refused.topics]
+        topics += [text for text in edits.earlier_topics if topic_setting_name(text) in unapplied]
         self._recorder.update(
-            options=msgspec.to_builtins(start.options),
+            options=msgspec.to_builtins(replace(start.options, topics=tuple(topics))),
             typed=start.typed or None,
-            settings=record.settings | request.settings,
+            settings=record.settings
+            | {name: value for name, value in request.settings.items() if name not in unapplied},
         )

@@ -75,8 +75,10 @@ def repair_or_prepare_restart(
     if changed or cluster.installation is None:
         raise CommandFailed(_COMMAND, f"{reason}; {advice}")
     _repair(state, cluster, RepairRequest(with_topics_of_environment(request), wanted), advice)
+    # The process of 0.8.0 also records the edits that it has refused.
+    applied = cluster if is_outdated else state.recorded_cluster() or cluster
     # Scripts rely on this exit code to replace a cluster in memory.
-    if not cluster.data_folder and (edited := edited_topics_and_inputs(present or {}, wanted)):
+    if not cluster.data_folder and (edited := edited_topics_and_inputs(applied.settings, wanted)):
         raise CommandFailed(_COMMAND, f"{_RUNNING} with a different {', '.join(edited)}; {advice}")
     print_to_stderr(f"{_COMMAND}: {reason}; {advice}" if is_outdated else f"{_COMMAND}: {_RUNNING}")
     return None

@@ -24,6 +24,8 @@ class StoredTopicNotes(Struct, frozen=True):
         edited_topics: the only topics whose `--topic` gets a note; None for all.
         edited_inputs: the same for `--input`.
         earlier_specs: how the topics were declared before, if that is known.
+        unchanged_topics: receives each topic that stays unlike its `--topic`.
+        unfilled_topics: receives each topic whose `--input` is left out.
     """
 
     cluster: AsyncCluster
@@ -32,6 +34,8 @@ class StoredTopicNotes(Struct, frozen=True):
     edited_topics: Collection[str] | None = None
     edited_inputs: Collection[str] | None = None
     earlier_specs: Sequence[TopicSpec] = ()
+    unchanged_topics: set[str] = set()
+    unfilled_topics: set[str] = set()
 
     def report_differences(self, spec: TopicSpec) -> None:
         """Print a note if an existing topic differs from its declaration."""
@@ -57,18 +61,21 @@ class StoredTopicNotes(Struct, frozen=True):
             else:
                 fix = self._advise_alteration(spec, count, keys)
             self._print(f"--topic does not change the stored topic {name!r}, which has {differences}; {fix}")
+            self.unchanged_topics.add(name)
         earlier = (key for each in self.earlier_specs if each.name == name for key in each.config)
         if removed := [key for key in earlier if key not in spec.config and key in topic.config]:
             self._print(
                 f"the stored topic {name!r} keeps its {', '.join(removed)}; "
                 f"set another value with: minikafka topics alter {name} --config {removed[0]}=VALUE"
             )
+            self.unchanged_topics.add(name)
 
     def report_skipped_input(self, topic: str, reason: str) -> None:
         """Print a note that a topic is not filled again."""
         if self.edited_inputs is None or topic in self.edited_inputs:
             fix = self._advise_deletion(topic, "fill it again")
             self._print(f"{topic!r} {reason}, so its --input is left out; {fix}")
+            self.unfilled_topics.add(topic)
 
     def _advise_alteration(self, spec: TopicSpec, count: int, keys: Sequence[str]) -> str:
         if self.up_command is None:

@@ -27,7 +27,7 @@ class Edits(Struct, frozen=True):
     """The values of `--topic` and `--input` that a running cluster has not seen in this form.
 
     Args:
-        earlier_topics: the values of `--topic` that it has seen last.
+        earlier_topics: the values of `--topic` that it has applied last.
     """
 
     topics: Sequence[str]
@@ -47,20 +47,28 @@ def read_declared_input(cluster: AsyncCluster, options: UpOptions, specs: Sequen
 
 async def add_topics_to_running_cluster(
     cluster: AsyncCluster, options: UpOptions, edits: Edits, up_command: str
-) -> None:
-    """Apply `--topic` and `--input` as a start from a folder does, with notes only about the edits."""
+) -> Edits:
+    """Apply `--topic` and `--input` as a start from a folder does; return the edits that only got a note."""
     specs = [parse_topic(text) for text in options.topics]
     given = read_declared_input(cluster, options, specs)
-    edited_input = read_declared_input(cluster, replace(options, input=tuple(edits.inputs)), specs)
+    topics_of_inputs = {}
+    for text in edits.inputs:
+        edited = read_declared_input(cluster, replace(options, input=(text,)), specs)
+        topics_of_inputs[text] = {str(source.topic) for source in edited.sources} if edited else set()
     notes = StoredTopicNotes(
         cluster,
         options.command,
         up_command,
         edited_topics=[parse_topic(text).name for text in edits.topics],
-        edited_inputs=[str(source.topic) for source in edited_input.sources] if edited_input else [],
+        edited_inputs=set().union(*topics_of_inputs.values()),
         earlier_specs=list(map(parse_topic, edits.earlier_topics)),
     )
     await create_topics(cluster, specs, given, notes, is_running=True)
+    return replace(
+        edits,
+        topics=[text for text in edits.topics if parse_topic(text).name in notes.unchanged_topics],
+        inputs=[text for text, topics in topics_of_inputs.items() if topics & notes.unfilled_topics],
+    )
 
 
 async def create_topics(
