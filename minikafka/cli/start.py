@@ -57,10 +57,10 @@ def _start(request: StartRequest) -> int:
     from minikafka.cli.serving.up_rescue import advise_rescue
 
     with advise_rescue(request.options.data, request.typed):
-        if request.has_project_file:
+        if not request.options.in_container and (file := find_project_file()):
             from minikafka.cli.detached.foreground_project import run_project_in_foreground
 
-            return run_project_in_foreground(request)
+            return run_project_in_foreground(request, file.parent)
         return run_cluster_until_signal(request.options)
 
 

@@ -21,7 +21,7 @@ from minikafka.cluster.exposed_methods import WaitCall, cli_command_for_method
 from minikafka.faults import BrokerFault, Crash, Endpoint, Fault
 
 if TYPE_CHECKING:
-    from minikafka.cli.discovery.cluster_lookup import Effect
+    from minikafka.cli.discovery.known_clusters import Effect
 
 HTTP_SECONDS = 60.0
 _START_SECONDS = 30.0

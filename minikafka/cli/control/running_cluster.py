@@ -10,7 +10,8 @@ from typing import Any
 from urllib.parse import quote
 
 from minikafka.cli.discovery.api_client import ApiClient
-from minikafka.cli.discovery.cluster_lookup import Effect, find_cluster_http_api
+from minikafka.cli.discovery.cluster_lookup import find_cluster_http_api
+from minikafka.cli.discovery.known_clusters import Effect
 from minikafka.cli.terminal.failures import ClusterUnreachable
 from minikafka.cli.terminal.output import is_stdout_terminal, join_numbers, print_to_stderr, show_lines, show_table
 from minikafka.cli.terminal.running import yield_elapsed_seconds_until_timeout

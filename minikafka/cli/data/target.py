@@ -8,12 +8,10 @@ from typing import TYPE_CHECKING
 from msgspec import Struct
 
 from minikafka.cli.discovery.bootstrap import connect
-from minikafka.cli.discovery.cluster_lookup import (
-    DEFAULT_REGISTRY,
-    START_ADVICE,
-    ClusterAddresses,
+from minikafka.cli.discovery.cluster_lookup import DEFAULT_REGISTRY, ClusterAddresses, find_cluster_addresses
+from minikafka.cli.discovery.known_clusters import (
     Effect,
-    find_cluster_addresses,
+    advise_start,
     find_owner_of_brokers,
     refuse_cluster_of_other_project,
 )
@@ -94,7 +92,9 @@ class ConnectionOptions(Struct, frozen=True):
             code_after_signal: 0 if Ctrl-C is a normal way to end the command.
         """
         with translate_errors(command):
-            addresses = find_cluster_addresses(command, self.bootstrap_servers, self.command_config, self.timeout_s)
+            addresses = find_cluster_addresses(
+                command, self.bootstrap_servers, self.command_config, self.timeout_s, effect
+            )
 
         async def connect_and_run() -> int:
             with translate_errors(command):
@@ -118,14 +118,13 @@ async def _connect(command: str, addresses: ClusterAddresses, timeout_s: float) 
     except ConnectionLost as error:
         if addresses.declared is None:
             raise
-        raise ClusterUnreachable(command, f"{error}; {START_ADVICE}") from error
+        raise ClusterUnreachable(command, f"{error}; {advise_start('--bootstrap-server')}") from error
 
 
 def _require_own_cluster(command: str, cluster: RemoteCluster, addresses: ClusterAddresses, effect: Effect) -> None:
     owner = addresses.recorded or find_owner_of_brokers(cluster.cluster_id, _advertised_addresses(cluster))
     if owner is not None:
-        first = owner.bootstrap_servers.partition(",")[0]
-        refuse_cluster_of_other_project(command, owner, join_shell_command(["--bootstrap-server", first]), effect)
+        refuse_cluster_of_other_project(command, owner, "--bootstrap-server", effect)
 
 
 def _advertised_addresses(cluster: RemoteCluster) -> str:

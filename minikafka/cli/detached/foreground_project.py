@@ -1,4 +1,4 @@
-"""`minikafka up` in the foreground with a project file: commands find it as they find a detached cluster."""
+"""`minikafka up` in the foreground within a project: it keeps a record, as a detached cluster does."""
 
 from __future__ import annotations
 
@@ -21,48 +21,62 @@ from minikafka.cli.serving.open_addresses import warn_about_open_addresses
 from minikafka.cli.serving.up import StartedCluster, serve_cluster, serve_in_foreground
 from minikafka.cli.terminal.output import print_to_stderr
 from minikafka.cli.terminal.running import run_until_signal
+from minikafka.cluster.cluster import AsyncCluster
 from minikafka.cluster.polling import cancel_and_wait
 
 
-def run_project_in_foreground(request: StartRequest) -> int:
-    """Run the cluster of the current directory until a signal."""
-    project = ProjectState.for_directory(Path.cwd())
-    if project.is_cluster_running() or foreground_project(Path.cwd()):
-        print_to_stderr(f"{COMMAND}: this project already has a running cluster, and commands keep using that one")
+def run_project_in_foreground(request: StartRequest, folder: Path) -> int:
+    """Run a cluster until a signal.
+
+    Args:
+        folder: that of the project file, even if the request ignores the file.
+    """
+    project = ProjectState.for_directory(folder)
+    if request.has_project_file and (project.is_cluster_running() or foreground_project(folder)):
+        print_to_stderr(
+            f"{COMMAND}: this project already has a running cluster; "
+            "to use this one, give commands its address with --bootstrap-server or --http"
+        )
     with ExitStack() as stack:
         try:
-            state = stack.enter_context(_temporary_state(project))
+            state = stack.enter_context(temporary_state(project, is_scratch=not request.has_project_file))
         except OSError as error:
-            _warn_that_unrecorded(error)
+            _warn_that_unrecorded(request, error)
             work = serve_in_foreground
         else:
             work = partial(_serve_with_record, state, request)
-        warn = partial(warn_about_open_addresses, options=request.options)
-        return run_until_signal(serve_cluster(request.options, work, before_start=warn))
+        return run_until_signal(serve_cluster(request.options, work, before_start=partial(_warn_if_open, request)))
 
 
 @contextmanager
-def _temporary_state(project: ProjectState) -> Iterator[ProjectState]:
+def temporary_state(project: ProjectState, *, is_scratch: bool) -> Iterator[ProjectState]:
     """Yield a new, locked state. A project can run several clusters in the foreground."""
     for earlier in project.foreground_states():
         if earlier.record.exists() and not earlier.is_cluster_running():  # it was killed
             shutil.rmtree(earlier.folder, ignore_errors=True)
     project.folder.parent.mkdir(0o700, parents=True, exist_ok=True)
     started_ns = time.time_ns()  # noqa: TID251 - the names sort the clusters of different processes by age
-    folder = tempfile.mkdtemp(prefix=f"{project.foreground_prefix}{started_ns}-", dir=project.folder.parent)
-    state = ProjectState(Path(folder))
+    prefix = f"{project.foreground_prefix(is_scratch=is_scratch)}{started_ns}-"
+    state = ProjectState(Path(tempfile.mkdtemp(prefix=prefix, dir=project.folder.parent)))
     try:
         with hold_lock(state.run_lock):
             yield state
     finally:
-        shutil.rmtree(folder, ignore_errors=True)
+        shutil.rmtree(state.folder, ignore_errors=True)
 
 
-def _warn_that_unrecorded(error: Exception) -> None:
-    print_to_stderr(
-        f"{COMMAND}: cannot record this cluster ({error}), so commands try only its declared address; "
-        "give them another one with --bootstrap-server or --http"
-    )
+def _warn_if_open(request: StartRequest, cluster: AsyncCluster) -> None:
+    if request.has_project_file:
+        warn_about_open_addresses(cluster, request.options)
+
+
+def _warn_that_unrecorded(request: StartRequest, error: Exception) -> None:
+    # A test reads the first lines of a scratch cluster's output, and takes its addresses from there.
+    if request.has_project_file:
+        print_to_stderr(
+            f"{COMMAND}: cannot record this cluster ({error}), so commands try only its declared address; "
+            "give them another one with --bootstrap-server or --http"
+        )
 
 
 async def _serve_with_record(state: ProjectState, request: StartRequest, started: StartedCluster) -> None:
@@ -72,7 +86,7 @@ async def _serve_with_record(state: ProjectState, request: StartRequest, started
             recorder = ClusterRecorder(state, request, started)
         recorder.update()
     except (OSError, UnicodeEncodeError) as error:
-        _warn_that_unrecorded(error)
+        _warn_that_unrecorded(request, error)
         with suppress(OSError):
             state.run_lock.unlink()  # commands would otherwise wait for the record
         await serve_in_foreground(started)

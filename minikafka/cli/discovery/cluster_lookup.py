@@ -5,29 +5,40 @@ running cluster of this project, and the addresses of its project file, or else 
 address that this source lacks is taken from another source only if it belongs to the same cluster.
 
 A command that changes something never uses a cluster that is known to be an unrelated project's,
-unless an option or a variable names it.
+and never chooses between the project file's cluster and another one of the project at the default
+address, unless an option or a variable names it.
 """
 
 from __future__ import annotations
 
 import os
-import re
 from collections.abc import Mapping
 from contextlib import closing, suppress
-from pathlib import Path
-from typing import TYPE_CHECKING, Any, Literal
-from urllib.parse import quote, urlsplit
+from functools import cache
+from typing import TYPE_CHECKING, Any
+from urllib.parse import quote
 
 from msgspec import Struct
 
 from minikafka.cli.discovery.api_client import ApiClient
-from minikafka.cli.discovery.project_search import find_project_file, folders_up_to_repository_root, repository_root
+from minikafka.cli.discovery.known_clusters import (
+    DEFAULT_HTTP,
+    AddressOption,
+    Effect,
+    address_of,
+    advise_start,
+    find_owner_of_brokers,
+    find_recorded_cluster,
+    has_default_http_api,
+    known_clusters,
+    refuse_cluster_of_other_project,
+    share_a_broker,
+)
+from minikafka.cli.discovery.project_search import find_project_file
 from minikafka.cli.discovery.project_state import (
     RecordedCluster,
     current_project,
-    has_asked_for_own_cluster,
-    own_project,
-    running_clusters,
+    foreground_clusters,
 )
 from minikafka.cli.settings.up_options import (
     BROKERS_VARIABLE,
@@ -39,18 +50,15 @@ from minikafka.cli.settings.up_options import (
 from minikafka.cli.terminal.failures import ClusterUnreachable, CommandFailed, translate_errors
 from minikafka.cli.terminal.output import print_to_stderr
 from minikafka.cli.terminal.running import yield_elapsed_seconds_until_timeout
+from minikafka.system import join_shell_command
 
 if TYPE_CHECKING:
     from minikafka.cli.discovery.declared_addresses import DeclaredAddresses
     from minikafka.cluster.client.client_security import ClientSecurity
 
-DEFAULT_HTTP = "http://127.0.0.1:8080"
 DEFAULT_REGISTRY = "http://127.0.0.1:8081"
-START_ADVICE = "to start the cluster of this project, run: minikafka up -d"
+_PROBE_S = 10.0
 _NO_ADDRESS = "this project has no running cluster, and its project file declares no fixed port on this machine"
-
-Effect = Literal["reads", "changes", "destroys"]
-"""What a command does to a cluster. It destroys if records or committed offsets may be lost."""
 
 
 class ClusterAddresses(Struct, frozen=True):
@@ -74,7 +82,7 @@ class ClusterAddresses(Struct, frozen=True):
 
 
 def find_cluster_addresses(
-    command: str, servers: str | None, command_config: str | None, timeout_s: float
+    command: str, servers: str | None, command_config: str | None, timeout_s: float, effect: Effect
 ) -> ClusterAddresses:
     """Return the cluster of a command that uses Kafka's protocol.
 
@@ -92,19 +100,21 @@ def find_cluster_addresses(
     registry = os.environ.get(REGISTRY_VARIABLE) or None
     if servers is not None:
         of_environment = os.environ.get(BROKERS_VARIABLE)
-        if of_environment and not _share_a_broker(servers, of_environment):
+        if of_environment and not share_a_broker(servers, of_environment):
             registry = None
         elif settings.get("bootstrap.servers") == servers:
             registry = registry or settings.get("schema.registry.url")
-        recorded = _find_recorded_cluster(servers)
+        recorded = find_recorded_cluster(servers)
     elif url := os.environ.get(HTTP_VARIABLE):
         with closing(find_cluster_http_api(command, url, timeout_s)) as api:
             described = api.describe_cluster()
         servers = str(described["bootstrap_servers"])
         registry = registry or described.get("schema_registry_url")
-        recorded = _find_recorded_cluster(servers)
+        recorded = find_recorded_cluster(servers)
     else:
         recorded = _wait_for_project_cluster(command, timeout_s)
+        if _uses_default_address(command, "--bootstrap-server", recorded, effect, timeout_s):
+            return ClusterAddresses(None, security, registry, is_named=False)
         if recorded is None and (declared := _find_declared_addresses()):
             return ClusterAddresses(
                 _broker_to_try(command, declared), security, registry, is_named=False, declared=declared
@@ -133,24 +143,27 @@ def find_cluster_http_api(
         CommandFailed: the cluster does not run, or its API is off or unknown.
     """
     if url is not None:
-        tokens = (cluster.token for cluster in _known_clusters() if cluster.http_url == url)
+        tokens = (cluster.token for cluster in known_clusters() if cluster.http_url == url)
         return ApiClient(command, url, timeout_s, os.environ.get(TOKEN_VARIABLE) or next(tokens, None))
     with translate_errors(command):
         security = _load_client_security(os.environ.get(CONFIG_VARIABLE) or None)
         settings = {} if security is None else security.settings
         servers = os.environ.get(BROKERS_VARIABLE) or settings.get("bootstrap.servers")
         if servers:
-            recorded = _find_recorded_cluster(servers)
+            recorded = find_recorded_cluster(servers)
             if recorded is None:
                 _check_default_http_api_serves_same_cluster(command, ClusterAddresses(servers, security), timeout_s)
         else:
-            recorded = _wait_for_project_cluster(command, timeout_s if start_s is None else start_s)
+            start_s = timeout_s if start_s is None else start_s
+            recorded = _wait_for_project_cluster(command, start_s)
+            if _uses_default_address(command, "--http", recorded, effect, start_s):
+                return ApiClient(command, DEFAULT_HTTP, timeout_s)
             if recorded is None and (declared := _find_declared_addresses()):
                 return _find_declared_http_api(command, declared, security, timeout_s, effect)
     if effect != "reads" and not servers:
-        owner = recorded or _find_owner_of_default_http_api()
+        owner = recorded or next(filter(has_default_http_api, known_clusters()), None)
         if owner is not None and owner.http_url is not None:
-            refuse_cluster_of_other_project(command, owner, f"--http {owner.http_url}", effect)
+            refuse_cluster_of_other_project(command, owner, "--http", effect)
     if recorded is None:
         return ApiClient(command, DEFAULT_HTTP, timeout_s)
     if recorded.http_url is None:
@@ -158,55 +171,63 @@ def find_cluster_http_api(
     return ApiClient(command, recorded.http_url, timeout_s, recorded.token)
 
 
-def refuse_cluster_of_other_project(command: str, cluster: RecordedCluster, option: str, effect: Effect) -> None:
-    """Raise `CommandFailed` unless a command in the current directory may change a project's cluster."""
-    file = find_project_file()
-    if file is not None and Path(cluster.directory) == file.parent:
-        return
-    state = own_project()
-    own = None if state is None else state.recorded_cluster()
-    if own is not None and own.process_id == cluster.process_id:
-        return
-    if has_asked_for_own_cluster() or not _is_related_to(cluster.directory, effect):
-        found = "the default one" if file is None else "the one at its address"
-        raise CommandFailed(
-            command,
-            f"this project has no running cluster, and {found} belongs to "
-            f"{cluster.directory}; to change that cluster anyway, add: {option}",
-        )
-    print_to_stderr(f"{command}: using the cluster of {cluster.directory}")
+def _uses_default_address(
+    command: str, option: AddressOption, own: RecordedCluster | None, effect: Effect, start_s: float
+) -> bool:
+    """Return True if a foreground cluster of this project has the default address, and the file's does not run.
 
+    Args:
+        own: the cluster of the project file, if it runs and is recorded.
+        start_s: how long to wait for foreground clusters that are starting.
 
-def _is_related_to(directory: str, effect: Effect) -> bool:
-    """Return True if we are above a directory or in its repository; to destroy, both must hold."""
-    folders = folders_up_to_repository_root()
-    if not folders or not directory:
+    Raises:
+        CommandFailed: both clusters run, and the command changes something.
+    """
+    if own is not None and not own.is_foreground:
         return False
-    root = repository_root(folders[0])
-    is_above = Path(directory).is_relative_to(folders[0])
-    shares_repository = root is not None and root == repository_root(Path(directory))
-    return (is_above and shares_repository) if effect == "destroys" else (is_above or shares_repository)
+    other = next((each for each in foreground_clusters(start_s) if _has_default_address(each, option)), None)
+    if other is None:
+        return False
+    address = _declared_address_in_use(command, option) if own is None else address_of(own, option)
+    if address is None:
+        return True
+    if not (address == other.http_url if option == "--http" else share_a_broker(address, other.bootstrap_servers)):
+        choices = (
+            f"add {join_shell_command([option, address])} for that of the project file, "
+            f"or {join_shell_command([option, str(address_of(other, option))])} for the other"
+        )
+        if effect != "reads":
+            raise CommandFailed(command, f"this project has two running clusters; {choices}")
+        _print_once(f"{command}: this project has two running clusters, and this command reads the first; {choices}")
+    return False
 
 
-def find_owner_of_brokers(cluster_id: str | None, advertised: str) -> RecordedCluster | None:
-    """Return the project's cluster that reports this id and these addresses, on any listener."""
-    for cluster in _known_clusters():
-        listeners = re.findall(r"^bootstrap\.servers[^=]*=(.+)", cluster.output, re.MULTILINE)
-        # The id alone is not enough, because clusters with the same --seed share it.
-        if cluster.cluster_id in (None, cluster_id) and (
-            not advertised or _share_a_broker(advertised, ",".join(listeners))
-        ):
-            return cluster
-    return None
+@cache
+def _print_once(note: str) -> None:
+    """Some commands look their cluster up again after they have waited for its start."""
+    print_to_stderr(note)
 
 
-def _find_owner_of_default_http_api() -> RecordedCluster | None:
-    port = urlsplit(DEFAULT_HTTP).port
-    for cluster in _known_clusters():
-        url = urlsplit(cluster.http_url or "")
-        if url.port == port and url.hostname in ("127.0.0.1", "localhost"):
-            return cluster
-    return None
+def _has_default_address(cluster: RecordedCluster, option: AddressOption) -> bool:
+    from minikafka.cli.discovery.bootstrap import DEFAULT_PORT
+
+    if option == "--http":
+        return has_default_http_api(cluster)
+    return share_a_broker(f"127.0.0.1:{DEFAULT_PORT}", cluster.bootstrap_servers)
+
+
+def _declared_address_in_use(command: str, option: AddressOption) -> str | None:
+    """Return the address of the project file if it has brokers that no project is known to own, such as a container."""
+    try:
+        declared = _find_declared_addresses()
+    except ValueError:  # a mistake in the file must not hide a cluster that ignores the file
+        return None
+    if declared is None or not declared.has_listener() or find_recorded_cluster(str(declared.broker)):
+        return None
+    if option == "--bootstrap-server":
+        return declared.broker
+    url = declared.http_url or DEFAULT_HTTP
+    return url if _describe_cluster_if_same(command, url, ClusterAddresses(declared.broker), _PROBE_S) else None
 
 
 def _check_default_http_api_serves_same_cluster(command: str, named: ClusterAddresses, timeout_s: float) -> None:
@@ -228,7 +249,7 @@ def _describe_cluster_if_same(
     servers = str(brokers.bootstrap_servers)
     with suppress(ClusterUnreachable, ConnectionError), closing(ApiClient(command, url, timeout_s)) as api:
         described = api.describe_cluster()
-        if _share_a_broker(servers, described["bootstrap_servers"]):
+        if share_a_broker(servers, described["bootstrap_servers"]):
             return described
         # The address may be that of another listener of the same brokers.
         if cluster_id_at(servers, brokers.security, timeout_s) == described["cluster_id"]:
@@ -250,7 +271,7 @@ def _broker_to_try(command: str, declared: DeclaredAddresses) -> str | None:
     from minikafka.cli.discovery.bootstrap import DEFAULT_PORT
 
     if declared.broker is None:
-        raise ClusterUnreachable(command, f"{_NO_ADDRESS}; {START_ADVICE}")
+        raise ClusterUnreachable(command, f"{_NO_ADDRESS}; {advise_start('--bootstrap-server')}")
     return None if declared.broker == f"127.0.0.1:{DEFAULT_PORT}" else declared.broker
 
 
@@ -259,20 +280,15 @@ def _find_declared_http_api(
 ) -> ApiClient:
     """Return the API of the declared brokers. Many clusters take turns on the same HTTP port."""
     if declared.broker is None:
-        raise ClusterUnreachable(command, f"{_NO_ADDRESS}; {START_ADVICE}")
+        raise ClusterUnreachable(command, f"{_NO_ADDRESS}; {advise_start('--http')}")
     url = declared.http_url or DEFAULT_HTTP
     described = _describe_cluster_if_same(command, url, ClusterAddresses(declared.broker, security), timeout_s)
     if described is None:
-        raise ClusterUnreachable(command, f"{url} is not the HTTP API of brokers at {declared.broker}; {START_ADVICE}")
+        problem = f"{url} is not the HTTP API of brokers at {declared.broker}"
+        raise ClusterUnreachable(command, f"{problem}; {advise_start('--http')}")
     if effect != "reads" and (owner := find_owner_of_brokers(described["cluster_id"], described["bootstrap_servers"])):
-        refuse_cluster_of_other_project(command, owner, f"--http {owner.http_url}", effect)
+        refuse_cluster_of_other_project(command, owner, "--http", effect)
     return ApiClient(command, url, timeout_s)
-
-
-def _known_clusters() -> list[RecordedCluster]:
-    """Return the running clusters of all projects; those in the foreground only if a project file applies."""
-    has_project_file = find_project_file() is not None
-    return [cluster for cluster in running_clusters() if has_project_file or not cluster.is_foreground]
 
 
 def _wait_for_project_cluster(command: str, timeout_s: float) -> RecordedCluster | None:
@@ -297,30 +313,6 @@ def _wait_for_project_cluster(command: str, timeout_s: float) -> RecordedCluster
             raise ClusterUnreachable(command, f"the detached cluster of this project is no longer running; {fix}")
     output = "the output of minikafka up" if state.is_foreground else state.log
     raise ClusterUnreachable(command, f"the cluster is still starting; see {output}")
-
-
-def _find_recorded_cluster(servers: str) -> RecordedCluster | None:
-    """Return the running cluster, of any project, that has one of these brokers."""
-    clusters = _known_clusters()
-    for cluster in clusters:
-        if _share_a_broker(servers, cluster.bootstrap_servers):
-            return cluster
-    for cluster in clusters:
-        if cluster.routes and _share_a_broker(servers, ",".join(cluster.routes)):
-            return cluster
-    return None
-
-
-def _share_a_broker(first: str, second: str) -> bool:
-    from minikafka.cluster.client.cluster_connections import parse_bootstrap_servers
-
-    def normalize_addresses(text: str) -> set[tuple[str, int]]:
-        return {
-            ("localhost" if host in ("127.0.0.1", "::1") else host.lower(), port)
-            for host, port in parse_bootstrap_servers(text)
-        }
-
-    return not normalize_addresses(first).isdisjoint(normalize_addresses(second))
 
 
 def _registry_url(cluster: RecordedCluster) -> str | None:

@@ -8,12 +8,13 @@ from pathlib import Path
 
 from msgspec import Struct
 
-from minikafka.broker.net.listening import is_this_machine
+from minikafka.broker.net.listening import is_port_in_use, is_this_machine
 from minikafka.cli.arguments.parsing import parse_key_value_pairs
 from minikafka.cli.discovery.bootstrap import DEFAULT_PORT
 from minikafka.cli.settings.broker_settings import merge_broker_config_sources
 from minikafka.cli.settings.project_file import read_declared_options
 from minikafka.cli.settings.up_options import UpOptions
+from minikafka.cluster.client.cluster_connections import parse_bootstrap_servers
 from minikafka.cluster.cluster_config import resolve_config_providers
 from minikafka.core.base.addresses import EVERY_INTERFACE, format_host_port
 from minikafka.core.base.config import ConfigError
@@ -34,6 +35,10 @@ class DeclaredAddresses(Struct, frozen=True):
     broker: str | None
     http_url: str | None
     registry_url: str | None
+
+    def has_listener(self) -> bool:
+        """Return True if a program listens at the address of the broker."""
+        return self.broker is not None and is_port_in_use(*parse_bootstrap_servers(self.broker)[0])
 
 
 def read_declared_addresses(file: Path) -> DeclaredAddresses:

@@ -4,8 +4,9 @@ They are in a private folder of the user, so they are neither committed nor copi
 project. The cluster's process holds a lock for as long as it lives. That lock, and not a process
 id, says whether the cluster runs, because an id is given to another process after a crash.
 
-A project has one folder for its detached cluster. A cluster that runs in the foreground with a project
-file has a further folder, which exists only while it runs.
+A project has one folder for its detached cluster. Where a project file applies, each cluster in the
+foreground has a further folder, which exists only while it runs. Such a cluster is called a scratch
+cluster if it ignores the file.
 """
 
 from __future__ import annotations
@@ -26,6 +27,7 @@ from minikafka.cli.terminal.running import yield_elapsed_seconds_until_timeout
 from minikafka.system import close_locked, is_private_to_user, open_locked, user_state_folder
 
 _FOREGROUND = "-foreground-"
+_SCRATCH = "-scratch-"
 
 
 class RecordedCluster(Struct, frozen=True):
@@ -120,16 +122,20 @@ class ProjectState:
     @property
     def is_foreground(self) -> bool:
         """True if this is the folder of a foreground cluster."""
-        return _FOREGROUND in self.folder.name
+        return _FOREGROUND in self.folder.name or self.is_scratch
 
     @property
-    def foreground_prefix(self) -> str:
-        """How the folders of this project's foreground clusters are named, beside this folder."""
-        return self.folder.name + _FOREGROUND
+    def is_scratch(self) -> bool:
+        """True if this is the folder of a foreground cluster that ignores the project file."""
+        return _SCRATCH in self.folder.name
+
+    def foreground_prefix(self, *, is_scratch: bool) -> str:
+        """Return how the folders of this project's foreground clusters are named, beside this folder."""
+        return self.folder.name + (_SCRATCH if is_scratch else _FOREGROUND)
 
     def foreground_states(self) -> list[ProjectState]:
-        """Return the states of this project's foreground clusters, including killed ones, oldest first."""
-        return [state for state in all_projects() if state.folder.name.startswith(self.foreground_prefix)]
+        """Return the states of this project's foreground clusters, including killed ones; each kind oldest first."""
+        return [state for state in all_projects() if state.folder.name.startswith(f"{self.folder.name}-")]
 
     def is_cluster_running(self) -> bool:
         """Return True if the cluster's process exists."""
@@ -229,7 +235,23 @@ def current_project() -> ProjectState | None:
 def foreground_project(folder: Path) -> ProjectState | None:
     """Return the state of the oldest cluster that runs in the foreground with the project file of a folder."""
     states = ProjectState.for_directory(folder).foreground_states()
-    return next((state for state in states if state.is_cluster_running()), None)
+    return next((state for state in states if not state.is_scratch and state.is_cluster_running()), None)
+
+
+def foreground_clusters(timeout_s: float) -> list[RecordedCluster]:
+    """Return all foreground clusters of this project, or none if it has a detached cluster.
+
+    Args:
+        timeout_s: how long to wait for those that are starting, whose ports may already be open.
+    """
+    file = find_project_file()
+    if file is None or any(state.record.exists() for state in _states_of_this_project()):
+        return []
+    states = ProjectState.for_directory(file.parent).foreground_states()
+    for _ in yield_elapsed_seconds_until_timeout(timeout_s):
+        if all(state.record.exists() or not state.is_cluster_running() for state in states):
+            break
+    return [cluster for state in states if (cluster := state.cluster_if_ready())]
 
 
 def own_project() -> ProjectState | None:

@@ -16,7 +16,7 @@ from minikafka import Cluster
 from minikafka.cli import main
 from minikafka.cli.control import running_cluster
 from minikafka.cli.data import target
-from minikafka.cli.discovery import bootstrap, cluster_lookup
+from minikafka.cli.discovery import bootstrap, cluster_lookup, known_clusters
 from minikafka.http.server import HttpServer
 from tests.support.projects import consecutive_ports, project_in
 
@@ -34,7 +34,8 @@ def default(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Cluster
     ):
         monkeypatch.setattr(sys, "stdin", stdin)
         monkeypatch.setattr(bootstrap, "DEFAULT_PORT", port_of(cluster))
-        monkeypatch.setattr(cluster_lookup, "DEFAULT_HTTP", server.url)
+        for module in (cluster_lookup, known_clusters):
+            monkeypatch.setattr(module, "DEFAULT_HTTP", server.url)
         monkeypatch.setattr(target, "DEFAULT_REGISTRY", cluster.schema_registry_url)
         yield cluster
 

@@ -56,7 +56,7 @@ def start(monkeypatch: pytest.MonkeyPatch) -> Start:
     seen = []
     monkeypatch.setattr(up, "run_cluster_until_signal", lambda options: seen.append((options, Path.cwd())) or 0)
     monkeypatch.setattr(
-        foreground_project, "run_project_in_foreground", lambda request: up.run_cluster_until_signal(request.options)
+        foreground_project, "run_project_in_foreground", lambda request, _: up.run_cluster_until_signal(request.options)
     )
 
     def run(line: str = "") -> tuple[UpOptions, Path]:
