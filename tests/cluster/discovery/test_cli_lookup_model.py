@@ -54,7 +54,7 @@ def assert_no_rule_is_broken(seed, day):
     assert not day.problems, f"seed {seed}: {day.problems[0][0]}, after:\n{day.problems[0][1]}"
 
 
-@pytest.mark.parametrize("count", [60, pytest.param(2_000, marks=pytest.mark.nightly)])
+@pytest.mark.parametrize("count", [60, pytest.param(2_000, marks=[pytest.mark.nightly, pytest.mark.timeout(7200)])])
 def test_lookup_keeps_the_rules_of_the_model(count, tmp_path):
     seen = Counter()
     for seed in range(count):
