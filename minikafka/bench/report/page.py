@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Callable, Iterator, Sequence
 from functools import cache, partial
 
@@ -27,7 +26,7 @@ _WIDTH_ALONE = 1100
 _WIDTH_BESIDE = 620
 _ROLES_MAX = 100
 _LAYOUT = """
-.results td.number span { white-space: normal } .results th, .results td { padding: .25rem .35rem }
+.results td.number { white-space: normal } .results th, .results td { padding: .25rem .35rem }
 .results tbody { border-bottom: 1px solid var(--line) }
 .results .remarks { position: sticky; left: .5rem; max-width: min(70rem, 100vw - 5rem) }
 .rows { display: grid; gap: 0 1rem; grid-template-columns: repeat(auto-fit, minmax(min(100%, 34rem), 1fr)) }
@@ -129,7 +128,7 @@ def _render_results_table(rows: Sequence[ExperimentRow]) -> Iterator[Markup]:
         cells = [html_element("td", "", html_element("a", "", str(number), href=f"#row-{number}"))]
         cells += [html_element("td", "", row.setting.get(title, "")) for title in settings]
         cells += [html_element("td", "", _render_badges(row))]
-        cells += [_render_figure(row.figures.get(title, "")) for title in figures]
+        cells += [html_element("td", "number", row.figures.get(title, "")) for title in figures]
         remarks = [
             html_element("div", "dim", row.sentence),
             *(html_element("div", "bad", f"Kafka rules this out: {e}") for e in row.violations),
@@ -145,12 +144,6 @@ def _render_results_table(rows: Sequence[ExperimentRow]) -> Iterator[Markup]:
         values = "; ".join(f"{title} {rows[0].figures[title]}" for title in steady)
         yield html_element("p", "steady", f"The same in all rows: {values}.")
     yield from (html_element("p", "", f"Note for all rows: {note}") for note in shared_notes)
-
-
-def _render_figure(text: str) -> Markup:
-    """Return a cell that can break before its range, and behind "at least"."""
-    parts = re.split(r"(?<=^at least) | (?=\()", text)
-    return html_element("td", "number", *(html_element("span", "", f"{part} ") for part in parts[:-1]), parts[-1])
 
 
 def _render_row_section(
