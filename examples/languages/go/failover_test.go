@@ -20,7 +20,7 @@ type cluster struct {
 
 // startCluster starts a cluster that stops at the end of the test.
 func startCluster(t *testing.T, options ...string) cluster {
-	up := exec.Command("minikafka", append([]string{"up", "--port", "0", "--http-port", "0"}, options...)...)
+	up := exec.Command("minikafka", append([]string{"up", "--no-project-file", "--port", "0", "--http-port", "0"}, options...)...)
 	up.Stderr = os.Stderr
 	output, err := up.StdoutPipe()
 	if err == nil {

@@ -6,7 +6,7 @@ import kafkajs from "kafkajs";
 
 /** Start a cluster that stops at the end of the test. */
 async function startCluster(t, ...options) {
-  const up = spawn("minikafka", ["up", "--port", "0", "--http-port", "0", ...options], {
+  const up = spawn("minikafka", ["up", "--no-project-file", "--port", "0", "--http-port", "0", ...options], {
     stdio: ["ignore", "pipe", "inherit"],
   });
   t.after(() => up.kill());

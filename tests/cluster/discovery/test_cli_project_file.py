@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 import socket
 from collections.abc import Iterator
 from contextlib import ExitStack
@@ -10,6 +11,8 @@ from pathlib import Path
 import pytest
 
 from minikafka.cli.discovery.declared_addresses import read_declared_addresses
+from tests.house.tree import ROOT
+from tests.manual.blocks import blocks
 from tests.support.projects import Project, private_network, project_in
 
 pytestmark = pytest.mark.long
@@ -130,6 +133,32 @@ def test_foreground_cluster_starts_although_it_cannot_be_recorded(tmp_path: Path
     with shop.foreground() as process:
         process.terminate()
         assert "cannot record this cluster" in process.stderr.read()
+
+
+def test_recipe_for_other_languages_leaves_the_data_of_the_guide_alone(tmp_path: Path) -> None:
+    guide, recipes = ((ROOT / "docs" / name).read_text("utf-8") for name in ("daily-cluster.md", "other-languages.md"))
+    options = re.search(r"Let the test start `minikafka up (.+?)`", recipes)[1]
+
+    def run_a_test() -> None:
+        with shop.foreground(options) as process:
+            url = process.stdout.readline().strip().removeprefix("http=")
+            shop.run("produce orders", "of the test", MINIKAFKA_HTTP=url)
+
+    def stored_files() -> dict[Path, bytes]:
+        return {path: path.read_bytes() for path in (shop.folder / ".kafka").rglob("*") if path.is_file()}
+
+    with project_in(tmp_path / "shop") as shop:
+        (shop.folder / "minikafka.toml").write_text(
+            next(each.code for each in blocks(guide) if each.language == "toml")
+        )
+        (shop.folder / "orders.jsonl").write_text('{"item": "tea"}\n')
+        shop.up()
+        run_a_test()
+        assert shop.run("consume orders --from-beginning --exit-at-end")[0] == '{"item": "tea"}\n'
+        shop.run("down")
+        before = stored_files()
+        run_a_test()
+        assert stored_files() == before != {}
 
 
 def test_up_names_an_open_address_before_it_tries_to_listen(tmp_path: Path) -> None:

@@ -20,7 +20,8 @@ class FailoverTest {
 
     @BeforeEach
     void startCluster() throws Exception {
-        up = new ProcessBuilder("minikafka", "up", "--port", "0", "--http-port", "0", "--topic", "orders")
+        up = new ProcessBuilder("minikafka", "up", "--no-project-file",
+                        "--port", "0", "--http-port", "0", "--topic", "orders")
                 .redirectError(ProcessBuilder.Redirect.INHERIT)
                 .start();
         // Once the brokers are ready, it prints bootstrap.servers=… and http=…
