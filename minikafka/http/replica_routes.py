@@ -7,7 +7,8 @@ high watermark nor a broker that is down. They work only when they are asked, an
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
+from itertools import chain
 from typing import Any
 
 from minikafka.broker.net.http.errors import NOT_FOUND, UNAVAILABLE, HttpError
@@ -21,7 +22,7 @@ from minikafka.cluster.views.partition_state import ReplicaState
 from minikafka.cluster.waits.partition_groups import committed_offsets_in
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.events import LogTruncated
-from minikafka.core.base.ids import Offset, TopicPartition
+from minikafka.core.base.ids import Offset, ProducerId, TopicPartition
 from minikafka.core.metadata.image import MetadataImage
 from minikafka.core.records.batch import Batch
 from minikafka.core.records.record_parser import decode_record_keys, decode_records_in_chunks
@@ -31,7 +32,10 @@ from minikafka.http.routes import ApiRequest
 
 DISK_STEPS_MAX = 500
 """One request reads disks for about half a second. The next one continues there."""
+MARKER_SEARCH_BATCHES_MAX = 1_000
+"""How far beyond the listed offsets a request looks for the end of their transactions."""
 _RECORDS_AT_ONCE = 250
+_TRANSACTION_STATES = {"commit": "committed", "abort": "aborted"}
 
 
 async def get_replicas(call: ApiRequest) -> dict[str, Any]:
@@ -186,13 +190,42 @@ def _describe_log(
 
 def _entries(log: ReplicaLog, detail: range) -> Iterator[dict[str, Any]]:
     start = max(detail.start, log.log_start_offset)
-    for batch in batches_between(log, start, detail.stop):
+    batches = list(batches_between(log, start, detail.stop))
+    transactions = _transaction_states(log, batches)
+    for batch in batches:
         offsets = list(range(max(start, batch.base_offset), min(detail.stop, batch.next_offset)))
         if batch.record_count < batch.next_offset - batch.base_offset:  # compaction has removed some
             kept = {offset for _, offset, _, _ in decode_record_keys(batch)}
             offsets = [offset for offset in offsets if offset in kept]
         for offset in offsets:
-            yield {"offset": offset, "leader_epoch": batch.leader_epoch, "content": _content_of(batch)}
+            yield {
+                "offset": offset,
+                "leader_epoch": batch.leader_epoch,
+                "content": _content_of(batch),
+                "transaction": transactions.get(batch.base_offset),
+            }
+
+
+def _transaction_states(log: ReplicaLog, shown: Sequence[Batch]) -> dict[Offset, str]:
+    """Return the state of each transactional batch, by its base offset. The producer's next marker decides."""
+    if not shown:
+        return {}
+    later = batches_between(log, shown[-1].next_offset, log.log_end_offset)
+    states: dict[Offset, str] = {}
+    undecided: dict[ProducerId, list[Offset]] = {}
+    rest = "open"
+    for count, batch in enumerate(chain(shown, later), 1):
+        content = _content_of(batch)
+        if content in _TRANSACTION_STATES:
+            states |= dict.fromkeys(undecided.pop(batch.producer_id, ()), _TRANSACTION_STATES[content])
+        elif content == "record" and batch.is_transactional and count <= len(shown):
+            undecided.setdefault(batch.producer_id, []).append(batch.base_offset)
+        if count >= len(shown) and not undecided:
+            break
+        if count > len(shown) + MARKER_SEARCH_BATCHES_MAX:
+            rest = "unknown"
+            break
+    return states | dict.fromkeys(chain.from_iterable(undecided.values()), rest)
 
 
 def _content_of(batch: Batch) -> str:
@@ -223,7 +256,7 @@ def _describe_election(
     latest = [commits.latest_log(broker, log) or logs.get(broker) for broker in replicas]
     if None in latest:
         return {"leader": winner, "lost": None}
-    lost = divergence.committed_offsets_missing_from(log, filter(None, latest), commits)
+    lost = divergence.committed_offsets_missing_from(log, list(filter(None, latest)), commits)
     return {"leader": winner, "lost": [_span(start, end) for start, end in lost]}
 
 

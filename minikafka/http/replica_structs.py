@@ -43,6 +43,10 @@ class LogEntryBody(Fields):
     offset: Count
     leader_epoch: Int32
     content: _Content
+    transaction: Annotated[
+        Literal["committed", "aborted", "open", "unknown"] | None,
+        openapi_description("The state of a record's transaction in this log; unknown if its marker is far away."),
+    ]
 
 
 class ReplicaLogBody(Fields):

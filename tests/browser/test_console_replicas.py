@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable, Iterator
+from contextlib import contextmanager
 from typing import Any
 
 import pytest
@@ -11,6 +13,8 @@ from minikafka import Cluster
 from minikafka.core.records.batch import split_batches
 from minikafka.http.server import HttpServer
 from tests.browser.conftest import leave
+from tests.house.tree import ROOT
+from tests.support.running_up import running
 
 pytestmark = pytest.mark.browser
 
@@ -31,11 +35,46 @@ DRAWN = """() => {
 }"""
 
 
-class Story:
+class Controls:
+    """Uses the controls of the page."""
+
+    def __init__(self, page: Any) -> None:
+        self.page = page
+
+    def press(self, selector: str) -> None:
+        """Use a control with the keyboard."""
+        self.page.wait_for_selector(f"{selector}:enabled")
+        self.page.press(selector, "Enter")
+
+    def fault(self, label: str, broker: int) -> None:
+        self.press(f'#lanes [aria-label="{label} broker {broker}"]')
+        self.page.wait_for_selector(f'[data-replica="{broker}"][data-state={"up" if label == "Restart" else "down"}]')
+
+    def write(self, value: str, acks: int, offset: int) -> None:
+        self.page.fill("#log-value", value)
+        self.page.select_option("#log-acks", str(acks))
+        self.press("#log-value")
+        self.page.wait_for_selector(f"#log-written:text-is('Acknowledged at offset {offset}.')")
+
+    def cut(self, leader: int, *followers: int) -> None:
+        self.press("#log-choice .cut")
+        self.page.check(f'#side-a input[value="{leader}"]')
+        for follower in followers:
+            self.page.check(f'#side-b input[value="{follower}"]')
+        self.press("#cut-dialog [type=submit]")
+        self.page.wait_for_selector("#log-choice .cuts .pill")
+
+    def offsets(self, broker: int, mark: str) -> list[int]:
+        """Return the offsets that are drawn as uncommitted, or as diverging."""
+        entries = self.page.locator(f'[data-replica="{broker}"] .entry[data-{mark}]')
+        return entries.evaluate_all("(all) => all.map((each) => Number(each.dataset.offset))")
+
+
+class Story(Controls):
     """Acts through the page, and compares the page with the logs that Python reads."""
 
     def __init__(self, page: Any, cluster: Cluster) -> None:
-        self.page = page
+        super().__init__(page)
         self.cluster = cluster
         self.replicas = cluster.describe("orders", 0).replicas
         self._records: dict[int, list[list[Any]]] = {}
@@ -69,49 +108,27 @@ class Story:
             self.page.wait_for_timeout(100)
         assert (actual_ends, drawn) == (ends, expected)
 
-    def press(self, selector: str) -> None:
-        """Use a control with the keyboard."""
-        self.page.wait_for_selector(f"{selector}:enabled")
-        self.page.press(selector, "Enter")
-
-    def fault(self, label: str, broker: int) -> None:
-        self.press(f'#lanes [aria-label="{label} broker {broker}"]')
-        self.page.wait_for_selector(f'[data-replica="{broker}"][data-state={"up" if label == "Restart" else "down"}]')
-
-    def write(self, value: str, acks: int, offset: int) -> None:
-        self.page.fill("#log-value", value)
-        self.page.select_option("#log-acks", str(acks))
-        self.press("#log-value")
-        self.page.wait_for_selector(f"#log-written:text-is('Acknowledged at offset {offset}.')")
-
-    def cut(self, leader: int, *followers: int) -> None:
-        self.press("#log-choice .cut")
-        self.page.check(f'#side-a input[value="{leader}"]')
-        for follower in followers:
-            self.page.check(f'#side-b input[value="{follower}"]')
-        self.press("#cut-dialog [type=submit]")
-        self.page.wait_for_selector("#log-choice .cuts .pill")
-
-    def offsets(self, broker: int, mark: str) -> list[int]:
-        """Return the offsets that are drawn as uncommitted, or as diverging."""
-        entries = self.page.locator(f'[data-replica="{broker}"] .entry[data-{mark}]')
-        return entries.evaluate_all("(all) => all.map((each) => Number(each.dataset.offset))")
-
     def wait_for_leader(self, *brokers: int | None) -> None:
         self.cluster.wait_until(lambda: self.cluster.leader("orders", 0) in brokers, PATIENCE_S)
 
 
 @pytest.fixture
 def story(page: Any) -> Iterator[Story]:
+    with story_of(page, Cluster(3, CONFIG, controllers=1, topics=["orders"])) as story:
+        yield story
+
+
+@contextmanager
+def story_of(page: Any, cluster: Cluster) -> Iterator[Story]:
     """The page of a partition with one record, reached from the table of topics."""
     page.set_default_timeout(PATIENCE_S * 1_000)
-    with Cluster(3, CONFIG, controllers=1, topics=["orders"]) as cluster, HttpServer(cluster) as server:
+    with cluster, HttpServer(cluster) as server:
         page.goto(server.url)
         page.click('[data-topic="orders"] .toggle')
         page.click('[aria-label="Replicas of orders-0"]')
         story = Story(page, cluster)
         story.write("one coffee", -1, 0)
-        story.check(1, 1, 1)
+        story.check(*[1] * len(story.replicas))
         yield story
         leave(page)
 
@@ -193,6 +210,82 @@ def test_unclean_election_loses_the_offsets_that_it_announces(story: Story, shot
     page.wait_for_selector(f"#history-story .bad >> text=broker {leader} discarded offsets 1 to 2")
 
 
+def test_second_unclean_election_announces_only_its_own_loss(story: Story) -> None:
+    first, second, third = story.replicas
+    for follower in (second, third):
+        story.fault("Stop", follower)
+    for leader, successor, offsets, loss in (
+        (first, second, (1, 2), "offsets 1 to 2"),
+        (second, third, (1,), "offset 1"),
+    ):
+        for offset in offsets:
+            story.write("one tea", -1, offset)
+        story.fault("Crash", leader)
+        story.wait_for_leader(None)
+        story.fault("Restart", successor)
+        story.press("#elect-unclean")
+        story.page.wait_for_selector(
+            f"#sure-about >> text=broker {successor} the leader, and loses the committed {loss}."
+        )
+        story.press("#sure-yes")
+        story.wait_for_leader(successor)
+
+
+def test_lost_quorum_is_explained_above_every_view(page: Any, shot: Callable[[str], None]) -> None:
+    with story_of(page, Cluster(3, topics=["orders"])) as story:
+        leader, follower, _ = story.replicas
+        story.fault("Stop", follower)
+        story.fault("Crash", leader)
+        page.wait_for_selector("#quorum")
+        shot("replicas-without-quorum")
+        page.set_viewport_size({"width": 400, "height": 800})
+        for view in ("events", "cluster", "replicas"):
+            page.click(f'.views [href="#{view}"]')
+            assert f"{min(leader, follower)}" in page.inner_text("#quorum")
+            assert page.is_visible("#quorum")
+
+
+def test_page_does_not_claim_to_know_the_topics_while_all_brokers_are_down(page: Any) -> None:
+    with Cluster(1, topics=["orders"]) as cluster, HttpServer(cluster) as server:
+        cluster.crash(1)
+        page.goto(server.url)
+        for view, line in (("cluster", "no-rows"), ("records", "read-about"), ("replicas", "log-problem")):
+            page.click(f'.views [href="#{view}"]')
+            page.wait_for_selector(f"#{line} >> text=The topics are unknown, because no broker is running.")
+        cluster.restart(1)
+        page.wait_for_selector("#log-title:text-is('orders-0')", timeout=PATIENCE_S * 1_000)
+        leave(page)
+
+
+def test_refused_write_names_its_error_once(page: Any, complaints: list[str]) -> None:
+    with story_of(page, Cluster(2, {"min.insync.replicas": 2}, controllers=1, topics=["orders"])) as story:
+        story.fault("Stop", story.replicas[1])
+        story.press("#log-value")
+        page.wait_for_selector("#log-written >> text=NOT_ENOUGH_REPLICAS")
+        assert page.inner_text("#log-written").count("NOT_ENOUGH_REPLICAS") == 1
+    complaints[:] = [each for each in complaints if "503" not in each]
+
+
+def test_recipe_for_a_lagging_follower_loses_the_record(page: Any) -> None:
+    options = re.search(
+        r"To make a follower lag, run `minikafka up (.+?)`", (ROOT / "docs/console.md").read_text("utf-8")
+    )
+    page.set_default_timeout(PATIENCE_S * 1_000)
+    with running(*options[1].split(), config=()) as up:
+        page.goto(f"{up.url}/#replicas")
+        page.wait_for_selector("#lanes .lane >> nth=2")
+        leader = up.ask("/v1/topics/orders/partitions/0/replicas")["leader"]
+        story = Controls(page)
+        story.cut(leader, *({1, 2, 3} - {leader}))
+        story.write("lost", 1, 0)
+        story.fault("Crash", leader)
+        page.wait_for_selector(f'[data-replica="{leader}"] .entry[data-diverges]')
+        story.press("#log-choice .heal")
+        story.fault("Restart", leader)
+        page.wait_for_selector(f".lost >> text=broker {leader} discarded offset 0")
+        leave(page)
+
+
 def test_long_log_shows_its_end_in_detail_and_joins_narrow_epochs(story: Story) -> None:
     page = story.page
     for broker in story.replicas[1:]:
@@ -233,6 +326,13 @@ def test_transactions_and_groups_are_drawn_and_their_markup_stays_text(
     lane = f'[data-replica="{story.replicas[0]}"]'
     page.wait_for_selector(f'{lane} [data-offset="5"]')
     assert page.locator(f"{lane} .entry").all_text_contents() == ["e0", "e0", "✓e0", "e0", "⊘e0", "e0"]
+    assert page.locator(f"{lane} .entry").evaluate_all("(all) => all.map((each) => each.dataset.transaction)") == [
+        *(None, "committed", None, "aborted", None, "open"),
+    ]
+    aborted = page.locator(f'{lane} [data-offset="3"]')
+    assert aborted.get_attribute("title") == "record of an aborted transaction at offset 3: leader epoch 0, replicated"
+    assert aborted.evaluate("(entry) => getComputedStyle(entry).textDecorationLine") == "line-through"
+    assert "removed by compaction" in page.inner_text("#log-view .key")
     page.wait_for_selector("#readers >> text=last stable offset 5")
     assert page.locator("#readers li").all_text_contents()[1:] == [f"{EVIL} committed 1"]
     shot("replicas-transactions")

@@ -117,6 +117,25 @@ async def test_forecast_of_an_unclean_election_equals_the_loss_in_its_event_and_
     assert re.findall(r"removed the (.*) of orders-0", caplog.text) == ["committed offsets 1 to 3"]
 
 
+@pytest.mark.long
+@pytest.mark.parametrize("written", [0, 1])
+async def test_forecast_of_a_second_election_leaves_out_what_the_first_has_lost(written: int) -> None:
+    async with orders(3) as api:
+        cluster = api.cluster
+        first, second, third = cluster.describe("orders", 0).replicas
+        await cluster.produce("orders", b"kept")
+        await cluster.stop(second)
+        await cluster.stop(third)
+        await cluster.produce("orders", [b"lost at first"] * 3)
+        await take_offline(cluster, first, second)
+        assert (await shown(api))["unclean_election"] == {"leader": second, "lost": [span(1, 4)]}
+        await cluster.elect_leader("orders", 0, unclean=True)
+        for _ in range(written):
+            await cluster.produce("orders", b"lost next")
+        await take_offline(cluster, second, third)
+        assert (await shown(api))["unclean_election"] == {"leader": third, "lost": [span(1, 2)] * written}
+
+
 async def test_forecast_includes_the_committed_records_of_a_replaced_disk() -> None:
     async with orders(2) as api:
         leader, follower = api.cluster.describe("orders", 0).replicas

@@ -2,12 +2,12 @@
 
 Rules of this file
     forecast-equals-loss: The offsets that an unclean election is predicted to lose are the
-        committed offsets in the truncations that follow it.
+        committed offsets in the truncations that follow it, without those of an earlier election.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Reversible
+from collections.abc import Collection, Reversible
 
 from msgspec.structs import replace
 
@@ -16,6 +16,8 @@ from minikafka.core.base.events import Event, LogTruncated, PartitionAdded
 from minikafka.core.base.ids import NO_LEADER, BrokerId, Offset, TopicPartition
 from minikafka.core.metadata.image import MetadataImage
 from minikafka.core.metadata.leadership import change_partition_in_image
+
+_NO_END = 2**63
 
 
 def first_diverging_offset(log: LogOutline, leader: LogOutline) -> Offset | None:
@@ -35,11 +37,19 @@ def unclean_election_winner(image: MetadataImage, partition: TopicPartition) -> 
 
 
 def committed_offsets_missing_from(
-    winner: LogOutline, logs: Iterable[LogOutline], commits: KnownCommits
+    winner: LogOutline, logs: Collection[LogOutline], commits: KnownCommits
 ) -> list[tuple[Offset, Offset]]:
-    """Return the ranges in which `logs` have committed records that `winner` lacks; ends are exclusive."""
+    """Return the ranges in which `logs` have committed records that `winner` lacks; ends are exclusive.
+
+    A replica that has been down since an earlier unclean election still holds the records which that
+    election has lost. So only the records that the last leader had, too, count.
+    """
+    epoch_lists = [*(tuple(log.epochs.entries) for log in logs), *commits.known_epoch_starts(winner)]
+    last_leader = CommitPoint(_NO_END, max(epoch_lists, key=lambda starts: starts[-1:]))
     starts = ((first_diverging_offset(log, winner), log) for log in logs)
-    ranges = sorted((start, commits.committed_end(log)) for start, log in starts if start is not None)
+    ranges = sorted(
+        (start, min(commits.committed_end(log), last_leader.end_in(log))) for start, log in starts if start is not None
+    )
     merged: list[tuple[Offset, Offset]] = []
     for start, end in ranges:
         if merged and start <= merged[-1][1]:

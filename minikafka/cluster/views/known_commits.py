@@ -114,6 +114,10 @@ class KnownCommits(ReplicaKnowledge):
         """Return the end of the records in a log that any replica has seen committed."""
         return max([log.high_watermark, *(point.end_in(log) for point in self._points_of(log))])
 
+    def known_epoch_starts(self, log: LogOutline) -> list[tuple[tuple[LeaderEpoch, Offset], ...]]:
+        """Return the leader epochs that each replica of a log's partition has, or had before it lost its disk."""
+        return [point.epoch_starts for point in self._points_of(log)]
+
     def save(self, running: Mapping[int, object]) -> CommitPoints:
         """Return the points that a copy of the running brokers' logs lacks."""
         for broker_id, broker in self._brokers.items():

@@ -17,6 +17,13 @@ const GROUPS_MAX = 20;
 /** The name and the sign of what an offset contains. */
 export const CONTENTS = { record: ["record", ""], commit: ["commit marker", "✓"], abort: ["abort marker", "⊘"], control: ["control record", "·"] };
 
+const TRANSACTIONS = {
+  committed: "of a committed transaction",
+  aborted: "of an aborted transaction",
+  open: "of an open transaction",
+  unknown: "of a transaction whose end is too far away to look up",
+};
+
 /** Return the number of offsets that fit into the picture one by one. */
 export function detailLimit() {
   const width = byId("log-axis").clientWidth || byId("main").clientWidth / 2;
@@ -146,11 +153,11 @@ function describeLog(log, { leader, unclean_election: election }) {
 }
 
 /** Return the look of the records from an offset on, and the words for it. */
-function look(log, offset, epoch, lastEpoch = epoch) {
+function look(log, offset, epoch, lastEpoch = epoch, committed = "committed") {
   const isUncommitted = offset >= log.committed_end_offset;
   const diverges = offset >= (log.diverging_offset ?? Infinity);
   const epochs = epoch === lastEpoch ? `epoch ${epoch}` : `epochs ${epoch} to ${lastEpoch}`;
-  const words = `leader ${epochs}, ${isUncommitted ? "not " : ""}committed${diverges ? ", diverges" : ""}`;
+  const words = `leader ${epochs}, ${isUncommitted ? "not " : ""}${committed}${diverges ? ", diverges" : ""}`;
   const hue = epoch === lastEpoch ? epoch % HUES : "mixed";
   return [{ "data-hue": hue, "data-uncommitted": isUncommitted, "data-diverges": diverges }, words];
 }
@@ -183,15 +190,16 @@ function stretches(log, axis) {
 }
 
 function entries(log) {
-  return (log.entries ?? []).map(({ offset, leader_epoch: epoch, content }, index, all) => {
-    const [attributes, words] = look(log, offset, epoch);
+  return (log.entries ?? []).map(({ offset, leader_epoch: epoch, content, transaction }, index, all) => {
+    // Beside the state of a transaction, "committed" would have two meanings.
+    const [attributes, words] = look(log, offset, epoch, epoch, transaction ? "replicated" : "committed");
     const [name, sign] = CONTENTS[content];
-    const title = `${name} at offset ${count(offset)}: ${words}`;
+    const title = `${name}${transaction ? ` ${TRANSACTIONS[transaction]}` : ""} at offset ${count(offset)}: ${words}`;
     // Tab stops once in each log, and the arrow keys move within it.
     const tabindex = index === all.length - 1 ? 0 : -1;
     return {
       key: offset, tag: "button", from: offset, to: offset + 1, text: `${sign}e${epoch}`,
-      attributes: { ...attributes, class: "entry", type: "button", "data-offset": offset, title, "aria-label": title, tabindex },
+      attributes: { ...attributes, class: "entry", type: "button", "data-offset": offset, "data-transaction": transaction, title, "aria-label": title, tabindex },
     };
   });
 }

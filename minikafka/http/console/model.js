@@ -77,6 +77,12 @@ export class Model {
     return [...this.topics.keys()].sort();
   }
 
+  /** Return why there are no topics to show, if it is that no broker can report them; else null. */
+  get whyTopicsAreUnknown() {
+    const isKnown = this.topics.size > 0 || [...this.brokers.values()].some((broker) => broker.state !== "down");
+    return isKnown ? null : "The topics are unknown, because no broker is running. Restart one under “Cluster”.";
+  }
+
   brokerIds() {
     return [...this.brokers.keys()].sort((a, b) => a - b);
   }

@@ -14,9 +14,9 @@ export function notice(text, tone = "plain") {
   setTimeout(() => said.remove(), SHOWN_MS);
 }
 
-/** Return the text of an error. */
+/** Return the text of an error, in which its name appears once. */
 export function errorText(error) {
-  return `${error.name}: ${error.message}`;
+  return error.message.includes(error.name) ? error.message : `${error.name}: ${error.message}`;
 }
 
 /** Run a button's action. Show an error; show a success too if `tell` is true. */

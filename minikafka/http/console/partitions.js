@@ -104,6 +104,7 @@ export class Partitions {
   }
 
   #emptyMessage(filter, troubled) {
+    if (this.#model.whyTopicsAreUnknown) return this.#model.whyTopicsAreUnknown;
     if (filter !== "") return "No topic matches the filter.";
     if (troubled) return "No problems: every partition has a leader, and all replicas are in sync.";
     return "There are no topics yet. Use “New topic”, or produce to a topic to create it.";

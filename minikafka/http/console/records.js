@@ -79,7 +79,7 @@ export class Records {
     }
     this.#updateControls();
     byId("write").disabled = names.length === 0;
-    if (names.length === 0) showLine("read-about", "There are no topics yet.");
+    if (names.length === 0) showLine("read-about", this.#model.whyTopicsAreUnknown ?? "There are no topics yet.");
     else if (this.#wanted !== null) showLine("read-about", `There is no topic ${this.#wanted.topic}.`, true);
     else if (wanted !== null || this.#search?.topic !== byId("topic").value) this.#read();
   }

@@ -80,7 +80,7 @@ export class Replicas {
 
   async #poll() {
     if (document.body.dataset.view !== "replicas") return;
-    if (this.#topic === null) return this.#showProblem("There are no topics yet.");
+    if (this.#topic === null) return this.#showProblem(this.#model.whyTopicsAreUnknown ?? "There are no topics yet.");
     // The model has no topics if the page was loaded while all brokers were down.
     const isMissing = this.#model.topics.size > 0 && this.#model.partition(this.#topic, this.#number) === undefined;
     if (isMissing) return this.#showProblem(`There is no partition ${this.#name}.`, true);
