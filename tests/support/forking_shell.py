@@ -7,10 +7,10 @@ import importlib
 import json
 import os
 import sys
+from contextlib import suppress
+from pathlib import Path
 
 from minikafka.cli import main
-
-COMMON_MODULES = ("cli.serving.up", "cli.data.target", "cli.detached.repeated_start", "cli.control.running_cluster")
 
 
 def start(folder, arguments, output):
@@ -24,14 +24,28 @@ def start(folder, arguments, output):
             os.dup2(os.open(f"{output}.{descriptor}", os.O_WRONLY | os.O_CREAT | os.O_TRUNC), descriptor)
         code = main(arguments)
         sys.stdout.flush()
+        Path(f"{output}.modules").write_text("\n".join(sys.modules))
     finally:
         os._exit(code)
 
 
+def wait(child, output):
+    code = os.waitstatus_to_exitcode(os.waitpid(child, 0)[1])
+    with suppress(FileNotFoundError):  # it was killed
+        for name in Path(f"{output}.modules").read_text().splitlines():
+            if name not in sys.modules:
+                with suppress(ImportError):
+                    importlib.import_module(name)
+    return code
+
+
 if __name__ == "__main__":
-    for name in COMMON_MODULES:
-        importlib.import_module(f"minikafka.{name}")
+    outputs = {}
     print(json.dumps(sys.modules["minikafka"].__file__), flush=True)
     for request in map(json.loads, sys.stdin):
-        answer = os.waitstatus_to_exitcode(os.waitpid(request["wait"], 0)[1]) if "wait" in request else start(**request)
+        if "wait" in request:
+            answer = wait(request["wait"], outputs.pop(request["wait"]))
+        else:
+            answer = start(**request)
+            outputs[answer] = request["output"]
         print(json.dumps(answer), flush=True)
