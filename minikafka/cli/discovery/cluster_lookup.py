@@ -40,16 +40,11 @@ from minikafka.cli.discovery.project_state import (
     current_project,
     foreground_clusters,
 )
-from minikafka.cli.settings.up_options import (
-    BROKERS_VARIABLE,
-    CONFIG_VARIABLE,
-    HTTP_VARIABLE,
-    REGISTRY_VARIABLE,
-    TOKEN_VARIABLE,
-)
+from minikafka.cli.settings.up_options import TOKEN_VARIABLE
 from minikafka.cli.terminal.failures import ClusterUnreachable, CommandFailed, translate_errors
 from minikafka.cli.terminal.output import print_to_stderr
 from minikafka.cli.terminal.running import yield_elapsed_seconds_until_timeout
+from minikafka.core.base.cluster_variables import BROKERS_VARIABLE, CONFIG_VARIABLE, HTTP_VARIABLE, REGISTRY_VARIABLE
 from minikafka.system import join_shell_command
 
 if TYPE_CHECKING:

@@ -16,14 +16,9 @@ from typing import Any, NamedTuple
 from msgspec import Struct
 
 from minikafka.cli.settings.up_help import BROKER_HELP, RUN_HELP, UP_HELP, Help
-from minikafka.core.base import cluster_variables
 
 TOKEN_VARIABLE = "MINIKAFKA_HTTP_TOKEN"
 """Variable with the token of the HTTP API. Other users of a machine can see options."""
-BROKERS_VARIABLE = cluster_variables.BROKERS_VARIABLE
-CONFIG_VARIABLE = cluster_variables.CONFIG_VARIABLE
-HTTP_VARIABLE = cluster_variables.HTTP_VARIABLE
-REGISTRY_VARIABLE = cluster_variables.REGISTRY_VARIABLE
 DOCKER_HOST_NAME = "host.docker.internal"
 
 _SPELLINGS = {
