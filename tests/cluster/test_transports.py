@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 from typing import Any
 
+import psutil
 import pytest
 
 from minikafka import AsyncCluster, ErrorCode, KafkaError
@@ -13,6 +14,7 @@ from minikafka.broker.net.network import Transport
 from minikafka.broker.own_tasks import hidden_tasks
 from minikafka.core.wire.shapes import build_request
 from minikafka.core.wire.versions import ApiKey
+from minikafka.system import tcp_connections
 
 both = pytest.mark.parametrize("transport", ["memory", "tcp"])
 
@@ -120,3 +122,19 @@ async def test_cluster_with_cut_links_closes_at_once(transport: Transport, alone
     await asyncio.wait_for(cluster.close(), SOON_S)
     assert len(asyncio.all_tasks()) == 1
     assert hidden_tasks(asyncio.get_running_loop()) == []
+
+
+@pytest.mark.parametrize("turns", range(4, 12))
+async def test_cancelled_restart_leaves_no_listener_behind(turns: int) -> None:
+    def listeners() -> set[object]:
+        return {each.laddr for each in tcp_connections(psutil.Process()) if each.status == psutil.CONN_LISTEN}
+
+    before = listeners()
+    async with AsyncCluster(3, transport="tcp") as cluster:
+        await cluster.crash(3)
+        restart = asyncio.create_task(cluster.restart(3))
+        for _ in range(turns):
+            await asyncio.sleep(0)
+        restart.cancel()
+        await asyncio.wait([restart])
+    assert listeners() <= before

@@ -99,7 +99,15 @@ async def create_server(
         create = MethodType(with_globals(type(loop).create_server, socket=socket), loop)
     elif sock is not None:
         sock = as_standard_socket(sock)  # uvloop would close the descriptor of any other class twice
-    return await create(protocol, host, port, sock=sock, backlog=BACKLOG, start_serving=accept_now)
+    # asyncio suspends once after it has begun to serve, and a cancellation there would lose the server.
+    server = await create(protocol, host, port, sock=sock, backlog=BACKLOG, start_serving=False)
+    try:
+        if accept_now:
+            await server.start_serving()
+    except BaseException:
+        server.close()
+        raise
+    return server
 
 
 def _disable_nagle(listener: socket.socket) -> None:
