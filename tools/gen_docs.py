@@ -1,6 +1,6 @@
 """Writes the documents that are made from code or from recorded results.
 
-These are all pages in docs/reference/, docs/maintainers/mutations.md, the marked tables of docs/http.md, and the figures
+These are all pages in docs/reference/, docs/maintainers/mutations.md, and the figures
 of README.md and benchmarks/README.md, which come from the record of `make release-check`.
 
 python tools/gen_docs.py            write what is stale
@@ -21,7 +21,7 @@ from minikafka.core.wire.releases import get_release
 from minikafka.core.wire.versions import ApiKey
 from minikafka.selftest.mutations.all_mutations import MUTATIONS
 from tools.coverage_page import coverage_document
-from tools.generated_tables import events_page, faults_page, options_page, with_current_tables
+from tools.generated_tables import events_page, faults_page, options_page, routes_page
 from tools.mutation_scores import SearchResult, render_scores_document
 from tools.readme_figures import with_figures
 from tools.reference import cluster_reference, simulation_reference
@@ -117,7 +117,6 @@ def stale_documents(root: Path) -> list[tuple[Path, str]]:
     wanted = [
         (root / "README.md", with_figures((ROOT / "README.md").read_text("utf-8"), record)),
         (root / "benchmarks" / "README.md", with_results(PAGE.read_text("utf-8"), record.values())),
-        (root / "docs" / "http.md", with_current_tables((ROOT / "docs" / "http.md").read_text("utf-8"))),
         (root / "docs" / "maintainers" / "mutations.md", mutations_document()),
         (reference / "apis.md", apis_document()),
         (reference / "cluster.md", cluster_reference()),
@@ -126,6 +125,7 @@ def stale_documents(root: Path) -> list[tuple[Path, str]]:
         (reference / "faults.md", faults_page()),
         (reference / "options.md", options_page()),
         (reference / "reliability-matrix.md", matrix_document()),
+        (reference / "routes.md", routes_page()),
         (reference / "simulation.md", simulation_reference()),
     ]
     return [(path, text) for path, text in wanted if not path.exists() or path.read_text("utf-8") != text]

@@ -1,7 +1,4 @@
-"""Renders the tables of faults, events, options, routes and metrics.
-
-A page marks the place of a table with a line such as `<!-- make docs writes this table: routes -->`.
-"""
+"""Renders the reference pages that consist of tables: faults, events, options, and routes with metrics."""
 
 from __future__ import annotations
 
@@ -21,16 +18,9 @@ from minikafka.http.broker_fault_routes import FAULT_ROUTES
 from minikafka.http.metrics import METRICS
 from minikafka.http.route_table import ROUTES
 
-__all__ = ["events_page", "faults_page", "options_page", "with_current_tables"]
+__all__ = ["events_page", "faults_page", "options_page", "routes_page"]
 
-_MARKED_TABLE = re.compile(r"^(<!-- make docs writes this table: (.+) -->\n\n)(?:\|.*\n)*", re.MULTILINE)
 _CODE_IN_HELP = re.compile(r"`[^`]+`|--[a-z-]+|\b[A-Z]+_[A-Z_]*\*?|\S+=\S*[\w}]|::1?")
-
-
-def with_current_tables(page: str) -> str:
-    """Return the text of a page, with each marked table as the code defines it."""
-    return _MARKED_TABLE.sub(lambda match: match[1] + _TABLES[match[2]](), page)
-
 
 FAULTS_PAGE = """\
 # Reference: faults
@@ -62,6 +52,19 @@ OPTIONS_PAGE = """\
 
 Made from `--help` by `tools/gen_docs.py`; do not edit. [Command line](../command-line.md) explains the commands.
 """
+
+ROUTES_PAGE = """\
+# Reference: HTTP routes
+
+Made from the table of routes by `tools/gen_docs.py`; do not edit. [HTTP API](../http.md) explains how to use these.
+Further routes inject [faults](faults.md), and [wait or change the brokers](../other-languages.md#wait).
+
+{routes}
+## Metrics
+
+Each metric has the labels that apply to it: `broker`, `topic`, `partition`, `group`, `user`, `client`, `route` and `status`.
+
+{metrics}"""
 
 _WORDS_FOR_REASON: Mapping[str, Callable[[Any], str]] = {
     "broker": lambda reason: event_reasons.describe_broker_change(reason, 9_000),
@@ -118,6 +121,11 @@ def options_page() -> str:
     return OPTIONS_PAGE + "".join(f"\n## `{command}`\n\n{_options(command)}" for command in ("up", "matrix", "check"))
 
 
+def routes_page() -> str:
+    """Return the whole text of docs/reference/routes.md."""
+    return ROUTES_PAGE.format(routes=_routes(), metrics=_metrics())
+
+
 def _routes() -> str:
     """Leave out the routes of faults and waits, which their own pages list beside the commands."""
     rows = []
@@ -150,9 +158,3 @@ def _table(titles: Sequence[str], rows: Iterable[Sequence[str]]) -> str:
 
 def _row(cells: Sequence[str]) -> str:
     return "| " + " | ".join(cell.replace("|", r"\|") for cell in cells) + " |\n"
-
-
-_TABLES: Mapping[str, Callable[[], str]] = {
-    "routes": _routes,
-    "metrics": _metrics,
-}
