@@ -382,7 +382,6 @@ class Ledger:
         numbers = account.numbers[key]
         jumps = account.jumps[partition]
         reason = account.owners.update_position_and_get_rewind_reason(member, partition, run)
-        again = None
         for again in numbers.ranges_within(run.first, run.first + run.count):
             account.again[key].add(again.start, len(again))
             account.first_repeat = account.first_repeat or (key, again.start, run.at_s, member)
@@ -395,12 +394,12 @@ class Ledger:
             if len(jumps) > _JUMPS_MAX:  # each marker of a transaction makes one
                 jumps[:] = [jumps[0]._replace(end=run.offset)]
             jumps.append(SkippedRange(run.position, account.kills))
-        due_s = max(self._record_wait(account, key, run, is_repeat=again is not None), plan.start)
+        due_s = max(self._record_wait(account, key, run), plan.start)
         account.repeats[-1] += numbers.add(run.first, run.count)
         self._advance_group_position(plan.group, partition, run.position, run.count, (due_s, run.at_s))
 
-    def _record_wait(self, account: GroupAccount, key: StreamKey, run: ProcessedRun, *, is_repeat: bool) -> float:
-        """Count the latency of processed records; return since when their partition has had one due."""
+    def _record_wait(self, account: GroupAccount, key: StreamKey, run: ProcessedRun) -> float:
+        """Count the latency of records that are new to the group; return since when their partition has had one due."""
         _, partition = key
         stream = self.streams.get(key)
         if stream is None:
@@ -409,9 +408,9 @@ class Ledger:
         planned_s = stream.planned_s(run.first)
         account.first_planned_s = min(account.first_planned_s, planned_s)
         account.latency_min_s = min(account.latency_min_s, run.at_s - planned_s)
-        if not is_repeat and planned_s >= self._experiment.warm_up:
-            span = range(run.first, run.first + run.count)
-            account.latencies.add(latencies_ms_with_counts(run.at_s, stream.planned_s, span, stream.spacing_s))
+        for span in account.numbers[key].gaps_within(run.first, run.first + run.count):
+            if stream.planned_s(span.start) >= self._experiment.warm_up:
+                account.latencies.add(latencies_ms_with_counts(run.at_s, stream.planned_s, span, stream.spacing_s))
         next_number = account.numbers[key].end
         oldest_s = planned_s if stream.siblings or next_number >= run.first else stream.planned_s(next_number)
         return max(account.processed_s.get(partition, 0.0), oldest_s)

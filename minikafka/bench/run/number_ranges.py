@@ -57,12 +57,16 @@ class NumberRanges:
         for index in range(bisect_right(self._ends, first), bisect_left(self._starts, end)):
             yield range(max(first, self._starts[index]), min(end, self._ends[index]))
 
+    def gaps_within(self, first: int, end: int) -> Iterator[range]:
+        """Yield the numbers from `first` to before `end` that the set lacks."""
+        for taken in (*self.ranges_within(first, end), range(end, end)):
+            if taken.start > first:
+                yield range(first, taken.start)
+            first = taken.stop
+
     def __sub__(self, other: NumberRanges) -> NumberRanges:
         rest = NumberRanges()
         for own in self:
-            first = own.start
-            for taken in (*other.ranges_within(own.start, own.stop), range(own.stop, own.stop)):
-                if taken.start > first:
-                    rest.add(first, taken.start - first)
-                first = taken.stop
+            for gap in other.gaps_within(own.start, own.stop):
+                rest.add(gap.start, len(gap))
         return rest
