@@ -55,7 +55,9 @@ class Rates:
         first_s = account.first_s or 0.0
         if all(plan.start for plan in plans):
             # A late group shows how fast it works off its backlog, unless it has then followed its input.
-            follows_input = keeps_up and any((plan.stop or self._end_s) > first_s for plan in inputs)
+            usual_lag = sum(max(plan.rate, plan.transaction_records or 0) for plan in inputs)
+            has_caught_up = keeps_up or account.lag_at_end <= usual_lag
+            follows_input = has_caught_up and any((plan.stop or self._end_s) > first_s for plan in inputs)
             return min(first_s, account.first_planned_s) if follows_input else first_s
         if inputs:
             return min(account.first_planned_s, *(plan.start for plan in inputs))
