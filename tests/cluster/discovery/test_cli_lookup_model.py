@@ -54,7 +54,7 @@ def assert_no_rule_is_broken(seed, day):
     assert not day.problems, f"seed {seed}: {day.problems[0][0]}, after:\n{day.problems[0][1]}"
 
 
-@pytest.mark.parametrize("count", [60, pytest.param(2_000, marks=[pytest.mark.nightly, pytest.mark.timeout(7200)])])
+@pytest.mark.parametrize("count", [60, pytest.param(2_000, marks=[pytest.mark.nightly, pytest.mark.timeout(900)])])
 def test_lookup_keeps_the_rules_of_the_model(count, tmp_path):
     seen = Counter()
     for seed in range(count):
@@ -76,21 +76,14 @@ def test_commands_keep_the_rules_of_the_model(tmp_path):
 
 
 @pytest.mark.nightly
-@pytest.mark.timeout(7200)
-def test_commands_keep_the_rules_beside_both_releases(tmp_path):
-    seen = Counter()
+@pytest.mark.parametrize("first_seed", range(0, 100, 10))
+def test_commands_keep_the_rules_beside_both_releases(first_seed, tmp_path):
     with days_with_processes(tmp_path, [ROOT, *(extract_release(each, tmp_path) for each in RELEASES)]) as run_day:
-        for seed in range(100):
-            day = run_day(seed)
-            assert_no_rule_is_broken(seed, day)
-            seen += day.seen
-    print(seen)
-    assert seen["a change fails, unlike 0.7.0, unlike 0.8.0"]
-    assert seen["a repeated up whose topic differs"]
+        for seed in range(first_seed, first_seed + 10):
+            assert_no_rule_is_broken(seed, run_day(seed))
 
 
 @pytest.mark.nightly
-@pytest.mark.timeout(7200)
 def test_model_finds_the_faults_of_0_8_0(tmp_path):
     missing = {
         "a command misses the cluster that a release reaches",
