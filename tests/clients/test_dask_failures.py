@@ -99,12 +99,12 @@ def test_trials_run_all_seeds_if_a_worker_is_killed(dask: DaskProcesses, tmp_pat
 
 def test_experiment_has_the_local_results_if_a_worker_is_killed(dask: DaskProcesses, tmp_path: Path) -> None:
     local = subprocess.check_output([sys.executable, "-m", "minikafka", *BENCH], cwd=tmp_path, text=True)
-    assert run_and_kill(dask, BENCH, "row_process", tmp_path)[:2] == (0, local)
+    assert run_and_kill(dask, BENCH, "minikafka.sim.runner", tmp_path)[:2] == (0, local)
 
 
 @pytest.mark.parametrize(
     ("arguments", "module"),
-    [(CHECK, PROGRAM), (TRIALS, "minikafka.sim.runner"), (BENCH, "row_process")],
+    [(CHECK, PROGRAM), (TRIALS, "minikafka.sim.runner"), (BENCH, "minikafka.sim.runner")],
     ids=["check", "trials", "bench"],
 )
 def test_error_names_a_scheduler_that_has_died(
