@@ -100,7 +100,7 @@ def test_pause_that_the_run_cuts_short_is_marked_everywhere_and_meets_only_a_low
     output = capsys.readouterr().out
     assert f"\t{shown}\t" in output
     assert output.count("raise the file's seconds") == 2
-    assert f"at least </span>{shown}" in (tmp_path / "a.html").read_text("utf-8")
+    assert f">at least {shown}<" in (tmp_path / "a.html").read_text("utf-8")
     chart = (tmp_path / "a.svg").read_text("utf-8")
     assert chart.count('class="at-least"') >= 2
     assert "end of the load; the run repairs the faults" in chart
