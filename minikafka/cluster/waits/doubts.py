@@ -6,7 +6,7 @@ from collections import deque
 
 from minikafka.core.base.logs import BrokerLogger
 
-logger = BrokerLogger(__name__)
+logger = BrokerLogger("minikafka.cluster.waits.waits")  # users filter by this released name
 
 _DOUBTS_MAX = 100
 _doubts: deque[str] = deque(maxlen=_DOUBTS_MAX)
