@@ -87,7 +87,7 @@ def test_one_run_can_be_repeated_alone(run, capsys):
 
 
 @pytest.mark.long
-def test_pause_that_the_run_cuts_short_is_marked_everywhere_and_meets_only_a_lower_limit(run, capsys, tmp_path):
+def test_pause_that_outlasts_the_load_is_reported_as_a_lower_bound_and_fails_an_upper_limit(run, capsys, tmp_path):
     text = f'{CUT_FOLLOWER}[sweep]\n"cluster.config.replica.lag.time.max.ms" = [2000, 60000, 120000]\n'
     text += '[expect]\nlongest_pause_s = ">= 1, <= 50"\n'
     files = [f"--report={tmp_path / 'a.html'}", f"--chart={tmp_path / 'a.svg'}"]

@@ -23,7 +23,7 @@ def test_times_and_rates_of_a_drawn_file_follow_from_its_records(seed):
 
 
 @pytest.mark.long
-def test_producer_that_stays_down_does_not_make_the_figures_of_others_lower_bounds():
+def test_only_its_own_pause_is_a_lower_bound_if_a_producer_stays_down():
     producers = [{"name": name, "topic": "orders", "rate": 3} for name in ("dying", "healthy")]
     tables = {
         "seconds": 6,
