@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import json
+import re
 import signal
 import tracemalloc
 from pathlib import Path
@@ -43,8 +44,13 @@ def cluster(request):
                 yield existing
 
 
+def starts_of(service):
+    """Count only whole lines, because `print` can write the line break separately, after a signal has arrived."""
+    return len(re.findall(r"ready\r?\n", service.output))
+
+
 def wait_until_ready(cluster, service, times=1):
-    cluster.wait_until(lambda: service.output.count("ready") == times, LONG_S)
+    cluster.wait_until(lambda: starts_of(service) == times, LONG_S)
 
 
 def seen_by_command(cluster, *arguments, **options):
@@ -269,9 +275,9 @@ def test_cluster_with_files_restarts_a_service_without_its_clock(tmp_path):
 
 async def use_async_service(kafka, mark):
     async with kafka.service(python(LAUNCHER, *python(WORKER, mark))) as service:
-        await kafka.wait_until(lambda: "ready" in service.output, LONG_S)
+        await kafka.wait_until(lambda: starts_of(service), LONG_S)
         await service.restart()
-        await kafka.wait_until(lambda: service.output.count("ready") == 2, LONG_S)
+        await kafka.wait_until(lambda: starts_of(service) == 2, LONG_S)
     assert processes_with(mark) == []
     async with kafka.service(FAILS) as service:
         with pytest.raises(RuntimeError, match=FAILURE):
@@ -299,7 +305,7 @@ async def test_cancelled_block_leaves_no_process(tmp_path):
     async with AsyncCluster(1) as kafka:
         service = kafka.service(python(LAUNCHER, *python(WORKER, tmp_path)))
         task = asyncio.create_task(run(service))
-        await kafka.wait_until(lambda: "ready" in service.output, LONG_S)
+        await kafka.wait_until(lambda: starts_of(service), LONG_S)
         task.cancel()
         with pytest.raises(asyncio.CancelledError):
             await task
