@@ -1,4 +1,4 @@
-"""What every test gets: a shuffled order, seeded Hypothesis, and a check for leftover tasks.
+"""What every test gets: a shuffled order, seeded Hypothesis, patient waits, and a clean-up after its module.
 
 pytest-asyncio runs `async def` tests, pytest-timeout ends hangs, and pytest-xdist shares a run among
 processes. Their settings are in pyproject.toml.
@@ -13,7 +13,7 @@ import os
 import random
 import signal
 import sys
-from collections.abc import AsyncIterator, Generator, Iterator
+from collections.abc import AsyncIterator, Awaitable, Generator, Iterator
 from pathlib import Path
 
 import hypothesis
@@ -21,10 +21,16 @@ import pytest
 import pytest_asyncio
 from hypothesis.internal.conjecture import providers
 
+from minikafka import Cluster
 from minikafka.broker.own_tasks import hidden_tasks
+from minikafka.cluster.lingering import close_lingering_clusters
+from minikafka.cluster.polling import Condition
+from minikafka.cluster.waits.waits import Waits
 
 if "tests.support" not in sys.modules:  # it is, in the projects that tests of this file run
     pytest.register_assert_rewrite("tests.support")
+
+from tests.support.patience import PATIENCE_S
 
 # Dozens of tests start Python again. Without stored bytecode (PYTHONDONTWRITEBYTECODE) each of
 # those processes compiles the whole package, which is most of its time. git ignores the files.
@@ -116,15 +122,38 @@ def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item
 
 
 @pytest.fixture(autouse=True, scope="module")
-def _older_objects_are_not_looked_through() -> Iterator[None]:
-    """Keep the objects from before a module out of the garbage collections of its tests.
+def _module_cleans_up_after_itself() -> Iterator[None]:
+    """Free the garbage of a module and close its lingering clusters, so that neither disturbs another module.
 
-    Thousands of collected tests make each collection take half a second, and many tests collect.
-    Older garbage is collected after the module.
+    Older objects stay out of the collections. Thousands of collected tests would make each take half a second.
     """
     gc.freeze()
     yield
+    gc.collect()  # first, because a consumer that is freed needs its cluster
+    close_lingering_clusters()
     gc.unfreeze()
+
+
+@pytest.fixture(autouse=True, scope="module")
+def _waits_in_real_time_are_patient() -> Iterator[None]:
+    """Give a wait without a timeout the suite's patience, because a busy machine can reach the default of 10 s.
+
+    Waits in virtual time keep the default. So do the cluster's own steps, the recipes and all other processes.
+    """
+    wait_in_loop, wait_in_thread = Waits._wait_for, Cluster._wait_in_this_thread
+
+    def patient_in_loop(waits: Waits, condition: Condition, timeout: float | None, *more: float) -> Awaitable[None]:
+        is_patient = timeout is None and not waits._brokers.is_simulated
+        return wait_in_loop(waits, condition, PATIENCE_S if is_patient else timeout, *more)
+
+    def patient_in_thread(cluster: Cluster, condition: Condition, timeout: float | None) -> None:
+        __tracebackhide__ = True
+        wait_in_thread(cluster, condition, PATIENCE_S if timeout is None else timeout)
+
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr(Waits, "_wait_for", patient_in_loop)
+        patch.setattr(Cluster, "_wait_in_this_thread", patient_in_thread)
+        yield
 
 
 @pytest.hookimpl(wrapper=True)

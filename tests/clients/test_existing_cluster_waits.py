@@ -13,6 +13,7 @@ from minikafka import Cluster
 from minikafka.cluster.remote import remote_groups
 from minikafka.cluster.remote.existing_cluster import ExistingCluster
 from tests.support.late_reader_suite import LATE_READERS
+from tests.support.logs import own_messages
 from tests.support.offset_commits import commit_offset
 from tests.support.patience import PATIENCE_S
 
@@ -52,7 +53,7 @@ def test_group_without_offsets_gets_time_for_its_positions(kafka, existing, prot
         began = time.monotonic()
         existing.wait_for_group("billing", timeout=PATIENCE_S)
         assert time.monotonic() - began >= remote_groups.SETTLE_S
-        assert not caplog.messages
+        assert not own_messages(caplog)
 
         existing.wait_for_group("billing", timeout=0)
         assert "may not have their positions yet" in caplog.text

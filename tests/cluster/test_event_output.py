@@ -7,6 +7,7 @@ import sys
 import pytest
 
 from minikafka import Cluster
+from tests.support.logs import own_messages
 
 
 def test_cluster_without_a_fault_logs_nothing_at_info(caplog):
@@ -18,7 +19,7 @@ def test_cluster_without_a_fault_logs_nothing_at_info(caplog):
         cluster.delete_topic("orders")
         assert cluster.events.filter(kind="topic_deleted")
         cluster.restore(snapshot)
-    assert caplog.messages == []
+    assert own_messages(caplog) == []
 
 
 def test_restore_clears_the_history_and_silences_the_log_again(caplog):
@@ -27,13 +28,13 @@ def test_restore_clears_the_history_and_silences_the_log_again(caplog):
         snapshot = cluster.snapshot()
         leader = cluster.leader("orders", 0)
         cluster.stop(leader)
-        assert caplog.messages[0] == f"broker {leader} began to shut down; it was the leader of orders-0"
+        assert own_messages(caplog)[0] == f"broker {leader} began to shut down; it was the leader of orders-0"
         assert f"orders-0: broker {leader} left the ISR" in str(cluster.events)
         caplog.clear()
         cluster.restore(snapshot)
         assert str(cluster.events) == "no events"
         cluster.add_broker()
-    assert caplog.messages == []
+    assert own_messages(caplog) == []
 
 
 def run_with_fault(*options):

@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING
 import pytest
 
 from tests.support.patience import PATIENCE_S
-from tests.support.process import live_tasks, needs_proc, open_sockets, thread_names
+from tests.support.process import live_tasks, needs_proc, no_thread_left, open_sockets
 
 if TYPE_CHECKING:
     from minikafka import Cluster
@@ -28,11 +28,11 @@ def addresses() -> Iterator[list[str]]:
 
     Set up before the fixture `kafka`, thus asked after its end.
     """
-    threads, sockets, tasks = thread_names(), open_sockets(), live_tasks()
+    sockets, tasks = open_sockets(), live_tasks()
     used: list[str] = []
-    yield used
+    with no_thread_left():
+        yield used
     # Only additions are leaks: what an earlier test has left behind may end at any time.
-    assert not Counter(thread_names()) - Counter(threads)
     assert not Counter(live_tasks()) - Counter(tasks)
     assert not open_sockets() - sockets
     assert used, "the test said nothing of its brokers"

@@ -12,6 +12,7 @@ from confluent_kafka import Consumer, TopicPartition
 
 from minikafka import Cluster
 from minikafka.cluster import brokers
+from tests.support.logs import own_messages
 from tests.support.mishaps import empty
 from tests.support.patience import PATIENCE_S, until
 from tests.support.running_up import running
@@ -202,7 +203,7 @@ def test_restart_warns_about_options_that_stored_data_overrides(tmp_path, caplog
     assert "--entity-default --add-config min.insync.replicas" in caplog.text
     caplog.clear()
     with Cluster(data=tmp_path, config={**config, "offsets.topic.num.partitions": 7}):
-        [note] = caplog.messages
+        [note] = own_messages(caplog)
     assert "__consumer_offsets was created with 5" in note
 
 
@@ -226,7 +227,7 @@ def test_restart_after_ten_days_logs_the_retention_configs_that_keep_records_and
     with Cluster(data=tmp_path, config=config) as cluster, group(cluster) as consumer:
         assert consumer.committed([TopicPartition("orders", 0)])[0].offset == 1
         assert len(cluster.records("orders")) == 1
-    assert not caplog.messages
+    assert not own_messages(caplog)
 
 
 def test_existing_data_in_a_folder_named_tilde_still_opens(tmp_path, monkeypatch):

@@ -8,6 +8,7 @@ import threading
 import pytest
 
 from minikafka import AsyncCluster, Client, Cluster, SyncClient
+from tests.support.process import no_thread_left
 
 
 def public_names(kind: type) -> dict[str, list[str]]:
@@ -29,8 +30,7 @@ def test_synchronous_classes_mirror_the_asynchronous_api(sync: type, of: type) -
 
 
 def test_synchronous_cluster_works_end_to_end_and_leaks_no_thread() -> None:
-    before = threading.active_count()
-    with Cluster(brokers=3) as cluster:
+    with no_thread_left(), Cluster(brokers=3) as cluster:
         cluster.create_topic("orders", partitions=2)
         client = cluster.client()
         assert client.produce("orders", 1, [b"a"]).base_offset == 0
@@ -43,7 +43,6 @@ def test_synchronous_cluster_works_end_to_end_and_leaks_no_thread() -> None:
         cluster.network.partition({1}, {2, 3}, oneway=True)
         cluster.network.heal()
         cluster.delete_topic("orders")
-    assert threading.active_count() == before
 
 
 def test_wait_until_predicate_runs_in_the_callers_thread_and_may_call_the_cluster() -> None:

@@ -14,6 +14,7 @@ from minikafka.core.log.damage.damage_scan import valid_batches
 from minikafka.core.wire.versions import ApiKey
 from minikafka.sim.scenario import run
 from minikafka.system import shell_command_to_delete
+from tests.support.logs import own_messages
 
 VALUES = [b"%03d" % number * 100 for number in range(12)]
 LOG = f"t-0/{0:020}.log"
@@ -181,7 +182,7 @@ def test_deleting_an_unrepairable_range_loses_only_the_damaged_record(caplog):
         only.restart()
         await s.sleep(15)
         [name] = (name for name in only.disk.list("t-0/") if name.endswith(".damaged"))
-        assert caplog.messages[-1].endswith(shell_command_to_delete([name]))
+        assert own_messages(caplog)[-1].endswith(shell_command_to_delete([name]))
         await only.stop()
         only.disk.lose(name)
         return await values(s)
@@ -204,7 +205,7 @@ def test_replica_restored_from_an_old_backup_waits_for_its_peer_or_an_unclean_el
         restore(last, backup)
         last.restart()
         await s.sleep(15)
-        assert "waiting for broker 2, which may have newer records of t-0" in caplog.messages[-1]
+        assert "waiting for broker 2, which may have newer records of t-0" in own_messages(caplog)[-1]
         request = fetch_request({TopicPartition("t", 0): len(VALUES) + 1}, 0)
         response = await s.cluster.client().call(last.id, ApiKey.FETCH, 12, request)
         assert response.topics[0].partitions[0].error_code == ErrorCode.NOT_LEADER_OR_FOLLOWER

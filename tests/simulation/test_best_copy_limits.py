@@ -14,6 +14,7 @@ from tests.simulation.test_best_copy import (
     fill,
     outcome,
 )
+from tests.support.logs import own_messages
 
 UNCLEAN = {"unclean.leader.election.enable": True}
 SESSION_S = 11
@@ -102,7 +103,7 @@ def test_partition_has_no_leader_while_its_killed_last_replica_waits(caplog, rel
         await start(s, 2)
         await s.sleep(10)
         assert await served(s) is None
-        assert "waiting for broker 3" in caplog.messages[-1]
+        assert "waiting for broker 3" in own_messages(caplog)[-1]
         if cure == "start":
             s.broker(3).restart()
         else:

@@ -1,6 +1,6 @@
 """What this process holds: sockets, memory, threads, tasks; read from the kernel and asyncio.
 
-For tests of resource leaks. They need /proc and are skipped without it.
+For tests of resource leaks. Sockets and memory need /proc, and their tests are skipped without it.
 """
 
 from __future__ import annotations
@@ -9,12 +9,17 @@ import asyncio
 import contextlib
 import gc
 import os
-import threading
+import sys
+import traceback
+from collections.abc import Iterator
 from pathlib import Path
+from types import FrameType
 
 import pytest
 
-__all__ = ["live_tasks", "needs_proc", "open_sockets", "resident_bytes", "thread_names"]
+from tests.support.patience import until
+
+__all__ = ["live_tasks", "needs_proc", "no_thread_left", "open_sockets", "resident_bytes"]
 
 needs_proc = pytest.mark.skipif(not Path("/proc/self/fd").exists(), reason="there is no /proc")
 
@@ -36,9 +41,21 @@ def resident_bytes() -> int:
     return pages * os.sysconf("SC_PAGE_SIZE")
 
 
-def thread_names() -> list[str]:
-    """Return the names of all Python threads, sorted; a client library's native ones are not."""
-    return sorted(thread.name for thread in threading.enumerate())
+def running_threads() -> set[FrameType]:
+    """Return the first frame of each Python thread, which identifies it even if its number is used again.
+
+    `threading.enumerate` would miss the threads that minikafka hides from the application.
+    """
+    return {list(traceback.walk_stack(frame))[-1][0] for frame in sys._current_frames().values()}
+
+
+@contextlib.contextmanager
+def no_thread_left() -> Iterator[None]:
+    """Fail unless each thread that starts in the block ends. Threads of earlier tests do not count."""
+    before = running_threads()
+    yield
+    # A thread that has finished its work needs a moment to leave the interpreter.
+    until(lambda: running_threads() <= before, "a thread that started in the block is still running")
 
 
 def live_tasks() -> list[str]:

@@ -16,6 +16,7 @@ from minikafka import Cluster
 from minikafka.cluster import lingering
 from minikafka.cluster.internals import brokers_of
 from minikafka.cluster.sync import async_cluster_and_thread_of
+from tests.support.logs import own_records
 from tests.support.user_project import run_pytest
 
 pytestmark = [pytest.mark.client, pytest.mark.slow]
@@ -97,7 +98,7 @@ def test_lingering_cluster_is_closed_for_its_test_and_unnoticed_by_others(caplog
     with pytest.raises(RuntimeError, match="the cluster is closed"):
         cluster.records("orders")
     consumer.close()
-    assert (faults, caplog.records) == ([], [])
+    assert (faults, own_records(caplog)) == ([], [])
 
 
 def test_clock_of_a_lingering_cluster_stands_still_until_a_client_needs_it():

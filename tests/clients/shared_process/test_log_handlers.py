@@ -15,6 +15,7 @@ from minikafka.cluster.runtime.log_relay import BACKLOG_MAX
 from minikafka.cluster.runtime.loop_thread import LoopThread, warn_caller
 from minikafka.cluster.sync import async_cluster_and_thread_of
 from minikafka.core.base.logs import BrokerLogger
+from tests.support.logs import own_records
 
 pytestmark = pytest.mark.client
 
@@ -131,7 +132,7 @@ def test_brokers_log_while_the_application_holds_the_lock_of_logging(handler, ka
 def test_caplog_has_a_record_at_once_if_the_application_has_no_handler(caplog, kafka):
     def log_and_look():
         LOGGER.warning("%d records", 7)
-        return [(record.getMessage(), record.funcName) for record in caplog.records]
+        return [(record.getMessage(), record.funcName) for record in own_records(caplog)]
 
     assert in_brokers_thread(kafka, log_and_look) == [("7 records", "log_and_look")]
 

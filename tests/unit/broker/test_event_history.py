@@ -8,6 +8,7 @@ import pytest
 from minikafka.broker.event_history import EVENTS_MAX, EventHistory
 from minikafka.core.base.events import BrokerChanged, ControllerChanged, RebalanceStarted
 from minikafka.core.log.epoch_cache import EpochCache
+from tests.support.logs import own_messages, own_records
 
 FENCED = BrokerChanged(reason="heartbeat", broker=1, fenced=True, silence_ms=800)
 UNFENCED = BrokerChanged(reason="unfenced", broker=1, fenced=False)
@@ -60,11 +61,11 @@ def test_only_a_failure_and_its_consequences_are_logged_at_info(is_quiet, levels
     history.is_quiet = is_quiet
     for event in (UNFENCED, FENCED, UNFENCED, JOINED):
         history.record(event)
-    assert [record.levelname for record in caplog.records] == levels.split()
-    assert caplog.messages[1] == "broker 1 was fenced: no heartbeat for 0.8 s"
+    assert [record.levelname for record in own_records(caplog)] == levels.split()
+    assert own_messages(caplog)[1] == "broker 1 was fenced: no heartbeat for 0.8 s"
 
 
 def test_names_stay_text_in_the_log(caplog):
     caplog.set_level(logging.DEBUG, "minikafka.events")
     EventHistory().record(RebalanceStarted(reason="join", group="%s{0}\n\x1b[2J", client_id="{member}"))
-    assert caplog.messages == [r"group %s{0}\n\x1b[2J began a rebalance: member {member} joined"]
+    assert own_messages(caplog) == [r"group %s{0}\n\x1b[2J began a rebalance: member {member} joined"]

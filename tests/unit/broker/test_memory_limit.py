@@ -10,6 +10,7 @@ from minikafka.broker.memory_limit import MemoryLimit
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.log.log_memory import BATCH_BYTES
 from minikafka.core.log.storage import MemoryStorage
+from tests.support.logs import own_records
 
 
 def test_one_warning_is_logged_near_the_memory_limit_and_writes_are_rejected_at_the_limit(
@@ -21,7 +22,7 @@ def test_one_warning_is_logged_near_the_memory_limit_and_writes_are_rejected_at_
     for _ in range(10):
         limit.raise_if_exceeded()
         storage.append("t-0/0.log", bytes(1 << 20))
-    assert [record.levelno for record in caplog.records] == [logging.WARNING]
+    assert [record.levelno for record in own_records(caplog)] == [logging.WARNING]
     assert "8 MiB of records in memory, and refuses more at 10 MiB" in caplog.text
     with pytest.raises(KafkaError, match=r"log\.memory\.max\.bytes") as raised:
         limit.raise_if_exceeded()

@@ -8,7 +8,6 @@ import os
 import re
 import subprocess
 import sys
-import threading
 from importlib import import_module
 from pathlib import Path
 
@@ -17,6 +16,7 @@ import pytest
 import minikafka
 from minikafka import pytest_plugin
 from minikafka.sim.scenario import import_brokers
+from tests.support.process import no_thread_left
 
 pytestmark = pytest.mark.realtime
 
@@ -475,10 +475,10 @@ def test_kafka_env_cluster_is_ready_at_import_and_reset_for_each_test(project: p
 def test_invalid_ini_setting_gives_a_one_line_usage_error(
     project: pytest.Pytester, settings: list[str], message: str
 ) -> None:
-    result = project.runpytest_inprocess(*(f"-o{each}" for each in settings))
+    with no_thread_left():
+        result = project.runpytest_inprocess(*(f"-o{each}" for each in settings))
     assert result.ret == pytest.ExitCode.USAGE_ERROR
     result.stderr.fnmatch_lines([message])
-    assert "minikafka" not in [thread.name for thread in threading.enumerate()]
 
 
 def test_project_can_override_the_plugin_fixtures(project: pytest.Pytester) -> None:

@@ -17,6 +17,7 @@ from minikafka.broker.net.descriptors import report_lack_of_descriptors
 from minikafka.broker.net.socket_server import _ACCEPT_TURNS, Server
 from minikafka.broker.net.turns import CallbackQueue
 from minikafka.unpatched import sockets
+from tests.support.logs import own_messages
 
 pytestmark = pytest.mark.realtime
 
@@ -235,7 +236,7 @@ async def test_repeated_client_protocol_error_is_logged_once(
         assert await reader.read() == b""
         writer.close()
     await server.stop()
-    (line,) = caplog.messages
+    (line,) = own_messages(caplog)
     assert re.search(f"closed the connection of {HOST}: {reason}", line)
 
 

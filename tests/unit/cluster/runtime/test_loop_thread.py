@@ -10,6 +10,7 @@ from unittest.mock import Mock
 import pytest
 
 from minikafka.cluster.runtime.loop_thread import LoopThread
+from tests.support.process import no_thread_left
 
 pytestmark = pytest.mark.realtime
 
@@ -33,9 +34,10 @@ class Resource:
         self.closed_on = threading.current_thread()
 
 
-def own_threads() -> list[str]:
-    """Return the names of the threads that run loops of ours."""
-    return [thread.name for thread in threading.enumerate() if thread.name == "minikafka"]
+@pytest.fixture(autouse=True)
+def _each_test_ends_its_threads():
+    with no_thread_left():
+        yield
 
 
 def test_resource_is_opened_and_closed_on_the_same_background_thread() -> None:
@@ -46,7 +48,6 @@ def test_resource_is_opened_and_closed_on_the_same_background_thread() -> None:
     thread.close()
     assert resource.opened_on is resource.closed_on
     assert resource.opened_on is not threading.current_thread()
-    assert own_threads() == []
 
 
 def test_call_runs_on_the_loop_and_returns_its_value() -> None:
@@ -80,7 +81,6 @@ def test_failure_to_open_is_raised_by_start_and_leaves_no_thread() -> None:
     thread = LoopThread(resource.open, resource.close)
     with pytest.raises(OSError, match="port in use"):
         thread.start()
-    assert own_threads() == []
 
 
 def test_close_is_idempotent() -> None:
@@ -88,8 +88,9 @@ def test_close_is_idempotent() -> None:
     thread = LoopThread(resource.open, resource.close)
     thread.start()
     thread.close()
+    resource.closed_on = None
     thread.close()
-    assert own_threads() == []
+    assert resource.closed_on is None
 
 
 def test_call_after_close_is_refused() -> None:
@@ -166,4 +167,3 @@ def test_keyboard_interrupt_during_start_closes_the_resource_and_leaks_no_thread
     with pytest.raises(KeyboardInterrupt):
         thread.start()
     assert resource.closed_on is not None
-    assert own_threads() == []

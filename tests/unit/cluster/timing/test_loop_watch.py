@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import threading
 import time
 from collections.abc import Callable
 from unittest import mock
@@ -14,6 +13,7 @@ from minikafka import AsyncCluster
 from minikafka.cluster.timing import loop_watch
 from minikafka.cluster.timing.cluster_clock import sleep_on_timers
 from minikafka.cluster.timing.loop_watch import LoopWatch
+from tests.support.process import no_thread_left
 
 pytestmark = pytest.mark.realtime
 
@@ -29,12 +29,12 @@ async def test_call_that_blocks_the_event_loop_is_named_in_summary_and_wait_time
     caplog: pytest.LogCaptureFixture,
 ) -> None:
     """The log has it, too, because the call may never return."""
-    async with AsyncCluster(1) as cluster:
-        block_until(lambda: "time.sleep(0.1)" in caplog.text)
-        assert "the event loop of the brokers was blocked" in cluster.summary()
-        with pytest.raises(TimeoutError, match=r"by test_loop_watch.py:\d+: time.sleep"):
-            await cluster.wait_until(lambda: False, timeout=0)
-    assert "minikafka-watch" not in [thread.name for thread in threading.enumerate()]
+    with no_thread_left():
+        async with AsyncCluster(1) as cluster:
+            block_until(lambda: "time.sleep(0.1)" in caplog.text)
+            assert "the event loop of the brokers was blocked" in cluster.summary()
+            with pytest.raises(TimeoutError, match=r"by test_loop_watch.py:\d+: time.sleep"):
+                await cluster.wait_until(lambda: False, timeout=0)
 
 
 def test_blocking_call_is_reported_even_while_the_event_loop_is_not_running() -> None:

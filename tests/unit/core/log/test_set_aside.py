@@ -16,6 +16,7 @@ from minikafka.core.log.partition_log import PartitionLog
 from minikafka.core.log.storage import MemoryStorage
 from minikafka.core.records.batch_builder import build_batch
 from minikafka.core.records.record_parser import DecodedRecord
+from tests.support.logs import own_messages
 
 TOPIC = uuid.UUID(int=2**100)
 
@@ -54,8 +55,8 @@ def test_truncated_records_are_saved_in_a_backup_directory(storage, caplog, meth
     log = filled_log(storage, memory=memory_bytes and LogMemory(memory_bytes, 100, 200))
     getattr(log, method)(offset)
     assert (log.log_end_offset, kept(storage)) == (offset, list(range(offset, 10)))
-    assert len(caplog.messages) == (offset < 10)
-    assert all(f"committed offsets {offset} to 9 of t-0" in line for line in caplog.messages)
+    assert len(own_messages(caplog)) == (offset < 10)
+    assert all(f"committed offsets {offset} to 9 of t-0" in line for line in own_messages(caplog))
 
 
 @pytest.mark.parametrize(
@@ -77,7 +78,7 @@ def test_message_names_all_removed_offsets_and_those_that_any_replica_saw_commit
         batch = build_batch([DecodedRecord(offset, 1, None, b"tea") for offset in range(count)])
         log.append_as_leader(batch, 0, now_timestamp_ms=1)
     log.truncate_to(11)
-    assert caplog.messages == [f"removed {removed}, to follow the log of another replica."]
+    assert own_messages(caplog) == [f"removed {removed}, to follow the log of another replica."]
 
 
 def test_deleted_records_and_topics_are_not_backed_up(storage):

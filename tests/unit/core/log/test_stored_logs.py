@@ -14,6 +14,7 @@ from minikafka.core.log.partition_log import PartitionLog
 from minikafka.core.log.storage import MemoryStorage
 from minikafka.core.log.stored_logs import StoredLogs
 from tests.support.builders import PARTITION, TOPIC_ID, append, log_config, open_log
+from tests.support.logs import own_messages
 
 FIRST = "orders-0/00000000000000000000.log"
 METADATA = "__cluster_metadata-0/00000000000000000000.log"
@@ -178,4 +179,4 @@ def test_deleted_segments_are_not_reported_as_damage(start: int, caplog: pytest.
     log.advance_log_start(start)
     StoredLogs(storage)
     assert not bool(storage.size(missing_records_marker_name("orders-0")))
-    assert not caplog.text
+    assert not own_messages(caplog)
