@@ -23,7 +23,7 @@ _EXPERIMENTS = json.Decoder(Experiment)
 _ROWS = json.Decoder(ExperimentRow)
 _JOB = Job(f"{__name__}:_run_in_worker", imports=("aiokafka", "minikafka.bench.run.row_run", "minikafka.sim.scenario"))
 _FAILED = "experiment"
-_WALL_LIMIT_S = 8 * 86_400.0
+_PROCESSOR_LIMIT_S = 8 * 86_400.0
 """A run has no limit of its own. This is nearly the longest time for which the runner can wait."""
 
 
@@ -43,7 +43,7 @@ def run_virtual_rows(
         _JOB,
         takewhile(lambda _: not failures, range(len(experiments))),
         jobs=jobs,
-        wall_limit_s=_WALL_LIMIT_S,
+        processor_limit_s=_PROCESSOR_LIMIT_S,
         options_of=lambda index: {"experiment": json.encode(experiments[index]).decode()},
         on_progress=on_progress,
     )

@@ -123,7 +123,7 @@ Where to find the code
     election.py, commit.py         when a vote is granted; when a record is committed
     duties.py, leading.py          the leader's work, and its view of the other nodes
     epochs.py, state_store.py      the current epoch and vote, and their file
-    log_keeper.py, snapshots.py    appends, truncations and snapshots
+    log_writer.py, snapshots.py    appends, truncations and snapshots
     voters.py, voter_changes.py    the voters, and the checks of a change
 
 The scripts in `tests/scripts/quorum/` show two elections message by message: an ordinary one,

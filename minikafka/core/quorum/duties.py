@@ -18,7 +18,7 @@ from minikafka.core.quorum.batches import build_payload_batch
 from minikafka.core.quorum.control import build_control_batch, voters_record
 from minikafka.core.quorum.effects import Effect, HighWatermarkAdvanced, LeaderLost, SendEndEpoch
 from minikafka.core.quorum.leading import Leadership, ReplicaKey
-from minikafka.core.quorum.log_keeper import QuorumLogWriter
+from minikafka.core.quorum.log_writer import QuorumLogWriter
 from minikafka.core.quorum.roles import Cause
 from minikafka.core.quorum.snapshots import SnapshotId, find_log_divergence
 from minikafka.core.quorum.voter_changes import check_ready_for_voter_change, check_voter_change_allowed

@@ -11,11 +11,11 @@ from msgspec.structs import replace
 from minikafka.broker.quorum.applied_metadata import AppliedMetadata, SnapshotKeeper
 from minikafka.core.base.config_keys import ConfigInput
 from minikafka.core.metadata import snapshot
-from minikafka.core.quorum import commit, duties, election, log_keeper, machine
+from minikafka.core.quorum import commit, duties, election, log_writer, machine
 from minikafka.core.quorum.commit import CommitTracker, majority_end_offset
 from minikafka.core.quorum.epochs import QuorumEpochState
 from minikafka.core.quorum.leading import Leadership
-from minikafka.core.quorum.log_keeper import QuorumLogWriter
+from minikafka.core.quorum.log_writer import QuorumLogWriter
 from minikafka.core.quorum.machine import QuorumMachine
 from minikafka.core.quorum.roles import Role
 from minikafka.core.quorum.voters import Voter
@@ -110,7 +110,7 @@ def _bug_that_truncates_committed_records() -> list[Patch]:
     return [
         # Only a voter that has lost its log can lead without all committed records.
         *_bug_that_matches_voters_without_directory_id(),
-        (log_keeper, "follower_truncation_offset", truncation_offset_ignoring_watermark),
+        (log_writer, "follower_truncation_offset", truncation_offset_ignoring_watermark),
     ]
 
 

@@ -15,7 +15,7 @@ from minikafka.broker.replicas import isr_changes
 from minikafka.core.log.epoch_cache import EpochCache
 from minikafka.core.metadata import image_builder, leadership
 from minikafka.core.metadata.metadata_records import PartitionChanged
-from minikafka.core.quorum import log_keeper, machine
+from minikafka.core.quorum import log_writer, machine
 from minikafka.core.quorum.commit import CommitTracker, majority_count
 from minikafka.core.quorum.epochs import QuorumEpochState
 from minikafka.core.quorum.leading import Leadership
@@ -179,7 +179,7 @@ def _bug_that_counts_unflushed_leader_records() -> list[Patch]:
     ]
 
 
-@patch_by_replacing(log_keeper, "follower_truncation_offset")
+@patch_by_replacing(log_writer, "follower_truncation_offset")
 def _truncation_target_that_truncates_whole_log_on_divergence(log: Any, epoch: int, end_offset: int) -> int:
     return int(log.log_start_offset)
 

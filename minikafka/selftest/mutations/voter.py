@@ -14,7 +14,7 @@ from minikafka.core.quorum import duties
 from minikafka.core.quorum.duties import QuorumLeader
 from minikafka.core.quorum.effects import HighWatermarkAdvanced
 from minikafka.core.quorum.epochs import QuorumEpochState
-from minikafka.core.quorum.log_keeper import QuorumLogWriter
+from minikafka.core.quorum.log_writer import QuorumLogWriter
 from minikafka.core.quorum.snapshots import SnapshotStore
 from minikafka.core.quorum.voter_changes import check_ready_for_voter_change
 from minikafka.core.quorum.voters import VoterHistory

@@ -22,7 +22,7 @@ from minikafka.sim.runner.spawned_seeds import SpawnedSeed
 from minikafka.sim.runner.template import WorkerProcess, worker_environment
 from minikafka.sim.runner.worker import OnProgress, read_line, take_progress
 
-WALL_LIMIT_S = 120.0
+PROCESSOR_LIMIT_S = 120.0
 """Seconds of processor time that one seed may take."""
 
 _POLL_S = 0.5
@@ -38,7 +38,7 @@ def run_seeds(
     seeds: Iterable[int],
     *,
     jobs: int | None = None,
-    wall_limit_s: float = WALL_LIMIT_S,
+    processor_limit_s: float = PROCESSOR_LIMIT_S,
     trace_file: str | None = None,
     path: Iterable[str] | None = None,
     options_of: Callable[[int], dict[str, Any]] | None = None,
@@ -50,7 +50,7 @@ def run_seeds(
 
     Args:
         jobs: number of seeds that run at a time; None for one per usable core.
-        wall_limit_s: limit of a seed's processor time in seconds. The limit of real time is
+        processor_limit_s: limit of a seed's processor time in seconds. The limit of real time is
             three times as long.
         trace_file: file for the trace, if there is only one seed.
         path: the folders in which the worker finds modules; the default is `sys.path`.
@@ -62,7 +62,7 @@ def run_seeds(
         WorkerFailed: no seed can be run.
     """
     at_once = jobs or system.usable_cores()
-    asked = {"trace_file": trace_file, "wall_limit_s": wall_limit_s}
+    asked = {"trace_file": trace_file, "processor_limit_s": processor_limit_s}
     waiting = iter(seeds)
     order = {
         "environment": worker_environment(),

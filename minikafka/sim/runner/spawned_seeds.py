@@ -72,7 +72,7 @@ class SpawnedSeed:
     ) -> None:
         process = self._process
         assert process.stdin is not None and process.stdout is not None
-        limit = threading.Timer(kill_timeout_s(seed_request["wall_limit_s"]), self._kill_on_timeout)
+        limit = threading.Timer(kill_timeout_s(seed_request["processor_limit_s"]), self._kill_on_timeout)
         limit.daemon = True
         try:
             with suppress(OSError):  # the process has ended

@@ -12,7 +12,7 @@ Standard input is a pipe from the runner: a line
 `{"environment": {...}, "path": [...], "job": {...}}`, then one byte for each seed. On its control
 socket the worker answers with one line: `{}`, `{"refused": why}` or
 `{"failed": why, "traceback": text}`. Later this socket passes each supervisor a socket of its own.
-A supervisor reads `{"seed": 17, "trace_file": null, "wall_limit_s": 120}` from its socket, perhaps
+A supervisor reads `{"seed": 17, "trace_file": null, "processor_limit_s": 120}` from its socket, perhaps
 with `"options"` of that seed. It writes an empty line at once. Its child may write a line with a JSON
 string for each report of progress, and then a line with the report. If a socket is closed, its seed
 ends, so no process survives the runner.
@@ -183,15 +183,15 @@ def _run_seed_in_supervised_child(job: Job, control: socket.socket) -> NoReturn:
             run_seed_and_exit(job, stream.sendall, **asked)
         os.close(running)
         with contextlib.suppress(ConnectionError):
-            _wait_for_child_and_report_failure(stream, child, ended, asked["seed"], asked["wall_limit_s"])
+            _wait_for_child_and_report_failure(stream, child, ended, asked["seed"], asked["processor_limit_s"])
     os._exit(0)
 
 
 def _wait_for_child_and_report_failure(
-    stream: socket.socket, child: int, exit_pipe: int, seed: int, wall_limit_s: float
+    stream: socket.socket, child: int, exit_pipe: int, seed: int, processor_limit_s: float
 ) -> None:
     # Wait until the child ends, the runner closes the socket, or the time is over.
-    events = wait_readable(exit_pipe, stream, timeout_s=kill_timeout_s(wall_limit_s))
+    events = wait_readable(exit_pipe, stream, timeout_s=kill_timeout_s(processor_limit_s))
     if exit_pipe not in events:
         system.kill_process(child)
     _, status = os.waitpid(child, 0)
@@ -202,9 +202,9 @@ def _wait_for_child_and_report_failure(
         stream.sendall(encode_report_line(build_crash_report(seed, code)))
 
 
-def kill_timeout_s(wall_limit_s: float) -> float:
+def kill_timeout_s(processor_limit_s: float) -> float:
     """Return the real seconds after which the process of a seed is killed."""
-    return _LIMITS_REAL * wall_limit_s + _GRACE_S
+    return _LIMITS_REAL * processor_limit_s + _GRACE_S
 
 
 def build_timeout_report(seed: int) -> Report:
@@ -229,7 +229,7 @@ def run_seed_and_exit(
     send: Callable[[bytes], object],
     seed: int,
     trace_file: str | None,
-    wall_limit_s: float,
+    processor_limit_s: float,
     options: dict[str, Any] | None = None,
 ) -> NoReturn:
     """Run one seed within its time limit, send the report, and exit without any cleanup."""
@@ -246,10 +246,10 @@ def run_seed_and_exit(
     def exit_if_over_time_limit(frame: FrameType | None) -> None:
         nonlocal alarms
         alarms += 1
-        if alarms < _LIMITS_REAL and _processor_s() - began_s < wall_limit_s:
+        if alarms < _LIMITS_REAL and _processor_s() - began_s < processor_limit_s:
             return
         stack = "".join(traceback.format_stack(frame))
-        limit = f"{wall_limit_s:g} s of processor time, or {_LIMITS_REAL} times that of real time"
+        limit = f"{processor_limit_s:g} s of processor time, or {_LIMITS_REAL} times that of real time"
         text = f"not done within {limit}; it was here:\n{stack}"
         report_and_exit(Report(seed, violations=["wall-clock"], text=text))
 
@@ -257,7 +257,7 @@ def run_seed_and_exit(
         job = replace(job, options=job.options | options)
     _senders.append(send)
     gc.disable()
-    end_alarms = system.start_repeating_alarm(wall_limit_s, exit_if_over_time_limit)
+    end_alarms = system.start_repeating_alarm(processor_limit_s, exit_if_over_time_limit)
     try:
         report = job.run(seed, trace_file)
     except BaseException as error:  # noqa: BLE001 - the child must report and exit

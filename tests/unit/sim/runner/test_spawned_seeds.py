@@ -38,9 +38,9 @@ def _without_fork(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.delattr(os, "fork", raising=False)
 
 
-def reports(target: str, *seeds: int, wall_limit_s: float = 120) -> dict[int, Report]:
+def reports(target: str, *seeds: int, processor_limit_s: float = 120) -> dict[int, Report]:
     """Return the report of each seed."""
-    found = run_seeds(Job(f"{TARGETS}:{target}"), seeds, jobs=2, wall_limit_s=wall_limit_s)
+    found = run_seeds(Job(f"{TARGETS}:{target}"), seeds, jobs=2, processor_limit_s=processor_limit_s)
     return {report.seed: report for report in found}
 
 
@@ -62,7 +62,7 @@ def test_seed_process_that_exits_or_raises_is_reported() -> None:
 
 def test_timed_out_run_reports_its_stack() -> None:
     """The process gets the time to report its stack before it is killed."""
-    (found,) = reports("busy", 0, wall_limit_s=0.2).values()
+    (found,) = reports("busy", 0, processor_limit_s=0.2).values()
     assert found.violations == ["wall-clock"]
     assert "in busy" in found.text
 
@@ -72,7 +72,7 @@ def test_unresponsive_run_is_killed(tmp_path: Path) -> None:
     """A regular expression or a sum in C holds the interpreter."""
     file = tmp_path / "deaf.py"
     file.write_text("def run(seed, trace_file): sum(range(1 << 60))\n")
-    (found,) = run_seeds(Job("deaf:run", file=str(file)), [0], wall_limit_s=0.1)
+    (found,) = run_seeds(Job("deaf:run", file=str(file)), [0], processor_limit_s=0.1)
     assert (found.violations, found.text[-6:]) == (["wall-clock"], "killed")
 
 

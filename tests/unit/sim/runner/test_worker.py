@@ -21,10 +21,10 @@ pytestmark = pytest.mark.realtime
 TARGETS = "tests.support.trial_targets"
 
 
-def reports(target: str, seeds: range, *, jobs: int = 2, wall_limit_s: float = 15) -> dict[int, Report]:
+def reports(target: str, seeds: range, *, jobs: int = 2, processor_limit_s: float = 15) -> dict[int, Report]:
     """Return the report of each seed."""
     job = Job(f"{TARGETS}:{target}")
-    found = run_seeds(job, seeds, jobs=jobs, wall_limit_s=wall_limit_s)
+    found = run_seeds(job, seeds, jobs=jobs, processor_limit_s=processor_limit_s)
     return {report.seed: report for report in found}
 
 
@@ -108,7 +108,7 @@ def test_crashed_seed_is_reported_and_other_seeds_continue() -> None:
 
 @pytest.mark.parametrize(("target", "line"), [("stuck", "signal.pause()"), ("busy", "sum(range(1_000))")])
 def test_timed_out_run_reports_its_current_line(target: str, line: str) -> None:
-    found = reports(target, range(1), wall_limit_s=0.2)[0]
+    found = reports(target, range(1), processor_limit_s=0.2)[0]
     assert found.violations == ["wall-clock"]
     assert "not done within 0.2 s of processor time" in found.text
     assert line in found.text
@@ -116,13 +116,13 @@ def test_timed_out_run_reports_its_current_line(target: str, line: str) -> None:
 
 @pytest.mark.long
 def test_time_limit_counts_processor_time_and_not_waiting() -> None:
-    found = reports("slow", range(1), wall_limit_s=2)[0]
+    found = reports("slow", range(1), processor_limit_s=2)[0]
     assert found.verdict == "ok"
 
 
 @pytest.mark.long
 def test_run_that_ignores_signals_is_killed() -> None:
-    found = reports("deaf", range(1), wall_limit_s=0.2)[0]
+    found = reports("deaf", range(1), processor_limit_s=0.2)[0]
     assert found.violations == ["wall-clock"]
     assert "killed" in found.text
 
