@@ -16,6 +16,7 @@ from minikafka.core.metadata.leadership import (
     is_unclean_election,
     last_known_leader,
     new_partition_record,
+    partition_changes_to_await_comparison,
 )
 from minikafka.core.metadata.metadata_records import PartitionChanged
 from tests.unit.core.metadata.clusters import Cluster
@@ -279,3 +280,14 @@ def test_older_releases_have_no_elr(release: str, isr: int, elr: int) -> None:
         cluster.fence(broker_id)
     found = cluster.partition("t")
     assert (found.leader, len(found.isr), len(found.elr)) == (NO_LEADER, isr, elr)
+
+
+@pytest.mark.parametrize("release", ["3.9", "4.4"])
+def test_only_the_last_leader_must_compare_its_log_after_a_crash(release: str) -> None:
+    """Otherwise a follower that restarts first would hold up a leader that has stopped cleanly."""
+    cluster = Cluster(3, release=release)
+    cluster.create_assigned("t", (1, 2))
+    cluster.fence(2)
+    cluster.fence(1)
+    changes = [partition_changes_to_await_comparison(cluster.image, each, is_clean=False) for each in (1, 2, 3)]
+    assert [len(records) for records in changes] == [1, 0, 0]
