@@ -14,6 +14,7 @@ import shutil
 import subprocess
 import sys
 import tarfile
+import tomllib
 from itertools import islice
 from pathlib import Path
 
@@ -159,6 +160,16 @@ def test_sdist_has_the_examples(repository: Path, dist: Path) -> None:
     examples = {name for name in files if name.startswith("examples/")}
     assert "examples/shop/order.avsc" in examples
     assert examples <= packed
+
+
+def test_wheel_builds_from_the_sdist_with_the_lowest_declared_backend(dist: Path, tmp_path: Path) -> None:
+    """Linux distributions build without isolation, with the backend that they have."""
+    (sdist,) = dist.glob("*.tar.gz")
+    (backend,) = tomllib.loads((ROOT / "pyproject.toml").read_text("utf-8"))["build-system"]["requires"]
+    variables = new_venv(tmp_path)
+    run(f"pip install -q {backend.replace('>=', '==')}", tmp_path, variables)
+    run(f"pip wheel -q --no-deps --no-build-isolation {shlex.quote(str(sdist))}", tmp_path, variables)
+    assert [wheel.name for wheel in tmp_path.glob("*.whl")] == [wheel.name for wheel in dist.glob("*.whl")]
 
 
 def test_note_on_dependencies_names_each_package_of_an_installation(dist: Path, tmp_path: Path) -> None:
