@@ -1,7 +1,7 @@
 """How fast is the cluster to a real client, beside librdkafka's mock, Tansu and Kafka?
 
 One client program in a process of its own drives each system in turn, round by round; the
-result is the median over the rounds and its ratios to the peers. Method: README.md.
+result is the median and the range of the rounds, and the ratios to the peers. Method: README.md.
 
     python -m benchmarks.bench_wire [--quick] [--rounds 3] [--systems minikafka,mock]
 """
@@ -12,7 +12,7 @@ import os
 import statistics
 import sys
 from collections import defaultdict
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import Annotated, Any
 
@@ -85,14 +85,22 @@ class Run:
             self.failures.append(f"{where}: {error}")
 
 
-def figures_table(medians: dict[str, dict[str, float]], systems: list[System]) -> Table:
-    """Return all measures by system, and the ratios of ours to the peers'."""
-    ratios = {title: pair for title, pair in RATIOS.items() if medians.keys() >= set(pair)}
+def median_and_range(values: Sequence[float], digits: int) -> str:
+    """Return a cell such as `971 (880 to 1,020)`."""
+    if not values:
+        return "–"
+    median, least, most = (f"{of(values):,.{digits}f}" for of in (statistics.median, min, max))
+    return median if least == most else f"{median} ({least} to {most})"
+
+
+def figures_table(samples: Mapping[str, Mapping[str, list[float]]], systems: list[System]) -> Table:
+    """Return all measures by system, and the ratios of our medians to those of the peers."""
+    ratios = {title: pair for title, pair in RATIOS.items() if samples.keys() >= set(pair)}
     table = table_of("", *(each.title for each in systems), *ratios)
     for measure in MEASURES:
-        got = {each.name: medians.get(each.name, {}).get(measure.name) for each in systems}
-        cells = ["–" if x is None else f"{x:,.{measure.digits}f}" for x in got.values()]
-        pairs = [(got[ours], got[peer]) for ours, peer in ratios.values()]
+        got = {each.name: samples.get(each.name, {}).get(measure.name, []) for each in systems}
+        cells = [median_and_range(values, measure.digits) for values in got.values()]
+        pairs = [[statistics.median(got[name] or [0]) for name in pair] for pair in ratios.values()]
         cells += [f"{ours / peer:.2f}" if ours and peer else "–" for ours, peer in pairs]
         table.add_row(f"{measure.title}, {measure.unit}", *cells)
     return table
@@ -117,12 +125,8 @@ def main(
     with Progress(*columns, TimeElapsedColumn(), console=console, transient=True) as progress:
         run = Run(present, Plan.quick() if quick else Plan.full(), progress)
         run.rounds(rounds)
-    medians = {
-        system: {name: statistics.median(values) for name, values in figures.items()}
-        for system, figures in run.samples.items()
-    }
     content = {"failures": run.failures, "samples": run.samples, "raw": run.raw}
-    publish("wire", [figures_table(medians, present)], content, json)
+    publish("wire", [figures_table(run.samples, present)], content, json)
     for failure in run.failures:
         typer.echo(f"failed: {failure}", err=True)
     raise typer.Exit(1 if run.failures else 0)

@@ -62,6 +62,8 @@ MEASURES = (
     Measure("produce_1k", "produce 1 KiB", "thousand/s"),
     Measure("produce_small", "produce 100 B in batches of 10", "thousand/s"),
     Measure("produce_keyed", "produce 100 B with keys to 100 partitions", "thousand/s"),
+    Measure("requests_keyed", "Produce requests for these keys", "count"),
+    Measure("cpu_request_keyed", "processor time of each of these requests", "µs"),
     Measure("consume_100", "consume 100 B", "thousand/s"),
     Measure("consume_1k", "consume 1 KiB", "thousand/s"),
     Measure("consume_even_100", "consume 100 B, retained by all", "thousand/s"),
@@ -109,10 +111,14 @@ class Session:
         """Fill a fresh topic of the size's name."""
         self.system.create_topic(name, partitions)
         answer = self.client("produce", name, f"--size={size}", f"--records={records}", *options, partitions=partitions)
-        return {
+        figures = {
             f"produce_{name}": answer["per_s"] / 1000,
             f"cpu_produce_{name}": answer["broker_cpu_s"] / answer["n"] * 1e6,
         }
+        if requests := answer.get("requests"):
+            figures[f"requests_{name}"] = requests
+            figures[f"cpu_request_{name}"] = answer["broker_cpu_s"] / requests * 1e6
+        return figures
 
     def consume(self, name: str) -> Figures:
         """Read that topic back."""

@@ -39,7 +39,7 @@ class Options:
     measurement early where each sample takes long; a quarter of it bounds the warm-up.
     `spread` gives each partition the same number of records, instead of the client's choice.
     `batch_records` is batch.num.messages, and `in_flight` is max.in.flight.
-    `keyed` gives each record its own key, and leaves the producer's settings at their defaults.
+    `keyed` gives each record its own key, leaves the producer's settings at their defaults, and counts requests.
     """
 
     bootstrap: str
@@ -142,9 +142,11 @@ def produce(options: Options) -> Answer:
         "queue.buffering.max.messages": 10_000_000,
         "queue.buffering.max.kbytes": 2_000_000,
     }
+    reports: list[str] = []
+    counting = {"bootstrap.servers": options.bootstrap, "statistics.interval.ms": 500, "stats_cb": reports.append}
     producer = Producer(
         {
-            **({"bootstrap.servers": options.bootstrap} if options.keyed else tuning),
+            **(counting if options.keyed else tuning),
             "delivery.report.only.error": True,
             "on_delivery": lambda error, _message: failed.append(str(error)),
         }
@@ -170,12 +172,22 @@ def produce(options: Options) -> Answer:
     seconds = (time.perf_counter_ns() - start) / NS_PER_S
     if left or failed:
         raise RuntimeError(f"{left} records without an answer, {len(failed)} failed: {failed[:1]}")
-    return {
+    answer = {
         "per_s": round(options.records / seconds),
         "seconds": round(seconds, 4),
         "n": options.records,
         "client_cpu_s": round(cpu_seconds() - cpu, 3),
     }
+    if options.keyed:
+        answer["requests"] = count_produce_requests(producer, reports, options.partitions + options.records)
+    return answer
+
+
+def count_produce_requests(producer: Producer, reports: list[str], records: int) -> int:
+    """Return the number of Produce requests, from the first statistics of librdkafka that include all records."""
+    while not reports or json.loads(reports[-1])["txmsgs"] < records:
+        producer.poll(0.1)
+    return sum(broker["req"].get("Produce", 0) for broker in json.loads(reports[-1])["brokers"].values())
 
 
 def consume(options: Options) -> Answer:
