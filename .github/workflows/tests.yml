@@ -14,14 +14,14 @@ concurrency:
   cancel-in-progress: true
 
 jobs:
-  # The targets of .ci/run, which takes about 15 minutes on two idle cores and twice as long on busy ones.
+  # The targets of .ci/run, which takes about half an hour on two idle cores and twice as long on busy ones.
   gate:
     strategy:
       fail-fast: false
       matrix:
         include:
-          - { name: check and quick, targets: check quick }
-          - { name: test, targets: test TIERS=test }
+          - { name: check, targets: check }
+          - { name: test, targets: test }
           - { name: long, targets: long }
           - { name: browser, targets: "browser T=tests/browser/test_console.py::test_topic_is_created_and_deleted_in_the_console" }
     name: ${{ matrix.name }}

@@ -9,7 +9,7 @@ import pytest
 
 from tests.house.tree import ROOT
 
-TARGETS = ["setup", "check", "quick", "test", "long", "browser"]
+TARGETS = ["setup", "check", "test", "long", "browser"]
 
 
 @pytest.mark.parametrize("failing", [None, *TARGETS])
@@ -25,6 +25,11 @@ def test_ci_script_runs_and_reports_every_make_target_even_after_a_failure(faili
         f"make {target}: {'FAILED' if target == failing else 'passed'}" for target in TARGETS
     ]
     assert done.returncode == (failing is not None)
+
+
+def test_ci_script_runs_the_test_command_of_the_readme_without_options():
+    assert "\n$ make test " in (ROOT / "README.md").read_text("utf-8")
+    assert "run test" in (ROOT / ".ci" / "run").read_text("utf-8").splitlines()
 
 
 @pytest.mark.parametrize(("old", "message"), [("3.10", "is older than Python 3.11"), ("", "No Python >= 3.11 found")])
