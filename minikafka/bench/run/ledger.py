@@ -404,7 +404,9 @@ class Ledger:
         stream = self.streams.get(key)
         if stream is None:
             account.first_planned_s = 0.0
-            return account.behind_s.get(partition, run.at_s)
+            # A repeated initial record can end a wait for newer ones, which were due before they were written.
+            due_s = max(account.processed_s.get(partition, 0.0), self._oldest_unprocessed_s(account, partition))
+            return min(due_s, account.behind_s.get(partition, run.at_s))
         planned_s = stream.planned_s(run.first)
         account.first_planned_s = min(account.first_planned_s, planned_s)
         account.latency_min_s = min(account.latency_min_s, run.at_s - planned_s)
@@ -414,6 +416,16 @@ class Ledger:
         next_number = account.numbers[key].end
         oldest_s = planned_s if stream.siblings or next_number >= run.first else stream.planned_s(next_number)
         return max(account.processed_s.get(partition, 0.0), oldest_s)
+
+    def _oldest_unprocessed_s(self, account: GroupAccount, partition: TopicPartition) -> float:
+        """Return the planned time of the first acknowledged record that a group has not reached."""
+        oldest_s = math.inf
+        for index in range(len(self._experiment.producers)):
+            stream, processed = self.streams.get((index, partition)), account.numbers.get((index, partition))
+            next_number = 0 if processed is None else processed.end
+            if stream is not None and not stream.siblings and next_number < stream.acked.end:
+                oldest_s = min(oldest_s, stream.planned_s(next_number))
+        return oldest_s
 
     def record_commit(self, group: str, partition: TopicPartition, offset: int, at_s: float) -> None:
         """Count the records that a command has committed."""
