@@ -10,8 +10,8 @@ from tests.support.experiment_time_truth import TimedRun, wrong_times_and_rates
 # A killed client is never closed.
 pytestmark = [pytest.mark.slow, pytest.mark.filterwarnings("ignore::ResourceWarning")]
 
-SAMPLE = [1, 3, 18, 21, 25, 29, 78]
-"""Between them, these files have a first wait, a batch at the end, a pause that is cut short, a punctual group and repeats."""
+SAMPLE = [1, 3, 18, 21, 25, 29, 78, 351, 376, 398]
+"""These files include a first wait, a pause that is cut short, repeats, and a batch, backlog or transaction at the end."""
 
 
 @pytest.mark.parametrize(

@@ -17,6 +17,7 @@ from bisect import bisect_left
 from collections import Counter, defaultdict
 from contextlib import ExitStack
 from copy import deepcopy
+from functools import cache
 from itertools import count, takewhile
 from typing import NamedTuple
 from unittest import mock
@@ -164,10 +165,10 @@ class Client:
     def is_complete(self, figure):
         return f"{self.path}.{figure}" not in self.run.lower_bounds
 
-    def latencies(self, before_s=math.inf):
-        """Return the latency of each record that was planned before a time, and is done."""
+    def longest_latency_s(self, before_s=math.inf):
+        """Return the longest latency of the records that were planned before a time, and are done."""
         due = ((record, at_s) for record, at_s in self.planned.items() if at_s < before_s and record.producer >= 0)
-        return [self.first_done[record] - at_s for record, at_s in due if record in self.first_done]
+        return max((self.first_done[record] - at_s for record, at_s in due if record in self.first_done), default=0.0)
 
     def _longest_gap_s(self, partition, from_s, to_s):
         """Return the longest time without progress in a partition, between two times."""
@@ -211,7 +212,7 @@ def wrong_pauses(client):
     most_s = client.shortest_possible_pause_s() if is_exact else client.longest_possible_pause_s()
     if not least_s - EXACT_S <= pause_s <= most_s + EXACT_S:
         yield "pause differs from the records", f"{pause_s} s is not within {least_s:.3f} to {most_s:.3f} s"
-    most_ms = 1000 * max(client.latencies(), default=0.0)
+    most_ms = 1000 * client.longest_latency_s()
     if not abs((client.figures.latency_ms.max or 0.0) - most_ms) <= 1000 * EXACT_S:
         yield "latency differs from the records", f"{client.figures.latency_ms.max} ms is not {most_ms:.0f} ms"
 
@@ -234,6 +235,9 @@ def wrong_rates(client):
 def needless_lower_bounds(client):
     """A client that has long been punctual at the end of the load keeps its figures."""
     marked = [figure for figure in ("longest_pause_s", "latency_ms.max") if not client.is_complete(figure)]
+    last_s = max((at_s for at_s, _ in client.done if at_s <= client.end_s), default=0.0)
+    if any(fault.ended_s is None and fault.at_s > last_s for fault in client.run.row.faults):
+        return  # the run has not seen whether the client can work despite this fault
     if marked and client.is_punctual(client.end_s - 2 - 3 * client.usual_s):
         yield "needless lower bound", f"{marked}"
 
@@ -248,23 +252,27 @@ def figures_that_grow_with_the_load(tables, run):
     ]
     if not unsettled or not tables["faults"] or run.row.not_covered:
         return  # the two runs would be identical for these records, or would have different faults
-    longer = {each.path: each for each in TimedRun(tables | {"seconds": tables["seconds"] + LONGER_S}).clients()}
+
+    @cache
+    def clients_with(more_s):
+        return {each.path: each for each in TimedRun(tables | {"seconds": tables["seconds"] + more_s}).clients()}
+
     for client in unsettled:
-        other = longer[client.path]
         # The last transaction of a load is committed early, and the last fetch finds no further records.
         scatter_s = SCATTER_S + client.usual_s
         # A fault at the very end has had no effect that the run could have seen.
         before_s = client.end_s - client.usual_s
-        pause_s = other.shortest_possible_pause_s(before_s)
-        if client.is_complete("longest_pause_s") and pause_s > client.figures.longest_pause_s + scatter_s:
-            yield (
-                "pause grows with the load",
-                f"{client.path}: {client.figures.longest_pause_s} s becomes {pause_s:.1f} s",
-            )
-        latency_s = max(other.latencies(before_s), default=0.0)
-        reported_s = (client.figures.latency_ms.max or math.inf) / 1000
-        if client.is_complete("latency_ms.max") and latency_s > reported_s + scatter_s:
-            yield "latency grows with the load", f"{client.path}: {reported_s} s becomes {latency_s:.1f} s"
+        # After the shorter load has ended, chance can differ. A figure that was cut short grows in every longer load.
+        loads = [LONGER_S, *(math.ceil(scatter_s) + more_s for more_s in (1, 2, 3))]
+        latency_s = (client.figures.latency_ms.max or math.inf) / 1000
+        for kind, figure, reported_s, measure in (
+            ("pause", "longest_pause_s", client.figures.longest_pause_s, Client.shortest_possible_pause_s),
+            ("latency", "latency_ms.max", latency_s, Client.longest_latency_s),
+        ):
+            longer = (measure(clients_with(more_s)[client.path], before_s) for more_s in loads)
+            if client.is_complete(figure) and all(each_s > reported_s + scatter_s for each_s in longer):
+                grown_s = measure(clients_with(LONGER_S)[client.path], before_s)
+                yield f"{kind} grows with the load", f"{client.path}: {reported_s} s becomes {grown_s:.1f} s"
 
 
 def faults_that_hide_at_the_start(tables):
@@ -279,12 +287,12 @@ def faults_that_hide_at_the_start(tables):
             yield "fault hides at the start", f"{first.path}: {pauses}"
 
 
-def wrong_times_and_rates(seed):
-    """Return the kind and the description of each broken relation, for the file of a seed."""
+def wrong_times_and_rates(seed, run=None):
+    """Return the kind and the description of each broken relation, for the file of a seed and its run."""
     tables = draw_file(seed)
     found = []
     try:
-        run = TimedRun(tables)
+        run = run or TimedRun(tables)
         for client in run.clients():
             for judge in (wrong_pauses, wrong_rates, needless_lower_bounds):
                 found += [(kind, f"{client.path}: {text}") for kind, text in judge(client)]

@@ -7,9 +7,9 @@ if it never ended, or if it is unlike the pauses before it and the run may have 
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Collection, Iterator, Sequence
 
-from minikafka.bench.experiment import Experiment
+from minikafka.bench.experiment import Experiment, ProducerPlan
 from minikafka.bench.results import ExperimentRow, FaultSpan, Latency
 from minikafka.bench.run.backlogs import find_backlogs
 from minikafka.bench.run.ledger import STALL_S, LastPauses, Ledger
@@ -56,7 +56,7 @@ class LowerBounds:
         if plan.command and self._has_fault_stopped_writes(plan.topic):
             self.paused.add(index)
         for stream in self._ledger.streams_of(index):
-            if self._is_cut_short(stream.last_pauses, waits_for_commit=plan.transaction_records is not None):
+            if self._is_cut_short(stream.last_pauses, [plan]):
                 self.paused.add(index)
             if self._last_fault_s is not None and any(
                 backlog.to_s > self._end_s - _RECENT_S for backlog in find_backlogs(stream)
@@ -76,18 +76,27 @@ class LowerBounds:
             return
         topics = {plan.topic for plan in plans}
         inputs = {index: plan for index, plan in enumerate(experiment.producers) if plan.topic in topics}
-        waits_for_commit = any(plan.transaction_records for plan in inputs.values())
         pauses = account.last_pauses.values()
-        if self._blocked & inputs.keys() or any(self._is_cut_short(each, waits_for_commit) for each in pauses):
+        if self._blocked & inputs.keys() or any(self._is_cut_short(each, inputs.values()) for each in pauses):
             self.paused.add(name)
             self.behind.add(name)
-        scheduled = experiment.scheduled_producers_of(name).values()
-        has_backlog = account.lag_at_end > _RECENT_S * sum(plan.rate for plan in scheduled) > 0
         was_drained = self._last_fault_s is None and self._ledger.is_drained(name)
-        if self.behind & inputs.keys() or (has_backlog and not was_drained):
+        if self.behind & inputs.keys() or (self._has_backlog(name) and not was_drained):
             self.behind.add(name)
 
-    def _is_cut_short(self, pauses: LastPauses, waits_for_commit: bool) -> bool:
+    def _has_backlog(self, group: str) -> bool:
+        """Return True if more than the latest records were waiting for a group at the end of the load."""
+        account = self._ledger.groups[group]
+        inputs = self._experiment.scheduled_producers_of(group)
+        if not inputs:
+            return False
+        streams = (stream for index in inputs for stream in self._ledger.streams_of(index))
+        have_writes_ended = all(stream.acked_s < self._end_s - _RECENT_S for stream in streams)
+        if have_writes_ended and account.processed > account.processed_in_load:
+            return True
+        return account.lag_at_end > _RECENT_S * sum(plan.rate for plan in inputs.values()) > 0
+
+    def _is_cut_short(self, pauses: LastPauses, producers: Collection[ProducerPlan]) -> bool:
         if pauses.is_unfinished:
             return True
         if pauses.after_load is None:
@@ -100,8 +109,13 @@ class LowerBounds:
         if from_s > self._end_s - STALL_S and to_s < self._end_s + _REPAIR_S:
             return False
         similar = [start_s for start_s, end_s in pauses.in_load if end_s - start_s >= _SIMILAR * (to_s - from_s)]
+        fill_s = max(
+            (plan.transaction_records / plan.rate for plan in producers if plan.transaction_records), default=0
+        )
         if fault_s is None:
-            return waits_for_commit and not similar  # the end of the load commits the last transaction early
+            return fill_s > 0 and not similar  # the end of the load commits the last transaction early
+        if similar and from_s < self._end_s < from_s + fill_s and to_s < self._end_s + _REPAIR_S:
+            return False  # its transaction was not full yet, so no fault has delayed the commit
         return len(similar) < 2 or similar[-1] < fault_s  # the first pause after a fault may be that of its failover
 
     def mark(self, row: ExperimentRow) -> None:
