@@ -13,7 +13,7 @@ PYTHON ?= $(shell for p in python3 python3.14 python3.13 python3.12 python3.11 p
 	$$p -c 'import sys; sys.exit(sys.version_info < (3, 11))' 2>/dev/null && { echo $$p; break; }; done)
 
 .PHONY: all up quick check test long lint types types-win32 types-darwin imports docs-current house-tests quick-tests
-.PHONY: release-check nightly line-coverage conformance histories kafka bench judge clients incidents coverage installed browser pictures image schemathesis windows versions fix goldens docs setup clean
+.PHONY: release-check previous-release nightly line-coverage conformance histories kafka bench judge clients incidents coverage installed browser pictures image schemathesis windows versions fix goldens docs setup clean
 
 all: check test long
 
@@ -65,6 +65,10 @@ quick-tests:
 
 release-check: $(VENV)/.installed-dev $(VENV)/.installed-uv build/node/.installed
 	@exec $(PY) -m tools.release_check $(ARGS)
+
+previous-release: $(VENV)/.installed-test
+	$(PY) -m pytest -n 3 -m nightly -o faulthandler_timeout=0 $(or $(T),--ignore=tests/release/test_installed.py tests/release \
+		tests/cluster/discovery/test_cli_lookup_model.py tests/clients/shared_process/test_bystanders.py) $(ARGS)
 
 nightly: $(VENV)/.installed-test
 	$(PY) -m pytest $(or $(T),-n 4) -m nightly -o faulthandler_timeout=0 $(ARGS)

@@ -25,7 +25,7 @@ from tools.generated_tables import events_page, faults_page, options_page, route
 from tools.mutation_scores import SearchResult, render_scores_document
 from tools.readme_figures import with_figures
 from tools.reference import cluster_reference, simulation_reference
-from tools.release_check.record import read_record
+from tools.release_check.record import read_record, recorded_runs
 
 ROOT = Path(__file__).resolve().parent.parent
 
@@ -116,7 +116,7 @@ def stale_documents(root: Path) -> list[tuple[Path, str]]:
     reference = root / "docs" / "reference"
     wanted = [
         (root / "README.md", with_figures((ROOT / "README.md").read_text("utf-8"), record)),
-        (root / "benchmarks" / "README.md", with_results(PAGE.read_text("utf-8"), record.values())),
+        (root / "benchmarks" / "README.md", with_results(PAGE.read_text("utf-8"), recorded_runs(record))),
         (root / "docs" / "maintainers" / "mutations.md", mutations_document()),
         (reference / "apis.md", apis_document()),
         (reference / "cluster.md", cluster_reference()),

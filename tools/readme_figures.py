@@ -9,18 +9,7 @@ from tools.release_check.record import Result
 
 __all__ = ["STEPS", "measured_package", "with_figures"]
 
-_WIRE = "benchmark bench_wire"
-_START = "benchmark bench_start --systems minikafka,mock,tansu,kafka1,kafka3"
-STEPS = (
-    "requests",
-    "client-suite kafka-python",
-    "client-suite librdkafka",
-    "histories replay",
-    "histories spread",
-    "histories harmless",
-    _WIRE,
-    _START,
-)
+STEPS = ("requests", "client-suites", "histories", "speed")
 """The steps of the release check whose results the README quotes."""
 
 _SECTION = re.compile(r"(?<=^## How close it is to Apache Kafka\n\n).*?(?=\n^## )", re.MULTILINE | re.DOTALL)
@@ -46,7 +35,7 @@ We measured minikafka {version} beside Apache Kafka 4.4. <!-- tools/readme_figur
 def measured_package(record: Mapping[str, Result]) -> tuple[str, str] | None:
     """Return the version and the digest of the package on which all `STEPS` have passed, if there is one."""
     results = [record.get(step, {}) for step in STEPS]
-    if not all(result.get("outcome") == "passed" and "version" in result for result in results):
+    if not all(result.get("outcome") == "passed" for result in results):
         return None
     packages = {(result["version"], result["package"]) for result in results}
     return packages.pop() if len(packages) == 1 else None
@@ -62,27 +51,29 @@ def with_figures(readme: str, record: Mapping[str, Result]) -> str:
     if package is None:
         return readme
 
-    def count(step: str, pattern: str) -> int:
-        return int(re.findall(pattern, "\n".join(record[step]["figures"]))[-1])
+    def run_of(words: str) -> Result:
+        (run,) = (run for step in STEPS for run in record[step]["runs"] if words in run["command"])
+        return dict(run)
+
+    def count(words: str, pattern: str) -> int:
+        return int(re.findall(pattern, "\n".join(run_of(words)["figures"]))[-1])
 
     agreeing = r"state and harm: (\d+)"
     text = _TEXT.format(
         version=package[0],
-        requests=count("requests", r"(\d+) requests"),
-        librdkafka=count("client-suite librdkafka", r"(\d+) tests"),
-        kafka_python=count("client-suite kafka-python", r"(\d+) tests"),
+        requests=count("conformance.drawn", r"(\d+) requests"),
+        librdkafka=count("client_suites librdkafka", r"(\d+) tests"),
+        kafka_python=count("client_suites kafka-python", r"(\d+) tests"),
         histories=count("histories replay", r"of (\d+) agree"),
         replay=count("histories replay", agreeing),
         spread=count("histories spread", agreeing),
         harmless=count("histories harmless", agreeing),
-        **_speed(record),
+        **_speed(run_of("bench_wire"), run_of("bench_start")),
     )
     return _SECTION.sub(lambda _: text, readme)
 
 
-def _speed(record: Mapping[str, Result]) -> dict[str, float]:
-    wire, start = record[_WIRE], record[_START]
-
+def _speed(wire: Result, start: Result) -> dict[str, float]:
     def share_of_kafka(column: str) -> float:
         return _cell(start, "minikafka, 3 replicas", column) / _cell(start, "Apache Kafka, 3 brokers", column)
 

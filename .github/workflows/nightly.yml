@@ -19,7 +19,7 @@ jobs:
           - { target: line-coverage, python: "3.13" }
     name: make ${{ matrix.target }}
     runs-on: ubuntu-latest
-    timeout-minutes: 300
+    timeout-minutes: 360
     steps:
       - uses: actions/checkout@v5
       - uses: actions/setup-python@v6

@@ -6,8 +6,7 @@ import subprocess
 import pytest
 
 from benchmarks.page import RESULT_KEYS
-from tests.house.tree import ROOT, plant
-from tools import readme_figures
+from tests.house.tree import plant
 from tools.release_check.record import RECORD, current_commit, read_record
 from tools.release_check.running import run_steps, states_of
 from tools.release_check.steps import Step, all_steps
@@ -21,7 +20,7 @@ def commit(root, name, text):
 
 
 def step(name, command="echo 3 passed in 0.1s", **options):
-    return Step(name, f"echo {name} >> build/ran; {command}", **options)
+    return Step(name, [f"echo {name} >> build/ran; {command}"], **options)
 
 
 def steps_that_ran(root):
@@ -44,7 +43,7 @@ def test_second_run_repeats_only_the_steps_that_have_not_passed(root):
     assert states_of(steps, root) == {"bad": "failed", "good": "passed"}
     result = read_record(root)["good"]
     assert (result["commit"], result["version"]) == (current_commit(root), "1.dev0")
-    assert result["figures"] == ["3 passed in 0.1s"]
+    assert result["runs"][0]["figures"] == ["3 passed in 0.1s"]
 
 
 @pytest.mark.parametrize(
@@ -62,35 +61,27 @@ def test_result_holds_until_the_package_changes(root, name, text, state):
     assert states_of([step("one")], root) == {"one": state}
 
 
-@pytest.mark.parametrize(("name", "state"), [("minikafka/http/routes.py", "outdated"), ("minikafka/cli.py", "passed")])
-def test_result_of_a_long_step_holds_until_its_subject_changes(root, name, state):
-    steps = [step("long").as_long_step("minikafka/http")]
-    run_steps(steps, root)
-    commit(root, name, "")
-    assert states_of(steps, root) == {"long": state}
+def test_step_runs_all_its_commands_and_passes_only_if_each_does(root):
+    commands = ["echo 1 failed in 0.1s; false", "echo 3 passed in 0.1s"]
+    run_steps([Step("two", commands)], root)
+    assert [run["outcome"] for run in read_record(root)["two"]["runs"]] == ["failed", "passed"]
+    assert states_of([Step("two", commands)], root) == {"two": "failed"}
+    assert states_of([Step("two", commands[1:])], root) == {"two": "outdated"}
 
 
 def test_result_that_the_readme_quotes_holds_only_for_its_version_number(root):
-    steps = [step("quoted", is_in_readme=True)]
+    steps = [step("quoted", group="readme")]
     run_steps(steps, root)
     assert states_of(steps, root) == {"quoted": "passed"}
     commit(root, "minikafka/__init__.py", '__version__ = "1"\n')
     assert states_of(steps, root) == {"quoted": "outdated"}
 
 
-@pytest.mark.slow
-def test_required_steps_sample_each_kind_and_their_recorded_times_fit_into_two_hours():
-    steps = all_steps()
-    required = [step for step in steps if not step.is_long]
-    # Both run tests that are conformance steps, too.
-    sampled_by_conformance = {"coverage", "requests"}
-    assert {step.name.split()[0] for step in steps} - sampled_by_conformance == {
-        step.name.split()[0] for step in required
-    }
-    assert all((ROOT / path).exists() for step in steps for path in step.subject)
-    assert {step.name for step in steps if step.is_in_readme} == set(readme_figures.STEPS)
+def test_record_has_only_present_steps_and_the_required_ones_fit_into_two_hours():
+    groups = {step.name: step.group for step in all_steps()}
     record = read_record()
-    assert sum(record[step.name]["seconds"] for step in required if step.name in record) <= 2 * 3600
+    assert record.keys() <= groups.keys()
+    assert sum(result["seconds"] for name, result in record.items() if groups[name] == "required") <= 2 * 3600
 
 
 def test_step_that_has_shown_nothing_does_not_pass(root):
@@ -114,7 +105,7 @@ def test_uncommitted_code_gets_no_result(root):
 def test_record_gets_the_tables_of_the_file_that_the_benchmark_has_written(root):
     plant(root, "build/new.json", json.dumps(dict.fromkeys(RESULT_KEYS, "new")))
     run_steps([step("benchmark", 'echo "written: $PWD/build/new.json"', figures=None)], root)
-    assert read_record(root)["benchmark"]["tables"] == "new"
+    assert read_record(root)["benchmark"]["runs"][0]["tables"] == "new"
 
 
 def test_options_of_make_do_not_reach_the_steps(root, monkeypatch):

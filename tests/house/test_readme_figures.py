@@ -7,7 +7,8 @@ import pytest
 import minikafka
 from tests.house.tree import ROOT
 from tools.readme_figures import STEPS, measured_package, with_figures
-from tools.release_check.record import PACKAGE, read_record, subject_digest
+from tools.release_check.record import package_digest, read_record
+from tools.release_check.steps import all_steps
 
 README = "## How close it is to Apache Kafka\n\nformer figures\n\n## Limits\n\ntext\n"
 WIRE = """\
@@ -24,15 +25,18 @@ START = """\
 
 @pytest.fixture
 def record():
-    results = {step: {"outcome": "passed", "version": "1.2.0", "package": "abc", "cores": 2} for step in STEPS}
+    figures = {"conformance.drawn": ["3 sequences, 345 requests", "9 sequences, 12345 requests"]}
     for action, count in {"replay": 18, "spread": 17, "harmless": 4}.items():
-        results[f"histories {action}"]["figures"] = ["state: 20 of 20 agree", f"state and harm: {count} of 20 agree"]
-    results["requests"]["figures"] = ["3 sequences, 345 requests", "9 sequences, 12345 requests"]
+        figures[f"histories {action}"] = ["state: 20 of 20 agree", f"state and harm: {count} of 20 agree"]
     for suite, count in {"librdkafka": 90, "kafka-python": 50}.items():
-        results[f"client-suite {suite}"]["figures"] = [f"0 differences in {count} tests"]
-    for step, table in zip(STEPS[-2:], (WIRE, START), strict=True):
-        results[step]["tables"] = [table]
-    return results
+        figures[f"client_suites {suite}"] = [f"0 differences in {count} tests"]
+
+    def run(command):
+        found = [line for words, lines in figures.items() if words in command for line in lines]
+        return {"command": command, "figures": found, "cores": 2, "tables": [WIRE if "wire" in command else START]}
+
+    result = {"outcome": "passed", "version": "1.2.0", "package": "abc"}
+    return {step.name: result | {"runs": [*map(run, step.commands)]} for step in all_steps() if step.group == "readme"}
 
 
 def test_readme_gets_the_recorded_figures_and_names_their_release_once(record):
@@ -70,4 +74,4 @@ def test_readme_has_the_section_that_gets_the_figures(record):
 def test_package_of_a_release_has_not_changed_since_its_figures_were_measured():
     version, digest = measured_package(read_record()) or ("", "")
     if version == minikafka.__version__ and "dev" not in version:
-        assert digest == subject_digest(PACKAGE), "measure again: make release-check ARGS=--readme"
+        assert digest == package_digest(), "measure again: make release-check ARGS=--readme"

@@ -1,10 +1,16 @@
-"""Finds the recordings of the releases: one folder in `recorded` for each version."""
+"""Finds the releases: their recordings, with one folder in `recorded` for each version, and their code."""
 
 from __future__ import annotations
 
+import io
+import re
+import subprocess
+import tarfile
 from pathlib import Path
 
-__all__ = ["RECORDED", "recordings", "version_key"]
+from tests.house.tree import ROOT
+
+__all__ = ["RECORDED", "extract_package", "recordings", "version_key"]
 
 RECORDED = Path(__file__).with_name("recorded")
 
@@ -18,3 +24,13 @@ def recordings(name: str) -> dict[str, Path]:
     """Return the file with this name of each release that has one, oldest release first."""
     found = {path.parent.name: path for path in RECORDED.glob(f"*/{name}")}
     return {version: found[version] for version in sorted(found, key=version_key)}
+
+
+def extract_package(version: str, parent: Path) -> Path:
+    """Return a new folder that contains the package of a release, from the commit that the changelog names."""
+    changelog = (ROOT / "CHANGELOG.md").read_text("utf-8")
+    (commit,) = re.findall(rf"(?m)^## {re.escape(version)}\n\nCommit `(\w+)`", changelog)
+    archive = subprocess.run(["git", "archive", commit, "minikafka"], cwd=ROOT, stdout=subprocess.PIPE, check=True)
+    with tarfile.open(fileobj=io.BytesIO(archive.stdout)) as tar:
+        tar.extractall(parent / version, filter="data")
+    return parent / version

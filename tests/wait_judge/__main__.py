@@ -1,4 +1,4 @@
-"""Judge the waits with generated services and tests. The exit code is 1 if a seed is wrong or fails.
+"""Judge the waits with generated services and tests. The exit code is 1 if a seed is wrong, fails or has got worse.
 
 python -m tests.wait_judge --seeds 0:3000 --output now.jsonl
 python -m tests.wait_judge --seeds 0:300 --sockets --jobs 8
@@ -82,8 +82,8 @@ def print_counts(results: list[Result]) -> int:
     return wrong + failed
 
 
-def print_regressions(results: list[Result], earlier: list[Result]) -> None:
-    """Name the seeds that had no fault, and have one now in a wait that both runs called."""
+def print_regressions(results: list[Result], earlier: list[Result]) -> int:
+    """Name and count the seeds that had no fault, and have one now in a wait that both runs called, even a listed one."""
     right = {
         (result["seed"], result["sockets"]): {(verdict["step"], verdict["wait"]) for verdict in result["verdicts"]}
         for result in earlier
@@ -97,6 +97,7 @@ def print_regressions(results: list[Result], earlier: list[Result]) -> None:
                 label = f"the exception {verdict['exception']!r}" if verdict["exception"] else "WRONG"
                 worse[f"{label}: {verdict['wait']} {verdict['fault']}"].append(result["seed"])
     print(f"{len(shared)} of these seeds were right in the other run. Now with a fault: {dict(worse) or 'none'}")
+    return len(worse)
 
 
 def main() -> int:
@@ -104,7 +105,7 @@ def main() -> int:
     results = read_results(options.read) if options.read else list(run_seeds(options))
     bad = print_counts(results)
     if options.compare:
-        print_regressions(results, read_results(options.compare))
+        bad += print_regressions(results, read_results(options.compare))
     return int(bad > 0)
 
 

@@ -6,13 +6,11 @@ import hashlib
 import json
 import re
 import subprocess
-from collections.abc import Iterable
 from pathlib import Path
 from typing import Any, TypeAlias
 
 ROOT = Path(__file__).resolve().parents[2]
 RECORD = Path("docs", "maintainers", "release-check.json")
-PACKAGE = ("minikafka", "pyproject.toml")
 
 Result: TypeAlias = dict[str, Any]
 
@@ -23,6 +21,11 @@ def read_record(root: Path = ROOT) -> dict[str, Result]:
     return dict(json.loads(path.read_text("utf-8"))) if path.exists() else {}
 
 
+def recorded_runs(record: dict[str, Result]) -> list[Result]:
+    """Return the result of each command, with the commit of its step."""
+    return [{"commit": result["commit"], **run} for result in record.values() for run in result["runs"]]
+
+
 def store_result(root: Path, step: str, result: Result) -> None:
     """Replace the result of one step. An interruption leaves the record whole."""
     record = dict(sorted({**read_record(root), step: result}.items()))
@@ -31,10 +34,10 @@ def store_result(root: Path, step: str, result: Result) -> None:
     partial.replace(root / RECORD)
 
 
-def subject_digest(paths: Iterable[str], root: Path = ROOT) -> str:
-    """Identify the content of the files that a step checks. The version number is left out, so that it can be set last."""
+def package_digest(root: Path = ROOT) -> str:
+    """Identify the content of the package. The version number is left out, so that it can be set last."""
     digest = hashlib.sha256()
-    for name in _git(root, "ls-files", *paths).splitlines():
+    for name in _git(root, "ls-files", "minikafka", "pyproject.toml").splitlines():
         content = re.sub(rb"(?m)^__version__ = .*", b"", (root / name).read_bytes())
         digest.update(name.encode() + hashlib.sha256(content).digest())
     return digest.hexdigest()[:12]

@@ -1,4 +1,4 @@
-"""Runs the steps that have not passed since their subject last changed."""
+"""Runs the steps that have not passed since the package last changed."""
 
 from __future__ import annotations
 
@@ -17,9 +17,9 @@ from tools.release_check.record import (
     current_commit,
     current_version,
     has_uncommitted_code,
+    package_digest,
     read_record,
     store_result,
-    subject_digest,
 )
 from tools.release_check.steps import Step
 
@@ -30,12 +30,12 @@ _MAKE_VARIABLES = ("MAKEFLAGS", "MAKELEVEL", "MAKEOVERRIDES", "ARGS", "T", "TIER
 def states_of(steps: Sequence[Step], root: Path) -> dict[str, str]:
     """Return each step's state: passed, failed, skipped, outdated, not run, or what it needs in order to run."""
     record = read_record(root)
-    digests = {subject: subject_digest(subject, root) for subject in {step.subject for step in steps}}
+    digest = package_digest(root)
 
     def is_current(step: Step, result: Result) -> bool:
-        if step.is_in_readme and result.get("version") != current_version(root):
+        if step.group == "readme" and result["version"] != current_version(root):
             return False
-        return (result["package"], result["command"]) == (digests[step.subject], step.command)
+        return result["package"] == digest and [run["command"] for run in result["runs"]] == step.commands
 
     def state(step: Step) -> str:
         result = record.get(step.name)
@@ -56,37 +56,39 @@ def run_steps(steps: Sequence[Step], root: Path, *, again: bool = False) -> None
     for step in steps:
         if (again or states[step.name] != "passed") and not step.missing_needs():
             result = _run_step(step, root)
-            if has_uncommitted_code(root) or subject_digest(step.subject, root) != result["package"]:
+            if has_uncommitted_code(root) or package_digest(root) != result["package"]:
                 sys.exit(f"release-check: the code changed during the step {step.name!r}; commit it and run again")
             store_result(root, step.name, result)
-            print(f"    {result['outcome']} in {result['seconds']} s", *result["figures"], sep="; ", flush=True)
 
 
 def _run_step(step: Step, root: Path) -> Result:
-    result: Result = {
-        "command": step.command,
-        "commit": current_commit(root),
-        "version": current_version(root),
-        "package": subject_digest(step.subject, root),
-    }
-    work = root / "build" / "release-check" / result["package"] / re.sub(r"\W+", "-", step.name)
+    result: Result = {"commit": current_commit(root), "version": current_version(root), "package": package_digest(root)}
+    work = root / "build" / "release-check" / result["package"] / step.name
     work.mkdir(parents=True, exist_ok=True)
-    log = work / "output.txt"
-    print(f"{step.name}: the output is in {log.relative_to(root)}", flush=True)
+    print(f"{step.name}: the output is in {work.relative_to(root)}", flush=True)
+    runs = []
+    for number, command in enumerate(step.commands, 1):
+        runs.append(run := _run_command(step, command, root, work / f"output-{number}.txt"))
+        print(f"    {run['outcome']} in {run['seconds']} s", *run["figures"], sep="; ", flush=True)
+    outcome = min((run["outcome"] for run in runs), key=("failed", "skipped", "passed").index)
+    return result | {"outcome": outcome, "seconds": sum(run["seconds"] for run in runs), "runs": runs}
+
+
+def _run_command(step: Step, command: str, root: Path, log: Path) -> Result:
     environment = {name: value for name, value in os.environ.items() if name not in _MAKE_VARIABLES}
-    environment |= {"WORK": str(work), "PATH": f"{Path(sys.executable).parent}{os.pathsep}{os.environ['PATH']}"}
-    result["load_average_before"] = round(os.getloadavg()[0], 1)
+    environment |= {"WORK": str(log.parent), "PATH": f"{Path(sys.executable).parent}{os.pathsep}{os.environ['PATH']}"}
+    result: Result = {"command": command, "load_average_before": round(os.getloadavg()[0], 1)}
     began = time.monotonic()  # noqa: TID251 - measuring is reading the clock
     with log.open("wb") as file:
         exit_code = subprocess.call(
-            step.command, shell=True, cwd=root, env=environment, stdin=subprocess.DEVNULL, stdout=file, stderr=file
+            command, shell=True, cwd=root, env=environment, stdin=subprocess.DEVNULL, stdout=file, stderr=file
         )
     result["seconds"] = round(time.monotonic() - began)  # noqa: TID251
     return result | _outcome(step, exit_code, log.read_text("utf-8", errors="replace"))
 
 
 def _outcome(step: Step, exit_code: int, output: str) -> Result:
-    """Return the outcome and the figures of a step, and the tables of a benchmark."""
+    """Return the outcome and the figures of a command, and the tables of a benchmark."""
     figures = re.findall(step.figures, output, re.MULTILINE) if step.figures else []
     if exit_code not in step.exit_codes or (step.figures and not figures):
         return {"outcome": "failed", "figures": figures}

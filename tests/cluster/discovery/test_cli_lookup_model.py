@@ -2,29 +2,18 @@
 
 from __future__ import annotations
 
-import io
-import subprocess
-import tarfile
 from collections import Counter
 from contextlib import ExitStack, contextmanager
 
 import pytest
 
 from tests.house.tree import ROOT
+from tests.release.releases import extract_package
 from tests.support.lookup_machines import MachineWithoutProcesses, MachineWithProcesses, shell_for
 from tests.support.lookup_model import Day
 from tests.support.projects import private_network
 
-RELEASES = {"0.7.0": "d0a1a492", "0.8.0": "08c36b3c"}
-
-
-def extract_release(version, parent):
-    archive = subprocess.run(
-        ["git", "archive", RELEASES[version], "minikafka"], cwd=ROOT, capture_output=True, check=True
-    )
-    with tarfile.open(fileobj=io.BytesIO(archive.stdout)) as tar:
-        tar.extractall(parent / version, filter="data")
-    return parent / version
+RELEASES = ("0.7.0", "0.8.0")
 
 
 @contextmanager
@@ -78,7 +67,7 @@ def test_commands_keep_the_rules_of_the_model(tmp_path):
 @pytest.mark.nightly
 @pytest.mark.parametrize("first_seed", range(0, 100, 10))
 def test_commands_keep_the_rules_beside_both_releases(first_seed, tmp_path):
-    with days_with_processes(tmp_path, [ROOT, *(extract_release(each, tmp_path) for each in RELEASES)]) as run_day:
+    with days_with_processes(tmp_path, [ROOT, *(extract_package(each, tmp_path) for each in RELEASES)]) as run_day:
         for seed in range(first_seed, first_seed + 10):
             assert_no_rule_is_broken(seed, run_day(seed))
 
@@ -90,7 +79,7 @@ def test_model_finds_the_faults_of_0_8_0(tmp_path):
         "a change guesses between two clusters of the project",
         "a repeated up changes its verdict",
     }
-    with days_with_processes(tmp_path, [extract_release("0.8.0", tmp_path)]) as run_day:
+    with days_with_processes(tmp_path, [extract_package("0.8.0", tmp_path)]) as run_day:
         for seed in range(100):
             missing -= {rule for rule, _ in run_day(seed).problems}
             if not missing:
