@@ -71,7 +71,9 @@ def tier_of(markers: Iterable[str]) -> str | None:
 
 @cache
 def _path_markers(path: Path, root: Path) -> list[str]:
-    return [name for place, name in MARKER_OF_PATH.items() if path.is_relative_to(root / place)]
+    # Comparing strings is several times as fast as `is_relative_to`, and each worker asks for every file.
+    text, prefix = f"{path.as_posix()}/", root.as_posix().rstrip("/")
+    return [name for place, name in MARKER_OF_PATH.items() if text.startswith(f"{prefix}/{place}/")]
 
 
 @cache
