@@ -23,7 +23,7 @@ from hypothesis.internal.conjecture import providers
 
 from minikafka import Cluster
 from minikafka.broker.own_tasks import hidden_tasks
-from minikafka.cluster.lingering import close_lingering_clusters
+from minikafka.cluster.lingering import close_lingering_clusters, lingering_clusters
 from minikafka.cluster.polling import Condition
 from minikafka.cluster.waits.waits import Waits
 
@@ -127,11 +127,17 @@ def _module_cleans_up_after_itself() -> Iterator[None]:
 
     Older objects stay out of the collections. Thousands of collected tests would make each take half a second.
     """
+    if lingering_clusters():  # of the examples, which do not use this file
+        _free_clients_and_close_their_clusters()
     gc.freeze()
     yield
+    _free_clients_and_close_their_clusters()
+    gc.unfreeze()
+
+
+def _free_clients_and_close_their_clusters() -> None:
     gc.collect()  # first, because a consumer that is freed needs its cluster
     close_lingering_clusters()
-    gc.unfreeze()
 
 
 @pytest.fixture(autouse=True, scope="module")

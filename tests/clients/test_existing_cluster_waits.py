@@ -12,8 +12,8 @@ from confluent_kafka.admin import AdminClient, NewPartitions
 from minikafka import Cluster
 from minikafka.cluster.remote import remote_groups
 from minikafka.cluster.remote.existing_cluster import ExistingCluster
+from minikafka.cluster.waits.doubts import take_doubts
 from tests.support.late_reader_suite import LATE_READERS
-from tests.support.logs import own_messages
 from tests.support.offset_commits import commit_offset
 from tests.support.patience import PATIENCE_S
 
@@ -48,24 +48,24 @@ def test_record_that_is_written_after_wait_for_group_reaches_each_client_library
 
 
 @each_protocol
-def test_group_without_offsets_gets_time_for_its_positions(kafka, existing, protocol, caplog):
+def test_group_without_offsets_gets_time_for_its_positions(kafka, existing, protocol):
     with billing(kafka, protocol, "orders"):
         began = time.monotonic()
         existing.wait_for_group("billing", timeout=PATIENCE_S)
         assert time.monotonic() - began >= remote_groups.SETTLE_S
-        assert not own_messages(caplog)
+        assert not take_doubts()
 
         existing.wait_for_group("billing", timeout=0)
-        assert "may not have their positions yet" in caplog.text
+        assert "may not have their positions yet" in "".join(take_doubts())
 
 
 @each_protocol
-def test_old_commit_is_no_position(kafka, existing, protocol, caplog):
+def test_old_commit_is_no_position(kafka, existing, protocol):
     commit_offset(kafka, "billing", "orders", 0)
     with billing(kafka, protocol, "orders"):
         kafka.wait_for_group("billing", timeout=PATIENCE_S)
         existing.wait_for_group("billing", timeout=0)
-    assert "may not have their positions yet" in caplog.text
+    assert "may not have their positions yet" in "".join(take_doubts())
 
 
 def test_wait_consumed_can_be_limited_to_topics(kafka, existing):
@@ -77,7 +77,7 @@ def test_wait_consumed_can_be_limited_to_topics(kafka, existing):
         existing.wait_consumed("billing", timeout=0.1, topics=["refunds"])
 
 
-def test_group_that_has_not_assigned_a_partition_is_in_doubt(kafka, existing, caplog):
+def test_group_that_has_not_assigned_a_partition_is_in_doubt(kafka, existing):
     commit_offset(kafka, "billing", "orders", 0)
     with billing(kafka, "classic", "orders"):
         # The consumer notices a new partition only when it refreshes its metadata, after five minutes.
@@ -85,7 +85,7 @@ def test_group_that_has_not_assigned_a_partition_is_in_doubt(kafka, existing, ca
         admin.create_partitions([NewPartitions("orders", 2)])["orders"].result(PATIENCE_S)
         existing.wait_for_leader("orders", 1)
         existing.wait_for_group("billing", timeout=0)
-    assert "has assigned orders-1 to no member yet" in caplog.text
+    assert "has assigned orders-1 to no member yet" in "".join(take_doubts())
 
 
 @each_protocol

@@ -4,6 +4,7 @@ import pytest
 from aiokafka import AIOKafkaConsumer, TopicPartition
 
 from minikafka import sim
+from minikafka.cluster.waits.doubts import take_doubts
 from tests.wait_judge.planted_bugs import plant
 from tests.wait_judge.seeds import run_seed
 from tests.wait_judge.verdicts import EXCEPTIONS, judge
@@ -22,6 +23,7 @@ SEED_THAT_FINDS = {
 
 def wrong_verdicts(seed):
     verdicts = list(judge(run_seed(seed, sockets=False)))
+    take_doubts()  # the judge has seen them, so they need not appear in pytest's summary
     assert {verdict.exception for verdict in verdicts} <= {"", *EXCEPTIONS}
     return [verdict for verdict in verdicts if verdict.is_wrong]
 
