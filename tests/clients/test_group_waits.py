@@ -11,6 +11,7 @@ from typing import Any
 import pytest
 
 from minikafka import Cluster, FaultRule
+from minikafka.cluster.waits.doubts import take_doubts
 from tests.support.patience import PATIENCE_S
 
 pytestmark = [pytest.mark.client, pytest.mark.kafka(brokers=1, topics={"orders": 2})]
@@ -112,6 +113,7 @@ def test_wait_for_group_returns_with_a_warning_if_a_consumer_is_paused(
         kafka.wait_for_group("billing", timeout=timeout)
         assert kafka.group("billing").is_stable
         assert "not all members of the group 'billing' have fetched" in caplog.text
+        assert take_doubts()  # or pytest's summary would name this test
         assert "Fetch" not in {each.api for each in kafka.requests}
         with pytest.raises(TimeoutError, match="expected 2 members"):
             kafka.wait_for_group("billing", 2, timeout=0)
