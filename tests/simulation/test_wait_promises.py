@@ -38,6 +38,11 @@ def test_no_wait_ends_too_early_or_too_late(first):
     assert {seed: wrong for seed in range(first, first + 10) if (wrong := wrong_verdicts(seed))} == {}
 
 
+def test_partition_does_not_count_because_another_group_reads_it_with_the_same_client_id():
+    """The service of this seed chooses its own offsets. An exception would excuse a timeout, but 0.8.0 had none."""
+    assert [verdict for verdict in judge(run_seed(2933, sockets=False)) if verdict.fault] == []
+
+
 @pytest.mark.parametrize("bug", SEED_THAT_FINDS)
 def test_judge_finds_a_planted_bug(bug, monkeypatch):
     assert not wrong_verdicts(SEED_THAT_FINDS[bug])

@@ -7,7 +7,7 @@ the answer is the one that makes `wait_consumed` wait longer.
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Iterator, Sequence
+from collections.abc import Container, Iterator, Sequence
 from functools import cached_property
 from math import inf
 from typing import NamedTuple
@@ -107,12 +107,7 @@ class GroupWorkReader:
         # A member can be killed between its first fetch and its next heartbeat.
         until_ms = max(first.began_ms, *(claim.until_ms for claim in claims))
         readings = [reading for reading in readings if reading.began_ms <= until_ms]
-        rivals = {
-            connection
-            for connection, rival in self._claims_of_other_groups(partition)
-            if rival.client_id in client_ids and rival.since_ms <= until_ms and rival.until_ms >= since_ms
-        }
-        if len(readings) <= len(rivals):
+        if len(readings) <= self._count_rivals(partition, client_ids, since_ms, until_ms):
             return []
         return [reading for reading in readings if reading.began_ms >= arrival_ms]
 
@@ -135,6 +130,17 @@ class GroupWorkReader:
             for member in self._members.values()
             if partition.topic in member.topics
         ]
+
+    def _count_rivals(
+        self, partition: TopicPartition, client_ids: Container[str], since_ms: int, until_ms: float
+    ) -> int:
+        """Return how many clients with one of these ids may have read a partition for another group in this time."""
+        rivals = {
+            connection
+            for connection, rival in self._claims_of_other_groups(partition)
+            if rival.client_id in client_ids and rival.since_ms <= until_ms and rival.until_ms >= since_ms
+        }
+        return len(rivals)
 
     def _claims_of_other_groups(self, partition: TopicPartition) -> Iterator[tuple[int, _Claim]]:
         """Yield the connection to the coordinator and the claim of each client that may read for another group."""
@@ -180,12 +186,16 @@ class GroupWorkReader:
         for topic in dict.fromkeys(partition.topic for partition in self._committed):
             known = self._brokers.view.image().topics.get(topic)
             for number in range(0 if known is None else len(known.partitions)):
-                for reading in self._readings_of(TopicPartition(topic, number)):
-                    reader = reading.reader
-                    is_there = self._until_ms(reader.connection, reader.last_ms) >= user.first_commit_ms
-                    if reader.client_id == user.client_id and is_there:
-                        yield TopicPartition(topic, number), reading.began_ms
-                        break
+                partition = TopicPartition(topic, number)
+                readings = [
+                    reading
+                    for reading in self._readings_of(partition)
+                    if reading.reader.client_id == user.client_id
+                    and self._until_ms(reading.reader.connection, reading.reader.last_ms) >= user.first_commit_ms
+                ]
+                # Consumers of other groups with the same client id account for one reading each.
+                if len(readings) > self._count_rivals(partition, {user.client_id}, user.first_commit_ms, inf):
+                    yield partition, readings[0].began_ms
 
     @cached_property
     def _committed(self) -> list[TopicPartition]:
