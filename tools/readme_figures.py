@@ -28,7 +28,7 @@ We measured minikafka {version} beside Apache Kafka 4.4. <!-- tools/readme_figur
   tools print the same output for both.
 - On {cores} cores, `minikafka up` [starts](benchmarks/README.md#start) {start:.0f} times as fast as three brokers of Kafka, and takes {memory:.0f} % of their memory when idle.
   With `acks=all` and three replicas, it accepts records of 1 KiB at {large:.0f} % of [the rate of librdkafka's mock](benchmarks/README.md#speed), which does not
-  replicate, and small batches at {small:.0f} %.
+  replicate, and small batches at {small:.0f} %. Single runs differ by up to 40 %, so take these shares as rough guides.
 """
 
 
