@@ -19,6 +19,8 @@ pytestmark = [pytest.mark.nightly, pytest.mark.timeout(3600)]
 
 WAIT_SEEDS = "0:200"
 EXPERIMENT_SEEDS = 20
+CHANGED_SINCE = {"0.8.0": {"seed 9, groups.billing": "a group's first wait counts as a pause"}}
+"""The clients whose figures differ from a release on purpose. The changelog lists each reason under "Changed"."""
 JUDGE_EXPERIMENTS = """
 import json, logging, sys
 import minikafka
@@ -70,8 +72,11 @@ def test_experiment_that_was_right_still_is_and_has_the_same_figures_for_the_sam
     before, now = judged_clients(previous, tmp_path), judged_clients(ROOT, tmp_path)
     right = {name: client for name, client in before.items() if not client.pop("faults")}
     assert right
+    changed = set()
     for name, client in right.items():
         assert not now[name].pop("faults"), name
         # A change of the brokers can change the times of the records, and then only the judge decides.
-        if now[name].pop("records") == client.pop("records"):
-            assert now[name] == pytest.approx(client, abs=2 * EXACT_S), name
+        if now[name].pop("records") == client.pop("records") and now[name] != pytest.approx(client, abs=2 * EXACT_S):
+            print(f"{name}: {client} has become {now[name]}")
+            changed.add(name)
+    assert changed == set(CHANGED_SINCE.get(previous.name, ()))
