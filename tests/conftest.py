@@ -195,6 +195,13 @@ def pytester(request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch) ->
 
 
 @pytest.fixture(autouse=True)
+def _excused_garbage_stays_with_its_test(request: pytest.FixtureRequest) -> None:
+    """Collect garbage while a test's own filter for warnings applies. Later, it would fail another test."""
+    if any(marker.name == "filterwarnings" for marker in request.node.own_markers):
+        request.addfinalizer(gc.collect)
+
+
+@pytest.fixture(autouse=True)
 def _async_tests_are_checked(request: pytest.FixtureRequest) -> None:
     """Set the check up before the fixtures of an `async def` test, so that it ends after them."""
     if pytest_asyncio.is_async_test(request.node):
