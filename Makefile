@@ -8,6 +8,8 @@ CHROMIUM := $(or $(MINIKAFKA_CHROMIUM),/usr/bin/chromium)
 T ?=
 ARGS ?=
 TIERS ?= quick,test
+# Each worker collects all tests, which costs more than it gains on a small machine.
+WORKERS ?= $(shell test "$$(getconf _NPROCESSORS_ONLN)" -gt 2 && echo 6 || echo 4)
 # The first of these that runs and is 3.11 or newer; a name that exists need not work.
 PYTHON ?= $(shell for p in python3 python3.14 python3.13 python3.12 python3.11 python; do \
 	$$p -c 'import sys; sys.exit(sys.version_info < (3, 11))' 2>/dev/null && { echo $$p; break; }; done)
@@ -30,9 +32,9 @@ quick: $(VENV)/.installed-dev
 check: $(VENV)/.installed-dev
 	@$(MAKE) --no-print-directory --keep-going --jobs 2 house-tests types types-win32 types-darwin lint imports docs-current
 
-# Tests that wait leave cores idle, so these two targets start more processes than there are cores.
+# Tests that wait leave cores idle, so these two targets can start more processes than there are cores.
 test: $(VENV)/.installed-test build/node/.installed
-	$(PY) -m pytest $(or $(T),-n 6 --tier $(TIERS)) $(ARGS)
+	$(PY) -m pytest $(or $(T),-n $(WORKERS) --tier $(TIERS)) $(ARGS)
 
 long: $(VENV)/.installed-test build/node/.installed
 	$(PY) -m pytest -n 6 --tier long $(T) $(ARGS)
