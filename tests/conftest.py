@@ -195,10 +195,11 @@ def pytester(request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch) ->
 
 
 @pytest.fixture(autouse=True)
-def _excused_garbage_stays_with_its_test(request: pytest.FixtureRequest) -> None:
+def _excused_garbage_stays_with_its_test(request: pytest.FixtureRequest) -> Iterator[None]:
     """Collect garbage while a test's own filter for warnings applies. Later, it would fail another test."""
+    yield
     if any(marker.name == "filterwarnings" for marker in request.node.own_markers):
-        request.addfinalizer(gc.collect)
+        gc.collect()
 
 
 @pytest.fixture(autouse=True)
