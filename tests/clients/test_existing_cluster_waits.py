@@ -48,7 +48,7 @@ def test_record_that_is_written_after_wait_for_group_reaches_each_client_library
 
 
 @each_protocol
-def test_group_without_offsets_gets_time_for_its_positions(kafka, existing, protocol):
+def test_wait_for_group_gives_consumers_time_to_look_up_their_start_offsets(kafka, existing, protocol):
     with billing(kafka, protocol, "orders"):
         began = time.monotonic()
         existing.wait_for_group("billing", timeout=PATIENCE_S)
@@ -77,7 +77,7 @@ def test_wait_consumed_can_be_limited_to_topics(kafka, existing):
         existing.wait_consumed("billing", timeout=0.1, topics=["refunds"])
 
 
-def test_group_that_has_not_assigned_a_partition_is_in_doubt(kafka, existing):
+def test_wait_for_group_warns_if_a_partition_is_unassigned(kafka, existing):
     commit_offset(kafka, "billing", "orders", 0)
     with billing(kafka, "classic", "orders"):
         # The consumer notices a new partition only when it refreshes its metadata, after five minutes.

@@ -77,7 +77,7 @@ def test_result_that_the_readme_quotes_holds_only_for_its_version_number(root):
     assert states_of(steps, root) == {"quoted": "outdated"}
 
 
-def test_record_has_only_present_steps_and_the_required_ones_fit_into_two_hours():
+def test_recorded_release_steps_exist_and_required_steps_take_at_most_two_hours():
     groups = {step.name: step.group for step in all_steps()}
     record = read_record()
     assert record.keys() <= groups.keys()

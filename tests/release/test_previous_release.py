@@ -51,7 +51,7 @@ def previous(tmp_path):
     return extract_package(list(recordings("surface.txt"))[-1], tmp_path)
 
 
-def test_wait_that_kept_its_promise_still_does(previous, tmp_path):
+def test_waits_that_were_correct_in_the_previous_release_are_still_correct(previous, tmp_path):
     judge = ["-m", "tests.wait_judge", "--seeds", WAIT_SEEDS]
     before = run_python([*judge, "--source", str(previous), "--output", "before.jsonl"], tmp_path)
     assert " 0 failed" in before.stdout, before.stdout + before.stderr
@@ -68,7 +68,7 @@ def judged_clients(code, folder):
     return clients
 
 
-def test_experiment_that_was_right_still_is_and_has_the_same_figures_for_the_same_records(previous, tmp_path):
+def test_experiments_report_the_same_pauses_and_latencies_as_the_previous_release(previous, tmp_path):
     before, now = judged_clients(previous, tmp_path), judged_clients(ROOT, tmp_path)
     right = {name: client for name, client in before.items() if not client.pop("faults")}
     assert right

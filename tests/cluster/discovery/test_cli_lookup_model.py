@@ -66,7 +66,7 @@ def test_commands_keep_the_rules_of_the_model(tmp_path):
 
 @pytest.mark.nightly
 @pytest.mark.parametrize("first_seed", range(0, 100, 10))
-def test_commands_keep_the_rules_beside_both_releases(first_seed, tmp_path):
+def test_cluster_lookup_model_matches_this_code_and_releases_0_7_and_0_8(first_seed, tmp_path):
     with days_with_processes(tmp_path, [ROOT, *(extract_package(each, tmp_path) for each in RELEASES)]) as run_day:
         for seed in range(first_seed, first_seed + 10):
             assert_no_rule_is_broken(seed, run_day(seed))
