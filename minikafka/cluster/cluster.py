@@ -386,9 +386,13 @@ class AsyncCluster:
         async with AsyncExitStack() as stack:
             stack.callback(self._security.close)
             stack.push_async_callback(self._brokers.close)
-            for broker in sorted(self._nodes):
-                node = self._nodes.pop(broker)
+            nodes = [self._nodes.pop(broker) for broker in sorted(self._nodes)]
+            for node in nodes:
                 stack.push_async_callback(_stop_node, node)
+            # A consumer that loses one broker asks the next for metadata, and may then validate its
+            # offsets. If the last broker ends during that, librdkafka can deadlock (its issue 5476).
+            for node in nodes:
+                node.disconnect_clients()
 
     async def __aenter__(self) -> Self:
         await self.start()

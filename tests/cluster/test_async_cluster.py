@@ -213,6 +213,27 @@ async def test_closed_cluster_refuses_connections() -> None:
             await asyncio.open_connection(host, int(port))
 
 
+async def test_closing_cluster_answers_no_request_after_the_first_disconnect() -> None:
+    """With such an answer, librdkafka begins work whose interruption can deadlock it."""
+    request = b"".join(encode_request(ApiKey.API_VERSIONS, 0, 1, "probe", build_request(ApiKey.API_VERSIONS, 0, {})))
+    async with AsyncCluster(brokers=3) as cluster:
+        addresses = [address.split(":") for address in cluster.bootstrap_servers.split(",")]
+        streams = [await asyncio.open_connection(*address) for address in addresses]
+        for reader, writer in streams:
+            writer.write(request)
+            await reader.readexactly(int.from_bytes(await reader.readexactly(4)))
+        closing = asyncio.create_task(cluster.close())
+        ends = [asyncio.create_task(reader.read()) for reader, _ in streams]
+        await asyncio.wait(ends, return_when=asyncio.FIRST_COMPLETED)
+        for _, writer in streams:
+            writer.write(request)
+        received = await asyncio.gather(*ends, return_exceptions=True)
+        await closing
+    for _, writer in streams:
+        writer.close()
+    assert [data for data in received if isinstance(data, bytes) and data] == []
+
+
 async def test_same_seed_gives_the_same_replica_placement() -> None:
     """Leaders are drawn from the seed."""
     drawn = []

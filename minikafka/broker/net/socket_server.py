@@ -242,6 +242,12 @@ class Server:
             if connection not in self._unanswered:
                 connection.resume_io()
 
+    def close_connections(self) -> None:
+        """Close every connection, and each one that is accepted until `stop`."""
+        self._stopped = True
+        for connection in list(self._connections):
+            connection.close()
+
     async def stop(self, *, reset: bool = False) -> None:
         """Stop listening, close every connection, and return when all have closed.
 

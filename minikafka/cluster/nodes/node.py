@@ -49,6 +49,7 @@ T = TypeVar("T")
 LOG_MEMORY_MAX_BYTES = 128 << 20
 """The default of log.memory.max.bytes for a broker with a data directory."""
 _RECHECK_MS = 60_000
+_SHUT_DOWN = "the broker shut down"
 
 
 def _has_connection_limits(image: MetadataImage) -> bool:
@@ -557,6 +558,12 @@ class Node:
         for_brokers = [] if self._broker_server is None else [self._broker_server]
         return [*self.client_servers, *for_brokers]
 
+    def disconnect_clients(self) -> None:
+        """Stop serving clients at once. Only `stop` may follow."""
+        self._record_connections_closed(_SHUT_DOWN)
+        for server in self.client_servers:
+            self._environment.context().run(server.close_connections)
+
     async def stop(self, *, controlled_shutdown: bool = True) -> None:
         """Shut down cleanly and release all tasks, sockets and ports.
 
@@ -566,7 +573,7 @@ class Node:
         """
         if self._broker is not None and controlled_shutdown:
             await self._broker.request_controlled_shutdown()
-        self._record_connections_closed("the broker shut down")
+        self._record_connections_closed(_SHUT_DOWN)
         self._environment.network.unregister(self.node_id)
         self.fail_pending_calls()
         for server in self._servers():
