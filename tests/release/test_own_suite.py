@@ -11,8 +11,12 @@ from tests.release.releases import recordings, version_key
 
 *_, PREVIOUS = recordings("surface.txt")
 
+_REPEATED_STATE = "it expects a failure's report to repeat the state that the error shows; the present test does not"
 OUTDATED: dict[str, dict[str, str]] = {
-    "0.4.0": {"test_marker_lists_the_options_of_a_cluster": "`Cluster` now takes `topics`, too"},
+    "0.4.0": {
+        "test_marker_lists_the_options_of_a_cluster": "`Cluster` now takes `topics`, too",
+        "test_same_tests_pass_here_and_there": _REPEATED_STATE,
+    },
     "0.6.0": {
         "test_only_the_commit_of_a_transaction_with_writes_can_fail": "a SELECT can write, so its COMMIT fails too",
     },
@@ -20,6 +24,7 @@ OUTDATED: dict[str, dict[str, str]] = {
         "test_plugin_imports_neither_brokers_nor_an_event_loop": "it lists the plugin's internal modules by name",
         "test_kafka_marker_help_lists_the_cluster_arguments_with_their_defaults": "`Cluster` now takes `races`, too",
     },
+    "0.8.0": {"test_same_tests_pass_on_an_embedded_and_an_existing_cluster": _REPEATED_STATE},
 }
 """By release, the tests that check something that it does not promise, each with the reason."""
 
