@@ -77,6 +77,13 @@ def members(kind: type) -> dict[str, Any]:
     return found
 
 
+def _annotation(annotation: Any) -> str:
+    """A named tuple wraps the text of each annotation in a `ForwardRef`, and a `Struct` evaluates it."""
+    return (
+        annotation.__name__ if isinstance(annotation, type) else str(getattr(annotation, "__forward_arg__", annotation))
+    )
+
+
 def signature(name: str, value: Any) -> str:
     """Return a call as it is written, one argument a line if it is long."""
     if isinstance(value, property):
@@ -95,8 +102,7 @@ def signature(name: str, value: Any) -> str:
         if argument.kind is argument.VAR_POSITIONAL:
             text, keywords_began = f"*{text}", True
         if argument.annotation is not argument.empty:
-            # A named tuple wraps the text of each annotation in a `ForwardRef`.
-            text += f": {getattr(argument.annotation, '__forward_arg__', argument.annotation)}"
+            text += f": {_annotation(argument.annotation)}"
         if argument.default is not argument.empty:
             text += f" = {_default(argument.default)}"
         arguments.append(text)
