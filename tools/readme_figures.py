@@ -12,6 +12,7 @@ __all__ = ["STEPS", "measured_package", "with_figures"]
 STEPS = ("requests", "client-suites", "histories", "speed")
 """The steps of the release check whose results the README quotes."""
 
+_OURS = "minikafka, 3 replicas"
 _SECTION = re.compile(r"(?<=^## How close it is to Apache Kafka\n\n).*?(?=\n^## )", re.MULTILINE | re.DOTALL)
 _TEXT = """\
 We measured minikafka {version} beside Apache Kafka 4.4. <!-- tools/readme_figures.py writes this section -->
@@ -27,8 +28,9 @@ We measured minikafka {version} beside Apache Kafka 4.4. <!-- tools/readme_figur
 - Kafka's Java clients, Kafka Streams and Kafka Connect [run on minikafka](docs/reference/coverage.md#clients-and-tools), and Kafka's command-line
   tools print the same output for both.
 - On {cores} cores, `minikafka up` [starts](benchmarks/README.md#start) {start:.0f} times as fast as three brokers of Kafka, and takes {memory:.0f} % of their memory when idle.
-  With `acks=all` and three replicas, it accepts records of 1 KiB at {large:.0f} % of [the rate of librdkafka's mock](benchmarks/README.md#speed), which does not
-  replicate, and small batches at {small:.0f} %. Single runs differ by up to 40 %, so take these shares as rough guides.
+  With `acks=all` and three replicas, it accepts records of 1 KiB at {large} of [the rate of librdkafka's mock](benchmarks/README.md#speed), which does not
+  replicate, and small batches at {small}. The ranges compare our slowest round with the mock's fastest, and the reverse,
+  so take the shares as rough guides. We quote no rate for records with keys, because it depends on how the client happens to split them into requests.
 """
 
 
@@ -73,21 +75,26 @@ def with_figures(readme: str, record: Mapping[str, Result]) -> str:
     return _SECTION.sub(lambda _: text, readme)
 
 
-def _speed(wire: Result, start: Result) -> dict[str, float]:
+def _speed(wire: Result, start: Result) -> dict[str, float | str]:
     def share_of_kafka(column: str) -> float:
-        return _cell(start, "minikafka, 3 replicas", column) / _cell(start, "Apache Kafka, 3 brokers", column)
+        return _cell(start, _OURS, column)[0] / _cell(start, "Apache Kafka, 3 brokers", column)[0]
+
+    def share_of_mock(row: str) -> str:
+        ours, mock = (_cell(wire, row, column) for column in (_OURS, "librdkafka's mock"))
+        median, least, most = ours[0] / mock[0], min(ours) / max(mock), max(ours) / min(mock)
+        return f"{100 * median:.0f} % ({100 * least:.0f} to {100 * most:.0f} %)"
 
     return {
         "cores": start["cores"],
         "start": 1 / share_of_kafka("process start to ready, ms"),
         "memory": 100 * share_of_kafka("resident when idle, MiB"),
-        "large": 100 * _cell(wire, "produce 1 KiB, thousand/s", "3 replicas ÷ mock"),
-        "small": 100 * _cell(wire, "produce 100 B in batches of 10, thousand/s", "3 replicas ÷ mock"),
+        "large": share_of_mock("produce 1 KiB, thousand/s"),
+        "small": share_of_mock("produce 100 B in batches of 10, thousand/s"),
     }
 
 
-def _cell(result: Result, row: str, column: str) -> float:
-    """Return a number from the first table of a benchmark."""
+def _cell(result: Result, row: str, column: str) -> list[float]:
+    """Return the numbers of a cell in the first table of a benchmark: the median, and then any range."""
     titles, _, *rows = ([cell.strip() for cell in line.split("|")[1:-1]] for line in result["tables"][0].splitlines())
     (cells,) = (cells for cells in rows if cells[0] == row)
-    return float(cells[titles.index(column)].replace(",", ""))
+    return [float(number) for number in re.findall(r"[\d.]+", cells[titles.index(column)].replace(",", ""))]

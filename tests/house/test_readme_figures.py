@@ -12,10 +12,10 @@ from tools.release_check.steps import all_steps
 
 README = "## How close it is to Apache Kafka\n\nformer figures\n\n## Limits\n\ntext\n"
 WIRE = """\
-|  | Tansu | 3 replicas ÷ mock |
+|  | minikafka, 3 replicas | librdkafka's mock |
 |---|--:|--:|
-| produce 1 KiB, thousand/s | 1 | 0.81 |
-| produce 100 B in batches of 10, thousand/s | 1 | 0.23 |"""
+| produce 1 KiB, thousand/s | 810 (600 to 900) | 1,000 (900 to 1,200) |
+| produce 100 B in batches of 10, thousand/s | 23 (20 to 30) | 100 |"""
 START = """\
 |  | process start to ready, ms | resident when idle, MiB |
 |---|--:|--:|
@@ -51,8 +51,8 @@ def test_readme_gets_the_recorded_figures_and_names_their_release_once(record):
         "90 from librdkafka and 50 from kafka-python",
         "40 times as fast",
         "7 % of their memory",
-        "1 KiB at 81 %",
-        "small batches at 23 %",
+        "1 KiB at 81 % (50 to 100 %)",
+        "small batches at 23 % (20 to 30 %)",
     ):
         assert figure in words
     assert "former figures" not in readme
