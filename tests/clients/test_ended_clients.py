@@ -27,7 +27,7 @@ TOPICS = ["orders", "refunds"]
 CONFIG = {
     "group.consumer.session.timeout.ms": SESSION_MS,
     "group.consumer.max.session.timeout.ms": SESSION_MS,
-    # The waits get a long time for the positions of members, and so never end with a warning.
+    # The waits get a long time for the first fetches of a service, so they do not give up on a busy machine.
     "broker.session.timeout.ms": 120_000,
 }
 ENDINGS = ("closed", "killed", "frozen", "cut off", "never started")
@@ -39,6 +39,8 @@ IN_GATE = [
     ("aiokafka", "killed", ""),
 ]
 BRIEF_S = 0.3
+WAITS_FOR_A_FETCH = ("wait_for_group", "wait_for_reader")
+"""If a client is there but cannot fetch, these use up their timeout, and then return with a warning."""
 
 
 @contextmanager
@@ -118,7 +120,8 @@ def test_no_wait_succeeds_for_a_client_that_is_gone(kind: str, ending: str, grou
         pytest.skip("freezes a process")
     with cluster_after(kind, ending, group) as kafka:
         for name, wait, expected in waits_and_verdicts(kafka, ending, group):
-            assert succeeds(wait, PATIENCE_S if expected else BRIEF_S) == expected, f"{name}\n{kafka.summary()}"
+            is_patient = expected and name not in WAITS_FOR_A_FETCH
+            assert succeeds(wait, PATIENCE_S if is_patient else BRIEF_S) == expected, f"{name}\n{kafka.summary()}"
 
 
 @pytest.mark.parametrize(
@@ -143,7 +146,7 @@ def test_member_that_loses_its_connection_through_a_fault_is_not_taken_for_gone(
             kafka.network.disconnect("clients")
         else:
             kafka.network.partition(kafka.brokers, "clients", oneway=True)
-        kafka.wait_for_group("billing", timeout=PATIENCE_S)
+        kafka.wait_for_group("billing", timeout=BRIEF_S if fault == "one-way cut" else PATIENCE_S)
         assert len(kafka.group("billing").members) == 1
 
 
