@@ -395,8 +395,7 @@ class _Claim:
     def _is_for_partition(self, request):
         if request.api not in ("Produce", "Fetch"):
             return not request.errors
-        field = "partition" if request.api == "Fetch" else "index"
-        numbers = [getattr(each, field) for topic in request.request.topics for each in topic.partitions]
+        numbers = [each.index for topic in request.request.topics for each in topic.partitions]
         return self._partition.partition in numbers and not request.errors
 
     def _has_not_recovered(self, sample, one, other):
