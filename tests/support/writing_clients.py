@@ -5,12 +5,13 @@ from __future__ import annotations
 import asyncio
 import gc
 import json
+import logging
 import re
 import shutil
 import subprocess
 import warnings
 from collections.abc import Callable, Iterator, Mapping
-from contextlib import contextmanager
+from contextlib import ExitStack, contextmanager
 from pathlib import Path
 from typing import Any
 
@@ -48,9 +49,13 @@ def _collecting_open_sockets() -> Iterator[None]:
     """Keep the sockets that a client leaves open from failing a later test.
 
     kafka-python does not close them if it cannot connect, and aiokafka does not wait for the shutdown of TLS.
+    Their loggers are disabled, because pytest keeps each logged exception, and through it the client's sockets.
     """
-    with warnings.catch_warnings():
+    with warnings.catch_warnings(), ExitStack() as stack:
         warnings.simplefilter("ignore", ResourceWarning)
+        for logger in map(logging.getLogger, ("kafka", "aiokafka")):
+            stack.callback(logger.setLevel, logger.level)
+            logger.setLevel(logging.CRITICAL)
         yield
         gc.collect()
 
