@@ -106,6 +106,7 @@ def run_examples(
         manual: all examples of the release. An example may import another one.
         code: the folder with the package minikafka.
     """
+    _reject_programs_with_the_same_name(manual)
     for each in manual:
         (folder / each.file).write_text(each.code, "utf-8")
         test = each.code if "def test_" in each.code else SCRIPT.format(each.file)
@@ -125,3 +126,11 @@ def run_examples(
     assert done.returncode in (0, 1), report
     outcomes = json.loads((folder / "outcomes.json").read_text("utf-8"))
     return {each.place: outcomes.get(each.test_file, "not run") for each in chosen}, report
+
+
+def _reject_programs_with_the_same_name(manual: Sequence[Example]) -> None:
+    """All examples share a folder, so an example would import or start the program of another page."""
+    places: dict[str, str] = {}
+    for each in manual:
+        if "def test_" not in each.code and places.setdefault(each.file, each.place) != each.place:
+            raise ValueError(f"{places[each.file]} and {each.place} are both saved as {each.file}: rename one")

@@ -49,3 +49,9 @@ def test_examples_whose_files_have_the_same_name_each_get_their_own_outcome(tmp_
     ]
     outcomes, _ = run_examples(examples, examples, tmp_path)
     assert outcomes == {each.place: each.outcome for each in examples}
+
+
+def test_programs_whose_files_have_the_same_name_are_refused(tmp_path: Path) -> None:
+    examples = [Example(place, "a.py", "passes", "x = 1\n") for place in ("a.md:1", "b.md:1")]
+    with pytest.raises(ValueError, match=r"a\.md:1 and b\.md:1 are both saved as a\.py"):
+        run_examples(examples, examples, tmp_path)
