@@ -10,10 +10,24 @@ import pytest
 
 from minikafka import Cluster
 from tests.house.tree import ROOT
+from tests.release.examples import Example
+from tests.release.releases import version_key
 from tests.release.test_examples import MANUALS
 from tests.release.test_installed import new_venv, run
 
-EXAMPLES = [each for each in MANUALS["0.6.0"] if each.outcome == "not run"]
+
+def examples_that_need_a_command() -> list[Example]:
+    """Return each such example since 0.6.0 once. A program that a passing example starts needs none."""
+    first: dict[str, Example] = {}
+    for version, manual in MANUALS.items():
+        passing_code = "".join(each.code for each in manual if each.outcome == "passes")
+        for each in manual if version_key(version) >= (0, 6) else ():
+            if each.outcome == "not run" and f'"{each.file}"' not in passing_code:
+                first.setdefault(each.key, each)
+    return list(first.values())
+
+
+EXAMPLES = examples_that_need_a_command()
 DJANGO = (
     "-o DJANGO_SETTINGS_MODULE=settings -o 'kafka_env=KAFKA_SERVERS={addresses}' -o 'kafka_options=topics=[\"orders\"]'"
 )
@@ -23,14 +37,13 @@ COMMANDS = {
     ("coming_from_other_tools_154.py",): ("pytest coming_from_other_tools_154.py", 0, " 1 passed"),
     ("stored_data_222.py",): ("python stored_data_222.py && echo imported", 0, "imported"),
     ("settings.py", "test_shop.py"): (f"python -m pytest {DJANGO} test_shop.py", 0, " 1 passed"),
+    ("testing_your_application_196.py",): ("pytest testing_your_application_196.py", 0, " 1 passed"),
 }
 """By the files that it runs: a command, its exit code, and a part of its output."""
 
 
 def test_each_example_that_is_recorded_as_not_run_has_a_command() -> None:
     assert {each.file for each in EXAMPLES} == {file for files in COMMANDS for file in files}
-    *_, latest = MANUALS.values()
-    assert {each.key for each in latest if each.outcome == "not run"} <= {each.key for each in EXAMPLES}
 
 
 @pytest.fixture(scope="module")
@@ -38,7 +51,7 @@ def project(tmp_path_factory: pytest.TempPathFactory) -> tuple[Path, dict[str, s
     """A folder with the examples and a broker's log directory, and an environment with their libraries."""
     folder = tmp_path_factory.mktemp("examples")
     variables = new_venv(folder)
-    libraries = "pytest pytest-asyncio pytest-django django 'faststream[kafka]' quixstreams"
+    libraries = "pytest pytest-asyncio pytest-django django 'faststream[kafka]' quixstreams fastapi httpx"
     run(f"pip install -q {shlex.quote(str(ROOT))} {libraries}", folder, variables)
     for each in EXAMPLES:
         (folder / each.file).write_text(each.code, "utf-8")
