@@ -3,11 +3,10 @@
 from __future__ import annotations
 
 import inspect
-import socket
 import sys
 import tempfile
 from collections.abc import AsyncIterator, Awaitable, Callable
-from contextlib import ExitStack, asynccontextmanager
+from contextlib import asynccontextmanager
 from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
@@ -22,6 +21,7 @@ from minikafka.bench.run.fidelity import broker_configs
 from minikafka.cluster.brokers import initial_voters
 from minikafka.cluster.cluster import AsyncCluster
 from minikafka.cluster.internals import broker_faults_of
+from minikafka.cluster.listeners.lent_ports import lend_port
 from minikafka.core.base.config import format_config_value
 from minikafka.core.base.config_own import REGISTERS
 from minikafka.core.base.placeholders import expand_placeholders
@@ -99,13 +99,6 @@ async def open_bench_cluster(experiment: Experiment) -> AsyncIterator[BenchClust
             yield wrap_local_cluster(cluster, plan)
 
 
-def find_free_ports(count: int) -> list[int]:
-    """Return ports that are free now."""
-    with ExitStack() as stack:
-        listeners = (socket.create_server((_HOST, 0)) for _ in range(count))
-        return [stack.enter_context(listener).getsockname()[1] for listener in listeners]
-
-
 def shell_command_for_fault(plan: ClusterPlan, fault: Fault) -> str:
     """Return the user's command for a fault, with the fault's arguments."""
     values = {
@@ -135,10 +128,9 @@ class _BrokerProcesses:
         self._plan = plan
         self._folder = folder
         ids = range(1, plan.brokers + (plan.controllers or 0) + 1)
-        ports = find_free_ports(2 * len(ids))
         voters = initial_voters(ids[: plan.brokers], ids[plan.brokers :])
-        self._addresses = {broker: f"{_HOST}:{ports.pop()}" for broker in ids}
-        self._voters = ",".join(f"{broker}@{_HOST}:{ports.pop()}" for broker in voters)
+        self._addresses = {broker: f"{_HOST}:{lend_port()}" for broker in ids}
+        self._voters = ",".join(f"{broker}@{_HOST}:{lend_port()}" for broker in voters)
         self._running: dict[int, BenchProcess] = {}
         self.servers = ",".join(self._addresses[broker] for broker in ids[: plan.brokers])
 

@@ -32,9 +32,10 @@ from minikafka.bench.experiment import ClientPlan, ConsumerPlan, Experiment, Exp
 from minikafka.bench.fault_kinds import targets_client
 from minikafka.bench.run.client_delays import ClientDelays
 from minikafka.bench.run.cluster_watch import TIMEOUT_S, ClusterMonitor
-from minikafka.bench.run.clusters import BenchCluster, find_free_ports
+from minikafka.bench.run.clusters import BenchCluster
 from minikafka.bench.run.ledger import Ledger
 from minikafka.bench.run.phases import Phases
+from minikafka.cluster.listeners.lent_ports import lend_port
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.base.placeholders import address_placeholder_values, expand_placeholders
 
@@ -283,7 +284,7 @@ class Load:
             "registry": cluster.registry,
             "dir": str(self._environment),
             "name": client.name,
-            "free_port": str(find_free_ports(1)[0]),
+            "free_port": str(lend_port()),
         }
         variables = {name: expand_placeholders(value, values) for name, value in plan.env.items()}
         words = [expand_placeholders(word, values, has_own_braces=True) for word in plan.command]

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import socket
 import sys
 import tempfile
 from collections import deque
@@ -17,6 +16,7 @@ from minikafka.check.check_options import RELEASE, CheckOptions
 from minikafka.check.process.program_process import ProcessTree
 from minikafka.check.process.relay import Relay
 from minikafka.cluster.cluster import AsyncCluster
+from minikafka.cluster.listeners.lent_ports import lend_port
 from minikafka.core.base.config_keys import ConfigInput
 from minikafka.core.base.placeholders import address_placeholder_values, expand_placeholders
 from minikafka.harness.registry_client import RegistryClient
@@ -37,9 +37,6 @@ START_TIMEOUT_S = 60.0
 RESULT_LINES_MAX = 200_000
 RESULT_BYTES_MAX = 32 << 20
 """The limits of `--results`. The check needs about 1 KiB for each line, and reads many times."""
-
-_LENT_PORTS: deque[int] = deque(maxlen=256)
-"""The system may offer a port again before the program has bound it."""
 
 
 class CompletedCommand(NamedTuple):
@@ -151,12 +148,8 @@ class RunContext:
         return {**values, "free_port": str(self._free_port(instance or 0))}
 
     def _free_port(self, instance: int) -> int:
-        while instance not in self._free_ports:
-            with socket.create_server(("127.0.0.1", 0)) as server:
-                port = server.getsockname()[1]
-            if port not in _LENT_PORTS:
-                _LENT_PORTS.append(port)
-                self._free_ports[instance] = port
+        if instance not in self._free_ports:
+            self._free_ports[instance] = lend_port()
         return self._free_ports[instance]
 
     def _write_templated_files(self, values: Mapping[str, str]) -> None:

@@ -6,6 +6,7 @@ from collections.abc import Mapping, Sequence
 from typing import NamedTuple
 
 from minikafka.broker.net.listening import is_this_machine
+from minikafka.cluster.listeners.lent_ports import lend_port
 from minikafka.core.base.cluster_variables import (
     BROKERS_VARIABLE,
     CLUSTER_VARIABLES,
@@ -20,7 +21,6 @@ from minikafka.core.base.placeholders import (
     reject_unknown_placeholders,
 )
 from minikafka.unpatched.files import Path, os
-from minikafka.unpatched.sockets import socket
 
 _LOOPBACK = ("localhost", "127.", "[::1]")
 
@@ -70,7 +70,7 @@ class CommandTemplate:
         Args:
             folder: a private one, for `{dir}` and for the settings of a Java client.
         """
-        self._free_port = self._free_port or _find_free_port()
+        self._free_port = self._free_port or lend_port()
         (folder / "dir").mkdir(exist_ok=True)
         values = {
             **address_placeholder_values(access.server or access.servers), "addresses": access.servers,
@@ -83,12 +83,6 @@ class CommandTemplate:
         for name, text in self._variables.items():
             environment[name] = expand_placeholders(text, values, has_own_braces=True)
         return [expand_placeholders(word, values, has_own_braces=True) for word in self.words], environment
-
-
-def _find_free_port() -> int:
-    with socket.socket() as probe:
-        probe.bind(("127.0.0.1", 0))
-        return int(probe.getsockname()[1])
 
 
 def _cluster_variables(access: ClusterAccess, address: str, folder: Path) -> dict[str, str]:
