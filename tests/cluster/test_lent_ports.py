@@ -37,3 +37,9 @@ def test_port_is_lent_only_while_no_program_has_it(host, monkeypatch):
         with pytest.raises(OSError, match=f"no port from {port} to {port} is free"):
             lend_port()
     assert lend_port() == port
+
+
+def test_lent_ports_differ_although_the_application_mocks_urandom(monkeypatch):
+    with monkeypatch.context() as patch:
+        patch.setattr("os.urandom", bytes)
+        assert lend_port() != lend_port()

@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import errno
 from collections import deque
+from itertools import chain
 
 from minikafka.cluster.runtime.seed_and_clock import fresh_seed
 from minikafka.unpatched.sockets import socket
@@ -16,7 +17,6 @@ from minikafka.unpatched.sockets import socket
 LENDABLE_PORTS = range(12_000, 19_000)
 """By default, Linux chooses its ports from 32768 upwards, and macOS and Windows from 49152."""
 
-_TRIES_MAX = 1_000
 _recently_lent: deque[int] = deque(maxlen=1_000)
 
 
@@ -26,9 +26,9 @@ def lend_port() -> int:
     Raises:
         OSError: no such port is free.
     """
-    for _ in range(_TRIES_MAX):
-        # Parallel workers must differ, even if they are forked or their tests seed `random`.
-        port = LENDABLE_PORTS[int(fresh_seed(), 16) % len(LENDABLE_PORTS)]
+    # Parallel workers must start at different ports, even if they are forked or their tests seed `random`.
+    start = int(fresh_seed(), 16) % len(LENDABLE_PORTS)
+    for port in chain(LENDABLE_PORTS[start:], LENDABLE_PORTS[:start]):
         if port not in _recently_lent and _can_bind(port):
             _recently_lent.append(port)
             return port
