@@ -183,8 +183,12 @@ def use_group(target: Target) -> None:
     settings = {"bootstrap.servers": target.up.bootstrap, "group.id": "billing", "log_level": 0}
     settings |= {"auto.offset.reset": "earliest", "enable.auto.commit": False}
     with closing(Consumer(settings)) as consumer:
-        consumer.subscribe(["orders"])
-        target.waits_for(lambda: consumer.poll(PATIENCE_S), "wait_for_group", group="billing")
+
+        def join_group() -> None:
+            consumer.subscribe(["orders"])  # librdkafka joins in the background, without a poll
+            consumer.poll(PATIENCE_S)
+
+        target.waits_for(join_group, "wait_for_group", group="billing")
         target.do("wait_for_reader", topic="orders", timeout=PATIENCE_S)
         target.waits_for(lambda: consumer.commit(asynchronous=False), "wait_consumed", group="billing")
         target.do("wait_consumed", group="billing", topics=["orders"])
