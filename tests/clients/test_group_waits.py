@@ -89,6 +89,7 @@ def test_wait_for_group_returns_once_the_members_have_their_fetch_positions(kafk
                 waiting = pool.submit(kafka.wait_for_group, "billing", timeout=PATIENCE_S)
                 kafka.wait_until(lambda: kafka.group("billing").is_stable, PATIENCE_S)
                 kafka.wait_for_group("billing", timeout=0.6)  # returns without the positions
+                assert take_doubts()
                 assert not waiting.done()
             waiting.result()
             kafka.produce("orders", "input")
