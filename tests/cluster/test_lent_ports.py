@@ -1,13 +1,16 @@
 """A port for `{free_port}` stays free until the user's program binds it."""
 
+import errno
 import socket
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 
 from minikafka.cluster.listeners import lent_ports
 from minikafka.cluster.listeners.lent_ports import lend_port
 from minikafka.cluster.services.command_template import ClusterAccess, CommandTemplate
+from minikafka.system import IS_WINDOWS
 
 LINUX_RANGE = Path("/proc/sys/net/ipv4/ip_local_port_range")
 
@@ -37,6 +40,18 @@ def test_port_is_lent_only_while_no_program_has_it(host, monkeypatch):
         with pytest.raises(OSError, match=f"no port from {port} to {port} is free"):
             lend_port()
     assert lend_port() == port
+
+
+@pytest.mark.skipif(IS_WINDOWS, reason="Windows needs the probe of the wildcard address")
+def test_port_is_lent_in_a_sandbox_that_allows_only_loopback(monkeypatch):
+    class LoopbackSocket(socket.socket):
+        def bind(self, address):
+            if address[0] != "127.0.0.1":
+                raise PermissionError(errno.EPERM, "the sandbox forbids this address")
+            super().bind(address)
+
+    monkeypatch.setattr(lent_ports, "socket", SimpleNamespace(socket=LoopbackSocket))
+    assert lend_port() in lent_ports.LENDABLE_PORTS
 
 
 def test_lent_ports_differ_although_the_application_mocks_urandom(monkeypatch):

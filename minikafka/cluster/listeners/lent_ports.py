@@ -12,10 +12,14 @@ from collections import deque
 from itertools import chain
 
 from minikafka.cluster.runtime.seed_and_clock import fresh_seed
+from minikafka.system import IS_WINDOWS
 from minikafka.unpatched.sockets import socket
 
 LENDABLE_PORTS = range(12_000, 19_000)
 """By default, Linux chooses its ports from 32768 upwards, and macOS and Windows from 49152."""
+
+_PROBED_HOSTS = ("127.0.0.1", "") if IS_WINDOWS else ("127.0.0.1",)
+"""Only on Windows does neither address conflict with the other. A sandbox may forbid the wildcard address."""
 
 _recently_lent: deque[int] = deque(maxlen=1_000)
 
@@ -39,7 +43,7 @@ def lend_port() -> int:
 def _can_bind(port: int) -> bool:
     """Probe without SO_REUSEADDR, as the strictest program binds."""
     try:
-        for host in ("127.0.0.1", ""):  # on Windows, neither address conflicts with the other
+        for host in _PROBED_HOSTS:
             with socket.socket() as probe:
                 probe.bind((host, port))
     except OSError:
