@@ -19,8 +19,8 @@ pytestmark = [pytest.mark.nightly, pytest.mark.timeout(3600)]
 
 WAIT_SEEDS = "0:200"
 EXPERIMENT_SEEDS = 20
-CHANGED_SINCE = {"0.8.0": {"seed 9, groups.billing": "a group's first wait counts as a pause"}}
-"""The clients whose figures differ from a release on purpose. The changelog lists each reason under "Changed"."""
+CHANGED_SINCE: dict[str, set[str]] = {}
+"""For a release, the clients whose figures differ on purpose. The changelog lists each reason under "Changed"."""
 JUDGE_EXPERIMENTS = """
 import json, logging, sys
 import minikafka
