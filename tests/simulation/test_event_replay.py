@@ -72,9 +72,20 @@ class Comparison:
         for (topic_id, partition), records in self.committed.items():
             log = view.leader_log(*partition) if topic_id in view.image().topic_names else None
             for offset, epoch in records if log is not None else ():
-                is_kept = offset < log.log_end_offset and log.epochs.epoch_of(offset) == epoch
-                if offset >= log.log_start_offset and not is_kept:
+                if offset >= log.log_start_offset and not is_kept(log, offset, epoch):
                     yield partition, offset
+
+
+def is_kept(log, offset, epoch):
+    """Return True if the log has the record of this epoch, or compaction has removed it."""
+    if offset >= log.log_end_offset:
+        return False
+    if log.epochs.epoch_of(offset) == epoch:
+        return True
+    # A follower that copies a compacted log begins an epoch at the first batch that is left of it.
+    batches = (batch for segment in log.segments for batch in segment.batches_from(segment.base_offset))
+    is_in_gap = not any(batch.base_offset <= offset <= batch.last_offset for batch in batches)
+    return is_in_gap and offset < log.compaction_gaps_below and log.epochs.epoch_of(offset) < epoch
 
 
 def append_changes(states, changed):
