@@ -69,6 +69,7 @@ def test_wait_for_group_supports_share_groups(kafka: Cluster) -> None:
     with polling(ShareConsumer(config(kafka))):
         kafka.wait_for_group("billing", timeout=PATIENCE_S)
         assert kafka.group("billing").kind == "share"
+        assert kafka.requests.filter(api="ShareFetch")  # the first one sets the start offsets
         with pytest.raises(ValueError, match="share group"):
             kafka.wait_consumed("billing")
 

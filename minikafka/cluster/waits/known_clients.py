@@ -19,7 +19,7 @@ from minikafka.broker.requests.consumer_fetches import NO_POSITION, PartitionFet
 from minikafka.broker.requests.member_history import KnownMember
 from minikafka.cluster.brokers import Brokers
 from minikafka.cluster.nodes.local_hosting import LocalHosting
-from minikafka.cluster.waits.group_view import Group, GroupMember, read_group
+from minikafka.cluster.waits.group_view import Group, GroupMember, read_group, read_subscriptions
 from minikafka.cluster.waits.local_groups import LocalGroups
 from minikafka.core.base.errors import KafkaError
 from minikafka.core.base.ids import TopicPartition
@@ -99,6 +99,8 @@ class KnownClients:
         """Return the topics of each consumer in a group, by member id, even if it has no assignment yet."""
         if group.coordinator is None:
             return {}
+        if group.kind == "share":
+            return read_subscriptions(self._groups, group)
         coordinator = self._groups.coordinator_state(group.coordinator, group.name)
         modern = coordinator.consumer_group(group.name)
         if modern is not None:
