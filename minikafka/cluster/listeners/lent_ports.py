@@ -19,7 +19,10 @@ LENDABLE_PORTS = range(12_000, 19_000)
 """By default, Linux chooses its ports from 32768 upwards, and macOS and Windows from 49152."""
 
 _PROBED_HOSTS = ("127.0.0.1", "") if IS_WINDOWS else ("127.0.0.1",)
-"""Only on Windows does neither address conflict with the other. A sandbox may forbid the wildcard address."""
+"""Windows lets one socket bind the loopback address and another the wildcard address, so it needs both probes.
+
+Other systems need only the first, and a sandbox may forbid the second.
+"""
 
 _recently_lent: deque[int] = deque(maxlen=1_000)
 
