@@ -15,6 +15,7 @@ import signal
 import sys
 from collections.abc import AsyncIterator, Awaitable, Generator, Iterator
 from pathlib import Path
+from unittest import mock
 
 import hypothesis
 import pytest
@@ -31,6 +32,7 @@ if "tests.support" not in sys.modules:  # it is, in the projects that tests of t
     pytest.register_assert_rewrite("tests.support")
 
 from tests.support.patience import PATIENCE_S
+from tests.support.process import HAS_PROC, open_sockets
 
 # Dozens of tests start Python again. Without stored bytecode (PYTHONDONTWRITEBYTECODE) each of
 # those processes compiles the whole package, which is most of its time. git ignores the files.
@@ -126,12 +128,17 @@ def _module_cleans_up_after_itself() -> Iterator[None]:
     """Free the garbage of a module and close its lingering clusters, so that neither disturbs another module.
 
     Older objects stay out of the collections. Thousands of collected tests would make each take half a second.
+    A simulation brings those objects back. After one, only an open socket is worth a collection.
     """
     if lingering_clusters():  # of the examples, which do not use this file
         _free_clients_and_close_their_clusters()
+    earlier_sockets = open_sockets() if HAS_PROC else set()
     gc.freeze()
-    yield
-    _free_clients_and_close_their_clusters()
+    with mock.patch("gc.unfreeze", wraps=gc.unfreeze) as unfreeze:  # `get_freeze_count` visits every object
+        yield
+    may_have_left_a_socket = not HAS_PROC or bool(lingering_clusters() or open_sockets() - earlier_sockets)
+    if may_have_left_a_socket or not unfreeze.called:
+        _free_clients_and_close_their_clusters()
     gc.unfreeze()
 
 

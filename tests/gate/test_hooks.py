@@ -38,6 +38,17 @@ def test_a_task_left_behind_is_an_error_of_its_test(project: pytest.Pytester) ->
     result.stdout.fnmatch_lines(["*teardown of test_task*", "*tasks left behind*sleep*"])
 
 
+@pytest.mark.parametrize("then", ["pass", "gc.unfreeze()"], ids=["frozen", "after a simulation"])
+def test_a_socket_left_in_garbage_is_an_error_of_its_module(project, then):
+    project.makepyfile(
+        test_a=f"import gc, socket\ndef test_leak():\n    {then}\n    cycle = [socket.socket()]\n    cycle.append(cycle)",
+        test_b="def test_innocent(): pass",
+    )
+    result = project.runpytest_subprocess(".", "--order-seed=off")
+    result.assert_outcomes(passed=2, errors=1)
+    result.stdout.fnmatch_lines(["*teardown of test_leak*", "*unclosed <socket*"])
+
+
 def test_order_seed_option_shuffles_tests_reproducibly(project: pytest.Pytester) -> None:
     """The same seed gives the same order, another seed another."""
     project.makepyfile("".join(f"def test_{i}(): pass\n" for i in range(9)))

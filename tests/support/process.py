@@ -19,9 +19,10 @@ import pytest
 
 from tests.support.patience import until
 
-__all__ = ["live_tasks", "needs_proc", "no_thread_left", "open_sockets", "resident_bytes"]
+__all__ = ["HAS_PROC", "live_tasks", "needs_proc", "no_thread_left", "open_sockets", "resident_bytes"]
 
-needs_proc = pytest.mark.skipif(not Path("/proc/self/fd").exists(), reason="there is no /proc")
+HAS_PROC = Path("/proc/self/fd").exists()
+needs_proc = pytest.mark.skipif(not HAS_PROC, reason="there is no /proc")
 
 
 def open_sockets() -> set[str]:
