@@ -289,13 +289,9 @@ def _show_progress(total: int) -> Iterator[Callable[[int, str], None]]:
     if not sys.stderr.isatty():
         yield lambda done, text: None
         return
-    from rich.markup import escape
-
     with progress_bar() as progress:
         task = progress.add_task("starting", total=total)
-        yield lambda done, text: progress.update(
-            task, completed=done, description=escape(escape_control_characters(text))
-        )
+        yield lambda done, text: progress.update(task, completed=done, description=escape_control_characters(text))
 
 
 def _settings_by_short_name(row: SweepRow) -> dict[str, str]:

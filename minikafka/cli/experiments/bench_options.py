@@ -165,11 +165,11 @@ def print_built_in_experiment(
     from minikafka.cli.arguments.parsing import parse_choice
     from minikafka.cli.experiments.bench_built_in import built_in_experiment_files
     from minikafka.cli.terminal.failures import translate_errors
-    from minikafka.cli.terminal.output import show_text
+    from minikafka.cli.terminal.output import show_lines
 
     files = built_in_experiment_files()
     with translate_errors("minikafka bench show"):
-        show_text(files[parse_choice("NAME", name, list(files))].read_text("utf-8").rstrip())
+        show_lines(files[parse_choice("NAME", name, list(files))].read_text("utf-8").splitlines())
     return 0
 
 

@@ -1,4 +1,4 @@
-"""Output: tables and progress bars on a terminal, plain lines in a pipe.
+"""Output: wrapped text, tables and progress bars on a terminal, plain lines in a pipe.
 
 Names of topics and clients may hold control characters, which are escaped. Only the functions
 for terminals import rich.
@@ -9,15 +9,17 @@ from __future__ import annotations
 import sys
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import contextmanager
-from typing import TYPE_CHECKING, TypeVar
+from typing import TYPE_CHECKING, TextIO, TypeVar
 
 from minikafka.cli.terminal.failures import suppress_closed_pipe
+from minikafka.cli.terminal.text import Heading, marked_like, printable, terminal_width, wrap_line, write_marked_lines
 from minikafka.core.base.words import escape_control_characters
 
 if TYPE_CHECKING:
     from rich.progress import Progress
 
 T = TypeVar("T")
+_BAR_WIDTH = 16
 
 
 def is_stdout_terminal() -> bool:
@@ -40,13 +42,13 @@ def join_numbers(numbers: Sequence[int]) -> str:
 
 
 def show_lines(lines: Iterable[str]) -> None:
-    """Write lines to stdout."""
+    """Write lines of data to stdout, which even a terminal gets without further line breaks."""
     sys.stdout.writelines(f"{escape_control_characters(line)}\n" for line in lines)
 
 
 def show_text(text: str) -> None:
-    """Write text of any number of lines to stdout; a reader of the pipe gets it at once."""
-    sys.stdout.write(f"{escape_controls_except_newlines(text)}\n")
+    """Write text of any number of lines to stdout, wrapped on a terminal; a reader of the pipe gets it at once."""
+    _write_text(sys.stdout, text)
     sys.stdout.flush()
 
 
@@ -57,8 +59,17 @@ def show_verdict(text: str) -> None:
 
 
 def print_to_stderr(text: str) -> None:
-    """Write text of any number of lines to stderr."""
-    sys.stderr.write(f"{escape_controls_except_newlines(text)}\n")
+    """Write text of any number of lines to stderr, wrapped on a terminal."""
+    _write_text(sys.stderr, text)
+
+
+def _write_text(stream: TextIO, text: str) -> None:
+    if not stream.isatty():
+        stream.write(f"{escape_controls_except_newlines(text)}\n")
+        return
+    width = terminal_width(stream)
+    lines = (part for line in text.split("\n") for part in wrap_line(printable(line), width))
+    write_marked_lines(stream, ([marked_like(text, line)] for line in lines))
 
 
 def print_aligned_columns(columns: Sequence[str], rows: Iterable[Sequence[str]]) -> None:
@@ -68,22 +79,20 @@ def print_aligned_columns(columns: Sequence[str], rows: Iterable[Sequence[str]])
     show_lines("  ".join(map(str.ljust, line, widths)).rstrip() for line in lines)
 
 
-def show_table(title: str | None, columns: Sequence[str], rows: Iterable[Sequence[str]]) -> None:
-    """Draw a table on the terminal."""
-    from rich import box
-    from rich.console import Console
-    from rich.table import Table
-    from rich.text import Text
+def show_table(title: str | None, columns: Sequence[str], rows: Iterable[Sequence[str]], *, keys: int = 1) -> None:
+    """Draw a table on the terminal, unless it has no rows. A cell can be a `Harm` or a `Health`.
 
-    # Text keeps rich from reading square brackets in names as markup.
-    table = Table(
-        title=None if title is None else Text(escape_control_characters(title)), box=box.SIMPLE, title_justify="left"
-    )
-    for column in columns:
-        table.add_column(Text(escape_control_characters(column)))
-    for row in rows:
-        table.add_row(*(Text(escape_control_characters(cell)) for cell in row))
-    Console().print(table)
+    Args:
+        keys: the number of columns that name a row, which each part of a split table repeats.
+    """
+    from minikafka.cli.terminal.tables import lay_out_table
+
+    if not (rows := list(rows)):
+        return
+    if title is not None:
+        show_text(Heading(escape_control_characters(title)))
+        show_text("")
+    write_marked_lines(sys.stdout, lay_out_table(columns, rows, terminal_width(sys.stdout), keys))
 
 
 @contextmanager
@@ -96,15 +105,19 @@ def suppress_interrupt() -> Iterator[None]:
 
 
 def progress_bar() -> Progress:
-    """Return a progress bar on stderr, a context manager; it disappears when it ends."""
+    """Return a progress bar on stderr, a context manager; it disappears when it ends.
+
+    The description comes last and wraps, so that it cannot push the bar off the screen.
+    """
     from rich.console import Console
-    from rich.progress import BarColumn, MofNCompleteColumn, Progress, TimeRemainingColumn
+    from rich.progress import BarColumn, MofNCompleteColumn, Progress, TextColumn, TimeRemainingColumn
+    from rich.table import Column
 
     return Progress(
-        "{task.description}",
-        BarColumn(),
-        MofNCompleteColumn(),
-        TimeRemainingColumn(),
+        BarColumn(bar_width=_BAR_WIDTH, table_column=Column(no_wrap=True)),
+        MofNCompleteColumn(table_column=Column(no_wrap=True)),
+        TimeRemainingColumn(table_column=Column(no_wrap=True)),
+        TextColumn("{task.description}", markup=False, table_column=Column(overflow="fold")),
         console=Console(stderr=True),
         transient=True,
         speed_estimate_period=3600,  # rich would forget the steps of more than 30 seconds ago, and show no time
