@@ -137,8 +137,8 @@ fix: $(VENV)/.installed-dev
 	$(PY) tools/gen_docs.py
 
 goldens: $(VENV)/.installed-test
-	GOLDENS=rewrite $(PY) -m pytest -q tests/scripts
-	git diff --stat tests/scripts
+	GOLDENS=rewrite $(PY) -m pytest -q $(or $(T),tests/scripts tests/screens)
+	git diff --stat tests/scripts tests/screens
 
 docs: $(VENV)/.installed-dev
 	$(PY) tools/gen_docs.py

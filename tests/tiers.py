@@ -54,6 +54,7 @@ MARKER_OF_PATH = {
     "tests/image": "image",
     "tests/manual": "long",
     "tests/release": "long",
+    "tests/screens": "long",
     "tests/simulation": "slow",
     "tests/stateful": "slow",
 }
