@@ -6,6 +6,7 @@ that has imported everything, so its result depends only on its experiment.
 
 from __future__ import annotations
 
+import logging
 from collections.abc import Generator, Sequence
 from contextlib import closing
 from itertools import takewhile
@@ -77,6 +78,8 @@ def _run_in_worker(index: int, trace_file: str | None = None, *, experiment: str
     from minikafka.bench.run.row_run import run_virtually
     from minikafka.core.base.errors import KafkaError
 
+    # The brokers would warn about files and commands that exist only in the simulation.
+    logging.getLogger("minikafka").setLevel(logging.CRITICAL)
     try:
         row = run_virtually(_EXPERIMENTS.decode(experiment), lambda news: report_progress(str(news)))
     except (ExperimentFailed, KafkaError, OSError, ValueError) as error:
