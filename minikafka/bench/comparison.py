@@ -96,7 +96,7 @@ def compare_rows(results: ExperimentResults, positions: Sequence[tuple[int, ...]
                     comparisons.append(_compare_two_rows(results, other, index, axis))
     shared = _titles_equal_in_all(comparisons)
     for comparison in comparisons:
-        comparison.sentence += " ".join(_describe_verdicts(results, comparison, shared))
+        comparison.sentence = _label(results, comparison) + " ".join(_describe_verdicts(results, comparison, shared))
     return comparisons
 
 
@@ -113,11 +113,24 @@ def describe_comparisons(comparisons: Sequence[Comparison]) -> Iterator[str]:
         yield f"Equal in all runs of all rows: {format_list(shared)}."
 
 
+def describe_comparisons_briefly(results: ExperimentResults) -> Iterator[str]:
+    """Yield the verdicts without the values and the equal figures, which the table shows."""
+    for comparison in results.comparisons:
+        equal = [title for title, figure in comparison.figures.items() if figure.verdict == "equal"]
+        verdicts = _describe_verdicts(results, comparison, equal, has_values=False)
+        yield _label(results, comparison) + " ".join(verdicts)
+    if results.comparisons:
+        yield f"A difference counts if p < {LEVEL}; others may still be real.{_advise_runs(results.comparisons)}"
+
+
 def describe_method(comparisons: Sequence[Comparison]) -> str:
     """Return the sentences that state the test."""
+    return _METHOD + _advise_runs(comparisons) if comparisons else ""
+
+
+def _advise_runs(comparisons: Sequence[Comparison]) -> str:
     verdicts = {figure.verdict for comparison in comparisons for figure in comparison.figures.values()}
-    advice = f" The test needs runs = {RUNS_MIN} or more." if "too few runs" in verdicts else ""
-    return _METHOD + advice if comparisons else ""
+    return f" The test needs runs = {RUNS_MIN} or more." if "too few runs" in verdicts else ""
 
 
 def _compare_two_rows(results: ExperimentResults, against: int, row: int, axis: int) -> Comparison:
@@ -127,7 +140,13 @@ def _compare_two_rows(results: ExperimentResults, against: int, row: int, axis: 
         title: _compare_figure(_values_as_shown(results, first, title), _values_as_shown(results, second, title))
         for title in first.figures | second.figures
     }
-    key = list(second.setting)[axis]
+    return Comparison(row, against, list(second.settings)[axis], figures, "")
+
+
+def _label(results: ExperimentResults, comparison: Comparison) -> str:
+    first = results.summaries[comparison.against]
+    second = results.summaries[comparison.row]
+    key = list(second.setting)[list(second.settings).index(comparison.key)]
     others = [
         f"{name}={value}"
         for name, value in second.setting.items()
@@ -135,7 +154,7 @@ def _compare_two_rows(results: ExperimentResults, against: int, row: int, axis: 
     ]
     label = f"{key}={second.setting[key]} against {first.setting[key]}"
     label += f", with {', '.join(others)}" if others else ""
-    return Comparison(row, against, list(second.settings)[axis], figures, f"{label}: ")
+    return f"{label}: "
 
 
 class _Sample(NamedTuple):
@@ -186,14 +205,16 @@ def _compare_values(first: list[float], second: list[float]) -> FigureComparison
     return FigureComparison("higher" if is_higher else "lower", p_value)
 
 
-def _describe_verdicts(results: ExperimentResults, comparison: Comparison, shared: Sequence[str]) -> Iterator[str]:
+def _describe_verdicts(
+    results: ExperimentResults, comparison: Comparison, shared: Sequence[str], *, has_values: bool = True
+) -> Iterator[str]:
     first, second = (results.summaries[index].figures for index in (comparison.against, comparison.row))
     differences = []
     titles: dict[str, list[str]] = {words: [] for words in (*_WITHOUT_DIFFERENCE.values(), _CUT_SHORT)}
     for title, figure in comparison.figures.items():
         if figure.verdict in ("higher", "lower"):
             values = f"{second[title].marked_text} against {first[title].marked_text}"
-            differences.append(f"{title} is {figure.verdict}, {values}")
+            differences.append(f"{title} is {figure.verdict}" + (f", {values}" if has_values else ""))
         elif any(title in figures and figures[title].cut_short for figures in (first, second)):
             titles[_CUT_SHORT].append(title)
         elif title not in shared:

@@ -21,8 +21,6 @@ _OF_PRODUCERS, _OF_GROUPS = (
     ]
     for kind in (WriteFigures, GroupFigures)
 )
-LEFT_OUT_OF_LATENCY = ("failed", "skipped", "pending")
-"""The records that have no latency. The last two apply only to that of a group."""
 _FROM_LOGS = "stored lost duplicated reordered skipped pending dirty results_missing results_duplicated"
 """The figures that could be different if the run knew the state of every record."""
 _COMPARISONS = {
@@ -118,7 +116,7 @@ def counts_left_out_of(path: str) -> dict[str, str]:
         return {}
     if kind == "producers":
         return {f"{name}: failed": f"{owner}failed"}
-    unprocessed = LEFT_OUT_OF_LATENCY[1:] if kind == "groups" else ()
+    unprocessed = ("skipped", "pending") if kind == "groups" else ()
     return {"failed": "failed"} | {f"{name}: {state}": f"{owner}{state}" for state in unprocessed}
 
 

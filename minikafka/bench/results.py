@@ -5,9 +5,10 @@ Times are seconds since the start of the load. A figure that was not measured is
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from typing import Any, Literal
 
-from msgspec import Struct, field
+from msgspec import Struct, field, to_builtins
 
 from minikafka.harness.story import Story
 
@@ -237,6 +238,20 @@ class RowStory(Struct):
     cause: str
 
 
+class Finding(Struct, frozen=True):
+    """A part of a row's sentence, a note or a condition, together with its form for a terminal.
+
+    Attributes:
+        kind: in the sentence, "delay" explains a time, and "warning" limits what the figures prove.
+        brief: the text without the numbers of one run, if possible, so that rows can share it.
+    """
+
+    kind: Literal["delay", "warning", "note"]
+    text: str
+    brief: str
+    cure: str = ""
+
+
 class ExperimentRow(WriteFigures, kw_only=True):
     """The results of one run of a combination of settings.
 
@@ -265,6 +280,8 @@ class ExperimentRow(WriteFigures, kw_only=True):
         violations: outcomes that Kafka rules out for the settings.
         lower_bounds: the paths of the figures that the end of the load, or the repair after it, has cut short.
         repaired_s: when the run repaired the faults that lasted until the end of the load; None if none did.
+        sentence_parts: the sentence as a list. This field and the next are not in the JSON file.
+        findings: the texts that have a brief form.
     """
 
     settings: dict[str, Any] = {}
@@ -297,6 +314,19 @@ class ExperimentRow(WriteFigures, kw_only=True):
     run: int = 1
     lower_bounds: list[str] = []
     repaired_s: float | None = None
+    sentence_parts: list[str] = []
+    findings: list[Finding] = []
+
+    def keep_findings(self, texts: Iterable[str | Finding]) -> list[str]:
+        """Remember the brief forms of some texts, and return their full forms."""
+        texts = list(texts)
+        self.findings += [each for each in texts if isinstance(each, Finding)]
+        return [each.text if isinstance(each, Finding) else each for each in texts]
+
+    def extend_sentence(self, parts: Iterable[str | Finding]) -> None:
+        """Add to the sentence. The short form leaves out a plain text, so the table must have its facts."""
+        self.sentence_parts += self.keep_findings(parts)
+        self.sentence = " ".join(self.sentence_parts)
 
 
 class FigureRange(Struct):
@@ -394,3 +424,10 @@ class ExperimentResults(Struct):
     summaries: list[RowSummary] = []
     comparisons: list[Comparison] = []
     comparison_method: str = ""
+
+    def as_dict(self) -> dict[str, Any]:
+        """Return the content of the JSON file."""
+        content: dict[str, Any] = to_builtins(self)
+        for row in content["rows"]:
+            del row["sentence_parts"], row["findings"]
+        return content

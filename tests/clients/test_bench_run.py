@@ -310,7 +310,7 @@ def test_terminal_report_shows_group_metrics_and_keeps_brackets_in_titles(run, c
     monkeypatch.setattr(bench_output, "is_stdout_terminal", lambda: True)
     monkeypatch.setenv("COLUMNS", "200")
     figures = '[figures]\n"records [/s]" = "records_per_s"\n'
-    run(f"seconds = 1\n{LOAD}{GROUP}{figures}", "--virtual")
+    run(f"seconds = 1\n{LOAD}{GROUP}{figures}", "--virtual", "--explain")
     output = " ".join(capsys.readouterr().out.split())
     assert "records [/s]" in output
     assert "Group billing processed repeated skipped rebalances" in output

@@ -20,7 +20,7 @@ from msgspec.structs import replace
 
 from minikafka.bench.comparison import compare_rows
 from minikafka.bench.results import Comparison, ExperimentResults
-from minikafka.cli.experiments.bench import BenchFiles, RunOptions, run_experiment_file
+from minikafka.cli.experiments.bench import OutputOptions, RunOptions, run_experiment_file
 from tests.conformance.kafka import ApacheKafka
 
 FALSE_CLAIMS_MAX = 5
@@ -129,7 +129,7 @@ def run(pair: Pair, changes: dict[str, Any], *, is_virtual: bool = True) -> Expe
     with tempfile.TemporaryDirectory() as folder:
         file = Path(folder, "pair.toml")
         file.write_text(f"runs = 5\n{pair.file}", "utf-8")
-        results = run_experiment_file("judge", file, changes, BenchFiles(), RunOptions(is_virtual))
+        results = run_experiment_file("judge", file, changes, OutputOptions(), RunOptions(is_virtual))
     if results.failure:
         sys.exit(results.failure)
     return results

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from unicodedata import east_asian_width
 
 from minikafka.bench.results import ExperimentRow
@@ -10,24 +10,24 @@ from minikafka.bench.results import ExperimentRow
 _CHARACTER_WIDTH = 7.2
 
 
-def _shared_settings(rows: Sequence[ExperimentRow]) -> dict[str, str]:
-    return {
-        title: value
-        for title, value in (rows[0].setting.items() if len(rows) > 1 else ())
-        if all(row.setting.get(title) == value for row in rows)
-    }
+def varying_titles(settings: Sequence[Mapping[str, str]]) -> list[str]:
+    """Return the titles of the settings in which some rows differ."""
+    titles = dict.fromkeys(title for setting in settings for title in setting)
+    return [title for title in titles if len({setting.get(title) for setting in settings}) > 1]
 
 
 def shared_settings_text(rows: Sequence[ExperimentRow]) -> str:
-    """Return the settings that several rows all share."""
-    return ", ".join(f"{title}: {value}" for title, value in _shared_settings(rows).items())
+    """Return the settings that all rows share."""
+    varying = varying_titles([row.setting for row in rows])
+    shared = {title: value for row in rows for title, value in row.setting.items() if title not in varying}
+    return ", ".join(f"{title}: {value}" for title, value in shared.items())
 
 
 def row_names(rows: Sequence[ExperimentRow]) -> list[str]:
     """Return for each row the settings in which the rows differ, or else its number."""
-    common = _shared_settings(rows)
+    varying = varying_titles([row.setting for row in rows])
     return [
-        ", ".join(f"{title}: {v}" for title, v in row.setting.items() if title not in common)
+        ", ".join(f"{title}: {value}" for title, value in row.setting.items() if title in varying)
         or (f"Run {number}" if len(rows) > 1 else "The run")
         for number, row in enumerate(rows, 1)
     ]

@@ -7,7 +7,7 @@ from functools import cache, partial
 
 from minikafka.bench.comparison import describe_comparisons
 from minikafka.bench.report import curves
-from minikafka.bench.report.labels import row_names, shared_settings_text
+from minikafka.bench.report.labels import row_names, shared_settings_text, varying_titles
 from minikafka.bench.report.shown_rows import RANGES_TEXT, rows_to_show, shared_texts
 from minikafka.bench.report.timeline import STYLE, Timeline, format_length_of_pause
 from minikafka.bench.results import ExperimentResults, ExperimentRow, RowStory
@@ -116,7 +116,7 @@ def _render_verdict(rows: Sequence[ExperimentRow]) -> Iterator[Markup]:
 
 def _render_results_table(rows: Sequence[ExperimentRow]) -> Iterator[Markup]:
     """Yield the table, and below it the figures and the notes that several rows all share."""
-    settings = list(dict.fromkeys(title for row in rows for title in row.setting))
+    settings = varying_titles([row.setting for row in rows])
     shared_notes = shared_texts([row.notes for row in rows]) if len(rows) > 1 else []
     figures = list(dict.fromkeys(title for row in rows for title in row.figures))
     steady = [title for title in figures if len(rows) > 1 and len({row.figures.get(title) for row in rows}) == 1]

@@ -50,14 +50,21 @@ def shared_texts(texts_of_rows: Sequence[Sequence[str]]) -> list[str]:
     return [text for text in texts_of_rows[0] if all(text in own for own in texts_of_rows)]
 
 
+def worst_run(runs: Sequence[ExperimentRow]) -> ExperimentRow:
+    """Return the run of a row that its sentence and its timeline describe."""
+    return max(runs, key=_harm)
+
+
 def _condense(summary: RowSummary, runs: Sequence[ExperimentRow]) -> ExperimentRow:
-    worst = max(runs, key=_harm)
+    worst = worst_run(runs)
+    opening = f"{_describe_frequencies(summary)}Run {worst.run} was the worst of {len(runs)}."
     # A built-in experiment adds columns of text, which have no median.
     texts = {title: "; ".join(dict.fromkeys(run.figures[title] for run in runs)) for title in worst.figures}
     return replace(
         worst,
         figures=texts | {title: figure.text for title, figure in summary.figures.items()},
-        sentence=f"{_describe_frequencies(summary)}Run {worst.run} was the worst of {len(runs)}. {worst.sentence}",
+        sentence=f"{opening} {worst.sentence}",
+        sentence_parts=[opening, *worst.sentence_parts],
         unmet=[f"in run {run.run}, {text}" for run in runs for text in run.unmet],
         violations=[f"in run {run.run}, {text}" for run in runs for text in run.violations],
         not_covered={f"{name} in run {run.run}": why for run in runs for name, why in run.not_covered.items()},

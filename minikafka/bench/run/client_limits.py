@@ -13,7 +13,7 @@ from typing import TypeAlias
 from minikafka.bench.clients.client_configs import acks_of
 from minikafka.bench.clients.events import COMMITTING, QUEUEING, BusyClient
 from minikafka.bench.experiment import ConsumerPlan, Experiment, ProducerPlan
-from minikafka.bench.results import ExperimentRow
+from minikafka.bench.results import ExperimentRow, Finding
 from minikafka.bench.run.availability import Availability
 from minikafka.bench.run.backlogs import find_backlogs
 from minikafka.bench.run.client_obstacles import quotas
@@ -38,9 +38,10 @@ class ClientLimits:
         self._history = availability.history
         self._states = RouteStates(availability, 0.0, row.seconds)
 
-    def describe(self, clients: Sequence[LoadClient]) -> Iterator[str]:
+    def describe(self, clients: Sequence[LoadClient]) -> Iterator[Finding]:
         """Yield a sentence for each producer and each group that its own queue or its commits held up."""
         worst_members: dict[str, tuple[float, str]] = {}
+        cure = "Commit less often, or without waiting."
         for client in clients:
             plan = client.plan
             if isinstance(plan, ProducerPlan):
@@ -48,19 +49,22 @@ class ClientLimits:
             elif isinstance(plan, ConsumerPlan) and (waited_s := self._commit_waits_s(client, plan)):
                 sentence = (
                     f"While group {plan.group} was behind, {client.name} waited {waited_s:.1f} s for its commits, "
-                    f'because of commit = "{plan.commit}". Commit less often, or without waiting.'
+                    f'because of commit = "{plan.commit}". {cure}'
                 )
                 worst_members[plan.group] = max((waited_s, sentence), worst_members.get(plan.group, (0.0, "")))
-        yield from (sentence for _, sentence in worst_members.values())
+        for group, (_, sentence) in worst_members.items():
+            yield Finding("delay", sentence, f"Group {group} waited for its commits while it was behind.", cure)
 
-    def _describe_producer(self, client: LoadClient, plan: ProducerPlan) -> Iterator[str]:
+    def _describe_producer(self, client: LoadClient, plan: ProducerPlan) -> Iterator[Finding]:
         backlogs = list(self._avoidable_backlogs(client, plan))
         commits = _waits_of(client, COMMITTING)
         if waited_s := max((_decisive_wait_s(commits, [span]) for span in backlogs), default=0.0):
-            yield (
+            cure = "Commit less often."
+            sentence = (
                 f"During its backlog, {client.name} waited {waited_s:.1f} s for its commits, because of "
-                f"transaction_records = {plan.transaction_records}. Commit less often."
+                f"transaction_records = {plan.transaction_records}. {cure}"
             )
+            yield Finding("delay", sentence, f"{client.name} waited for its commits during its backlog.", cure)
         waits = _waits_of(client, QUEUEING)
         stalls = (stall for stall in self._row.stalls if stall.producer == client.name and QUEUEING in stall.cause)
         spans = [*backlogs, *((stall.from_s, stall.to_s) for stall in stalls)]
@@ -68,7 +72,9 @@ class ClientLimits:
             waited_s = _waited_s(waits, [(0.0, self._row.seconds)])
             limits = "; ".join(dict.fromkeys(wait.limit for wait in waits))
             extent = " to any partition" if len(set(plan.partitions)) > 1 else ""
-            yield f"{client.name} could not send{extent} for {waited_s:.1f} s, because its queue was full ({limits})."
+            blocked = f"{client.name} could not send{extent}"
+            full = f"its queue was full ({limits})"
+            yield Finding("delay", f"{blocked} for {waited_s:.1f} s, because {full}.", f"{blocked} while {full}.")
 
     def _avoidable_backlogs(self, client: LoadClient, plan: ProducerPlan) -> Iterator[_Span]:
         """Yield the backlogs of a producer during the load, in partitions that could have taken more records."""

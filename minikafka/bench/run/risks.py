@@ -12,7 +12,7 @@ from typing import NamedTuple
 
 from minikafka.bench.clients.client_configs import acks_of, client_setting_value, is_idempotent, is_transactional
 from minikafka.bench.experiment import ClientPlan, ClusterPlan, Experiment, ProducerPlan
-from minikafka.bench.results import ExperimentRow
+from minikafka.bench.results import ExperimentRow, Finding
 from minikafka.bench.run.causes import Observations
 from minikafka.core.base.ids import TopicPartition
 
@@ -35,7 +35,7 @@ class _Exposure(NamedTuple):
     is_slow: bool
 
 
-def describe_risks(experiment: Experiment, row: ExperimentRow, observations: Observations) -> Iterator[str]:
+def describe_risks(experiment: Experiment, row: ExperimentRow, observations: Observations) -> Iterator[Finding]:
     """Yield a note for each client whose settings permitted a harm that did not happen."""
     cluster = experiment.cluster
     for plan in (plan for plan in experiment.producers if not plan.command):
@@ -105,11 +105,13 @@ def _disconnects(plan: ProducerPlan, observations: Observations) -> Iterator[_Ex
                 break
 
 
-def _describe(risk: str, harm: str, exposures: list[_Exposure], cluster: ClusterPlan) -> str:
+def _describe(risk: str, harm: str, exposures: list[_Exposure], cluster: ClusterPlan) -> Finding:
     first = min(exposures)
     text = f"{risk} when {first.event} at {first.at_s:.1f} s: {harm}."
     if first.is_slow or cluster.bootstrap_servers is not None:
-        return f"{text} This run saw no such record, but one with a higher rate or another timing may."
+        text += " This run saw no such record, but one with a higher rate or another timing may."
+        return Finding("note", text, f"{risk}, which a higher rate or another timing may show.")
     needs = "remove processes = true and add" if cluster.processes else "add"
     fault = f'{{ at = 0, do = "set_link", {first.link}, latency = {_LAG_S} }}'
-    return f"{text} The links of this run are too fast to show that. For a realistic lag, {needs} the fault {fault}."
+    text += f" The links of this run are too fast to show that. For a realistic lag, {needs} the fault {fault}."
+    return Finding("note", text, f"{risk}, but the links of this run are too fast to show that.")

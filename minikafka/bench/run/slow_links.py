@@ -6,7 +6,7 @@ from collections.abc import Iterator
 
 from minikafka.bench.clients.client_configs import acks_of
 from minikafka.bench.experiment import Experiment
-from minikafka.bench.results import ExperimentRow
+from minikafka.bench.results import ExperimentRow, Finding
 from minikafka.bench.run.availability import Availability
 from minikafka.bench.run.ledger import Ledger
 from minikafka.bench.run.routes import Route, RouteStates
@@ -15,7 +15,7 @@ from minikafka.core.base.words import format_list
 
 def describe_slow_links(
     experiment: Experiment, row: ExperimentRow, ledger: Ledger, availability: Availability
-) -> Iterator[str]:
+) -> Iterator[str | Finding]:
     """Yield a sentence for each producer and each group whose requests waited for a slow link."""
     states = RouteStates(availability, 0.0, row.seconds)
 
@@ -33,7 +33,8 @@ def describe_slow_links(
             )
             texts = [text for route in routes for text in slow_links_on(route, plan.start, plan.stop or row.seconds)]
             if texts:
-                yield f"The writes of {plan.name} waited for a slow link: {format_list(dict.fromkeys(texts))}."
+                has_paused = any(stall.producer == plan.name for stall in row.stalls)
+                yield _describe(f"The writes of {plan.name}", texts, has_paused=has_paused)
     for name, account in ledger.groups.items():
         texts = [
             text
@@ -42,4 +43,12 @@ def describe_slow_links(
             for text in slow_links_on(Route(tenure.member, partition), tenure.from_s, tenure.to_s)
         ]
         if texts:
-            yield f"The reads of group {name} waited for a slow link: {format_list(dict.fromkeys(texts))}."
+            has_paused = any(stall.group == name for stall in row.stalls)
+            yield _describe(f"The reads of group {name}", texts, has_paused=has_paused)
+
+
+def _describe(requests: str, faults: list[str], *, has_paused: bool) -> str | Finding:
+    """If the client has paused, the short form gives only the cause of the pause, which may be this link."""
+    waited = f"{requests} waited for a slow link"
+    text = f"{waited}: {format_list(dict.fromkeys(faults))}."
+    return text if has_paused else Finding("delay", text, f"{waited}.")

@@ -15,7 +15,7 @@ from minikafka.bench.clients.client_configs import acks_of, client_setting_value
 from minikafka.bench.clients.events import AckedRun
 from minikafka.bench.clients.producing import LATE_S
 from minikafka.bench.experiment import RECORD_BYTES, ClusterPlan, Experiment
-from minikafka.bench.results import ExperimentRow, OutcomeCause, RoleChange, RowStory, WriteFigures
+from minikafka.bench.results import ExperimentRow, Finding, OutcomeCause, RoleChange, RowStory, WriteFigures
 from minikafka.bench.run.backlogs import find_backlogs
 from minikafka.bench.run.causes import MIN_ISR, Observations
 from minikafka.bench.run.coordinator_watch import OFFSETS_TOPIC, CoordinatorKey
@@ -93,8 +93,9 @@ def add_explanations(
     for move in (each.span for each in observations.history.faults if each.effect.reassigns):
         took = "had not finished at the end of the load"
         took = took if move.ended_s is None else f"took {move.ended_s - move.at_s:.1f} s"
-        parts.append(f"{_capitalize_and_add_period(move.text)} The move {took}.")
-    row.sentence = " ".join(filter(None, parts))
+        text = f"{_capitalize_and_add_period(move.text)} The move {took}."
+        parts.append(Finding("delay", text, text))
+    row.extend_sentence(parts)
 
 
 def _merge_equal_causes(causes: Iterable[OutcomeCause]) -> list[OutcomeCause]:
@@ -196,31 +197,41 @@ def _format_count_with_was_or_were(count: int, noun: str = "record") -> str:
     return f"{format_count(count, noun)} {'was' if count == 1 else 'were'}"
 
 
-def _describe_outcomes(row: ExperimentRow) -> Iterator[str]:
+def _warning(text: str, brief: str | None = None, cure: str = "") -> Finding:
+    return Finding("warning", text, brief or text, cure)
+
+
+def _describe_outcomes(row: ExperimentRow) -> Iterator[str | Finding]:
     if row.failed:
         stored = row.states["failed_but_stored"]
         anyway = f", although the log has {stored:,} of them" if stored else ""
-        yield f"{format_count(row.failed, 'record')} got no acknowledgement{anyway}."
+        text = f"{format_count(row.failed, 'record')} got no acknowledgement{anyway}."
+        yield _warning(text, "The log has records whose write failed.") if stored else text
     if row.states.get("unsent"):
-        yield f"{_format_count_with_was_or_were(row.states['unsent'])} never sent, because a producer was down or blocked."
+        unsent = _format_count_with_was_or_were(row.states["unsent"])
+        yield _warning(f"{unsent} never sent, because a producer was down or blocked.")
     if row.acknowledged is None:
         yield f"The brokers stored {format_count(row.stored, 'record')}."
     elif row.lost:
         lost = f"{row.lost:,} of {format_count(row.acknowledged, 'acknowledged record')}"
         yield f"{lost} {'was' if row.lost == 1 else 'were'} lost{_describe_causes(row, 'lost')}"
     elif not row.unknown:
-        yield ("No acknowledged record was lost." if row.acknowledged else "No record was acknowledged.")
+        yield "No acknowledged record was lost." if row.acknowledged else _warning("No record was acknowledged.")
     if row.unknown:
-        yield f"The run cannot tell whether {_format_count_with_was_or_were(row.unknown)} stored."
+        text = f"The run cannot tell whether {_format_count_with_was_or_were(row.unknown)} stored."
+        yield _warning(text, "The unknown records may have been lost.")
 
 
-def _describe_writes(row: ExperimentRow, ledger: Ledger, unnoticed_faults: Sequence[str]) -> Iterator[str]:
+def _describe_writes(row: ExperimentRow, ledger: Ledger, unnoticed_faults: Sequence[str]) -> Iterator[str | Finding]:
     yield from _describe_outcomes(row)
     if unnoticed_faults and not row.lost:
-        yield (
+        faults = "; ".join(unnoticed_faults)
+        yield _warning(
             f"But the load ended, and the run repaired a fault, before the cluster had reacted to it "
-            f"({'; '.join(unnoticed_faults)}). To see whether that fault loses records, set a higher value of "
-            "seconds at the top of the file."
+            f"({faults}). To see whether that fault loses records, set a higher value of "
+            "seconds at the top of the file.",
+            f"The load ended before the cluster had reacted to a fault ({faults}), so a loss may not show.",
+            "Set a higher value of seconds at the top of the file.",
         )
     if ledger.stalls.stalls():
         partitions = {partition for _, partition in ledger.streams} or ledger.ends
@@ -237,14 +248,16 @@ def _describe_writes(row: ExperimentRow, ledger: Ledger, unnoticed_faults: Seque
         yield f"{_format_count_with_was_or_were(row.reordered)} stored out of order{_describe_causes(row, 'reordered')}"
 
 
-def _describe_backlogs(experiment: Experiment, ledger: Ledger) -> Iterator[str]:
+def _describe_backlogs(experiment: Experiment, ledger: Ledger) -> Iterator[Finding]:
     for index, plan in enumerate(experiment.producers):
         streams = (stream for (of, _), stream in ledger.streams.items() if of == index)
         if backlogs := [backlog for stream in streams for backlog in find_backlogs(stream)]:
             worst = max(backlogs, key=lambda backlog: backlog.latency_s)
-            yield (
+            yield Finding(
+                "delay",
                 f"From {worst.from_s:.1f} s, {plan.name} built up a backlog: its records were "
-                f"acknowledged more slowly than they were due, and took up to {worst.latency_s:.1f} s."
+                f"acknowledged more slowly than they were due, and took up to {worst.latency_s:.1f} s.",
+                f"{plan.name} built up a backlog, and its records took up to {worst.latency_s:.1f} s.",
             )
 
 
@@ -259,7 +272,7 @@ def _describe_partitioning(experiment: Experiment, ledger: Ledger) -> Iterator[s
             )
 
 
-def _describe_reads(row: ExperimentRow, name: str) -> Iterator[str]:
+def _describe_reads(row: ExperimentRow, name: str) -> Iterator[str | Finding]:
     figures = row.groups[name]
     yield f"Group {name} processed {format_count(round(figures.records_per_s), 'record')} a second."
     if figures.skipped:
@@ -273,10 +286,13 @@ def _describe_reads(row: ExperimentRow, name: str) -> Iterator[str]:
         twice = _format_count_with_was_or_were(figures.results_duplicated or 0, "result")
         yield f"{_format_count_with_was_or_were(figures.results_missing, 'result')} missing, and {twice} duplicated."
     if figures.unknown:
-        yield f"The run cannot tell whether it missed {format_count(figures.unknown, 'record')}."
+        text = f"The run cannot tell whether it missed {format_count(figures.unknown, 'record')}."
+        yield _warning(text, f"Group {name} may have missed the unknown records.")
 
 
-def _describe_group_delays(row: ExperimentRow, name: str, experiment: Experiment, ledger: Ledger) -> Iterator[str]:
+def _describe_group_delays(
+    row: ExperimentRow, name: str, experiment: Experiment, ledger: Ledger
+) -> Iterator[str | Finding]:
     figures = row.groups[name]
     topics = {plan.topic for plan in experiment.consumers if plan.group == name}
     if figures.rebalances:
@@ -292,7 +308,8 @@ def _describe_group_delays(row: ExperimentRow, name: str, experiment: Experiment
     if figures.caught_up_s:
         yield f"It needed {figures.caught_up_s:.1f} s to catch up."
     elif figures.caught_up_s is None and figures.lag and any(p.topic in topics for p in experiment.producers):
-        yield f"It was {format_count(figures.lag, 'record')} behind at the end of the load."
+        text = f"It was {format_count(figures.lag, 'record')} behind at the end of the load."
+        yield Finding("delay", text, f"Group {name} did not catch up during the load.")
 
 
 def _role_changes_between(row: ExperimentRow, partition_name: str, from_s: float, to_s: float) -> list[RoleChange]:
@@ -409,7 +426,7 @@ def _history_of_skipped_or_repeated_record(
 
 def describe_implicit_settings(
     experiment: Experiment, broker: Mapping[str, str], topics: Mapping[str, Mapping[str, str]]
-) -> Iterator[str]:
+) -> Iterator[str | Finding]:
     """Yield the settings that the file does not show, given the configs of a broker and the topics."""
     shorter = [
         f"{name}={broker[name]} (Kafka: {default})"
@@ -417,7 +434,8 @@ def describe_implicit_settings(
         if broker.get(name, "").isdecimal() and int(broker[name]) < default
     ]
     if shorter and experiment.faults:
-        yield f"Failovers are faster than with Kafka's defaults, because of {format_list(shorter)}."
+        faster = "Failovers are faster than with Kafka's"
+        yield Finding("note", f"{faster} defaults, because of {format_list(shorter)}.", f"{faster} default timeouts.")
     for plan in experiment.producers:
         if not plan.command and client_setting_value(plan, "acks") is None and acks_of(plan) == 1:
             yield f"{plan.name} has acks=1, the default of {plan.client}."
@@ -438,7 +456,7 @@ def describe_implicit_settings(
 
 def describe_measurement_limits(
     experiment: Experiment, row: ExperimentRow, ledger: Ledger, clients: Iterable[LoadClient], history: FaultHistory
-) -> Iterator[str]:
+) -> Iterator[str | Finding]:
     """Yield what the run could not see, and the producers that could not keep their schedule."""
     if any(plan.command for plan in experiment.producers):
         fix = "minikafka check finds the records that a program loses"
@@ -453,14 +471,17 @@ def describe_measurement_limits(
             continue
         planned = max(1, row.producers[client.name].planned)
         limit = f"The load generator was the limit, not the cluster: {client.name}"
-        fix = "That distorts counts as well as times. Lower its rate, use confluent-kafka, or free a core."
+        cure = "Lower its rate, use confluent-kafka, or free a core."
+        fix = f"That distorts counts as well as times. {cure}"
+        brief = f"{client.name} was the limit, not the cluster, which distorts counts and times."
         # A producer that the file has paused is late until it has caught up.
         own = [run for run in client.delays.late if not history.at(run.due_s + LATE_S).fault_stopping(client.name)]
         if (count := sum(run.count for run in own)) > LATE_PART_MAX * planned:
             late = f"{count / planned:.0%} of its records more than {LATE_S:g} s late"
-            yield f"{limit} sent {late}, by up to {max(run.late_max_s for run in own):.1f} s. {fix}"
+            text = f"{limit} sent {late}, by up to {max(run.late_max_s for run in own):.1f} s. {fix}"
+            yield Finding("note", text, brief, cure)
         elif status.cpu > CPU_PART_MAX:
-            yield f"{limit} used {status.cpu:.0%} of a core. {fix}"
+            yield Finding("note", f"{limit} used {status.cpu:.0%} of a core. {fix}", brief, cure)
 
 
 def describe_unused_settings(experiment: Experiment) -> Iterator[str]:
@@ -480,23 +501,27 @@ def describe_unused_settings(experiment: Experiment) -> Iterator[str]:
             yield f"{producer.name} has a value, so its record_bytes had no effect."
 
 
-def describe_overload(row: ExperimentRow, late_s: float, cpu_s: float) -> Iterator[str]:
+def describe_overload(row: ExperimentRow, late_s: float, cpu_s: float) -> Iterator[str | Finding]:
     """Yield the signs that the brokers or the machine were the limit.
 
     Args:
         late_s: the time during the load in which the run was stalled, or waited for a processor.
         cpu_s: the processor time of the brokers of this process during the load.
     """
-    fix = (
-        "Its times are too long, and its counts can be wrong in either direction, because a fault meets other "
-        "records than planned. Lower the load, free a core, or use `bench run --virtual`."
-    )
     if cpu_s > CPU_PART_MAX * row.seconds:
-        yield f"The brokers were the limit of this run: they used {cpu_s / row.seconds:.0%} of a core. {fix}"
+        yield _describe_limit("The brokers were", f"they used {cpu_s / row.seconds:.0%} of a core")
     elif late_s > STALLED_PART_MAX * row.seconds:
-        stalled = f"it stalled the run for {late_s:.1f} of {row.seconds:.1f} s"
-        yield f"The machine was the limit of this run: {stalled}. {fix}"
+        yield _describe_limit("The machine was", f"it stalled the run for {late_s:.1f} of {row.seconds:.1f} s")
     first_s = min((fault.at_s for fault in row.faults), default=row.seconds)
     if early := [change for change in row.roles if 0 < change.at_s < first_s]:
         what = "controller" if early[0].of == "controller" else f"leader or ISR of {early[0].of}"
         yield f"At {early[0].at_s:.1f} s, the {what} changed without a fault of the file."
+
+
+def _describe_limit(subject: str, evidence: str) -> Finding:
+    cure = "Lower the load, free a core, or use `bench run --virtual`."
+    text = (
+        f"{subject} the limit of this run: {evidence}. Its times are too long, and its counts can be wrong in either "
+        f"direction, because a fault meets other records than planned. {cure}"
+    )
+    return Finding("note", text, f"{subject} the limit, so the times are too long, and the counts can be wrong.", cure)

@@ -22,6 +22,7 @@ from minikafka.bench.comparison import compare_rows, describe_method, summarize_
 from minikafka.bench.experiment import Experiment, ExperimentFailed
 from minikafka.bench.figures import format_metric, metric_paths_by_column_title, metric_value, unmet_expectations
 from minikafka.bench.file.sweep import SweepRow, parse_and_expand_sweep
+from minikafka.bench.report.labels import varying_titles
 from minikafka.bench.results import ExperimentResults, ExperimentRow
 from minikafka.bench.row_process import run_row, run_rows_on_dask
 from minikafka.bench.virtual_rows import run_virtual_rows
@@ -49,12 +50,13 @@ class _Run(NamedTuple):
 
 
 @dataclass(frozen=True, slots=True)
-class BenchFiles:
-    """The files of `--json`, `--report` and `--chart`."""
+class OutputOptions:
+    """The values of `--json`, `--report`, `--chart` and `--explain`."""
 
     json: str | None = None
     report: str | None = None
     chart: str | None = None
+    explains: bool = False
 
 
 @dataclass(frozen=True, slots=True)
@@ -68,7 +70,7 @@ class RunOptions:
 
 
 def run_experiment_file(
-    command: str, file: Path, changes: Mapping[str, Any], files: BenchFiles, options: RunOptions
+    command: str, file: Path, changes: Mapping[str, Any], output: OutputOptions, options: RunOptions
 ) -> ExperimentResults:
     """Check a file and the targets of the reports, and then run all rows.
 
@@ -78,7 +80,7 @@ def run_experiment_file(
         UsageFailed: the file or an option has a mistake.
     """
     with translate_errors(command):
-        _check_report_paths(files)
+        _check_report_paths(output)
         text = read_text(file, "FILE")
         sweep = parse_and_expand_sweep(text, file, changes, is_virtual=options.is_virtual)
         runs = _order_runs(sweep, options.only_run)
@@ -117,6 +119,7 @@ class _SweepProgress:
     def __init__(self, sweep: Sequence[SweepRow], runs: Sequence[_Run]) -> None:
         self._sweep = sweep
         self._runs = runs
+        self._varying = varying_titles([_settings_by_short_name(row) for row in sweep])
         self._experiments = [sweep[run.row].experiment_of_run(run.number) for run in runs]
         self._show: Callable[[int, str], None] = lambda done, text: None
         self.unit = "runs" if len(runs) > len(sweep) else "rows"
@@ -171,7 +174,7 @@ class _SweepProgress:
         if isinstance(news, list):
             self.left_behind = news
         else:
-            self._show(len(self.rows), _run_label(self._sweep, self._runs[index]) + news)
+            self._show(len(self.rows), _run_label(self._sweep, self._runs[index], self._varying) + news)
 
     def _fail(self, index: int, error: ExperimentFailed) -> None:
         """Keep only the runs before the failed one, so that the results do not depend on `--jobs`."""
@@ -231,16 +234,18 @@ def _texts_with_possible_passwords(experiments: Sequence[Experiment]) -> Iterato
 def print_results_and_write_reports(
     command: str,
     results: ExperimentResults,
-    files: BenchFiles,
+    output: OutputOptions,
     content: dict[str, Any] | None = None,
     *,
     bars: tuple[str, str] | None = None,
+    text_columns: Sequence[str] = (),
 ) -> int:
     """Print the results and write the files; return the exit code.
 
     Args:
         content: the content of the JSON file, in place of the results.
         bars: the title and path of a figure that the chart shows, not the writes over time.
+        text_columns: see `print_results`.
     """
     lines = [f"{command}: {' '.join(results.failure.split())}"] if results.failure else []
     if results.left_behind:
@@ -249,11 +254,11 @@ def print_results_and_write_reports(
     try:
         with translate_errors(command):
             if results.rows:
-                _write_report_files(results, files, content, bars)
+                _write_report_files(results, output, content, bars)
     finally:
         try:
             if results.rows:
-                print_results(results)
+                print_results(results, explains=output.explains, text_columns=text_columns)
                 sys.stdout.flush()
         except OSError as error:
             # Neither a closed pipe nor a closed terminal may turn a failure into exit code 0.
@@ -269,18 +274,18 @@ def print_results_and_write_reports(
 
 
 def _write_report_files(
-    results: ExperimentResults, files: BenchFiles, content: object, bars: tuple[str, str] | None
+    results: ExperimentResults, output: OutputOptions, content: object, bars: tuple[str, str] | None
 ) -> None:
     from minikafka.bench.report import charts, page
 
-    if files.json is not None:
-        data = msgspec.json.encode(results if content is None else content)
-        Path(files.json).write_bytes(msgspec.json.format(data) + b"\n")
-    if files.report is not None:
-        Path(files.report).write_text(page.render_results_page(results), "utf-8")
-    if files.chart is not None:
+    if output.json is not None:
+        data = msgspec.json.encode(results.as_dict() if content is None else content)
+        Path(output.json).write_bytes(msgspec.json.format(data) + b"\n")
+    if output.report is not None:
+        Path(output.report).write_text(page.render_results_page(results), "utf-8")
+    if output.chart is not None:
         chart = charts.render_bar_chart(results, *bars) if bars else charts.render_timeline_chart(results)
-        Path(files.chart).write_text(chart, "utf-8")
+        Path(output.chart).write_text(chart, "utf-8")
 
 
 @contextmanager
@@ -308,16 +313,18 @@ def _format_setting_value(value: object) -> str:
     return value if isinstance(value, str) else json.dumps(value, default=str)
 
 
-def _run_label(sweep: Sequence[SweepRow], run: _Run) -> str:
+def _run_label(sweep: Sequence[SweepRow], run: _Run, titles: Sequence[str] | None = None) -> str:
+    """Return the settings with these titles, or all of them, and the number of the run."""
     row = sweep[run.row]
-    return format_settings_as_prefix(_settings_by_short_name(row)) + (
-        "" if row.experiment.runs is None else f"run {run.number}: "
-    )
+    setting = {
+        title: value for title, value in _settings_by_short_name(row).items() if titles is None or title in titles
+    }
+    return format_settings_as_prefix(setting) + ("" if row.experiment.runs is None else f"run {run.number}: ")
 
 
-def _check_report_paths(files: BenchFiles) -> None:
+def _check_report_paths(output: OutputOptions) -> None:
     for option in ("json", "report", "chart"):
-        check_output_path(f"--{option}", getattr(files, option))
+        check_output_path(f"--{option}", getattr(output, option))
 
 
 def _reject_impossible_parallel_runs(command: str, sweep: Sequence[SweepRow], options: RunOptions) -> None:

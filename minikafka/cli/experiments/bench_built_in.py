@@ -15,7 +15,12 @@ from minikafka.bench.figures import format_metric, metric_paths_by_column_title
 from minikafka.bench.file.sweep import parse_and_expand_sweep, parse_override_value
 from minikafka.bench.results import ExperimentResults, ExperimentRow, FaultSpan
 from minikafka.cli.arguments.parsing import parse_choice, parse_key_value_pairs
-from minikafka.cli.experiments.bench import BenchFiles, RunOptions, print_results_and_write_reports, run_experiment_file
+from minikafka.cli.experiments.bench import (
+    OutputOptions,
+    RunOptions,
+    print_results_and_write_reports,
+    run_experiment_file,
+)
 from minikafka.cli.terminal.failures import translate_errors
 from minikafka.harness.passwords import make_password_masker, mask_passwords_in_json
 
@@ -92,7 +97,7 @@ def parse_set_options(settings: Sequence[str]) -> dict[str, Any]:
 def run_built_in_experiment(
     seed: int,
     settings: Sequence[str],
-    files: BenchFiles,
+    output: OutputOptions,
     options: RunOptions,
     name: str,
     flags: Mapping[str, Any],
@@ -109,8 +114,9 @@ def run_built_in_experiment(
         }
         # Later changes win: `--config` replaces a sweep of the same config.
         changes = {"seed": seed, **plain, **derived, **parse_set_options(settings)}
-    results = run_experiment_file(command, file, changes, files, options)
+    results = run_experiment_file(command, file, changes, output, options)
     is_failover = name in ("failover", "unclean")
+    text_columns = [f"records between two commits at {flags['rate']}/s"] if name == "commit-frequency" else []
     for row in results.rows:
         if is_failover:
             _add_failover_violations_and_columns(row)
@@ -118,17 +124,18 @@ def run_built_in_experiment(
             row.notes.append(_BOTH_SETTINGS_LOSE)
         elif name == "commit-frequency":
             span = _records_per_commit_by_policy(flags).get(row.setting["commit"], "-")
-            row.figures[f"records between two commits at {flags['rate']}/s"] = str(span)
-    content = msgspec.to_builtins(results) | {"python": results.versions["python"], "seed": seed}
+            row.figures[text_columns[0]] = str(span)
+    content = results.as_dict() | {"python": results.versions["python"], "seed": seed}
     if is_failover:
         for data, row in zip(content["rows"], results.rows, strict=True):
             data |= _failover_json_row(row)
         return print_results_and_write_reports(
-            command, results, files, content | _failover_json_metadata(results, file, changes)
+            command, results, output, content | _failover_json_metadata(results, file, changes)
         )
     content["client"] = _parse_flag_value("client", flags.get("client", "confluent-kafka"))
     columns = metric_paths_by_column_title(parse_and_expand_sweep(file.read_text("utf-8"), file, changes)[0].experiment)
-    return print_results_and_write_reports(command, results, files, content, bars=next(iter(columns.items())))
+    bars = next(iter(columns.items()))
+    return print_results_and_write_reports(command, results, output, content, bars=bars, text_columns=text_columns)
 
 
 def _parse_flag_value(flag: str, raw_value: Any, *, is_list: bool = False) -> Any:
@@ -235,7 +242,7 @@ def _add_failover_violations_and_columns(row: ExperimentRow) -> None:
     must_resume = int(row.settings.get(_MIN_ISR, 1)) < 3 and _fault_name(row) != "alone"
     if must_resume and any(fault.resumed_s is None for fault in _outage_faults(row)):
         row.violations.append("not-resumed")
-        row.sentence += " Writes did not resume during the fault."
+        row.extend_sentence(["Writes did not resume during the fault."])
     row.figures.pop("failed", None)  # it comes last, so that the other columns of a pipe keep their places
     known = row.setting | row.figures
     row.figures |= {k: v for k, v in _format_failover_table_cells(row).items() if k not in known}

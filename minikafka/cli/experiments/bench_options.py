@@ -78,6 +78,10 @@ Virtual = Annotated[
 JsonFile = Annotated[str | None, typer.Option("--json", metavar="FILE", help="Write the results as JSON.")]
 ChartFile = Annotated[str | None, typer.Option("--chart", metavar="FILE.svg", help="Write a chart of the results.")]
 ReportFile = Annotated[str | None, typer.Option(metavar="FILE.html", help="Write an HTML report with charts.")]
+Explain = Annotated[
+    bool,
+    typer.Option("--explain", help="On a terminal, print every sentence about each row, as a pipe always gets them."),
+]
 Settings = Annotated[
     list[str] | None,
     typer.Option(
@@ -97,9 +101,10 @@ def _list_experiments_by_default(context: typer.Context) -> None:
     """Measure how faults affect clients under load."""
     if context.invoked_subcommand is None:
         from minikafka.cli.experiments.bench_built_in import built_in_experiment_files, read_experiment_title
-        from minikafka.cli.terminal.output import show_lines
+        from minikafka.cli.terminal.output import show_lines, show_text
 
-        show_lines(f"{name:17} {read_experiment_title(file)}" for name, file in built_in_experiment_files().items())
+        for name, file in built_in_experiment_files().items():
+            show_text(f"{name:17} {read_experiment_title(file)}")
         show_lines(
             [
                 "",
@@ -121,6 +126,7 @@ def bench_run(
     report: ReportFile = None,
     json_file: JsonFile = None,
     chart: ChartFile = None,
+    explain: Explain = False,
     engine: Annotated[
         str | None, typer.Option(metavar="local|dask", help="Run on this machine or on a Dask cluster.")
     ] = None,
@@ -139,7 +145,7 @@ def bench_run(
     from pathlib import Path
 
     from minikafka.cli.experiments.bench import (
-        BenchFiles,
+        OutputOptions,
         RunOptions,
         print_results_and_write_reports,
         run_experiment_file,
@@ -149,12 +155,12 @@ def bench_run(
     from minikafka.cli.terminal.failures import translate_errors
 
     command = "minikafka bench run"
-    files = BenchFiles(json_file, report, chart)
+    output = OutputOptions(json_file, report, chart, explain)
     with translate_errors(command):
         changes = parse_set_options(_with_runs(settings, runs))
     address = resolve_dask_scheduler(command, engine, scheduler)
-    results = run_experiment_file(command, Path(file), changes, files, RunOptions(virtual, only_run, jobs, address))
-    return print_results_and_write_reports(command, results, files)
+    results = run_experiment_file(command, Path(file), changes, output, RunOptions(virtual, only_run, jobs, address))
+    return print_results_and_write_reports(command, results, output)
 
 
 @bench_app.command("show")
@@ -183,14 +189,15 @@ def _built_in_experiment_runner(
     json_file: JsonFile = None,
     report: ReportFile = None,
     chart: ChartFile = None,
+    explain: Explain = False,
 ) -> Callable[[str, dict[str, Any]], int]:
     """Return a function that runs the built-in experiment of a name with its own flags."""
-    from minikafka.cli.experiments.bench import BenchFiles, RunOptions
+    from minikafka.cli.experiments.bench import OutputOptions, RunOptions
     from minikafka.cli.experiments.bench_built_in import run_built_in_experiment
 
-    files = BenchFiles(json_file, report, chart)
+    output = OutputOptions(json_file, report, chart, explain)
     return partial(
-        run_built_in_experiment, seed, _with_runs(settings, runs), files, RunOptions(virtual, only_run, jobs)
+        run_built_in_experiment, seed, _with_runs(settings, runs), output, RunOptions(virtual, only_run, jobs)
     )
 
 

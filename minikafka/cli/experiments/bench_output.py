@@ -1,18 +1,19 @@
-"""Prints the results of an experiment: a table, a sentence for each row, and the comparisons."""
+"""Prints the results of an experiment: in short or in full on a terminal, and always in full in a pipe."""
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+import re
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 
-from minikafka.bench.comparison import describe_comparisons, summarize_figure
-from minikafka.bench.figures import LEFT_OUT_OF_LATENCY
+from minikafka.bench.comparison import describe_comparisons, describe_comparisons_briefly, summarize_figure
+from minikafka.bench.report.labels import varying_titles
+from minikafka.bench.report.short_form import Statement, build_short_form, further_columns, is_harm
 from minikafka.bench.report.shown_rows import RANGES_TEXT, rows_to_show, shared_texts
-from minikafka.bench.results import ExperimentResults, ExperimentRow
-from minikafka.cli.terminal.output import is_stdout_terminal, show_lines, show_table
+from minikafka.bench.results import ExperimentResults, ExperimentRow, FigureRange
+from minikafka.cli.terminal.output import is_stdout_terminal, show_lines, show_table, show_text
+from minikafka.cli.terminal.text import Harm, Heading, printable
 from minikafka.core.base.words import escape_control_characters
 
-TERMINAL_FIGURES = 7
-"""Number of figures that fit on a terminal; a pipe and the files get all."""
 _GROUP_COLUMNS = {
     "processed": "processed",
     "repeated": "repeated",
@@ -21,6 +22,10 @@ _GROUP_COLUMNS = {
     "longest pause (s)": "longest_pause_s",
     "max lag": "lag_max",
 }
+_SHORT_RANGES_TEXT = "A figure is the median of a row's runs, with their range. Delays are explained for the worst run."
+
+_Column = tuple[str, list[str]]
+"""A title, and a cell for each row."""
 
 
 def format_settings_as_prefix(setting: Mapping[str, str]) -> str:
@@ -30,50 +35,129 @@ def format_settings_as_prefix(setting: Mapping[str, str]) -> str:
     return ", ".join(f"{name}={value}" for name, value in setting.items()) + ": "
 
 
-def print_results(results: ExperimentResults) -> None:
-    """Print a table and sentences. A pipe gets every column, separated by tabs."""
-    rows = rows_to_show(results, marks_lower_bounds=is_stdout_terminal())
-    first = rows[0]
-    varying = [k for k, v in first.setting.items() if any(row.setting[k] != v for row in rows)]
-    if is_stdout_terminal():
-        _show_tables(results, rows, varying)
-    else:
-        lines = [[*first.setting, *first.figures]]
-        lines += [[*row.setting.values(), *row.figures.values()] for row in rows]
-        show_lines("\t".join(map(escape_control_characters, line)) for line in lines)
+def print_results(results: ExperimentResults, *, explains: bool = False, text_columns: Sequence[str] = ()) -> None:
+    """Print a table and sentences. A pipe gets every column, separated by tabs.
+
+    Args:
+        explains: a terminal gets all sentences, too.
+        text_columns: those of the columns that a built-in experiment has added which a terminal shows.
+    """
+    if not is_stdout_terminal():
+        show_lines(_lines_for_pipe(results))
+        return
+    _show_columns(results, results.title, list(_main_columns(results, text_columns)))
+    if explains:
+        _show_explanations(results)
+        return
+    short_form = build_short_form(results)
+    _show_paragraph(map(Harm, _with_cures(short_form.failures)))
+    _show_paragraph(_with_cures(short_form.causes))
+    _show_paragraph(describe_comparisons_briefly(results))
+    ranges = [_SHORT_RANGES_TEXT] if len(results.summaries) < len(results.rows) else []
+    _show_paragraph([*_with_cures(short_form.notes), *ranges, "Add --explain for the details."])
+
+
+def _lines_for_pipe(results: ExperimentResults) -> Iterator[str]:
+    rows = rows_to_show(results, marks_lower_bounds=False)
+    table = [[*rows[0].setting, *rows[0].figures], *([*row.setting.values(), *row.figures.values()] for row in rows)]
+    yield from ("\t".join(map(escape_control_characters, line)) for line in table)
     if len(rows) < len(results.rows):
-        show_lines([RANGES_TEXT])
-    common = shared_texts([row.conditions for row in rows])
-    common += shared_texts([row.notes for row in rows]) if len(rows) > 1 else []
-    for row in rows:
-        label = format_settings_as_prefix({name: row.setting[name] for name in varying})
-        unmet = [f"Not as expected: {text}" for text in row.unmet]
-        show_lines([label + row.sentence])
-        missing = [f"Not covered: {name}, because {why}." for name, why in row.not_covered.items()]
-        own = [text for text in (*row.conditions, *row.notes) if text not in common]
-        show_lines(f"  {text}" for text in (*missing, *own, *unmet))
-    show_lines(common)
+        yield RANGES_TEXT
+    common = _common_remarks(rows)
+    for label, row in zip(_labels(rows), rows, strict=True):
+        yield label + row.sentence
+        yield from (f"  {text}" for text in _own_remarks(row, common))
+    yield from common
     if results.comparisons:
-        show_lines(["", *describe_comparisons(results.comparisons), results.comparison_method])
+        yield from ("", *describe_comparisons(results.comparisons), results.comparison_method)
 
 
-def _show_tables(results: ExperimentResults, rows: Sequence[ExperimentRow], varying: Sequence[str]) -> None:
-    first = rows[0]
-    labels = [[row.setting[name] for name in varying] for row in rows]
-    own = [t for t in first.figures if not t.startswith(tuple(f"{g}: " for g in first.groups))]
-    left_out = [t for t in first.figures if t.rpartition(": ")[2] in LEFT_OUT_OF_LATENCY]
-    figures = list(dict.fromkeys([*own[:TERMINAL_FIGURES], *left_out]))
-    _show_figures(results.title, [*varying, *figures], labels, [[row.figures[t] for t in figures] for row in rows])
+def _show_explanations(results: ExperimentResults) -> None:
+    rows = rows_to_show(results)
     for name in dict.fromkeys(name for row in rows for name in row.groups):
-        cells = []
-        for summary in results.summaries:
-            runs = [results.rows[index] for index in summary.rows if name in results.rows[index].groups]
-            paths = (f"groups.{name}.{path}" for path in _GROUP_COLUMNS.values())
-            cells.append([summarize_figure(path, runs).marked_text for path in paths])
-        _show_figures(f"Group {name}", [*varying, *_GROUP_COLUMNS], labels, cells)
-    if same := format_settings_as_prefix({k: v for k, v in first.setting.items() if k not in varying}):
-        show_lines([f"In all rows: {same[:-2]}.", ""])
+        columns = [(title, _cells(results, f"groups.{name}.{path}")) for title, path in _GROUP_COLUMNS.items()]
+        show_text("")
+        _show_columns(results, f"Group {name}", columns)
+    common = _common_remarks(rows)
+    for label, row in zip(_labels(rows), rows, strict=True):
+        _show_list(label, [*row.sentence_parts, *_own_remarks(row, common)])
+    varying = varying_titles([row.setting for row in rows])
+    if same := format_settings_as_prefix({k: v for k, v in rows[0].setting.items() if k not in varying}):
+        common.insert(0, f"{same[:-2]}.")
+    if len(rows) < len(results.rows):
+        common.append(RANGES_TEXT)
+    _show_list("In all rows:" if len(rows) > 1 else "", common)
+    if results.comparisons:
+        _show_list("Comparisons:", [*describe_comparisons(results.comparisons), results.comparison_method])
 
 
-def _show_figures(title: str, columns: Sequence[str], labels: list[list[str]], cells: list[list[str]]) -> None:
-    show_table(title, columns, [[*label, *figures] for label, figures in zip(labels, cells, strict=True)])
+def _labels(rows: Sequence[ExperimentRow]) -> list[str]:
+    varying = varying_titles([row.setting for row in rows])
+    return [format_settings_as_prefix({name: row.setting[name] for name in varying}) for row in rows]
+
+
+def _common_remarks(rows: Sequence[ExperimentRow]) -> list[str]:
+    notes = shared_texts([row.notes for row in rows]) if len(rows) > 1 else []
+    return [*shared_texts([row.conditions for row in rows]), *notes]
+
+
+def _own_remarks(row: ExperimentRow, common: Sequence[str]) -> Iterator[str]:
+    yield from (f"Not covered: {name}, because {why}." for name, why in row.not_covered.items())
+    yield from (text for text in (*row.conditions, *row.notes) if text not in common)
+    yield from (f"Not as expected: {text}" for text in row.unmet)
+
+
+def _with_cures(statements: Iterable[Statement]) -> Iterator[str]:
+    for statement in statements:
+        yield statement.text
+        if statement.cure:
+            yield f"  Fix: {statement.cure}"
+
+
+def _show_list(heading: str, items: Sequence[str]) -> None:
+    lines = [f"- {item}" for item in items]
+    _show_paragraph([Heading(heading.rstrip()), *lines] if heading and lines else lines)
+
+
+def _show_paragraph(lines: Iterable[str]) -> None:
+    for number, line in enumerate(lines):
+        if number == 0:
+            show_text("")
+        show_text(printable(line))
+
+
+def _main_columns(results: ExperimentResults, text_columns: Sequence[str]) -> Iterator[_Column]:
+    summaries = results.summaries
+    for title in dict.fromkeys(title for summary in summaries for title in summary.figures):
+        yield title, [_cell(summary.figures[title]) if title in summary.figures else "-" for summary in summaries]
+    for title in text_columns:
+        yield title, [_group_digits(results.rows[summary.rows[0]].figures[title]) for summary in summaries]
+    for path, title in further_columns(results).items():
+        yield title, _cells(results, path)
+
+
+def _cells(results: ExperimentResults, path: str) -> list[str]:
+    """Return a figure of each row. A row may lack the figure's group."""
+    group = path.removeprefix("groups.").rpartition(".")[0]
+    cells = []
+    for summary in results.summaries:
+        runs = (results.rows[index] for index in summary.rows)
+        cells.append(_cell(summarize_figure(path, [run for run in runs if not group or group in run.groups])))
+    return cells
+
+
+def _cell(figure: FigureRange) -> str:
+    text = _group_digits(figure.marked_text)
+    return Harm(text) if figure.max and is_harm(figure.path) else text
+
+
+def _group_digits(text: str) -> str:
+    return re.sub(r"\d{4,}", lambda digits: f"{int(digits[0]):,}", text)
+
+
+def _show_columns(results: ExperimentResults, title: str, figures: Sequence[_Column]) -> None:
+    settings = [summary.setting for summary in results.summaries]
+    keys = [(name, [setting[name] for setting in settings]) for name in varying_titles(settings)]
+    columns = [*keys, *figures]
+    rows = zip(*(cells for _, cells in columns), strict=True)
+    show_table(title, [name for name, _ in columns], rows, keys=len(keys))

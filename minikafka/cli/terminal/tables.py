@@ -16,7 +16,7 @@ Line = list[str]
 """The parts of a line, some of which may be `Marked`."""
 
 _GAP = "  "
-_TITLE_LINES_MAX = 3
+_TITLE_LINES_MAX = 4
 _NUMBER = re.compile(r"(at least )?-?(\d+|\d{1,3}(,\d{3})+)(\.\d+)?( (ms|s|%))?( \(.*\))?")
 _NO_VALUE = ("", "-", "unknown")
 

@@ -1,0 +1,194 @@
+"""Chooses what the short form of the results says: the columns of its table, and each cause and note once. Pure.
+
+The table has the numbers, and gets a further column for each harm that the file's columns leave out. So most statements
+need no number, and the rows that have the same cause share one statement.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
+from typing import NamedTuple
+
+from minikafka.bench.figures import metric_value
+from minikafka.bench.report.labels import varying_titles
+from minikafka.bench.report.shown_rows import worst_run
+from minikafka.bench.results import ExperimentResults, ExperimentRow, OutcomeCause
+from minikafka.core.base.words import format_list
+
+_HARMS_OF_WRITES = {
+    "lost": "lost",
+    "duplicated": "stored twice",
+    "reordered": "out of order",
+    "failed": "failed",
+    "unknown": "unknown",
+}
+_HARMS_OF_GROUPS = {
+    "skipped": "skipped",
+    "repeated": "repeated",
+    "dirty": "processed, then lost or aborted",
+    "results_missing": "missing results",
+    "results_duplicated": "duplicate results",
+    "unknown": "unknown",
+}
+"""The titles of the further columns, by their figures."""
+_OUTCOMES = {
+    "lost": "Records were lost",
+    "duplicated": "Records were stored twice",
+    "reordered": "Records were stored out of order",
+    "skipped": "Group {} skipped records",
+    "repeated": "Group {} processed records again",
+}
+_VIOLATIONS = {"lost-write": "an acknowledged record was lost", "not-resumed": "writes did not resume during the fault"}
+
+
+class Statement(NamedTuple):
+    """One or two sentences, and the cure for what they describe."""
+
+    text: str
+    cure: str = ""
+
+
+class ShortForm(NamedTuple):
+    """What the short form says beside its table. Each statement begins with the rows for which it holds.
+
+    Attributes:
+        failures: the reasons for an exit code of 1.
+        causes: those of harms, and then those of delays.
+        notes: what a reader needs to judge the table.
+    """
+
+    failures: list[Statement]
+    causes: list[Statement]
+    notes: list[Statement]
+
+
+def is_harm(path: str) -> bool:
+    """Return True if a figure counts records with a bad outcome."""
+    return path.rpartition(".")[2] in _HARMS_OF_WRITES | _HARMS_OF_GROUPS
+
+
+def further_columns(results: ExperimentResults) -> dict[str, str]:
+    """Return the titles of the harms and pauses that a row has had without a column for them, by their paths."""
+    columns: dict[str, str] = {}
+    for summary in results.summaries:
+        shown = {figure.path for figure in summary.figures.values()}
+        for run in (results.rows[index] for index in summary.rows):
+            titles = dict(_HARMS_OF_WRITES)
+            for group in run.groups:
+                titles |= {f"groups.{group}.{name}": f"{group}: {title}" for name, title in _HARMS_OF_GROUPS.items()}
+            for stall in run.stalls:
+                if stall.group is None:
+                    titles["longest_pause_s"] = "pause of writes (s)"
+                else:
+                    titles[f"groups.{stall.group}.longest_pause_s"] = f"{stall.group}: pause (s)"
+            columns |= {path: title for path, title in titles.items() if path not in shown and metric_value(run, path)}
+    return columns
+
+
+def build_short_form(results: ExperimentResults) -> ShortForm:
+    """Return the statements about all runs; for delays, those about the worst run of each row."""
+    settings = [summary.setting for summary in results.summaries]
+    runs = [[results.rows[index] for index in summary.rows] for summary in results.summaries]
+    has_runs = len(runs) < len(results.rows)
+    causes = [
+        *_reassure(results),
+        *_merge(settings, runs, lambda run: _harms(run, has_shares=not has_runs)),
+        *_merge(settings, [[worst_run(own)] for own in runs], _delays),
+    ]
+    return ShortForm(_merge(settings, runs, _failures), causes, _merge(settings, runs, _notes))
+
+
+def _reassure(results: ExperimentResults) -> Iterator[Statement]:
+    has_column = any(figure.path == "lost" for summary in results.summaries for figure in summary.figures.values())
+    if not has_column and all(run.acknowledged and run.lost == 0 and not run.unknown for run in results.rows):
+        yield Statement("No acknowledged record was lost.")
+
+
+def _failures(run: ExperimentRow) -> Iterator[Statement]:
+    yield from (Statement(f"Kafka rules this out: {_VIOLATIONS[name]}.") for name in run.violations)
+    yield from (Statement(f"Not as expected: {text}") for text in run.unmet)
+
+
+def _harms(run: ExperimentRow, *, has_shares: bool) -> Iterator[Statement]:
+    """Yield the causes. With `has_shares`, several causes of one outcome each say how many records they explain."""
+    outcomes: dict[str, Counter[Statement]] = {}
+    for cause in run.causes:
+        outcome = _OUTCOMES[cause.of].format(cause.group)
+        outcomes.setdefault(outcome, Counter())[Statement(_reason(cause), cause.cure)] += cause.records
+    for outcome, reasons in outcomes.items():
+        for reason, records in reasons.items():
+            share = f" ({records:,} of the {reasons.total():,})" if has_shares and len(reasons) > 1 else ""
+            yield reason._replace(text=f"{outcome}{share}{reason.text}")
+
+
+def _reason(cause: OutcomeCause) -> str:
+    if cause.reason:
+        return f", because {cause.reason}."
+    return ", although no event permits that." if cause.kind == "ruled out" else ", and the cause is unknown."
+
+
+def _delays(run: ExperimentRow) -> Iterator[Statement]:
+    return (Statement(each.brief, each.cure) for each in run.findings if each.kind == "delay")
+
+
+def _notes(run: ExperimentRow) -> Iterator[Statement]:
+    """A note without a brief form appears in full, so a new kind of note cannot be hidden by mistake."""
+    yield from (Statement(f"Not covered: {name}, because {why}.") for name, why in run.not_covered.items())
+    yield from (Statement(each.brief, each.cure) for each in run.findings if each.kind == "warning")
+    briefs = {each.text: Statement(each.brief, each.cure) for each in run.findings}
+    yield from (briefs.get(text, Statement(text)) for text in (*run.notes, *run.conditions))
+
+
+def _merge(
+    settings: Sequence[Mapping[str, str]],
+    runs_of_rows: Sequence[Sequence[ExperimentRow]],
+    find: Callable[[ExperimentRow], Iterable[Statement]],
+) -> list[Statement]:
+    """Return each statement once, after the rows and the runs that have it. Those that all have come last."""
+    places: dict[Statement, dict[str, list[int]]] = {}
+    for row, runs in enumerate(runs_of_rows):
+        numbers: dict[Statement, set[int]] = {}
+        for run in runs:
+            for statement in find(run):
+                numbers.setdefault(statement, set()).add(run.run)
+        for statement, own in numbers.items():
+            places.setdefault(statement, {}).setdefault(_name_runs(own, len(runs)), []).append(row)
+    particular = []
+    general = []
+    for statement, rows_by_runs in places.items():
+        labels = (
+            f"{name} {named_runs}".strip()
+            for named_runs, rows in rows_by_runs.items()
+            for name in name_rows(settings, rows)
+        )
+        if label := "; ".join(labels):
+            particular.append(statement._replace(text=f"{label}: {statement.text}"))
+        else:
+            general.append(statement)
+    return [*particular, *general]
+
+
+def _name_runs(numbers: Collection[int], total: int) -> str:
+    if len(numbers) == total:
+        return ""
+    return f"in run {min(numbers)}" if len(numbers) == 1 else f"in {len(numbers)} of {total} runs"
+
+
+def name_rows(settings: Sequence[Mapping[str, str]], rows: Sequence[int]) -> list[str]:
+    """Return labels that together select exactly these rows; one empty label for all rows.
+
+    >>> settings = [{"acks": acks, "fault": fault} for acks in ("0", "1", "all") for fault in ("kill", "pause")]
+    >>> name_rows(settings, [0, 1, 2, 3]), name_rows(settings, [0, 1, 5])
+    (['acks=0 or 1'], ['acks=0', 'acks=all, fault=pause'])
+    """
+    values = {title: dict.fromkeys(settings[row][title] for row in rows) for title in varying_titles(settings)}
+    selected = [setting for setting in settings if all(setting[title] in own for title, own in values.items())]
+    divider = next((title for title, own in values.items() if len(own) > 1), None)
+    if len(selected) == len(rows):
+        limiting = (title for title, own in values.items() if any(setting[title] not in own for setting in settings))
+        return [", ".join(f"{title}={format_list(values[title], 'or')}" for title in limiting)]
+    if divider is None:  # other rows have the same settings, for example because a password is masked
+        return [f"row {row + 1}" for row in rows]
+    parts = ([row for row in rows if settings[row][divider] == value] for value in values[divider])
+    return [label for part in parts for label in name_rows(settings, part)]

@@ -1,0 +1,123 @@
+"""The short form of drawn results hides nothing that would mislead, and `--explain` hides nothing at all."""
+
+import io
+import re
+from itertools import product
+from random import Random
+
+import pytest
+
+from minikafka.bench.comparison import summarize_row
+from minikafka.bench.report.short_form import name_rows
+from minikafka.bench.results import ExperimentResults, ExperimentRow, Finding, GroupFigures, OutcomeCause
+from minikafka.cli.experiments.bench_output import print_results
+
+WRITE_HARMS = ("lost", "duplicated", "reordered", "failed", "unknown")
+READ_HARMS = ("skipped", "repeated", "dirty", "results_missing", "results_duplicated", "unknown")
+PATHS = ("lost", "failed", "longest_pause_s", "new_leader_s", "latency_ms.p99", "groups.a.b.skipped", "groups.a.b.lag")
+
+
+class Drawing:
+    """Results whose numbers and texts are all different, so that each can be found on the screen."""
+
+    def __init__(self, seed):
+        self.random = random = Random(seed)
+        self.numbers = iter(random.sample(range(100_000, 999_999), 2_000))
+        self.required = []
+        self.results = results = ExperimentResults("What does it cost?", "cost", [])
+        paths = {f"a.b: {self.required_text()}": random.choice(PATHS) for _ in range(random.randint(1, 12))}
+        runs = random.choice([1, 1, 3])
+        for acks, fault in product(["0", "1", "all"][: random.randint(1, 3)], ["kill", "cut"][: random.randint(1, 2)]):
+            own = [self.run({"acks": acks, "fault": fault}, number + 1, paths) for number in range(runs)]
+            results.rows += own
+            indexes = range(len(results.rows) - runs, len(results.rows))
+            results.summaries.append(summarize_row(results.rows, indexes, paths))
+            # The range of a row's runs ends with the greatest harm.
+            harms = [max(getattr(run, name) for run in own) for name in WRITE_HARMS]
+            harms += [max(getattr(run.groups["a.b"], name) for run in own) for name in READ_HARMS]
+            self.required += [f"{count:,}" for count in harms if count]
+            if "longest_pause_s" in paths.values() and any(run.lower_bounds for run in own):
+                self.required.append(f"at least {sorted(run.longest_pause_s for run in own)[runs // 2]:,.2f}")
+
+    def required_text(self):
+        self.required.append(f"text{next(self.numbers)}")
+        return self.required[-1]
+
+    def rarely(self):
+        return range(self.random.random() < 0.15)
+
+    def counts(self, names):
+        return {name: next(self.numbers) if self.rarely() else 0 for name in names}
+
+    def run(self, setting, number, paths):
+        text = self.required_text
+        run = ExperimentRow(
+            **self.counts(WRITE_HARMS),
+            setting=setting,
+            run=number,
+            acknowledged=1_000_000,
+            figures=dict.fromkeys(paths, ""),
+            groups={"a.b": GroupFigures(**self.counts(READ_HARMS))},
+            longest_pause_s=float(next(self.numbers)),
+            lower_bounds=["longest_pause_s" for _ in self.rarely()],
+            unmet=[text() for _ in self.rarely()],
+            violations=["not-resumed" for _ in self.rarely()],
+            not_covered={text(): text() for _ in self.rarely()},
+            conditions=[text() for _ in self.rarely()],
+            notes=[text() for _ in self.rarely()],
+        )
+        self.required += ["writes did not resume" for _ in run.violations]
+        run.causes = [OutcomeCause("lost", "failover", text(), cure=text(), records=1) for _ in range(run.lost % 3)]
+        run.notes += run.keep_findings(Finding("note", "A long note.", text(), text()) for _ in self.rarely())
+        warnings = [Finding("warning", "A long warning.", text()) for _ in self.rarely()]
+        run.extend_sentence([f"detail{next(self.numbers)}", *warnings])
+        return run
+
+
+@pytest.fixture
+def show(monkeypatch):
+    def show(results, *, is_terminal=True, **options):
+        stream = io.StringIO()
+        stream.isatty = lambda: is_terminal
+        monkeypatch.setattr("sys.stdout", stream)
+        print_results(results, **options)
+        return stream.getvalue()
+
+    monkeypatch.setenv("COLUMNS", "80")
+    monkeypatch.setenv("TERM", "dumb")
+    return show
+
+
+@pytest.mark.parametrize("seed", range(40))
+def test_short_form_has_every_harm_bound_expectation_missing_fault_column_and_note(show, seed):
+    drawing = Drawing(seed)
+    screen = show(drawing.results)
+    words = " ".join(screen.split())
+    assert [text for text in drawing.required if text not in words] == []
+    assert max(map(len, screen.splitlines())) <= 80
+    assert not re.search(r"detail\d|A long", words)
+    if any(run.lost or run.unknown for run in drawing.results.rows):
+        assert "No acknowledged record was lost" not in words
+
+
+@pytest.mark.parametrize("seed", range(10))
+def test_explain_has_every_word_of_the_sentences_that_a_pipe_gets(show, seed):
+    results = Drawing(seed).results
+    sentences = " ".join(line for line in show(results, is_terminal=False).splitlines() if "\t" not in line)
+    assert set(sentences.split()) <= set(show(results, explains=True).split())
+
+
+def test_labels_select_exactly_their_rows():
+    settings = [dict(zip("xyz", values, strict=True)) for values in product("ab", "cd", "ef")]
+
+    def selects(label, setting):
+        return all(setting[title] in values.split(" or ") for title, values in re.findall(r"(\w)=([^,]+)", label))
+
+    for bits in range(1, 2 ** len(settings)):
+        rows = [row for row in range(len(settings)) if bits >> row & 1]
+        labels = name_rows(settings, rows)
+        assert rows == [row for row, setting in enumerate(settings) if any(selects(each, setting) for each in labels)]
+
+
+def test_json_file_lacks_the_forms_for_terminals():
+    assert not {"findings", "sentence_parts"} & set(Drawing(0).results.as_dict()["rows"][0])
