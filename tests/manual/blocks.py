@@ -3,6 +3,7 @@
 `sh` and `console` blocks share one shell. In a `console` block, lines that start with `$ ` are
 commands, and the others are their expected output. There `…` matches any text, a line with only
 `…` any lines or none, and a number any number. A command may fail only if the page shows its output.
+The commands of a ```` ```console terminal ```` block run on a terminal, and the others in a pipe.
 
 `python` blocks run as scripts, or under pytest if they define tests. A paragraph before the block
 that says "Save this as `name.py`" names the file, so that later commands and services can use it; so does one
@@ -23,6 +24,7 @@ from __future__ import annotations
 import os
 import random
 import re
+import shlex
 import signal
 import socket
 import subprocess
@@ -116,7 +118,7 @@ class Block:
 
     Args:
         line: of its first line of code, from 1.
-        note: the text after the language.
+        note: why it does not run.
         name: the file it is to be saved as, if the text before it names one.
     """
 
@@ -125,6 +127,12 @@ class Block:
     note: str
     code: str
     name: str | None
+    is_terminal: bool = False
+
+    def command_to_run(self, command: str) -> str:
+        """Return a line of the shell that prints what the block shows for one of its commands."""
+        program = [sys.executable, str(ROOT / "tests/manual/on_terminal.py")]
+        return shlex.join([*program, command]) if self.is_terminal else command
 
 
 def blocks(text: str) -> list[Block]:
@@ -134,7 +142,8 @@ def blocks(text: str) -> list[Block]:
         named = FILE_NAME.search(text, 0, match.start())
         line = text.count("\n", 0, match.start()) + 2
         language, note, code = match.groups()
-        found.append(Block(line, language, note.strip(), code, named and named[1]))
+        is_terminal = (language, note) == ("console", "terminal")
+        found.append(Block(line, language, "" if is_terminal else note.strip(), code, named and named[1], is_terminal))
     return found
 
 
@@ -352,7 +361,7 @@ def _script(found: list[Block]) -> tuple[str, dict[int, str]]:
             if continued or line.startswith("$ "):
                 command = command if continued else number
                 shown[command] = ""
-                lines[number] = line if continued else f"at {number}; {line[2:]}"
+                lines[number] = line if continued else f"at {number}; {block.command_to_run(line[2:])}"
                 continued = line.endswith("\\")
             else:
                 shown[command] = shown.get(command, "") + line + "\n"
@@ -372,5 +381,5 @@ def matches(shown: str, got: str) -> bool:
 
 
 def _steady(output: str) -> str:
-    """Return an output with every number and every hash the same."""
-    return NUMBER.sub("0", HASH.sub("0", output))
+    """Return an output with every number and every hash the same, including the padding of a number in a table."""
+    return re.sub(" {2,}0", "  0", NUMBER.sub("0", HASH.sub("0", output)))

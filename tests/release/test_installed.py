@@ -76,7 +76,7 @@ def printed_commands(page: str) -> list[tuple[str, str]]:
         if block.language == "console":
             for part in re.split(r"^\$ ", block.code, flags=re.MULTILINE)[1:]:
                 command, _, shown = part.partition("\n")
-                found.append((command, shown.rstrip("\n")))
+                found.append((block.command_to_run(command), shown.rstrip("\n")))
     return found
 
 

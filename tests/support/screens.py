@@ -75,6 +75,26 @@ class Screen:
         assert shown == golden, f"the screen is:\n{shown}\nbut {path.name} has:\n{golden}"
 
 
+def run_on_terminal(arguments: list[str], columns: int, folder: Path, variables: Mapping[str, str]) -> tuple[int, str]:
+    """Return the exit code of a program, and all that it has written to its terminal."""
+    import termios  # Windows lacks it
+
+    inherited = {name: value for name, value in os.environ.items() if name not in _DISPLAY_VARIABLES}
+    environment = {**inherited, "TERM": "xterm-256color", "PYTHONUTF8": "1", **variables}
+    ours, theirs = os.openpty()
+    termios.tcsetwinsize(theirs, (_ROWS, columns))
+    output = bytearray()
+    with (
+        open(ours, "rb", buffering=0) as reader,
+        subprocess.Popen(arguments, cwd=folder, env=environment, stdin=theirs, stdout=theirs, stderr=theirs) as process,
+    ):
+        os.close(theirs)
+        with suppress(OSError):  # Linux reports the end of a terminal's output as EIO
+            while chunk := reader.read(65_536):
+                output += chunk
+    return process.returncode, output.decode()
+
+
 class Terminal:
     """A shell in the folder of a project. Use `project.run` for the steps whose screens do not matter."""
 
@@ -83,35 +103,17 @@ class Terminal:
 
     def run(self, command: str, code: int = 0, columns: int = 80, **variables: str) -> Screen:
         """Run a line of the shell, check its exit code, and return its screen."""
-        import termios  # Windows lacks it
-
         project = self.project
-        inherited = {name: value for name, value in os.environ.items() if name not in _DISPLAY_VARIABLES}
         path = f"{Path(sys.executable).parent}{os.pathsep}{os.environ['PATH']}"
-        own = {"TERM": "xterm-256color", "PYTHONUTF8": "1", "PATH": path}
-        ours, theirs = os.openpty()
-        termios.tcsetwinsize(theirs, (_ROWS, columns))
-        output = bytearray()
-        with (
-            open(ours, "rb", buffering=0) as reader,
-            subprocess.Popen(
-                [*project.network, "sh", "-c", command],
-                cwd=project.folder,
-                env=inherited | project.variables | own | variables,
-                stdin=theirs,
-                stdout=theirs,
-                stderr=theirs,
-            ) as process,
-        ):
-            os.close(theirs)
-            with suppress(OSError):  # Linux reports the end of a terminal's output as EIO
-                while chunk := reader.read(65_536):
-                    output += chunk
-        raw = output.decode().replace(str(project.folder.parent), SHOWN_HOME)
+        arguments = [*project.network, "sh", "-c", command]
+        exit_code, raw = run_on_terminal(
+            arguments, columns, project.folder, project.variables | {"PATH": path} | variables
+        )
+        raw = raw.replace(str(project.folder.parent), SHOWN_HOME)
         for pattern, replacement in _SAME_LENGTH.items():
             raw = re.sub(pattern, replacement, raw)
         screen = Screen(command, raw, columns)
-        assert process.returncode == code, screen.text
+        assert exit_code == code, screen.text
         return screen
 
 
