@@ -24,6 +24,13 @@ def shape(log: PartitionLog) -> list[tuple[int, int]]:
 # --- records ---
 
 
+def test_empty_follower_skips_a_batch_that_ends_below_its_log_start() -> None:
+    follower = follower_with()
+    follower.maybe_restart_at_leader_log_start(2)
+    follower.append_fetched_batches([follower_batch(0, 2), follower_batch(2)], 3, 2)
+    assert shape(follower.log) == [(2, 0)]
+
+
 def test_follower_appends_records_and_adopts_the_high_watermark() -> None:
     follower = follower_with()
     follower.append_fetched_batches([follower_batch(0, 2), follower_batch(2, 2)], 3, 0)
