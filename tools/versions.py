@@ -1,4 +1,4 @@
-"""`make versions`: runs pytest with the oldest and the newest versions that the package promises.
+"""`make versions`: runs pytest with each supported Python, and with the lowest dependencies.
 
     python -m tools.versions [NAME ...] [-- ARGUMENTS OF PYTEST]
 
@@ -20,6 +20,8 @@ from typing import Any
 ROOT = Path(__file__).resolve().parents[1]
 HOME = ROOT / "build" / "versions"
 UV = (sys.executable, "-m", "uv", "--quiet")
+INCREMENTAL_COLLECTOR = "3.14.4"
+"""The last Python with the incremental garbage collector, which later releases of 3.14 have withdrawn."""
 WITH_LOWEST = ("click>=8.1.7,<8.2", "googleapis-common-protos>=1.66")
 """Indirect dependencies whose newest releases do not work with the lowest typer and protobuf."""
 
@@ -27,8 +29,9 @@ WITH_LOWEST = ("click>=8.1.7,<8.2", "googleapis-common-protos>=1.66")
 def combinations(project: Mapping[str, Any]) -> dict[str, tuple[str, str]]:
     """Return the Python and uv's `--resolution` of each combination, by its name."""
     pythons = re.findall(r"Python :: (3\.\d+)", "\n".join(project["classifiers"]))
-    oldest, *_, newest = sorted(pythons, key=lambda each: int(each[2:]))
-    return {"lowest": (oldest, "lowest-direct"), "oldest-python": (oldest, "highest"), "newest": (newest, "highest")}
+    *older, newest = sorted(pythons, key=lambda each: int(each[2:]))
+    latest = {version: (version, "highest") for version in (*older, INCREMENTAL_COLLECTOR)}
+    return {"lowest": (older[0], "lowest-direct"), **latest, "newest": (newest, "highest")}
 
 
 def find_python(version: str) -> str:

@@ -61,7 +61,7 @@ def _required_steps() -> list[Step]:
         Step("browser", ["make browser"]),
         Step("image", ["make image"], ("docker|podman|buildah",)),
         Step("schemathesis", ["SCHEMATHESIS_DIVISOR=10 make schemathesis"]),
-        Step("versions", [f"make versions ONLY={name} TIERS=quick,test" for name in ("lowest", "newest")]),
+        Step("versions", ["make versions"]),
         Step("windows", ["make windows"], ("wine", "micromamba")),
         Step("incidents", ["make incidents"], figures=None),
         Step("conformance", [f"make conformance ARGS='{without_slow}'"], _JAVA),
