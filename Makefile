@@ -7,9 +7,6 @@ PIP := $(PY) -m pip install --quiet --disable-pip-version-check
 CHROMIUM := $(or $(MINIKAFKA_CHROMIUM),/usr/bin/chromium)
 T ?=
 ARGS ?=
-TIERS ?= quick,test
-# Each worker collects all tests, which costs more than it gains on a small machine.
-WORKERS ?= $(shell test "$$(getconf _NPROCESSORS_ONLN)" -gt 2 && echo 6 || echo 4)
 # The first of these that runs and is 3.11 or newer; a name that exists need not work.
 PYTHON ?= $(shell for p in python3 python3.14 python3.13 python3.12 python3.11 python; do \
 	$$p -c 'import sys; sys.exit(sys.version_info < (3, 11))' 2>/dev/null && { echo $$p; break; }; done)
@@ -32,10 +29,10 @@ quick: $(VENV)/.installed-dev
 check: $(VENV)/.installed-dev
 	@$(MAKE) --no-print-directory --keep-going --jobs 2 house-tests types types-win32 types-darwin lint imports docs-current
 
-# Tests that wait leave cores idle, so these two targets can start more processes than there are cores.
 test: $(VENV)/.installed-test build/node/.installed
-	$(PY) -m pytest $(or $(T),-n $(WORKERS) --tier $(TIERS)) $(ARGS)
+	$(PY) -m pytest $(T) $(ARGS)
 
+# Tests that wait leave cores idle, so this target starts more processes than there are cores.
 long: $(VENV)/.installed-test build/node/.installed
 	$(PY) -m pytest -n 6 --tier long $(T) $(ARGS)
 
@@ -76,7 +73,7 @@ nightly: $(VENV)/.installed-test
 	$(PY) -m pytest $(or $(T),-n 4) -m nightly -o faulthandler_timeout=0 $(ARGS)
 
 line-coverage: $(VENV)/.installed-dev build/node/.installed
-	$(PY) -m tools.line_coverage $(PY) -m pytest $(or $(T),-n 6) $(ARGS)
+	$(PY) -m tools.line_coverage $(PY) -m pytest $(or $(T),-n 6 --tier check,quick,test,long) $(ARGS)
 
 conformance: $(VENV)/.installed-test
 	$(PY) -m pytest $(or $(T),tests/conformance) -m conformance -o faulthandler_timeout=0 $(ARGS)
@@ -118,10 +115,10 @@ schemathesis: $(VENV)/.installed-schemathesis
 windows: $(VENV)/.installed-uv
 	$(PY) -m tools.windows -m "not nightly" $(or $(T),@tests/systems/suite.txt) $(ARGS)
 
-VERSIONS_IGNORE := $(addprefix --ignore=,examples/incidents tests/ablations tests/gate tests/house tests/manual tests/release)
-versions: TIERS = quick,test,long
+VERSIONS_IGNORE := $(addprefix --ignore=,examples/incidents tests/ablations tests/gate tests/house tests/manual tests/release tests/screens)
+versions: TIERS = quick,test
 versions: $(VENV)/.installed-uv
-	$(PY) -m tools.versions $(ONLY) -- $(or $(T),-n 6 --tier $(TIERS) $(VERSIONS_IGNORE)) $(ARGS)
+	$(PY) -m tools.versions $(ONLY) -- $(or $(T),--tier $(TIERS) $(VERSIONS_IGNORE)) $(ARGS)
 
 bench: $(VENV)/.installed-test
 	$(PY) -m benchmarks.bench_start

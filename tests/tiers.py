@@ -1,14 +1,15 @@
 """Sorts the tests into the tiers of the gate: check, quick, test and long.
 
-`pytest --tier quick,test` runs two of them. A test's markers decide its tier, and most tests get
-their markers from their folder. Every test of the gate is in exactly one tier, so a new test cannot
-be forgotten. The two cheap tiers stay cheap, because their tests fail if they open a port or start
-a program.
+`pytest --tier quick,test` runs two of them, and so does a plain `pytest`. A test's markers decide its
+tier, and most tests get their markers from their folder. Every test of the gate is in exactly one
+tier, so a new test cannot be forgotten. The two cheap tiers stay cheap, because their tests fail if
+they open a port or start a program.
 """
 
 from __future__ import annotations
 
 import _socket
+import os
 import re
 import socket
 import subprocess
@@ -90,6 +91,28 @@ def pytest_addoption(parser: pytest.Parser) -> None:
     parser.getgroup("minikafka's own tests").addoption(
         "--tier", help=f"run only these tiers of the gate, separated by commas: {', '.join(TIERS)}"
     )
+
+
+@pytest.hookimpl(wrapper=True)
+def pytest_cmdline_main(config: pytest.Config) -> Generator[None, object, object]:
+    """Without a path or `-m`, run the tiers of `make test` in several processes, unless options say otherwise."""
+    option = config.option
+    if not option.file_or_dir and option.markexpr in config.getini("addopts") and _is_in_root(config):
+        option.tier = option.tier or "quick,test"
+        needs_one_process = option.usepdb or option.trace or option.capture == "no" or hasattr(config, "workerinput")
+        if option.numprocesses is None and not needs_one_process:
+            # Tests that wait leave cores idle. But each worker collects all tests, which a small machine feels.
+            option.numprocesses = 6 if (os.cpu_count() or 1) > 2 else 4
+    return (yield)
+
+
+def _is_in_root(config: pytest.Config) -> bool:
+    return config.invocation_params.dir == config.rootpath
+
+
+def pytest_report_header(config: pytest.Config) -> list[str]:
+    """Say which tiers run, because a plain `pytest` leaves some out."""
+    return [f"tiers: --tier {config.option.tier} (of {','.join(TIERS)})"] if config.option.tier else []
 
 
 def pytest_configure(config: pytest.Config) -> None:

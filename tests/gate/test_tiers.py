@@ -2,7 +2,7 @@
 
 import pytest
 
-from tests.house.tree import plant
+from tests.house.tree import ROOT, plant
 
 MIXED = """
 import pytest
@@ -86,3 +86,17 @@ def test_unknown_tier_is_refused(project):
     result = project.runpytest_inprocess(".", "--tier", "quik")
     assert result.ret == pytest.ExitCode.USAGE_ERROR
     result.stderr.fnmatch_lines(["*no tier 'quik': choose from check, quick, test, long"])
+
+
+@pytest.mark.parametrize(
+    ("arguments", "count", "has_workers"),
+    [([], 2, True), (["--pdb"], 2, False), (["-m", "long"], 2, False), (["tests/unit/test_mixed.py"], 3, False)],
+)
+def test_plain_pytest_runs_the_tiers_of_make_test_in_several_processes(
+    project, monkeypatch, arguments, count, has_workers
+):
+    monkeypatch.setenv("PYTHONPATH", str(ROOT))
+    plant(project.path, "tests/unit/test_mixed.py", MIXED)
+    result = project.runpytest_subprocess(*arguments)
+    result.assert_outcomes(passed=count)
+    assert ("workers" in result.stdout.str()) is has_workers
