@@ -17,7 +17,7 @@ from minikafka.cluster.client.errors import raise_for_error_code
 from minikafka.cluster.client.single_requests import RemoteClient
 from minikafka.core.base.clock import LoopClock
 from minikafka.core.base.config import format_config_value
-from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.errors import RETRIABLE, ErrorCode, KafkaError
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.wire.shapes import Shape, field_or_default
 from minikafka.core.wire.versions import ApiKey
@@ -131,7 +131,7 @@ async def delete_group(monitor: ClusterMonitor, group: str) -> None:
         try:
             await client.admin.delete_group(group)
         except KafkaError as error:
-            if error.retriable:
+            if error.code in RETRIABLE:
                 raise
         return True
 

@@ -26,7 +26,7 @@ from minikafka.cluster.client.cluster_connections import (
     parse_bootstrap_servers,
 )
 from minikafka.cluster.client.errors import raise_for_error_code
-from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.errors import RETRIABLE, ErrorCode, KafkaError
 from minikafka.core.base.ids import CLUSTER_METADATA_TOPIC, TopicPartition
 from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
@@ -191,7 +191,7 @@ class ClusterMonitor:
                 if result is not None and result is not False:
                     return result
             except (KafkaError, OSError) as error:
-                if isinstance(error, KafkaError) and not error.retriable:
+                if isinstance(error, KafkaError) and error.code not in RETRIABLE:
                     raise ExperimentFailed(f"{description} failed: {error}") from error
                 failures = failures + 1
                 reason = f": {error}"

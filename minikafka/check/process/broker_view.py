@@ -23,7 +23,7 @@ from minikafka.check.process.program_feed import input_start_offset
 from minikafka.cluster.cluster import AsyncCluster
 from minikafka.cluster.internals import brokers_of, metadata_image_of
 from minikafka.cluster.views.fetched_records import parse_complete_batches
-from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.errors import RETRIABLE, ErrorCode
 from minikafka.core.records.batch import split_batches
 from minikafka.core.records.record_parser import DecodedRecord, decode_records
 from minikafka.core.wire.codec import RequestHeader
@@ -340,7 +340,7 @@ class ClientRequestObserver(RequestJournal):
             is_new |= not waiting
             numbers.append(waiting.pop(0) if waiting else recorder.add_sent_result(topic, record))
         code = None if answer is None else ErrorCode(answer.error_code)
-        is_open = code is None or (code != ErrorCode.NONE and KafkaError(code).retriable)
+        is_open = code is None or code in RETRIABLE
         for index, (number, record) in enumerate(zip(numbers, records, strict=True)):
             if is_open:
                 self._unanswered.setdefault((topic, record.key, record.value), []).append(number)
