@@ -15,7 +15,7 @@ from typing import Any, Protocol, TypeAlias, runtime_checkable
 
 from minikafka.cluster.client.errors import ConnectionLost
 from minikafka.core.base.clock import TimeSource
-from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.errors import KafkaError
 from minikafka.core.base.words import escape_control_characters
 from minikafka.unpatched import asyncio
 
@@ -220,7 +220,7 @@ class ConditionPoller:
         try:
             missing = self._condition()
         except (KafkaError, ConnectionLost) as error:
-            if not is_retriable_error(error):
+            if not error.retriable:
                 raise
             missing = f"the last attempt failed with {error}"
         if missing is None:
@@ -300,13 +300,6 @@ def is_true(result: object) -> bool:
         # A coroutine object is truthy, so the wait would always end at once.
         raise TypeError("the condition must be a plain function, not `async def`")
     return bool(result)
-
-
-def is_retriable_error(error: KafkaError | ConnectionLost) -> bool:
-    """Return True if a Kafka client would retry after this error."""
-    # A client that cannot reach a broker connects again, although Kafka does not call
-    # BROKER_NOT_AVAILABLE retriable.
-    return isinstance(error, ConnectionLost) or error.retriable or error.code == ErrorCode.BROKER_NOT_AVAILABLE
 
 
 def is_failed_wait(error: object) -> bool:

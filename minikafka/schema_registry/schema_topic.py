@@ -198,7 +198,7 @@ class SchemaTopic:
                 if error.code in (ErrorCode.MESSAGE_TOO_LARGE, ErrorCode.RECORD_LIST_TOO_LARGE):
                     message = "Register operation failed because schema is too large"
                     raise RegistryError(42209, message) from error
-                if not error.retriable and error.code is not ErrorCode.BROKER_NOT_AVAILABLE:
+                if not error.retriable:
                     message = f"the topic {SCHEMAS_TOPIC} answered {error}"
                     raise RegistryError(50001, message) from error
                 problem = str(error)

@@ -21,7 +21,7 @@ from unittest.mock import patch
 from minikafka.broker.coordinators.group_registry import OFFSETS_TOPIC
 from minikafka.broker.replicas import log_cleaner
 from minikafka.core.base.config_keys import ConfigInput
-from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.errors import RETRIABLE, ErrorCode, KafkaError
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.log.damage.holes import Hole
 from minikafka.core.log.partition_log import PartitionLog
@@ -502,7 +502,7 @@ class Trial:
                 result = await simulation.cluster.client().produce(topic, index, [value])
             except KafkaError as error:
                 # The leader may change at this moment, so retry as a client would.
-                if not error.retriable or simulation.now > until_s:
+                if error.code not in RETRIABLE or simulation.now > until_s:
                     simulation.violated("L5", f"{state} does not take a record: {error}")
                     return
                 await simulation.sleep(0.1)

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Awaitable, Callable
 from typing import TYPE_CHECKING, TypeVar
 
-from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.errors import RETRIABLE, ErrorCode, KafkaError
 from minikafka.unpatched import asyncio
 
 if TYPE_CHECKING:
@@ -20,6 +20,8 @@ _RETRY_S_MAX = 1.0
 
 class ConnectionLost(ConnectionError):
     """The connection failed; the broker may have processed the request."""
+
+    retriable = True
 
 
 class ConnectionClosed(ConnectionLost):
@@ -37,8 +39,11 @@ def raise_for_error_code(code: int, message: str | None = None) -> None:
 
 
 def is_retriable_error(error: Exception) -> bool:
-    """Return True if the same request may succeed later."""
-    return error.retriable if isinstance(error, KafkaError) else isinstance(error, ConnectionLost)
+    """Return True if the same request may succeed later.
+
+    Unlike `KafkaError.retriable`, this excludes BROKER_NOT_AVAILABLE, so a call on a stopped cluster fails at once.
+    """
+    return error.code in RETRIABLE if isinstance(error, KafkaError) else isinstance(error, ConnectionLost)
 
 
 async def with_retries(

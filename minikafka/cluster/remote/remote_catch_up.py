@@ -16,7 +16,7 @@ from minikafka.cluster.client.admin_client import LATEST
 from minikafka.cluster.client.cluster_connections import RemoteCluster, RemoteTopic
 from minikafka.cluster.client.errors import ConnectionLost, raise_for_error_code
 from minikafka.cluster.views.fetched_records import ISOLATION_LEVELS
-from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.errors import RETRIABLE, ErrorCode, KafkaError
 from minikafka.core.base.ids import METADATA_PARTITION
 from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
@@ -157,7 +157,7 @@ async def _repeat(is_done: Callable[[], Awaitable[bool]], seconds: float = CATCH
             if await is_done():
                 return True
         except KafkaError as error:
-            if not error.retriable:
+            if error.code not in RETRIABLE:
                 raise
         if now() >= deadline:
             return False

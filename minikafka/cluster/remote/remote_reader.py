@@ -10,7 +10,6 @@ from minikafka.cluster.client.cluster_connections import RemoteCluster, RemoteTo
 from minikafka.cluster.client.errors import ConnectionLost, raise_for_error_code
 from minikafka.cluster.client.single_requests import RemoteClient
 from minikafka.cluster.overview import BrokerState, Overview, TopicState
-from minikafka.cluster.polling import is_retriable_error
 from minikafka.cluster.runtime.loop_thread import LoopThread
 from minikafka.cluster.runtime.seed_and_clock import wall_ms
 from minikafka.cluster.views.fetched_records import ISOLATION_LEVELS, fetch_request, without_aborted
@@ -103,7 +102,7 @@ class RemoteReader:
             try:
                 offsets |= self._run(self._cluster.list_offsets(topic.name, leader, numbers, timestamp, isolation))
             except (KafkaError, ConnectionLost) as error:
-                if not is_retriable_error(error):
+                if not error.retriable:
                     raise
         return offsets
 

@@ -190,7 +190,7 @@ RETRIABLE: frozenset[ErrorCode] = frozenset(
         ErrorCode.SHARE_SESSION_LIMIT_REACHED,
     }
 )
-"""Error codes after which a client may send the same request again."""
+"""The error codes of a response after which a client may send the same request again."""
 
 
 DEFAULT_MESSAGES: Mapping[ErrorCode, str] = MappingProxyType(
@@ -238,8 +238,8 @@ class KafkaError(Exception):
 
     @property
     def retriable(self) -> bool:
-        """True if Kafka's clients would retry."""
-        return self.code in RETRIABLE
+        """True if Kafka's clients would retry, as they do if a broker cannot be reached (BROKER_NOT_AVAILABLE)."""
+        return self.code in RETRIABLE or self.code is ErrorCode.BROKER_NOT_AVAILABLE
 
 
 def error_with_default_message(code: ErrorCode) -> KafkaError:

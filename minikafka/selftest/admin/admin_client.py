@@ -19,7 +19,7 @@ from minikafka.cluster.client.errors import ConnectionLost
 from minikafka.cluster.internals import brokers_of
 from minikafka.cluster.views.fetched_records import parse_complete_batches, without_aborted
 from minikafka.core.base.config import NEWEST_RELEASE
-from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.errors import RETRIABLE, ErrorCode, KafkaError
 from minikafka.core.base.ids import TopicId, TopicPartition
 from minikafka.core.metadata.image import MetadataImage
 from minikafka.core.records.batch import Batch
@@ -185,7 +185,7 @@ class Admin:
             except KafkaError as error:
                 self._coordinators.clear()
                 is_over = attempt == _ATTEMPTS or error.code is ErrorCode.REQUEST_TIMED_OUT
-                if is_over or not (error.retriable or error.code in _BUSY):
+                if is_over or not (error.code in RETRIABLE or error.code in _BUSY):
                     raise
             await asyncio.sleep(_RETRY_S)
         raise AssertionError("the last attempt returns or raises")
