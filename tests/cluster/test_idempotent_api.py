@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+import httpx
 import pytest
 
 from minikafka import KafkaError
 from minikafka.cluster.client.errors import with_retries
+from minikafka.http.server import HttpServer
 
 pytestmark = pytest.mark.kafka(topics=["orders"])
 
@@ -34,3 +36,29 @@ async def test_own_clients_do_not_wait_for_a_stopped_broker(async_kafka):
     with pytest.raises(KafkaError, match="BROKER_NOT_AVAILABLE"):
         await with_retries(ask)
     assert len(attempts) == 1
+
+
+def test_sequence_without_a_producer_id_is_stored_with_a_warning(kafka, caplog):
+    kafka.client().produce("orders", 0, "tea")
+    assert "producer_id" not in caplog.text
+    assert kafka.client().produce("orders", 0, "tea", base_sequence=0).base_offset == 1
+    assert "base_sequence=0 has no effect without producer_id" in caplog.text
+
+
+def test_error_for_a_producer_id_without_a_sequence_names_the_field(kafka):
+    with pytest.raises(KafkaError, match="INVALID_RECORD: producer_id needs base_sequence"):
+        kafka.client().produce("orders", 0, "tea", producer_id=7, producer_epoch=0)
+
+
+def test_http_api_gives_the_same_guidance(kafka, caplog):
+    with HttpServer(kafka) as server, httpx.Client(base_url=server.url, trust_env=False, timeout=60) as http:
+
+        def write(**numbers):
+            return http.post("/v1/topics/orders/partitions/0/records", json={"records": [{"value": "tea"}], **numbers})
+
+        assert write(base_sequence=0).is_success
+        assert "needs base_sequence" in write(producer_id=7, producer_epoch=0).json()["error"]["message"]
+        assert write(producer_id=7, producer_epoch=0, base_sequence=0).is_success
+        assert write(producer_id=7, producer_epoch=0, base_sequence=5).status_code == 409
+    assert "has no effect without producer_id" in caplog.text
+    assert [event.expected_sequence for event in kafka.events.filter(kind="producer")] == [1]

@@ -92,7 +92,7 @@ async def test_repeated_out_of_order_and_fenced_writes_each_leave_an_event(s):
             await write(epoch, sequence)
     assert sentences(s, kind="producer") == [
         "orders-0: producer 7 sent sequence 0 again; it was not stored twice",
-        "orders-0: producer 7 sent sequence 5 out of order; it was rejected",
+        "orders-0: producer 7 sent sequence 5 out of order; it was rejected, because the leader expected 1",
         "orders-0: producer 7 wrote in its fenced epoch 0; the batch was rejected",
     ]
 

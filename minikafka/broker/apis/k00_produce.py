@@ -47,6 +47,7 @@ from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.event_reasons import ProducerReason
 from minikafka.core.base.events import WriteNotStored
 from minikafka.core.base.ids import ZERO_ID, TopicPartition
+from minikafka.core.log.producer_state import OutOfOrderSequence
 from minikafka.core.metadata.names import is_internal_topic
 from minikafka.core.records.batch import Batch
 from minikafka.core.records.batch_builder import recompress
@@ -263,7 +264,8 @@ def _append_and_respond(
                 refused = True
                 _set_partition_error(result, error, context, name, response)
                 if error.code in _EVENT_REASONS:
-                    _record_write_not_stored(_EVENT_REASONS[error.code], name, partition_data, context)
+                    expected = error.expected if isinstance(error, OutOfOrderSequence) else None
+                    _record_write_not_stored(_EVENT_REASONS[error.code], name, partition_data, context, expected)
     if request.acks == 0:
         if refused:
             raise CloseConnection("a batch with acks=0 was rejected")
@@ -333,7 +335,11 @@ def _append_partition_batch(
 
 
 def _record_write_not_stored(
-    reason: ProducerReason, topic: str | None, partition_data: ProducePartition, context: RequestContext
+    reason: ProducerReason,
+    topic: str | None,
+    partition_data: ProducePartition,
+    context: RequestContext,
+    expected_sequence: int | None = None,
 ) -> None:
     """Add the event for a batch that was parsed before, and then not appended."""
     batch = parse_single_batch(partition_data.records, context.api_version)
@@ -345,6 +351,7 @@ def _record_write_not_stored(
         producer_id=batch.producer_id,
         producer_epoch=batch.producer_epoch,
         sequence=batch.base_sequence,
+        expected_sequence=expected_sequence,
         client_id=context.client_id,
     )
     context.broker.replicas.events.record(event)

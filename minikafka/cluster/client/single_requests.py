@@ -30,6 +30,7 @@ from minikafka.core.base.arguments import with_argument_type_checks
 from minikafka.core.base.clock import Clock
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import TopicPartition
+from minikafka.core.base.logs import BrokerLogger
 from minikafka.core.records.batch_builder import build_batch
 from minikafka.core.records.record_parser import DecodedRecord
 from minikafka.core.wire.fetch import FetchResponse
@@ -53,6 +54,8 @@ _BATCH_BYTES = 16_384
 _RECORD_BYTES = 21
 """The most bytes that a record needs besides its key, value and headers."""
 
+logger = BrokerLogger(__name__)
+
 
 @dataclass(frozen=True, slots=True)
 class ProduceResult:
@@ -61,7 +64,7 @@ class ProduceResult:
     Args:
         base_offset: offset of the first record; -1 with acks=0, which gets no response.
         log_append_time_ms: time of the append if the topic has
-            `message.timestamp.type=LogAppendTime`, else -1.
+            `message.timestamp.type=LogAppendTime`, else -1. For a duplicate, the stored batch's timestamp.
         log_start_offset: first offset of the partition's log.
     """
 
@@ -183,6 +186,13 @@ class Client:
         number = _parse_acks(acks)
         if partition is None and producer_id != -1:
             raise ValueError("sequence numbers belong to one partition: give its number")
+        if producer_id < 0 <= base_sequence:
+            logger.warning(
+                "base_sequence=%d has no effect without producer_id, so a retry to %r would be stored twice: "
+                "also pass the producer_id and producer_epoch from init_producer_id() or POST /v1/producers",
+                base_sequence,
+                topic,
+            )
         producer = {"producer_id": producer_id, "producer_epoch": producer_epoch, "base_sequence": base_sequence}
         outgoing = to_outgoing_records("records", records, key, headers)
         results = [
@@ -237,6 +247,12 @@ class Client:
         message = result.error_message
         if result.error_code == ErrorCode.REQUEST_TIMED_OUT and not message:
             message = f"broker {leader} timed out waiting for the in-sync replicas of {topic}-{partition}"
+        if (
+            result.error_code == ErrorCode.INVALID_RECORD
+            and not message
+            and batch.base_sequence < 0 <= batch.producer_id
+        ):
+            message = "producer_id needs base_sequence: pass 0 for the producer's first batch in a partition"
         raise_for_error_code(result.error_code, message)
         return ProduceResult(result.base_offset, result.log_append_time_ms, result.log_start_offset)
 

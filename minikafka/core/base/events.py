@@ -359,11 +359,13 @@ class WriteNotStored(PartitionEvent, frozen=True, kw_only=True):
     producer_epoch: int
     sequence: int
     client_id: str | None
+    expected_sequence: int | None = None
 
     def detail(self) -> str:
         """Return what the producer sent, and what became of it."""
         write = reasons.describe_unstored_write(self.reason, self.sequence, self.producer_epoch)
-        return f"producer {self.producer_id} {write}"
+        expected = "" if self.expected_sequence is None else f", because the leader expected {self.expected_sequence}"
+        return f"producer {self.producer_id} {write}{expected}"
 
 
 # --- coordinators ----------------------------------------------------------------------------

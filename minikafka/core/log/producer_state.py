@@ -266,7 +266,7 @@ class TransactionVerification:
         if self.has_epoch_per_transaction and (entry is None or not entry.batches):
             expected = 0
         if batch.base_sequence > expected:
-            raise _out_of_order_error(batch, expected)
+            raise OutOfOrderSequence(batch, expected)
 
 
 class ProducerStates:
@@ -518,12 +518,16 @@ def _check_sequence(batch: Batch, entry: ProducerEntry) -> None:
         if sequence > expected and entry.last_offset == entry.restored_offset:
             return
     if sequence != expected:
-        raise _out_of_order_error(batch, expected)
+        raise OutOfOrderSequence(batch, expected)
 
 
-def _out_of_order_error(batch: Batch, expected: int) -> RecordsRefused:
-    message = f"sequence {batch.base_sequence} of {_describe_producer(batch)} is out of order: expected {expected}"
-    return RecordsRefused(ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER, message)
+class OutOfOrderSequence(RecordsRefused):
+    """A batch does not begin with the sequence number `expected`."""
+
+    def __init__(self, batch: Batch, expected: int) -> None:
+        message = f"sequence {batch.base_sequence} of {_describe_producer(batch)} is out of order: expected {expected}"
+        super().__init__(ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER, message)
+        self.expected = expected
 
 
 def _describe_producer(batch: Batch) -> str:
