@@ -9,11 +9,13 @@ work that it waits for.
 from __future__ import annotations
 
 import inspect
-from collections.abc import Callable, Iterable
+import math
+from collections.abc import Awaitable, Callable, Iterable
 from contextlib import suppress
 from typing import Any, Protocol, TypeAlias, runtime_checkable
 
 from minikafka.cluster.client.errors import ConnectionLost
+from minikafka.cluster.runtime.timeouts import timeout_on_timers
 from minikafka.core.base.clock import TimeSource
 from minikafka.core.base.errors import KafkaError
 from minikafka.core.base.words import escape_control_characters
@@ -33,11 +35,14 @@ _UNPACED_S = 0.002
 """A wait does not rest until its checks have cost this much, so short waits end at once."""
 _UNFINISHED_S = 0.5
 """Time after the timeout in which a condition may finish reading, so that `timeout=0` works."""
+_AWAITED_REST_S_MAX = 0.1
+"""The longest rest after an awaited check, whose measured cost includes all else that the loop did meanwhile."""
 
 KAFKA_SESSION_MS = 9_000
 """Kafka's default of `broker.session.timeout.ms`."""
 
 _TIMED_OUT = "timed out after"
+_FAILED_ATTEMPT = "the last attempt failed with {}"
 _IN_LOOP = (
     "This wait blocked the event loop that runs in this thread, so the loop's own tasks stood "
     "still meanwhile. In `async def` code use minikafka.AsyncCluster, or the pytest fixture "
@@ -46,6 +51,9 @@ _IN_LOOP = (
 
 Condition: TypeAlias = Callable[[], str | None]
 """Checks a condition once: returns None if it holds, else a text about what is missing."""
+
+AsyncCondition: TypeAlias = Callable[[], str | Awaitable[str | None] | None]
+"""A `Condition` whose result may have to be awaited."""
 
 
 class ServiceFailed(RuntimeError):
@@ -147,7 +155,7 @@ class ChangeNotifier:
 
     async def wait_until(
         self,
-        condition: Condition,
+        condition: AsyncCondition,
         timeout_s: float,
         status: Callable[[], str],
         time: TimeSource | None = None,
@@ -166,7 +174,7 @@ class ChangeNotifier:
         """
         time = time or asyncio.get_running_loop()
         attempts = ConditionPoller(condition, timeout_s, time.time, status, self._processor_time, find_failure)
-        while not attempts.poll_condition():
+        while not await attempts.poll_async_condition(time):
             if self._processor_time is not None:
                 attempts.rest_s = max(attempts.rest_s, rest_min_s)
             await self.sleep_until_next_check(attempts, time)
@@ -188,7 +196,7 @@ class ConditionPoller:
 
     def __init__(
         self,
-        condition: Condition,
+        condition: AsyncCondition,
         timeout_s: float | None,
         now: Callable[[], float],
         status: Callable[[], str],
@@ -214,15 +222,52 @@ class ConditionPoller:
             TimeoutError: something is still missing, and the time is up.
         """
         __tracebackhide__ = hide_frames_of_failed_wait
-        # Look for it first, so that the condition sees all that the service has done.
-        failure = None if self._find_failure is None else self._find_failure()
-        began_s = 0.0 if self._processor_time is None else self._processor_time()
+        failure, began_s = self._begin_check()
         try:
             missing = self._condition()
         except (KafkaError, ConnectionLost) as error:
             if not error.retriable:
                 raise
-            missing = f"the last attempt failed with {error}"
+            missing = _FAILED_ATTEMPT.format(error)
+        assert missing is None or isinstance(missing, str)
+        return self._end_check(missing, failure, began_s)
+
+    async def poll_async_condition(self, time: TimeSource) -> bool:
+        """Work like `poll_condition`, but await a result that needs it, in the caller's task."""
+        __tracebackhide__ = hide_frames_of_failed_wait
+        failure, began_s = self._begin_check()
+        rest_s_max = math.inf
+        try:
+            missing = self._condition()
+            if missing is not None and not isinstance(missing, str):
+                rest_s_max = _AWAITED_REST_S_MAX
+                missing = await self._await_until_timeout(missing, time)
+        except (KafkaError, ConnectionLost) as error:
+            if not error.retriable:
+                raise
+            missing = _FAILED_ATTEMPT.format(error)
+        is_over = self._end_check(missing, failure, began_s)
+        self.rest_s = min(self.rest_s, rest_s_max)
+        return is_over
+
+    async def _await_until_timeout(self, check: Awaitable[str | None], time: TimeSource) -> str | None:
+        try:
+            async with timeout_on_timers(time, max(self.seconds_until_timeout, _UNFINISHED_S)) as has_expired:
+                return await check
+        except TimeoutError:
+            if not has_expired():  # the condition has raised it
+                raise
+        if self._find_failure is not None and (failure := self._find_failure()) is not None:
+            raise failure  # the condition may have waited for this service
+        return "the last call of the condition had not returned, and was cancelled"
+
+    def _begin_check(self) -> tuple[ServiceFailed | None, float]:
+        # Look for a failure first, so that the condition sees all that the service has done.
+        failure = None if self._find_failure is None else self._find_failure()
+        return failure, 0.0 if self._processor_time is None else self._processor_time()
+
+    def _end_check(self, missing: str | None, failure: ServiceFailed | None, began_s: float) -> bool:
+        __tracebackhide__ = hide_frames_of_failed_wait
         if missing is None:
             return True
         self.is_unfinished = isinstance(missing, Unfinished)

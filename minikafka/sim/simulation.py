@@ -21,7 +21,7 @@ from minikafka.cluster.internals import brokers_of
 from minikafka.cluster.polling import ConditionPoller, cancel_and_wait
 from minikafka.cluster.views.fetched_records import Isolation
 from minikafka.cluster.views.partition_state import Record
-from minikafka.cluster.waits.conditions import predicate_condition
+from minikafka.cluster.waits.conditions import async_predicate_condition
 from minikafka.core.base.arguments import with_argument_type_checks
 from minikafka.core.base.config import BrokerConfig
 from minikafka.core.base.config_keys import ConfigInput
@@ -393,22 +393,22 @@ class Simulation:
         """Wait for `seconds` of virtual time."""
         await asyncio.sleep(seconds)
 
-    async def wait_until(self, predicate: Callable[[], bool], timeout: float = 60.0) -> None:
+    async def wait_until(self, predicate: Callable[[], object], timeout: float = 60.0) -> None:
         """Wait until `predicate()` returns true.
 
         If the predicate raises a retriable `KafkaError`, the wait continues.
 
         Args:
-            predicate: a plain function, not `async def`.
+            predicate: a plain or an async function.
             timeout: virtual seconds to wait.
 
         Raises:
             TimeoutError: `predicate()` was still false; the message lists cluster problems.
         """
         attempts = ConditionPoller(
-            predicate_condition(predicate), timeout, self.loop.time, self._format_cluster_problems
+            async_predicate_condition(predicate), timeout, self.loop.time, self._format_cluster_problems
         )
-        while not attempts.poll_condition():
+        while not await attempts.poll_async_condition(self.loop):
             await self.sleep(_UNTIL_RECHECK_S)
 
     until = wait_until

@@ -12,7 +12,7 @@ from minikafka.cluster.open_services import first_failure
 from minikafka.cluster.polling import ConditionPoller, ServiceFailed, hide_frames_of_failed_wait, is_failed_wait
 from minikafka.cluster.remote.existing_cluster import ExistingCluster
 from minikafka.cluster.services.service import AsyncService
-from minikafka.cluster.waits.conditions import predicate_condition
+from minikafka.cluster.waits.conditions import async_predicate_condition
 from minikafka.core.base.arguments import with_argument_type_checks
 
 __tracebackhide__ = hide_frames_of_failed_wait
@@ -66,11 +66,13 @@ class AsyncExistingCluster:
 
     async def wait_until(self, predicate: Callable[[], object], timeout: float | None = None) -> None:
         """Wait until `predicate()` returns true; see `AsyncCluster.wait_until`."""
-        now = asyncio.get_running_loop().time
+        loop = asyncio.get_running_loop()
         cluster = self._cluster
-        condition, cpu_s = predicate_condition(predicate), cluster.client_thread_cpu_seconds
-        attempts = ConditionPoller(condition, timeout, now, cluster.summary, cpu_s, partial(first_failure, cluster))
-        while not attempts.poll_condition():  # noqa: ASYNC110 - a remote cluster reports no changes
+        condition, cpu_s = async_predicate_condition(predicate), cluster.client_thread_cpu_seconds
+        attempts = ConditionPoller(
+            condition, timeout, loop.time, cluster.summary, cpu_s, partial(first_failure, cluster)
+        )
+        while not await attempts.poll_async_condition(loop):  # noqa: ASYNC110 - a remote cluster reports no changes
             await asyncio.sleep(min(attempts.seconds_until_timeout, max(attempts.rest_s, _POLL_S)))
 
 

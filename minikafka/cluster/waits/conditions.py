@@ -6,10 +6,11 @@ Kafka cluster over TCP.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Iterable, Mapping
+from collections.abc import Awaitable, Callable, Collection, Iterable, Mapping
+from inspect import isawaitable
 from typing import TYPE_CHECKING, NamedTuple, Protocol
 
-from minikafka.cluster.polling import Condition, is_true
+from minikafka.cluster.polling import AsyncCondition, Condition, is_true
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.base.words import format_count
 
@@ -59,11 +60,24 @@ def predicate_condition(predicate: Callable[[], object]) -> Condition:
     Raises:
         TypeError: from the `Condition`, if the predicate is a coroutine function.
     """
+    return lambda: _reason_false(predicate())
 
-    def reason_unmet() -> str | None:
-        return None if is_true(predicate()) else "the condition is still false"
+
+def async_predicate_condition(predicate: Callable[[], object]) -> AsyncCondition:
+    """Return a condition that checks a plain or an async predicate of the caller."""
+
+    async def await_reason(result: Awaitable[object]) -> str | None:
+        return _reason_false(await result)
+
+    def reason_unmet() -> str | Awaitable[str | None] | None:
+        result = predicate()
+        return await_reason(result) if isawaitable(result) else _reason_false(result)
 
     return reason_unmet
+
+
+def _reason_false(result: object) -> str | None:
+    return None if is_true(result) else "the condition is still false"
 
 
 class LeadersCondition:

@@ -9,11 +9,18 @@ from typing import TYPE_CHECKING
 from minikafka.broker.coordinators.group_registry import OFFSETS_TOPIC
 from minikafka.cluster.brokers import Brokers
 from minikafka.cluster.open_services import first_failure
-from minikafka.cluster.polling import Condition, ConditionPoller, Countdown, default_wait_timeout_s, lines_or_error
+from minikafka.cluster.polling import (
+    AsyncCondition,
+    Condition,
+    ConditionPoller,
+    Countdown,
+    default_wait_timeout_s,
+    lines_or_error,
+)
 from minikafka.cluster.waits.catch_up import CatchUp
 from minikafka.cluster.waits.conditions import (
     LeadersCondition,
-    predicate_condition,
+    async_predicate_condition,
     replicas_in_sync_condition,
 )
 from minikafka.cluster.waits.doubts import announce_doubt
@@ -115,7 +122,8 @@ class Waits:
         such as a missing leader or an unknown topic, the wait continues.
 
         Args:
-            predicate: must not block; in `Cluster` it runs in the caller's thread and may block.
+            predicate: in `Cluster` it runs in the caller's thread and may block. Otherwise it must not block,
+                but may be async. The timeout cancels a call that has run for at least half a second.
             timeout: seconds to wait. The default is 10, or five times `broker.session.timeout.ms`
                 if that is longer: 45 with defaults="kafka".
 
@@ -124,7 +132,7 @@ class Waits:
         """
         self._brokers.logs.record_cache.begin_caching()
         try:
-            await self._wait_for(predicate_condition(predicate), timeout)
+            await self._wait_for(async_predicate_condition(predicate), timeout)
         finally:
             self._brokers.logs.record_cache.end_caching()
 
@@ -360,7 +368,7 @@ class Waits:
                 raise
         return condition.doubt
 
-    async def _wait_for(self, condition: Condition, timeout: float | None, rest_min_s: float = 0.0) -> None:
+    async def _wait_for(self, condition: AsyncCondition, timeout: float | None, rest_min_s: float = 0.0) -> None:
         await self._changes.wait_until(
             condition, self.seconds(timeout), self.summary, self._brokers.hosting.time, rest_min_s, self.find_failure
         )
