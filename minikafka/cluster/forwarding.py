@@ -7,6 +7,7 @@ each signature is written once.
 from __future__ import annotations
 
 import inspect
+import re
 from collections.abc import Callable, Coroutine
 from contextvars import ContextVar
 from functools import wraps
@@ -49,6 +50,9 @@ def cluster_method(method: F) -> F:
         _end_races(self)
         try:
             return method(self, *args, **kwargs)
+        except TypeError as error:
+            _name_called_class(error, method, self, args, kwargs)
+            raise
         finally:
             if SHARED_PROCESS.log_count != log_count:  # this blocks the brokers, so only for its own records
                 SHARED_PROCESS.flush_logs()
@@ -69,6 +73,16 @@ def cluster_method(method: F) -> F:
     return cast("F", wraps(method)(call_async if is_async(method) else call))
 
 
+def _name_called_class(
+    error: TypeError, method: Callable[..., Any], called: object, args: tuple[Any, ...], kwargs: dict[str, Any]
+) -> None:
+    """Correct Python's error for wrong arguments, which names the class that implements the method."""
+    try:
+        inspect.signature(method).bind(called, *args, **kwargs)
+    except TypeError:  # otherwise the error is about another call, for example in a predicate
+        error.args = (re.sub(r"^\w+(?=\.\w+\(\))", type(called).__name__, str(error)),)
+
+
 def _end_races(cluster: Any) -> None:
     brokers = vars(cluster).get("_brokers")  # a `Cluster` runs some methods itself, which show no state
     if brokers is not None and brokers.races is not None and not is_background_observer.get():
@@ -79,8 +93,12 @@ def forward_with_broker_id(method: Callable[Concatenate[Any, int, P], T]) -> Cal
     """Return a method of a broker's handle that calls the cluster's `method` with `self.id`."""
 
     def forward(self: Any, /, *args: P.args, **kwargs: P.kwargs) -> Any:
-        # Look the method up by name, because a subclass of the cluster may override it.
-        return getattr(self._cluster, method.__name__)(self.id, *args, **kwargs)
+        try:
+            # Look the method up by name, because a subclass of the cluster may override it.
+            return getattr(self._cluster, method.__name__)(self.id, *args, **kwargs)
+        except TypeError as error:
+            _name_called_class(error, forwarded, self, args, kwargs)
+            raise
 
     forwarded = _copy_method_metadata(method, forward)
     signature = inspect.signature(method)
@@ -93,7 +111,11 @@ def _copy_method_metadata(method: Callable[..., Any], forward: Callable[..., Any
     """Return `forward` with the name and the docstring of `method`, and async if `method` is."""
 
     async def forward_async(self: Any, /, *args: Any, **kwargs: Any) -> Any:
-        return await forward(self, *args, **kwargs)
+        try:
+            return await forward(self, *args, **kwargs)
+        except TypeError as error:
+            _name_called_class(error, forward_async, self, args, kwargs)
+            raise
 
     return wraps(method)(forward_async if is_async(method) else forward)
 
@@ -127,10 +149,13 @@ def as_blocking_method(method: Callable[..., Any]) -> Callable[..., Any]:
     @wraps(method)
     def call_in_loop(self: Blocking, /, *args: Any, **kwargs: Any) -> Any:
         bound = getattr(self._wrapped, name)
-        if not is_coroutine:
-            return self._thread.call(bound, *args, **kwargs)
         try:
+            if not is_coroutine:
+                return self._thread.call(bound, *args, **kwargs)
             return self._thread.run(bound(*args, **kwargs))
+        except TypeError as error:
+            _name_called_class(error, method, self, args, kwargs)
+            raise
         except TimeoutError as error:
             # Drop the inner frames, which would hide the test's own line.
             raise add_blocked_loop_hint(error).with_traceback(None) from None
