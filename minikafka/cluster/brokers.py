@@ -32,6 +32,7 @@ from minikafka.core.base.event_reasons import BrokerReason
 from minikafka.core.base.events import BrokerChanged
 from minikafka.core.base.ids import format_base64_uuid
 from minikafka.core.base.seeds import Seeds, random_id
+from minikafka.core.base.words import format_count
 from minikafka.core.metadata.image import MetadataImage
 from minikafka.core.quorum.voters import Voter, VoterSet
 from minikafka.faults import Fault, TopicChange
@@ -128,6 +129,23 @@ class Brokers:
             hosting.on_fault.append(self._record_fault)
         self.watch: LoopWatch | None = None
         self._hosting = hosting
+
+    def describe_state(self, *, is_closed: bool = False) -> str:
+        """Return a few words for a `repr`. Any thread may call this.
+
+        Args:
+            is_closed: the cluster is closed for its user, although the brokers may linger.
+        """
+        count = format_count(len(self.ids), "broker")
+        if is_closed or self.is_closed:
+            return f"{count}, closed"
+        if not self.addresses:
+            return f"{count}, not started"
+        first_address = next(iter(self.addresses.values())).partition(",")[0]
+        nodes = self.nodes.copy()
+        down = [f"{broker} is down" for broker in self.ids if broker not in nodes]
+        paused = [f"{broker} is paused" for broker, node in nodes.items() if node.paused]
+        return ", ".join([f"{count} at {first_address}", *(f"broker {state}" for state in down + paused)])
 
     def enable_races(self) -> None:
         """Let clients lose the races that Kafka has without any fault. Call this before the start."""

@@ -44,6 +44,7 @@ from minikafka.cluster.nodes.node import Node
 from minikafka.cluster.open_services import close_services, services_of
 from minikafka.cluster.runtime.seed_and_clock import fresh_seed
 from minikafka.cluster.security_plan import SecurityPlan
+from minikafka.cluster.short_repr import short_repr
 from minikafka.cluster.snapshots.restoring import Snapshots
 from minikafka.cluster.timing.cluster_clock import ClusterClock
 from minikafka.cluster.timing.fast_defaults import faster_timing_defaults
@@ -188,6 +189,9 @@ class AsyncCluster:
         self._security = SecurityPlan(own, listeners, config, users, self._transport)
         emit_config_warnings(self._security.warnings)
         self._create_components(own)
+
+    def __repr__(self) -> str:
+        return short_repr(self, lambda: self._brokers.describe_state())  # noqa: PLW0108 - the attribute may be missing
 
     def _create_components(self, brokers: Brokers) -> None:
         self._nodes = brokers.nodes

@@ -28,6 +28,7 @@ from minikafka.cluster.polling import (
     hide_frames_of_failed_wait,
 )
 from minikafka.cluster.runtime.loop_thread import LoopThread
+from minikafka.cluster.short_repr import short_repr
 from minikafka.cluster.timing.cluster_clock import ClusterClock
 from minikafka.cluster.waits.conditions import predicate_condition
 from minikafka.cluster.waits.doubts import announce_doubt
@@ -109,6 +110,9 @@ class Cluster(Blocking):
         super().__init__(cluster, LoopThread(cluster.start, cluster.close))
         self._faults = cluster.faults.on(self._thread.call)
         self._parts = {**cluster._parts, RequestFaults.__name__: self._faults}
+
+    def __repr__(self) -> str:
+        return short_repr(self, lambda: self._cluster._brokers.describe_state(is_closed=self._thread.has_ended))
 
     def start(self) -> None:
         """Start all brokers; see `AsyncCluster.start`."""
@@ -354,6 +358,9 @@ class SyncBroker:
     def __init__(self, cluster: Cluster, broker: int) -> None:
         self.id = broker
         self._cluster = cluster
+
+    def __repr__(self) -> str:
+        return short_repr(self, lambda: f"{self.id} of {self._cluster!r}")
 
     stop = forward_with_broker_id(Cluster.stop)
     crash = forward_with_broker_id(Cluster.crash)

@@ -6,6 +6,7 @@ from minikafka.cluster.client.single_requests import Client
 from minikafka.cluster.client.values import encoding_in_caller
 from minikafka.cluster.forwarding import Blocking, as_blocking_method
 from minikafka.cluster.runtime.loop_thread import LoopThread
+from minikafka.cluster.short_repr import wrapper_repr
 
 
 class SyncClient(Blocking):
@@ -13,6 +14,9 @@ class SyncClient(Blocking):
 
     def __init__(self, client: Client, thread: LoopThread) -> None:
         super().__init__(client, thread)
+
+    def __repr__(self) -> str:
+        return wrapper_repr(self, "_wrapped")
 
     produce = encoding_in_caller(as_blocking_method(Client.produce), "records")
     fetch = as_blocking_method(Client.fetch)

@@ -16,6 +16,7 @@ from typing import TYPE_CHECKING, Any
 from minikafka.cluster.client.errors import raise_for_error_code
 from minikafka.cluster.client.values import Headers, OutgoingRecord, partition_for_key, to_outgoing_records
 from minikafka.cluster.local_requests import CLIENT_ID, call_broker
+from minikafka.cluster.short_repr import short_repr
 from minikafka.cluster.views.fetched_records import (
     FETCH_VERSION,
     ISOLATION_LEVELS,
@@ -145,6 +146,9 @@ class Client:
         self._wait_for_step = wait_for_step
         self._clock = clock
         self._client_id = client_id
+
+    def __repr__(self) -> str:
+        return short_repr(self, lambda: f"client_id={self._client_id!r}")
 
     async def produce(
         self,
@@ -412,6 +416,9 @@ class RemoteClient(Client):
     def __init__(self, cluster: RemoteCluster, clock: Clock) -> None:
         super().__init__(ClusterView({}), clock)
         self._cluster = cluster
+
+    def __repr__(self) -> str:
+        return short_repr(self, lambda: "of an existing cluster")
 
     async def _send_with_max_version(self, broker_id: int, key: ApiKey, max_version: int, request: Any) -> Any:
         return await self._cluster.request(broker_id, key, request, max_version)

@@ -14,6 +14,7 @@ from minikafka.cluster.faults.network_faults import ClusterNetwork
 from minikafka.cluster.forwarding import forward_with_broker_id
 from minikafka.cluster.runtime.timeouts import timeout_on_timers
 from minikafka.cluster.security_plan import SecurityPlan
+from minikafka.cluster.short_repr import short_repr
 from minikafka.cluster.views.quorum_health import QuorumHealth
 from minikafka.core.base.arguments import with_argument_type_checks
 from minikafka.core.base.config_keys import ConfigInput
@@ -247,6 +248,9 @@ class BrokerHandle:
     def __init__(self, cluster: object, broker: int) -> None:
         self.id = broker
         self._cluster = cluster
+
+    def __repr__(self) -> str:
+        return short_repr(self, lambda: f"{self.id} of {self._cluster!r}")
 
     stop = forward_with_broker_id(BrokerFaults.stop)
     crash = forward_with_broker_id(BrokerFaults.crash)

@@ -12,6 +12,7 @@ from minikafka.cluster.open_services import first_failure
 from minikafka.cluster.polling import ConditionPoller, ServiceFailed, hide_frames_of_failed_wait, is_failed_wait
 from minikafka.cluster.remote.existing_cluster import ExistingCluster
 from minikafka.cluster.services.service import AsyncService
+from minikafka.cluster.short_repr import wrapper_repr
 from minikafka.cluster.waits.conditions import async_predicate_condition
 from minikafka.core.base.arguments import with_argument_type_checks
 
@@ -44,6 +45,9 @@ class AsyncExistingCluster:
 
     def __init__(self, cluster: ExistingCluster) -> None:
         self._cluster = cluster
+
+    def __repr__(self) -> str:
+        return wrapper_repr(self, "_cluster")
 
     def __getattr__(self, name: str) -> Any:
         """Return a method or value of the cluster."""
@@ -81,6 +85,9 @@ class _AwaitedClient:
 
     def __init__(self, client: Any) -> None:
         self._client = client
+
+    def __repr__(self) -> str:
+        return "<Client of an existing cluster>"
 
     def __getattr__(self, name: str) -> Callable[..., Coroutine[None, None, Any]]:
         return _as_coroutine_function(getattr(self._client, name))

@@ -43,6 +43,7 @@ from minikafka.cluster.security.client_settings import ClientLibrary, Connection
 from minikafka.cluster.services.command_template import ClusterAccess
 from minikafka.cluster.services.service import Service
 from minikafka.cluster.services.service_host import ServiceHost
+from minikafka.cluster.short_repr import short_repr
 from minikafka.cluster.sync import Cluster
 from minikafka.cluster.sync_client import SyncClient
 from minikafka.cluster.views.fetched_records import Isolation
@@ -115,6 +116,9 @@ class ExistingCluster:
         self._usage = Usage()
         self._kept = Usage()
         self._session_topics: set[str] = set()
+
+    def __repr__(self) -> str:
+        return short_repr(self, lambda: f"at {self.bootstrap_server}")
 
     async def _connect(self) -> None:
         self._remote = await RemoteCluster.connect(self.bootstrap_servers, security=self._security)

@@ -211,6 +211,11 @@ class LoopThread:
         """True between `start` and `close`."""
         return self._loop is not None
 
+    @property
+    def has_ended(self) -> bool:
+        """True once calls are refused for good, even if the thread lingers."""
+        return self._opened.is_set and not self.running
+
     def responds_within(self, seconds: float) -> bool:
         """Return True if the loop runs in this process, and takes a turn within the time."""
         answered = Latch()

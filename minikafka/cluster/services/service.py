@@ -13,6 +13,7 @@ from minikafka.cluster.runtime.seed_and_clock import monotonic_s
 from minikafka.cluster.runtime.system_threads import Latch, is_own_thread
 from minikafka.cluster.services.service_host import ServiceHost
 from minikafka.cluster.services.supervisor import Supervisor
+from minikafka.cluster.short_repr import short_repr, wrapper_repr
 from minikafka.core.base.arguments import with_argument_type_checks
 from minikafka.core.base.coroutines import run_without_suspending
 from minikafka.system import HAS_SIGTERM, POLL_S, is_alive
@@ -40,6 +41,9 @@ class AsyncService:
         self._supervisor = Supervisor(host, command, env, cwd)
         if self._supervisor.template.uses("http"):
             raise ValueError("{http} needs the HTTP API, which this cluster lacks: call the cluster's methods instead")
+
+    def __repr__(self) -> str:
+        return short_repr(self, lambda: self._supervisor.describe_state())  # noqa: PLW0108 - it may be missing
 
     async def __aenter__(self) -> Self:
         access = self._host.access()
@@ -257,6 +261,9 @@ class Service:
 
     def __init__(self, host: ServiceHost, thread: LoopThread, command: object, env: object, cwd: object) -> None:
         self._service = AsyncService(_blocking_host(host, thread), command, env, cwd)
+
+    def __repr__(self) -> str:
+        return wrapper_repr(self, "_service")
 
     def __enter__(self) -> Self:
         run_without_suspending(self._service.__aenter__())

@@ -34,6 +34,7 @@ class Supervisor:
         variables = {"PYTHONUNBUFFERED": "1", **_parse_variables(env)}
         self.owner = host.owner
         self.name = _describe_command(words)
+        self._program = _describe_command(words[:1])
         self.template = CommandTemplate(words, variables, "env")
         self.output = OutputTail()
         self.causes: list[str] = []
@@ -86,6 +87,15 @@ class Supervisor:
         if self._process is None or not is_open(self):
             raise RuntimeError(f"the service {self.name} runs only inside its block: write `with kafka.service(...)`")
         return self._process
+
+    def describe_state(self) -> str:
+        """Return a few words for a `repr`, without the arguments of the program."""
+        process = self._process
+        if process is None:
+            return f"{self._program}, not started"
+        return (
+            f"{self._program}, running as process {process.pid}" if process.is_running else f"{self._program}, exited"
+        )
 
     def _running_pid(self) -> int | None:
         process = self._process
