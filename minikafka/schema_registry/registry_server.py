@@ -34,6 +34,7 @@ from minikafka.schema_registry.routes import RegistryCall, route_request
 from minikafka.schema_registry.schema_limits import pause_periodically_during_work
 from minikafka.schema_registry.schema_topic import SchemaCluster, SchemaTopic
 from minikafka.unpatched import asyncio
+from minikafka.unpatched.debuggers import keep_running_at_breakpoints
 
 _PHRASES = {status.value: status.phrase for status in HTTPStatus if status >= 400}
 __all__ = ["PausingThread", "RegistryFaults", "SchemaRegistryServer"]
@@ -333,7 +334,7 @@ class PausingThread:
     """Runs functions in one thread. The loop of a simulation runs them itself."""
 
     def __init__(self) -> None:
-        self._executor = ThreadPoolExecutor(1, "minikafka-registry")
+        self._executor = ThreadPoolExecutor(1, "minikafka-registry", keep_running_at_breakpoints)
 
     async def run_yielding_to_event_loop(self, function: Callable[[], T]) -> T:
         """Return the result of a function. A cancellation ends the function at its next pause."""

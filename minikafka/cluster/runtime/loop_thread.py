@@ -20,6 +20,7 @@ from minikafka.cluster.runtime.stalls import describe_stack
 from minikafka.cluster.runtime.system_threads import Latch, SystemThread, unlist_this_thread
 from minikafka.system import stack_of_thread
 from minikafka.unpatched import asyncio
+from minikafka.unpatched.debuggers import keep_running_at_breakpoints
 from minikafka.unpatched.files import os
 
 T = TypeVar("T")
@@ -61,6 +62,7 @@ class _Call(Generic[T]):
         self.warnings: list[str] = []
 
     def start_task(self) -> None:
+        keep_running_at_breakpoints()  # a debugger may have attached since the start
         _warnings_of_call.set(self.warnings)
         self._task = asyncio.get_running_loop().create_task(self._coroutine)
         self._task.add_done_callback(lambda _: self.done.set())

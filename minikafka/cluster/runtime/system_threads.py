@@ -17,15 +17,19 @@ from contextlib import contextmanager, suppress
 from contextvars import ContextVar
 from functools import cache, partial
 from importlib import import_module
+from types import FrameType
 from typing import Any, TypeVar
 
 from minikafka.unpatched import asyncio
+from minikafka.unpatched.debuggers import keep_running_at_breakpoints
 
 T = TypeVar("T")
 
 _TURN_S = 0.001
 """A greenlet that waits for a thread blocks the other greenlets for so long at a time."""
 
+_PYDEVD_THREAD_STARTER = ("_pydev_bundle.pydev_monkey", "__call__")
+"""Under debugpy and PyCharm, this function runs in each thread before and after the thread's own code."""
 
 _UNPATCHED_MODULES = {"_thread": _thread, "selectors": selectors}
 
@@ -103,12 +107,22 @@ def is_threading_patched() -> bool:
 
 def is_own_thread() -> bool:
     """Return True in a thread that minikafka has started, from the thread's first instruction to its last."""
-    frame = sys._getframe()  # noqa: SLF001 - of Python
-    while frame.f_back is not None:
+    frame: FrameType | None = sys._getframe()  # noqa: SLF001 - of Python
+    while frame is not None:  # a tool may have put frames of its own below the first function of the thread
+        module, function = frame.f_globals.get("__name__"), frame.f_code.co_name
+        if (module, function) == (__name__, "run"):
+            return True
+        if (module, function) == ("threading", "_bootstrap"):
+            return _has_own_name(frame.f_locals.get("self"))
+        if (module, function) == _PYDEVD_THREAD_STARTER:
+            first = getattr(frame.f_locals.get("self"), "original_func", None)
+            return getattr(first, "__module__", None) == __name__ or _has_own_name(getattr(first, "__self__", None))
         frame = frame.f_back
-    if frame.f_globals is vars(threading):
-        return str(getattr(frame.f_locals.get("self"), "name", "")).startswith("minikafka")
-    return frame.f_globals is globals()
+    return False
+
+
+def _has_own_name(thread: object) -> bool:
+    return str(getattr(thread, "name", "")).startswith("minikafka")
 
 
 def unlist_this_thread() -> None:
@@ -175,6 +189,7 @@ class SystemThread:
 
         def run() -> None:
             self.ident = get_ident()
+            keep_running_at_breakpoints()
             try:
                 work()
             finally:

@@ -24,6 +24,7 @@ from minikafka.cluster.runtime.system_threads import Latch, SystemThread, thread
 from minikafka.core.base.logs import BrokerLogger
 from minikafka.system import stack_of_thread
 from minikafka.unpatched import asyncio
+from minikafka.unpatched.debuggers import keep_running_at_breakpoints
 from minikafka.unpatched.files import os
 
 PROBE_S = 0.1
@@ -146,6 +147,8 @@ class LoopWatch:
 
     def _mark_loop_responsive(self) -> None:
         self._is_answered = True
+        if isinstance(self._loop, UnpatchedEventLoop):
+            keep_running_at_breakpoints()  # a debugger may have attached since the start
         self.time.run_overdue_timers()
 
     def _record_blocking_call(self, seconds: float, line: str) -> None:
