@@ -151,6 +151,20 @@ print(frozen() is not None)
     assert output_of("gc.collect()" + code) == "True"
 
 
+def test_collections_of_the_brokers_neither_leave_objects_frozen_nor_undo_a_later_freeze():
+    code = """
+with Cluster(brokers=1) as cluster:
+    kept = []
+    thawed = Garbage()
+    allocate_in_brokers_thread(cluster, kept)
+    print(any(each is thawed for each in gc.get_objects()))
+    gc.freeze()
+    allocate_in_brokers_thread(cluster, kept)
+    print(any(each is thawed for each in gc.get_objects()))
+"""
+    assert output_of(code).split() == ["True", "False"]
+
+
 def test_collections_in_the_applications_thread_run_no_code_of_ours():
     code = """
 with Cluster(brokers=1):
@@ -256,7 +270,9 @@ warnings.simplefilter("ignore", DeprecationWarning)  # about a fork beside threa
 with Cluster(brokers=1):
     if os.fork() == 0:
         garbage = weakref.ref(Garbage())
-        kept = allocate()
+        kept = []
+        while garbage() is not None and len(kept) < 200:  # an incremental collector waits for more new objects
+            kept.append(allocate())
         os._exit(garbage() is not None)
     print(os.wait()[1])
 """
