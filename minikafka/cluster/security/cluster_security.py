@@ -6,6 +6,7 @@ DIVERGENCE(security-defaults): listeners get certificates and mechanisms that th
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping
+from contextlib import suppress
 from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
@@ -260,7 +261,11 @@ class ClusterSecurity:
 def _certificate_hosts(listener: ClientListener) -> set[str]:
     """Return the names and addresses by which clients may reach a listener."""
     hosts = {*_LOCAL_NAMES, socket.gethostname(), listener.advertised_listener.host, listener.host}
-    return hosts.difference(EVERY_INTERFACE)
+    names = set()
+    for host in hosts.difference(EVERY_INTERFACE):
+        with suppress(UnicodeError):  # a computer can have a name that no client could look up
+            names.add(host if host.isascii() else host.encode("idna").decode())  # certificates allow only ASCII
+    return names - {""}
 
 
 def _mutual_tls_users(
