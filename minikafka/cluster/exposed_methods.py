@@ -51,15 +51,15 @@ class RemoveVoter(MethodCall, frozen=True):
 
 
 class WaitCall(MethodCall, frozen=True, kw_only=True):
-    """A wait. Its last argument is `timeout`, in seconds."""
+    """A wait. Its `timeout` is in seconds."""
 
     path = "/v1/waits"
     timeout: float | None = None
 
     def apply(self, target: Any) -> Any:
-        """Call the method; without `timeout`, with its own default."""
-        given = structs.astuple(self)
-        return getattr(target, self.name)(*(given[:-1] if self.timeout is None else given))
+        """Call the method with all fields. Its first parameter may have another name than the field."""
+        first, *others = structs.asdict(self).items()
+        return getattr(target, self.name)(first[1], **dict(others))
 
 
 class WaitForGroup(WaitCall, frozen=True):
@@ -86,10 +86,6 @@ class WaitConsumed(WaitCall, frozen=True):
     name = "wait_consumed"
     group: str
     topics: list[str] | None = None
-
-    def apply(self, target: Any) -> Any:
-        """Call the method, whose `topics` follow `timeout`."""
-        return target.wait_consumed(self.group, self.timeout, topics=self.topics)
 
 
 class WaitForRecords(WaitCall, frozen=True):
