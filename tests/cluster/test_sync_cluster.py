@@ -8,6 +8,8 @@ import threading
 import pytest
 
 from minikafka import AsyncCluster, Client, Cluster, SyncClient
+from minikafka.cluster.remote.async_existing_cluster import AsyncExistingCluster
+from minikafka.cluster.remote.existing_cluster import ExistingCluster
 from tests.support.process import no_thread_left
 
 
@@ -27,6 +29,15 @@ def test_synchronous_classes_mirror_the_asynchronous_api(sync: type, of: type) -
     assert public_names(sync) == expected
     given = [p for p in inspect.signature(of).parameters.values() if p.name != "hosting"]
     assert list(inspect.signature(sync).parameters.values()) == given or sync is SyncClient
+
+
+@pytest.mark.parametrize("existing", [ExistingCluster, AsyncExistingCluster])
+def test_existing_clusters_take_the_arguments_of_a_cluster(existing: type) -> None:
+    expected, found = public_names(Cluster), public_names(existing)
+    expected["client"][1] = "client_id: 'str | None' = None"  # it refuses each id, so it has no default one
+    shared = expected.keys() & found.keys()
+    assert "wait_until" in shared
+    assert {name: found[name] for name in shared} == {name: expected[name] for name in shared}
 
 
 def test_synchronous_cluster_works_end_to_end_and_leaks_no_thread() -> None:
