@@ -27,6 +27,7 @@ import gc
 import json
 import os
 import selectors
+import signal
 import socket
 import sys
 import time
@@ -217,6 +218,8 @@ def build_timeout_report(seed: int) -> Report:
 def build_crash_report(seed: int, code: int) -> Report:
     """Return the report of a seed whose process has ended without a report."""
     text = f"the process ended without a report: {system.describe_exit_code(code)}"
+    if code in (-signal.SIGABRT, -signal.SIGSEGV) and system.can_fork():
+        text += "; if a library fails in a forked process, as Apple's frameworks do, set MINIKAFKA_NO_FORK=1"
     return Report(seed, violations=["crash"], text=text)
 
 
