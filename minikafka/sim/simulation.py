@@ -75,6 +75,9 @@ class BrokerHost:
         self._booted = 1
         self._unstarted: str | None = None
 
+    def __repr__(self) -> str:
+        return f"<BrokerHost {self.id}>"
+
     async def boot(self) -> None:
         """Start the broker. The host runs this method after each restart."""
         number = self.host.incarnation.number
