@@ -10,7 +10,7 @@ from typing import Any
 
 from minikafka import faults, sim
 from minikafka.broker.net.connection_log import ConnectionRecord
-from minikafka.broker.requests.client_metric import PushedMetrics
+from minikafka.broker.requests.client_metric import ClientMetric, PushedMetrics
 from minikafka.broker.requests.fault_rule import FaultRule
 from minikafka.broker.requests.fault_rules import ActiveFault
 from minikafka.broker.requests.request_log import RecordedRequest, RequestLog
@@ -185,13 +185,16 @@ CLUSTER_HEAD = """\
 Made from docstrings by `tools/gen_docs.py`; do not edit.
 
 `Cluster` is for synchronous code and has an event loop in a thread of its own. `AsyncCluster` is for `asyncio` code and runs in your event loop. Both have the
-arguments and methods below. With `AsyncCluster`, await the methods marked "async". Import both from `minikafka`.
+arguments and methods below. With `AsyncCluster`, await the methods marked "async".
+
+The public API is what the manual describes: names in `minikafka`, `minikafka.sim` and `minikafka.faults`, their documented members, and any other module path
+that a page gives. Everything else is internal, even without an underscore. Import the types on this page from `minikafka` by name, because `import *` omits most.
 """
 
 FOR_SIMULATOR = ("crashed",)
 RESULTS = (
     Record, PartitionState, ReplicaState, Overview, BrokerState, TopicState, Group, GroupMember, GroupOffset,
-    ConnectionRecord, PushedMetrics, ProduceResult, FetchResult, ListOffsetsResult,
+    ConnectionRecord, PushedMetrics, ClientMetric, ProduceResult, FetchResult, ListOffsetsResult,
     ProducerIdResult, TopicPartition, Voter, KafkaError,
 )  # fmt: skip
 
@@ -213,20 +216,20 @@ def cluster_reference() -> str:
         "## Only in `AsyncCluster`\n",
         _table({name: found[name] for name in only_async}),
         "## One broker\n",
-        "`cluster.broker(2)` returns a `BrokerHandle`, or its blocking counterpart, with these methods, without the argument `broker`:",
+        "`cluster.broker(2)` returns a `SyncBroker` or a `BrokerHandle` with these methods, without the argument `broker`:",
         _links(members(SyncBroker)),
         "## A service\n",
         "`cluster.service(...)` returns a `Service`. With `AsyncCluster` it returns an `AsyncService`, whose methods you await.\n",
         _text(AsyncService),
         *_members("service", AsyncService),
         "## Links\n",
-        "`cluster.network`, a `ClusterNetwork`, has these methods. An endpoint is a broker id or a client id.\n",
+        "`cluster.network`, a `SyncNetwork` or a `ClusterNetwork`, has these methods. An endpoint is a broker id or a client id.\n",
         *_members("network", ClusterNetwork),
         "## Time\n",
-        "`cluster.clock`, a `ClusterClock`, has one method. That of a `Cluster` blocks until the brokers are done.\n",
+        "`cluster.clock`, a `ClusterClock`, has one method. The `SyncClock` of a `Cluster` blocks until the brokers are done.\n",
         *_members("clock", ClusterClock),
         "## Faults of single requests\n",
-        "`cluster.faults.add` takes a rule. Import `FaultRule` from `minikafka`.\n",
+        "`cluster.faults.add` takes a rule.\n",
         described("FaultRule", FaultRule),
         "`cluster.faults`, a `RequestFaults`, has these methods.\n",
         *_members("faults", RequestFaults, ["add", "clear"]),
@@ -247,6 +250,7 @@ def cluster_reference() -> str:
         *_members("client", Client, [name for name in members(Client) if name in offered]),
         "## Results and errors\n",
         *map(_result, RESULTS),
+        "With `--kafka-bootstrap`, an unreachable broker raises `ConnectionLost`, which is `retriable`. A failed service raises `ServiceFailed`, a `RuntimeError`.\n",
         f"### `VoterSet`\n\n{first_sentence(VoterSet)} It yields each `Voter`, and `ids` has their ids.\n",
         f"### `ClusterSnapshot`\n\n{first_sentence(ClusterSnapshot)} Pass it to `restore`.\n",
     ]
@@ -306,7 +310,7 @@ def simulation_reference() -> str:
         _member("TraceEvent", TraceEvent),
         "## Check an application\n",
         _member("check_application", sim.check_application),
-        "[`minikafka.run_check`](../reference-check.md) also checks programs, and returns a `Verdict`.\n",
+        "[`minikafka.run_check`](../reference-check.md) also checks programs, and returns a `Verdict`. Import it and `Finding` from `minikafka`.\n",
         *map(_returned, (Verdict, Finding)),
         "## `Simulation`\n",
         described("Simulation", sim.Simulation),

@@ -33,7 +33,7 @@ from typing import TYPE_CHECKING
 
 from minikafka.moved_modules import ABOVE_SIM
 
-if TYPE_CHECKING:
+if TYPE_CHECKING:  # `X as X` exports a name that `__all__` lacks
     from minikafka.check.checking import check_application
     from minikafka.check.judging.verdict import ApplicationFailed
     from minikafka.sim.chaos import (
@@ -53,11 +53,16 @@ if TYPE_CHECKING:
         slow_link,
     )
     from minikafka.sim.checks import no_acked_lost, no_duplicates, offsets_monotonic, replicas_agree
+    from minikafka.sim.engine.disk import SimDisk as SimDisk
     from minikafka.sim.engine.hosts import Host
     from minikafka.sim.engine.sim_errors import Deadlock, Leak, Livelock, SimError, TimeLimit
+    from minikafka.sim.engine.sim_network import SimNetwork as SimNetwork
+    from minikafka.sim.engine.trace import TraceEvent as TraceEvent
+    from minikafka.sim.engine.virtual_run import Outcome as Outcome
     from minikafka.sim.engine.virtual_run import simulate
     from minikafka.sim.rules.invariants import Violation
     from minikafka.sim.scenario import Result, run
+    from minikafka.sim.simulation import BrokerHost as BrokerHost
     from minikafka.sim.simulation import Simulation
     from minikafka.sim.situations import sometimes
     from minikafka.sim.testing import test
@@ -117,19 +122,27 @@ _HOMES = {
     "simulate": "minikafka.sim.engine.virtual_run",
     "sometimes": "minikafka.sim.situations",
     "test": "minikafka.sim.testing",
+    # These are not in `__all__`, so that `import *` shadows no name of a client or an application.
+    "BrokerHost": "minikafka.sim.simulation",
+    "Outcome": "minikafka.sim.engine.virtual_run",
+    "SimDisk": "minikafka.sim.engine.disk",
+    "SimNetwork": "minikafka.sim.engine.sim_network",
+    "TraceEvent": "minikafka.sim.engine.trace",
 }
 """The module that defines each public name."""
 
 
-def __getattr__(name: str) -> object:
-    """Import a public name on first use (PEP 562)."""
-    home = _HOMES.get(name)
-    if home is None:
-        raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
-    value: object = getattr(import_module(home), name)
-    globals()[name] = value
-    return value
+if not TYPE_CHECKING:  # a type checker would accept every name
+
+    def __getattr__(name: str) -> object:
+        """Import a public name on first use (PEP 562)."""
+        home = _HOMES.get(name)
+        if home is None:
+            raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
+        value: object = getattr(import_module(home), name)
+        globals()[name] = value
+        return value
 
 
 def __dir__() -> list[str]:
-    return sorted(__all__)
+    return sorted(_HOMES)

@@ -19,10 +19,12 @@ from dataclasses import replace
 from pathlib import Path
 
 from tests.house.tree import ROOT
+from tests.release.documented import promised_members
 from tests.release.examples import examples_text, manual_examples, run_examples
 from tests.release.own_suite import record_suite
 from tests.release.releases import RECORDED, version_key
 from tests.release.running import GROUPS, run_probes, run_python
+from tests.release.surface import read_surface, surface_text
 
 RECORDERS = {
     "surface.txt": "surface",
@@ -47,7 +49,7 @@ def record(version: str, commit: str) -> None:
         record_suite(tree, target / "tests.tar.xz")
         # The probes are those of the present tests, so the tests of the release must not hide them.
         shutil.copytree(tree / "minikafka", code / "minikafka")
-        record_members(code, target)
+        record_members(version, tree, code, target)
         record_outputs(version, code, target)
         record_examples(tree, code, target)
 
@@ -67,11 +69,16 @@ def record_names_and_data(tree: Path, target: Path) -> None:
             file.write_text(done.stdout, "utf-8")
 
 
-def record_members(code: Path, target: Path) -> None:
-    """Write the members of all objects that users get."""
+def record_members(version: str, tree: Path, code: Path, target: Path) -> None:
+    """Write the members of all objects that users get, except new ones that the manual lacks."""
     done = run_python(["-m", "tests.release.members"], code, code)
     assert done.returncode == 0, done.stderr
-    (target / "members.txt").write_text(done.stdout, "utf-8")
+    members = read_surface(done.stdout)
+    promised = promised_members(members, version, tree)
+    for line, names in members.items():
+        if internal := [name for name in names if name not in promised.get(line, ())]:
+            print(f"{line} {', '.join(internal)}: undocumented, so not recorded")
+    (target / "members.txt").write_text(surface_text(promised), "utf-8")
 
 
 def record_outputs(version: str, code: Path, target: Path) -> None:

@@ -32,16 +32,19 @@ INTERNAL = frozenset(
         "connection_taps",
         "cuts",
         "default",
+        "default_route",
         "forwarded",
         "hosts",
         "loop",
         "noted",
+        "on_accept",
         "on_crash",
         "powered",
         "program",
         "random",
         "skew_ns",
         "taps",
+        "unreached",
     ]
 )
 """Members of simulated networks, hosts and clusters that only the simulator uses."""
@@ -54,7 +57,7 @@ def python_surface() -> Found:
     """Yield the exported names, with their members and parameters."""
     for module_name in MODULES:
         module = importlib.import_module(module_name)
-        yield f"{module_name} has", list(module.__all__)
+        yield f"{module_name} has", sorted({*module.__all__, *getattr(module, "_HOMES", ())})
         for name in module.__all__:
             value = getattr(module, name)
             label = f"{module_name}.{name}"

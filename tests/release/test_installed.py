@@ -20,9 +20,12 @@ from pathlib import Path
 
 import pytest
 
+import minikafka
+from minikafka import sim
 from tests.house.markdown import prose
 from tests.house.tree import ROOT, tracked
 from tests.manual.blocks import blocks, matches
+from tests.release.documented import documented_types
 
 pytestmark = [pytest.mark.nightly, pytest.mark.timeout(3600)]
 
@@ -186,3 +189,26 @@ def test_note_on_dependencies_names_each_package_of_an_installation(dist: Path, 
     known = {name.split()[0].lower() for cell in cells for name in cell.split(", ")}
     assert "kio" in installed
     assert installed - known == {"minikafka"}
+
+
+def test_module_with_every_documented_type_runs_and_passes_strict_type_checkers(dist: Path, tmp_path: Path) -> None:
+    variables = new_venv(tmp_path)
+    (wheel,) = dist.glob("*.whl")
+    run(f"pip install -q {shlex.quote(str(wheel))} mypy 'pyright[nodejs]'", tmp_path, variables)
+    names = sorted({*documented_types("cluster"), *documented_types("simulation")})
+    lines = []
+    for name in names:
+        package = minikafka if hasattr(minikafka, name) else sim
+        annotation = f"{name}[int]" if getattr(getattr(package, name), "__parameters__", ()) else name
+        lines += [
+            f"from {package.__name__} import {name}",
+            f"def use_{name}(it: {annotation}) -> {annotation}: return it",
+        ]
+    (tmp_path / "helpers.py").write_text("\n".join(lines))
+    (tmp_path / "typos.py").write_text("from minikafka import Clustr\nfrom minikafka.sim import Simulaton\n")
+    (tmp_path / "pyrightconfig.json").write_text('{"typeCheckingMode": "strict"}')
+    run("python helpers.py", tmp_path, variables)
+    variables["PYRIGHT_PYTHON_IGNORE_WARNINGS"] = "1"  # it would look for a newer release
+    for checker, complaint in {"mypy --strict": "has no attribute", "pyright": "is unknown import symbol"}.items():
+        run(f"{checker} helpers.py", tmp_path, variables)
+        assert run(f"{checker} typos.py", tmp_path, variables, code=1).count(complaint) == 2

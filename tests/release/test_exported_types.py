@@ -1,0 +1,38 @@
+"""Each documented type can be imported from the package."""
+
+from __future__ import annotations
+
+import ast
+import inspect
+
+import pytest
+
+import minikafka
+from minikafka import sim
+from tests.release.documented import documented_types
+from tests.release.releases import recordings
+from tests.release.surface import read_surface
+
+
+def test_each_type_of_the_reference_can_be_imported():
+    assert {"Group", "TopicPartition", "SyncBroker"} <= set(documented_types("cluster"))
+    assert [name for name in documented_types("cluster") if not hasattr(minikafka, name)] == []
+    assert [
+        name for name in documented_types("simulation") if not hasattr(sim, name) and not hasattr(minikafka, name)
+    ] == []
+
+
+@pytest.mark.parametrize("package", [minikafka, sim])
+def test_type_checkers_see_the_same_names_as_python(package):
+    statements = ast.parse(inspect.getsource(package)).body
+    assert "__getattr__" not in [node.name for node in statements if isinstance(node, ast.FunctionDef)]
+    imports = next(node.body for node in statements if isinstance(node, ast.If))
+    seen = {
+        each.name: node.module for node in imports for each in node.names if each.asname or each.name in package.__all__
+    }
+    assert seen == vars(package)["_HOMES"]
+
+
+def test_star_import_brings_no_new_name_that_could_shadow_one_of_a_client():
+    released = read_surface(recordings("surface.txt")["0.9.0"].read_text("utf-8"))
+    assert set(minikafka.__all__) == set(released["minikafka has"])
