@@ -18,7 +18,7 @@ import sys
 from collections.abc import Callable, Iterator
 from contextlib import suppress
 from functools import partial
-from itertools import chain
+from itertools import chain, compress
 from operator import call, methodcaller
 from typing import Any
 
@@ -69,7 +69,7 @@ class _Phases(unpatched_stdlib_attribute("_thread", "_local")):  # type: ignore[
 
     start = property(methodcaller("on_start"))
     stop = property(methodcaller("on_stop"))
-    on_stop = _HELD.clear
+    on_stop: Callable[[], None] = _HELD.clear
     may_freeze = _IS_INCREMENTAL
 
     def on_start(self) -> None:
@@ -161,8 +161,9 @@ def _steps_for_incremental_collection() -> Iterator[object]:
     # This collector lets young objects pile up beyond `get_count`, and freezing makes all of them old.
     _POSTPONED.add(sum(map(len, map(_GC.get_objects, [0]))))
     freezing: Iterator[object] = map(call, [_GC.freeze, partial(setattr, _PHASES, "on_stop", _GC.unfreeze)])
-    # The iterator counts again, because another thread can freeze objects until then.
-    freeze_count = map(call, [_GC.get_freeze_count])
+    # The iterator checks again, because another thread can close the last cluster or freeze objects until then.
+    is_guarding = map(_CALLBACKS.__contains__, [_CALLBACK])
+    freeze_count = compress(map(call, [_GC.get_freeze_count]), is_guarding)
     return chain.from_iterable(map({0: freezing}.get, freeze_count, [listing]))
 
 
