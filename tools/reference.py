@@ -185,7 +185,7 @@ CLUSTER_HEAD = """\
 Made from docstrings by `tools/gen_docs.py`; do not edit.
 
 `Cluster` is for synchronous code and has an event loop in a thread of its own. `AsyncCluster` is for `asyncio` code and runs in your event loop. Both have the
-arguments and methods below. With `AsyncCluster`, await the methods marked "async".
+arguments and methods below.
 
 The public API is what the manual describes: names in `minikafka`, `minikafka.sim` and `minikafka.faults`, their documented members, and any other module path
 that a page gives. Everything else is internal, even without an underscore. Import the types on this page from `minikafka` by name, because `import *` omits most.
