@@ -4,7 +4,10 @@ from __future__ import annotations
 
 import re
 from pathlib import Path
+from types import ModuleType
 
+import minikafka
+from minikafka import faults, sim
 from tests.house.tree import ROOT, modules
 from tests.release.releases import recordings, version_key
 from tests.release.surface import Surface, read_surface
@@ -20,6 +23,11 @@ def documented_types(page: str) -> list[str]:
     named = re.findall(r"`(\w+)`", text) + re.findall(r"(?:\) -> |```text\n\w+: )(.+)", text)
     ours = set(re.findall(r"(?m)^class (\w+)", code)) - {"StandardAuthorizer"}  # the page means Kafka's class
     return sorted(ours.intersection(re.findall(r"\w+", " ".join(named))))
+
+
+def exporting_module(name: str) -> ModuleType | None:
+    """Return the public module from which users import a name."""
+    return next((module for module in (minikafka, sim, faults) if hasattr(module, name)), None)
 
 
 def names_in_manual(root: Path) -> set[str]:

@@ -9,7 +9,7 @@ import pytest
 
 import minikafka
 from minikafka import sim
-from tests.release.documented import documented_types
+from tests.release.documented import documented_types, exporting_module
 from tests.release.releases import recordings
 from tests.release.surface import read_surface
 
@@ -17,9 +17,7 @@ from tests.release.surface import read_surface
 def test_each_type_of_the_reference_can_be_imported():
     assert {"Group", "TopicPartition", "SyncBroker"} <= set(documented_types("cluster"))
     assert [name for name in documented_types("cluster") if not hasattr(minikafka, name)] == []
-    assert [
-        name for name in documented_types("simulation") if not hasattr(sim, name) and not hasattr(minikafka, name)
-    ] == []
+    assert [name for name in documented_types("simulation") if not exporting_module(name)] == []
 
 
 @pytest.mark.parametrize("package", [minikafka, sim])

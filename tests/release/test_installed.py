@@ -20,12 +20,10 @@ from pathlib import Path
 
 import pytest
 
-import minikafka
-from minikafka import sim
 from tests.house.markdown import prose
 from tests.house.tree import ROOT, tracked
 from tests.manual.blocks import blocks, matches
-from tests.release.documented import documented_types
+from tests.release.documented import documented_types, exporting_module
 
 pytestmark = [pytest.mark.nightly, pytest.mark.timeout(3600)]
 
@@ -198,7 +196,7 @@ def test_module_with_every_documented_type_runs_and_passes_strict_type_checkers(
     names = sorted({*documented_types("cluster"), *documented_types("simulation")})
     lines = []
     for name in names:
-        package = minikafka if hasattr(minikafka, name) else sim
+        package = exporting_module(name)
         annotation = f"{name}[int]" if getattr(getattr(package, name), "__parameters__", ()) else name
         lines += [
             f"from {package.__name__} import {name}",
