@@ -185,7 +185,7 @@ async def _handle_fault_request(
 
 def _apply_fault(fault: Fault, call: ApiRequest) -> Any:
     if isinstance(fault, WaitForRecords):  # the response does not include the records
-        return waits_of(call.cluster).wait_for_record_count(**structs.asdict(fault))
+        return waits_of(call.cluster).wait_for_record_count(*structs.astuple(fault))
     return fault.apply(call.cluster)
 
 
