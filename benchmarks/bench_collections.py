@@ -52,7 +52,7 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("release", type=Path, help="a folder that contains the package of the earlier release")
     parser.add_argument("pythons", type=Path, nargs="+")
-    parser.add_argument("--runs", type=int, default=3)
+    parser.add_argument("--runs", type=int, default=2)
     options = parser.parse_args()
     if not (options.release / "minikafka").is_dir():
         parser.error(f"{options.release} contains no folder minikafka")
