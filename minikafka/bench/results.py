@@ -238,7 +238,7 @@ class RowStory(Struct):
     cause: str
 
 
-class Finding(Struct, frozen=True):
+class Explanation(Struct, frozen=True):
     """A part of a row's sentence, a note or a condition, together with its form for a terminal.
 
     Attributes:
@@ -281,7 +281,7 @@ class ExperimentRow(WriteFigures, kw_only=True):
         lower_bounds: the paths of the figures that the end of the load, or the repair after it, has cut short.
         repaired_s: when the run repaired the faults that lasted until the end of the load; None if none did.
         sentence_parts: the sentence as a list. This field and the next are not in the JSON file.
-        findings: the texts that have a brief form.
+        explanations: the texts that have a brief form.
     """
 
     settings: dict[str, Any] = {}
@@ -315,17 +315,17 @@ class ExperimentRow(WriteFigures, kw_only=True):
     lower_bounds: list[str] = []
     repaired_s: float | None = None
     sentence_parts: list[str] = []
-    findings: list[Finding] = []
+    explanations: list[Explanation] = []
 
-    def keep_findings(self, texts: Iterable[str | Finding]) -> list[str]:
+    def keep_explanations(self, texts: Iterable[str | Explanation]) -> list[str]:
         """Remember the brief forms of some texts, and return their full forms."""
         texts = list(texts)
-        self.findings += [each for each in texts if isinstance(each, Finding)]
-        return [each.text if isinstance(each, Finding) else each for each in texts]
+        self.explanations += [each for each in texts if isinstance(each, Explanation)]
+        return [each.text if isinstance(each, Explanation) else each for each in texts]
 
-    def extend_sentence(self, parts: Iterable[str | Finding]) -> None:
+    def extend_sentence(self, parts: Iterable[str | Explanation]) -> None:
         """Add to the sentence. The short form leaves out a plain text, so the table must have its facts."""
-        self.sentence_parts += self.keep_findings(parts)
+        self.sentence_parts += self.keep_explanations(parts)
         self.sentence = " ".join(self.sentence_parts)
 
 
@@ -429,5 +429,5 @@ class ExperimentResults(Struct):
         """Return the content of the JSON file."""
         content: dict[str, Any] = to_builtins(self)
         for row in content["rows"]:
-            del row["sentence_parts"], row["findings"]
+            del row["sentence_parts"], row["explanations"]
         return content

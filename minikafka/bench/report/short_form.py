@@ -129,14 +129,14 @@ def _reason(cause: OutcomeCause) -> str:
 
 
 def _delays(run: ExperimentRow) -> Iterator[Statement]:
-    return (Statement(each.brief, each.cure) for each in run.findings if each.kind == "delay")
+    return (Statement(each.brief, each.cure) for each in run.explanations if each.kind == "delay")
 
 
 def _notes(run: ExperimentRow) -> Iterator[Statement]:
     """A note without a brief form appears in full, so a new kind of note cannot be hidden by mistake."""
     yield from (Statement(f"Not covered: {name}, because {why}.") for name, why in run.not_covered.items())
-    yield from (Statement(each.brief, each.cure) for each in run.findings if each.kind == "warning")
-    briefs = {each.text: Statement(each.brief, each.cure) for each in run.findings}
+    yield from (Statement(each.brief, each.cure) for each in run.explanations if each.kind == "warning")
+    briefs = {each.text: Statement(each.brief, each.cure) for each in run.explanations}
     yield from (briefs.get(text, Statement(text)) for text in (*run.notes, *run.conditions))
 
 

@@ -13,7 +13,7 @@ from typing import TypeAlias
 from minikafka.bench.clients.client_configs import acks_of
 from minikafka.bench.clients.events import COMMITTING, QUEUEING, BusyClient
 from minikafka.bench.experiment import ConsumerPlan, Experiment, ProducerPlan
-from minikafka.bench.results import ExperimentRow, Finding
+from minikafka.bench.results import ExperimentRow, Explanation
 from minikafka.bench.run.availability import Availability
 from minikafka.bench.run.backlogs import find_backlogs
 from minikafka.bench.run.client_obstacles import quotas
@@ -38,7 +38,7 @@ class ClientLimits:
         self._history = availability.history
         self._states = RouteStates(availability, 0.0, row.seconds)
 
-    def describe(self, clients: Sequence[LoadClient]) -> Iterator[Finding]:
+    def describe(self, clients: Sequence[LoadClient]) -> Iterator[Explanation]:
         """Yield a sentence for each producer and each group that its own queue or its commits held up."""
         worst_members: dict[str, tuple[float, str]] = {}
         cure = "Commit less often, or without waiting."
@@ -53,9 +53,9 @@ class ClientLimits:
                 )
                 worst_members[plan.group] = max((waited_s, sentence), worst_members.get(plan.group, (0.0, "")))
         for group, (_, sentence) in worst_members.items():
-            yield Finding("delay", sentence, f"Group {group} waited for its commits while it was behind.", cure)
+            yield Explanation("delay", sentence, f"Group {group} waited for its commits while it was behind.", cure)
 
-    def _describe_producer(self, client: LoadClient, plan: ProducerPlan) -> Iterator[Finding]:
+    def _describe_producer(self, client: LoadClient, plan: ProducerPlan) -> Iterator[Explanation]:
         backlogs = list(self._avoidable_backlogs(client, plan))
         commits = _waits_of(client, COMMITTING)
         if waited_s := max((_decisive_wait_s(commits, [span]) for span in backlogs), default=0.0):
@@ -64,7 +64,7 @@ class ClientLimits:
                 f"During its backlog, {client.name} waited {waited_s:.1f} s for its commits, because of "
                 f"transaction_records = {plan.transaction_records}. {cure}"
             )
-            yield Finding("delay", sentence, f"{client.name} waited for its commits during its backlog.", cure)
+            yield Explanation("delay", sentence, f"{client.name} waited for its commits during its backlog.", cure)
         waits = _waits_of(client, QUEUEING)
         stalls = (stall for stall in self._row.stalls if stall.producer == client.name and QUEUEING in stall.cause)
         spans = [*backlogs, *((stall.from_s, stall.to_s) for stall in stalls)]
@@ -74,7 +74,7 @@ class ClientLimits:
             extent = " to any partition" if len(set(plan.partitions)) > 1 else ""
             blocked = f"{client.name} could not send{extent}"
             full = f"its queue was full ({limits})"
-            yield Finding("delay", f"{blocked} for {waited_s:.1f} s, because {full}.", f"{blocked} while {full}.")
+            yield Explanation("delay", f"{blocked} for {waited_s:.1f} s, because {full}.", f"{blocked} while {full}.")
 
     def _avoidable_backlogs(self, client: LoadClient, plan: ProducerPlan) -> Iterator[_Span]:
         """Yield the backlogs of a producer during the load, in partitions that could have taken more records."""

@@ -17,7 +17,7 @@ from minikafka.bench.clients.client_configs import (
     uses_read_committed,
 )
 from minikafka.bench.experiment import ConsumerPlan, Experiment, ProducerPlan
-from minikafka.bench.results import Finding, Stall
+from minikafka.bench.results import Explanation, Stall
 from minikafka.bench.run.availability import Availability
 from minikafka.bench.run.backlogs import find_backlogs
 from minikafka.bench.run.client_obstacles import (
@@ -70,7 +70,7 @@ class PauseCauses:
         self.coordinators = coordinators
         self.availability = availability
 
-    def explain_stall(self, stall: Stall, write_stalls: Sequence[Stall]) -> Finding:
+    def explain_stall(self, stall: Stall, write_stalls: Sequence[Stall]) -> Explanation:
         """Return the states in which a partition spent a pause, in the order of time; in brief, the longest one.
 
         Args:
@@ -91,12 +91,12 @@ class PauseCauses:
         named = {text: length_s for text, length_s in phases.items() if length_s >= least_s}
         paused = "Writes paused" if stall.group is None else f"Group {stall.group} paused"
         if named.keys() <= {_UNEXPLAINED}:
-            return Finding("delay", "Its cause is unknown.", f"{paused}, and {_UNEXPLAINED}.")
+            return Explanation("delay", "Its cause is unknown.", f"{paused}, and {_UNEXPLAINED}.")
         longest = max(named, key=named.__getitem__)
         extent = "mainly" if named[longest] > (stall.to_s - stall.from_s) / 2 else "partly"
         reason = f"{extent} while {longest}" if longest in texts else f"{extent} for an unknown reason"
         states = " ".join(f"For {length_s:.1f} s, {text}." for text, length_s in named.items())
-        return Finding("delay", states, f"{paused}, {reason}.")
+        return Explanation("delay", states, f"{paused}, {reason}.")
 
     def _state_change_times(self, stall: Stall, obstacles: Sequence[Obstacle]) -> list[float]:
         """Return the times within a pause at which any state changed."""

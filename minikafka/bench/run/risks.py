@@ -12,7 +12,7 @@ from typing import NamedTuple
 
 from minikafka.bench.clients.client_configs import acks_of, client_setting_value, is_idempotent, is_transactional
 from minikafka.bench.experiment import ClientPlan, ClusterPlan, Experiment, ProducerPlan
-from minikafka.bench.results import ExperimentRow, Finding
+from minikafka.bench.results import ExperimentRow, Explanation
 from minikafka.bench.run.causes import Observations
 from minikafka.core.base.ids import TopicPartition
 
@@ -35,7 +35,7 @@ class _Exposure(NamedTuple):
     is_slow: bool
 
 
-def describe_risks(experiment: Experiment, row: ExperimentRow, observations: Observations) -> Iterator[Finding]:
+def describe_risks(experiment: Experiment, row: ExperimentRow, observations: Observations) -> Iterator[Explanation]:
     """Yield a note for each client whose settings permitted a harm that did not happen."""
     cluster = experiment.cluster
     for plan in (plan for plan in experiment.producers if not plan.command):
@@ -105,13 +105,13 @@ def _disconnects(plan: ProducerPlan, observations: Observations) -> Iterator[_Ex
                 break
 
 
-def _describe(risk: str, harm: str, exposures: list[_Exposure], cluster: ClusterPlan) -> Finding:
+def _describe(risk: str, harm: str, exposures: list[_Exposure], cluster: ClusterPlan) -> Explanation:
     first = min(exposures)
     text = f"{risk} when {first.event} at {first.at_s:.1f} s: {harm}."
     if first.is_slow or cluster.bootstrap_servers is not None:
         text += " This run saw no such record, but one with a higher rate or another timing may."
-        return Finding("note", text, f"{risk}, which a higher rate or another timing may show.")
+        return Explanation("note", text, f"{risk}, which a higher rate or another timing may show.")
     needs = "remove processes = true and add" if cluster.processes else "add"
     fault = f'{{ at = 0, do = "set_link", {first.link}, latency = {_LAG_S} }}'
     text += f" The links of this run are too fast to show that. For a realistic lag, {needs} the fault {fault}."
-    return Finding("note", text, f"{risk}, but the links of this run are too fast to show that.")
+    return Explanation("note", text, f"{risk}, but the links of this run are too fast to show that.")

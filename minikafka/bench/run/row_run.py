@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING, TypeAlias
 
 from minikafka.bench.clients.producing import FLUSH_S
 from minikafka.bench.experiment import Experiment, ExperimentFailed, ProducerPlan
-from minikafka.bench.results import ExperimentRow, Finding
+from minikafka.bench.results import ExperimentRow, Explanation
 from minikafka.bench.run.admin_requests import create_topic, produce_initial_records
 from minikafka.bench.run.availability import Availability
 from minikafka.bench.run.broker_choice import resolve_endpoints
@@ -139,7 +139,7 @@ class _ExperimentRun:
         self._reader = LogReader(experiment, watch, ledger)
         self._notes: list[str] = []
         self._broker_configs: dict[str, str] = {}
-        self._conditions: list[str | Finding] = []
+        self._conditions: list[str | Explanation] = []
         self._late_s = self._cpu_s = 0.0
 
     async def execute(self) -> ExperimentRow:
@@ -203,8 +203,8 @@ class _ExperimentRun:
         row.new_leader_s, row.new_controller_s = self._faults.failovers.longest_times_s(end_s)
         row.controllers = self._monitor.dedicated_controllers
         row.not_covered = self._faults.skipped_fault_reasons()
-        row.conditions = row.keep_findings(self._conditions)
-        notes: list[str | Finding] = [
+        row.conditions = row.keep_explanations(self._conditions)
+        notes: list[str | Explanation] = [
             *lower_bounds.describe(),
             *describe_risks(experiment, row, observations),
             *describe_measurement_limits(experiment, row, ledger, self._load.clients.values(), history),
@@ -215,7 +215,7 @@ class _ExperimentRun:
             *describe_unused_settings(experiment),
             *describe_differences(experiment, row, history),
         ]
-        row.notes = row.keep_findings(notes)
+        row.notes = row.keep_explanations(notes)
         self._explain(row, states, observations)
         return row
 
@@ -226,12 +226,12 @@ class _ExperimentRun:
         clients = list(self._load.clients.values())
         pauses = PauseCauses(experiment, ledger, clients, self._coordinators.partitions, availability)
         writes = [stall for stall in row.stalls if stall.group is None]
-        longest: dict[str | None, Finding] = {}
+        longest: dict[str | None, Explanation] = {}
         for stall in sorted(row.stalls, key=lambda stall: stall.from_s - stall.to_s):
-            finding = pauses.explain_stall(stall, writes)
-            stall.cause = finding.text
-            longest.setdefault(stall.group, finding)
-        row.keep_findings(longest[group] for group in (None, *row.groups) if group in longest)
+            explanation = pauses.explain_stall(stall, writes)
+            stall.cause = explanation.text
+            longest.setdefault(stall.group, explanation)
+        row.keep_explanations(longest[group] for group in (None, *row.groups) if group in longest)
         new = [each for each in self._faults.repaired_after_load() if each.span.at_s < self._faults.repeating_since_s()]
         unnoticed = [each.text for each in new if not availability.has_reacted_to(each, ledger.ends, row.seconds)]
         add_explanations(row, experiment, ledger, states, observations, self._coordinators.partitions, unnoticed)

@@ -6,7 +6,7 @@ from collections.abc import Iterator
 
 from minikafka.bench.clients.client_configs import acks_of
 from minikafka.bench.experiment import Experiment
-from minikafka.bench.results import ExperimentRow, Finding
+from minikafka.bench.results import ExperimentRow, Explanation
 from minikafka.bench.run.availability import Availability
 from minikafka.bench.run.ledger import Ledger
 from minikafka.bench.run.routes import Route, RouteStates
@@ -15,7 +15,7 @@ from minikafka.core.base.words import format_list
 
 def describe_slow_links(
     experiment: Experiment, row: ExperimentRow, ledger: Ledger, availability: Availability
-) -> Iterator[str | Finding]:
+) -> Iterator[str | Explanation]:
     """Yield a sentence for each producer and each group whose requests waited for a slow link."""
     states = RouteStates(availability, 0.0, row.seconds)
 
@@ -47,8 +47,8 @@ def describe_slow_links(
             yield _describe(f"The reads of group {name}", texts, has_paused=has_paused)
 
 
-def _describe(requests: str, faults: list[str], *, has_paused: bool) -> str | Finding:
+def _describe(requests: str, faults: list[str], *, has_paused: bool) -> str | Explanation:
     """If the client has paused, the short form gives only the cause of the pause, which may be this link."""
     waited = f"{requests} waited for a slow link"
     text = f"{waited}: {format_list(dict.fromkeys(faults))}."
-    return text if has_paused else Finding("delay", text, f"{waited}.")
+    return text if has_paused else Explanation("delay", text, f"{waited}.")

@@ -15,7 +15,7 @@ from minikafka.bench.clients.client_configs import acks_of, client_setting_value
 from minikafka.bench.clients.events import AckedRun
 from minikafka.bench.clients.producing import LATE_S
 from minikafka.bench.experiment import RECORD_BYTES, ClusterPlan, Experiment
-from minikafka.bench.results import ExperimentRow, Finding, OutcomeCause, RoleChange, RowStory, WriteFigures
+from minikafka.bench.results import ExperimentRow, Explanation, OutcomeCause, RoleChange, RowStory, WriteFigures
 from minikafka.bench.run.backlogs import find_backlogs
 from minikafka.bench.run.causes import MIN_ISR, Observations
 from minikafka.bench.run.coordinator_watch import OFFSETS_TOPIC, CoordinatorKey
@@ -94,7 +94,7 @@ def add_explanations(
         took = "had not finished at the end of the load"
         took = took if move.ended_s is None else f"took {move.ended_s - move.at_s:.1f} s"
         text = f"{_capitalize_and_add_period(move.text)} The move {took}."
-        parts.append(Finding("delay", text, text))
+        parts.append(Explanation("delay", text, text))
     row.extend_sentence(parts)
 
 
@@ -197,11 +197,11 @@ def _format_count_with_was_or_were(count: int, noun: str = "record") -> str:
     return f"{format_count(count, noun)} {'was' if count == 1 else 'were'}"
 
 
-def _warning(text: str, brief: str | None = None, cure: str = "") -> Finding:
-    return Finding("warning", text, brief or text, cure)
+def _warning(text: str, brief: str | None = None, cure: str = "") -> Explanation:
+    return Explanation("warning", text, brief or text, cure)
 
 
-def _describe_outcomes(row: ExperimentRow) -> Iterator[str | Finding]:
+def _describe_outcomes(row: ExperimentRow) -> Iterator[str | Explanation]:
     if row.failed:
         stored = row.states["failed_but_stored"]
         anyway = f", although the log has {stored:,} of them" if stored else ""
@@ -222,7 +222,9 @@ def _describe_outcomes(row: ExperimentRow) -> Iterator[str | Finding]:
         yield _warning(text, "The unknown records may have been lost.")
 
 
-def _describe_writes(row: ExperimentRow, ledger: Ledger, unnoticed_faults: Sequence[str]) -> Iterator[str | Finding]:
+def _describe_writes(
+    row: ExperimentRow, ledger: Ledger, unnoticed_faults: Sequence[str]
+) -> Iterator[str | Explanation]:
     yield from _describe_outcomes(row)
     if unnoticed_faults and not row.lost:
         faults = "; ".join(unnoticed_faults)
@@ -248,12 +250,12 @@ def _describe_writes(row: ExperimentRow, ledger: Ledger, unnoticed_faults: Seque
         yield f"{_format_count_with_was_or_were(row.reordered)} stored out of order{_describe_causes(row, 'reordered')}"
 
 
-def _describe_backlogs(experiment: Experiment, ledger: Ledger) -> Iterator[Finding]:
+def _describe_backlogs(experiment: Experiment, ledger: Ledger) -> Iterator[Explanation]:
     for index, plan in enumerate(experiment.producers):
         streams = (stream for (of, _), stream in ledger.streams.items() if of == index)
         if backlogs := [backlog for stream in streams for backlog in find_backlogs(stream)]:
             worst = max(backlogs, key=lambda backlog: backlog.latency_s)
-            yield Finding(
+            yield Explanation(
                 "delay",
                 f"From {worst.from_s:.1f} s, {plan.name} built up a backlog: its records were "
                 f"acknowledged more slowly than they were due, and took up to {worst.latency_s:.1f} s.",
@@ -272,7 +274,7 @@ def _describe_partitioning(experiment: Experiment, ledger: Ledger) -> Iterator[s
             )
 
 
-def _describe_reads(row: ExperimentRow, name: str) -> Iterator[str | Finding]:
+def _describe_reads(row: ExperimentRow, name: str) -> Iterator[str | Explanation]:
     figures = row.groups[name]
     yield f"Group {name} processed {format_count(round(figures.records_per_s), 'record')} a second."
     if figures.skipped:
@@ -292,7 +294,7 @@ def _describe_reads(row: ExperimentRow, name: str) -> Iterator[str | Finding]:
 
 def _describe_group_delays(
     row: ExperimentRow, name: str, experiment: Experiment, ledger: Ledger
-) -> Iterator[str | Finding]:
+) -> Iterator[str | Explanation]:
     figures = row.groups[name]
     topics = {plan.topic for plan in experiment.consumers if plan.group == name}
     if figures.rebalances:
@@ -309,7 +311,7 @@ def _describe_group_delays(
         yield f"It needed {figures.caught_up_s:.1f} s to catch up."
     elif figures.caught_up_s is None and figures.lag and any(p.topic in topics for p in experiment.producers):
         text = f"It was {format_count(figures.lag, 'record')} behind at the end of the load."
-        yield Finding("delay", text, f"Group {name} did not catch up during the load.")
+        yield Explanation("delay", text, f"Group {name} did not catch up during the load.")
 
 
 def _role_changes_between(row: ExperimentRow, partition_name: str, from_s: float, to_s: float) -> list[RoleChange]:
@@ -426,7 +428,7 @@ def _history_of_skipped_or_repeated_record(
 
 def describe_implicit_settings(
     experiment: Experiment, broker: Mapping[str, str], topics: Mapping[str, Mapping[str, str]]
-) -> Iterator[str | Finding]:
+) -> Iterator[str | Explanation]:
     """Yield the settings that the file does not show, given the configs of a broker and the topics."""
     shorter = [
         f"{name}={broker[name]} (Kafka: {default})"
@@ -435,7 +437,9 @@ def describe_implicit_settings(
     ]
     if shorter and experiment.faults:
         faster = "Failovers are faster than with Kafka's"
-        yield Finding("note", f"{faster} defaults, because of {format_list(shorter)}.", f"{faster} default timeouts.")
+        yield Explanation(
+            "note", f"{faster} defaults, because of {format_list(shorter)}.", f"{faster} default timeouts."
+        )
     for plan in experiment.producers:
         if not plan.command and client_setting_value(plan, "acks") is None and acks_of(plan) == 1:
             yield f"{plan.name} has acks=1, the default of {plan.client}."
@@ -456,7 +460,7 @@ def describe_implicit_settings(
 
 def describe_measurement_limits(
     experiment: Experiment, row: ExperimentRow, ledger: Ledger, clients: Iterable[LoadClient], history: FaultHistory
-) -> Iterator[str | Finding]:
+) -> Iterator[str | Explanation]:
     """Yield what the run could not see, and the producers that could not keep their schedule."""
     if any(plan.command for plan in experiment.producers):
         fix = "minikafka check finds the records that a program loses"
@@ -479,9 +483,9 @@ def describe_measurement_limits(
         if (count := sum(run.count for run in own)) > LATE_PART_MAX * planned:
             late = f"{count / planned:.0%} of its records more than {LATE_S:g} s late"
             text = f"{limit} sent {late}, by up to {max(run.late_max_s for run in own):.1f} s. {fix}"
-            yield Finding("note", text, brief, cure)
+            yield Explanation("note", text, brief, cure)
         elif status.cpu > CPU_PART_MAX:
-            yield Finding("note", f"{limit} used {status.cpu:.0%} of a core. {fix}", brief, cure)
+            yield Explanation("note", f"{limit} used {status.cpu:.0%} of a core. {fix}", brief, cure)
 
 
 def describe_unused_settings(experiment: Experiment) -> Iterator[str]:
@@ -501,7 +505,7 @@ def describe_unused_settings(experiment: Experiment) -> Iterator[str]:
             yield f"{producer.name} has a value, so its record_bytes had no effect."
 
 
-def describe_overload(row: ExperimentRow, late_s: float, cpu_s: float) -> Iterator[str | Finding]:
+def describe_overload(row: ExperimentRow, late_s: float, cpu_s: float) -> Iterator[str | Explanation]:
     """Yield the signs that the brokers or the machine were the limit.
 
     Args:
@@ -518,10 +522,12 @@ def describe_overload(row: ExperimentRow, late_s: float, cpu_s: float) -> Iterat
         yield f"At {early[0].at_s:.1f} s, the {what} changed without a fault of the file."
 
 
-def _describe_limit(subject: str, evidence: str) -> Finding:
+def _describe_limit(subject: str, evidence: str) -> Explanation:
     cure = "Lower the load, free a core, or use `bench run --virtual`."
     text = (
         f"{subject} the limit of this run: {evidence}. Its times are too long, and its counts can be wrong in either "
         f"direction, because a fault meets other records than planned. {cure}"
     )
-    return Finding("note", text, f"{subject} the limit, so the times are too long, and the counts can be wrong.", cure)
+    return Explanation(
+        "note", text, f"{subject} the limit, so the times are too long, and the counts can be wrong.", cure
+    )

@@ -9,7 +9,7 @@ import pytest
 
 from minikafka.bench.comparison import summarize_row
 from minikafka.bench.report.short_form import name_rows
-from minikafka.bench.results import ExperimentResults, ExperimentRow, Finding, GroupFigures, OutcomeCause
+from minikafka.bench.results import ExperimentResults, ExperimentRow, Explanation, GroupFigures, OutcomeCause
 from minikafka.cli.experiments.bench_output import print_results
 
 WRITE_HARMS = ("lost", "duplicated", "reordered", "failed", "unknown")
@@ -68,8 +68,8 @@ class Drawing:
         )
         self.required += ["writes did not resume" for _ in run.violations]
         run.causes = [OutcomeCause("lost", "failover", text(), cure=text(), records=1) for _ in range(run.lost % 3)]
-        run.notes += run.keep_findings(Finding("note", "A long note.", text(), text()) for _ in self.rarely())
-        warnings = [Finding("warning", "A long warning.", text()) for _ in self.rarely()]
+        run.notes += run.keep_explanations(Explanation("note", "A long note.", text(), text()) for _ in self.rarely())
+        warnings = [Explanation("warning", "A long warning.", text()) for _ in self.rarely()]
         run.extend_sentence([f"detail{next(self.numbers)}", *warnings])
         return run
 
@@ -120,4 +120,4 @@ def test_labels_select_exactly_their_rows():
 
 
 def test_json_file_lacks_the_forms_for_terminals():
-    assert not {"findings", "sentence_parts"} & set(Drawing(0).results.as_dict()["rows"][0])
+    assert not {"explanations", "sentence_parts"} & set(Drawing(0).results.as_dict()["rows"][0])
