@@ -38,6 +38,15 @@ def parse_topic(text: str, option: str = "--topic") -> TopicSpec:
     return TopicSpec(name, partitions, factor, parse_key_value_pairs(option, configs))
 
 
+def has_partition_count(text: str) -> bool:
+    """Return True if a valid `--topic` states its number of partitions.
+
+    >>> has_partition_count("orders:1"), has_partition_count("orders:retention.ms=1")
+    (True, False)
+    """
+    return text.partition(":")[2][:1].isdecimal()
+
+
 def parse_key_value_pairs(option: str, items: Sequence[str], metavar: str = "KEY=VALUE") -> dict[str, str]:
     """Return `KEY=VALUE` items as a mapping; the last value of a key wins."""
     pairs = {}

@@ -6,7 +6,7 @@ import asyncio
 import io
 import os
 import sys
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from contextlib import closing, redirect_stderr, suppress
 from functools import partial
 from pathlib import Path
@@ -15,7 +15,6 @@ import msgspec
 from msgspec.structs import replace
 
 from minikafka.broker.net.listening import is_port_in_use, is_this_machine
-from minikafka.cli.arguments.parsing import parse_topic
 from minikafka.cli.detached.cluster_record import POLL_S, ClusterRecorder
 from minikafka.cli.detached.cluster_repair import ClusterRepair
 from minikafka.cli.detached.detach import COMMAND, acquire_lock
@@ -24,12 +23,12 @@ from minikafka.cli.detached.resolved_settings import (
     input_setting_name,
     resolve_settings,
     topic_setting_name,
-    with_topics_of_environment,
 )
 from minikafka.cli.discovery.project_state import Health, ProjectState
 from minikafka.cli.discovery.start_request import RepairRequest, StartRequest, format_up_command
 from minikafka.cli.serving.installation import keep_code_in_memory
 from minikafka.cli.serving.run_command import choose_local_listener_name
+from minikafka.cli.serving.stored_topic_notes import StoredTopicNotes
 from minikafka.cli.serving.up import StartedCluster, serve_cluster
 from minikafka.cli.serving.up_rescue import advise_rescue
 from minikafka.cli.serving.up_topics import Edits, add_topics_to_running_cluster
@@ -41,7 +40,6 @@ from minikafka.cluster.cluster import AsyncCluster
 from minikafka.cluster.internals import brokers_of, metadata_image_of
 from minikafka.cluster.nodes.file_hosting import CLUSTER_FILE
 from minikafka.cluster.runtime.seed_and_clock import wall_ms
-from minikafka.cluster.stored_notes import describe_stored_topic_mismatch
 from minikafka.core.base.ids import TopicId
 
 
@@ -61,12 +59,14 @@ def _serve_detached_cluster() -> int:
         return project.exists() and state.run_lock.exists() and not state.stop_request.exists()
 
     options = replace(request.readable_options, log_level=request.options.log_level or "info")
+    notes: list[StoredTopicNotes] = []
     with advise_rescue(options.data, request.typed), closing(FormerPorts(request.former_ports)) as ports:
         serving = serve_cluster(
             ports.apply_to_http_servers(options),
-            lambda started: _ReadyCluster(state, request, started).serve(),
+            lambda started: _ReadyCluster(state, request, started, notes).serve(),
             before_start=partial(ports.apply_to_brokers, options),
             up_command=format_up_command(request.typed),
+            keep_notes=notes.append,
         )
         code = run_until_signal(run_while_condition_holds(should_keep_running, serving))
     _log_event("the cluster has stopped")
@@ -96,21 +96,19 @@ def _warn_about_unpublished_port(cluster: AsyncCluster) -> None:
             )
 
 
-def _topics_unlike_stored_ones(cluster: AsyncCluster, request: StartRequest) -> Iterator[str]:
-    """Yield each `--topic` that a start from a data folder could not apply."""
-    overview = cluster.overview()
-    for text in with_topics_of_environment(request).options.topics if request.options.data else ():
-        spec = parse_topic(text)
-        if spec.name in overview.topics and describe_stored_topic_mismatch(
-            overview, spec.name, spec.partitions, spec.replication_factor, spec.config
-        ):
-            yield text
+def _unapplied_settings(request: StartRequest, notes: StoredTopicNotes) -> Iterator[str]:
+    """Yield the settings that the next `up` must look at again, because the start has printed a note instead."""
+    yield from map(topic_setting_name, notes.unchanged_topics)
+    if notes.unfilled_topics:  # one file can fill several topics, and an unchanged input gets no note
+        yield from map(input_setting_name, request.options.input)
 
 
 class _ReadyCluster:
     """Keeps the record of a started cluster current, and answers the questions of commands."""
 
-    def __init__(self, state: ProjectState, request: StartRequest, started: StartedCluster) -> None:
+    def __init__(
+        self, state: ProjectState, request: StartRequest, started: StartedCluster, notes: Sequence[StoredTopicNotes]
+    ) -> None:
         self._state = state
         self._cluster = cluster = started.cluster
         self._repair = ClusterRepair(cluster)
@@ -126,7 +124,7 @@ class _ReadyCluster:
             _warn_about_unpublished_port(cluster)
         keep_code_in_memory(has_console=started.http_url is not None, has_registry=started.registry_url is not None)
         self._recorder = ClusterRecorder(state, request, started)
-        unapplied = set(map(topic_setting_name, _topics_unlike_stored_ones(cluster, request)))
+        unapplied = {name for each in notes for name in _unapplied_settings(request, each)}
         self._recorder.record = replace(
             self._recorder.record,
             settings={name: value for name, value in resolve_settings(request).items() if name not in unapplied},

@@ -2,14 +2,15 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Sequence
+from collections.abc import Collection, Mapping, Sequence
 
 from msgspec import Struct
 from msgspec.structs import replace
 
-from minikafka.cli.arguments.parsing import TopicSpec
+from minikafka.cli.arguments.parsing import TopicSpec, has_partition_count, parse_topic
 from minikafka.cli.terminal.output import print_to_stderr
 from minikafka.cluster.cluster import AsyncCluster
+from minikafka.cluster.internals import brokers_of
 from minikafka.core.base.words import escape_control_characters
 from minikafka.system import chain_shell_commands, join_shell_command
 
@@ -21,6 +22,7 @@ class StoredTopicNotes(Struct, frozen=True):
         command: the name at the start of each note.
         up_command: the command line of a detached cluster. For any other cluster, a note recommends
             no command line, because that might reach another cluster.
+        declared_topics: the values of `--topic`.
         edited_topics: the only topics whose `--topic` gets a note; None for all.
         edited_inputs: the same for `--input`.
         earlier_specs: how the topics were declared before, if that is known.
@@ -31,6 +33,7 @@ class StoredTopicNotes(Struct, frozen=True):
     cluster: AsyncCluster
     command: str
     up_command: str | None
+    declared_topics: Sequence[str] = ()
     edited_topics: Collection[str] | None = None
     edited_inputs: Collection[str] | None = None
     earlier_specs: Sequence[TopicSpec] = ()
@@ -45,15 +48,14 @@ class StoredTopicNotes(Struct, frozen=True):
         if self.edited_topics is not None and name not in self.edited_topics:
             return
         overview = self.cluster.overview()
-        differences = describe_stored_topic_mismatch(
-            overview, name, spec.partitions, spec.replication_factor, spec.config
-        )
+        partitions = self._required_partitions(spec)
+        differences = describe_stored_topic_mismatch(overview, name, partitions, spec.replication_factor, spec.config)
         topic = overview.topics[name]
         if differences:
             count = len(topic.partitions)
             keys = [key for key, value in spec.config.items() if topic.config.get(key) != value]
             factors = (None, len(topic.partitions[0].replicas))
-            needs_new_topic = spec.partitions < count or spec.replication_factor not in factors
+            needs_new_topic = (partitions or count) < count or spec.replication_factor not in factors
             # An edit of a config is no reason to give up the partitions that the user has added.
             is_config_edit = keys and any(replace(each, config=spec.config) == spec for each in self.earlier_specs)
             if needs_new_topic and not is_config_edit:
@@ -62,13 +64,26 @@ class StoredTopicNotes(Struct, frozen=True):
                 fix = self._advise_alteration(spec, count, keys)
             self._print(f"--topic does not change the stored topic {name!r}, which has {differences}; {fix}")
             self.unchanged_topics.add(name)
-        earlier = (key for each in self.earlier_specs if each.name == name for key in each.config)
-        if removed := [key for key in earlier if key not in spec.config and key in topic.config]:
+        self._report_removed_configs(spec, topic.config)
+
+    def _required_partitions(self, spec: TopicSpec) -> int | None:
+        """Return None if the declaration leaves the number open, so that `topics alter` may raise it."""
+        is_open = any(parse_topic(text) == spec and not has_partition_count(text) for text in self.declared_topics)
+        was_higher = any(each.name == spec.name and each.partitions > 1 for each in self.earlier_specs)
+        # Scripts replace a cluster in memory if an edit would give a new cluster other topics.
+        needs_replacement = was_higher and brokers_of(self.cluster).files is None
+        return None if is_open and not needs_replacement else spec.partitions
+
+    def _report_removed_configs(self, spec: TopicSpec, stored: Mapping[str, str]) -> None:
+        """`topics alter` cannot remove a config, so any value but the one declared before settles this note."""
+        earlier = (item for each in self.earlier_specs if each.name == spec.name for item in each.config.items())
+        if kept := [key for key, value in earlier if key not in spec.config and stored.get(key) == value]:
+            options = " ".join(f"--config {key}=VALUE" for key in kept)
             self._print(
-                f"the stored topic {name!r} keeps its {', '.join(removed)}; "
-                f"set another value with: minikafka topics alter {name} --config {removed[0]}=VALUE"
+                f"the stored topic {spec.name!r} keeps its {', '.join(kept)}; "
+                f"to set another value, run: minikafka topics alter {spec.name} {options}"
             )
-            self.unchanged_topics.add(name)
+            self.unchanged_topics.add(spec.name)
 
     def report_skipped_input(self, topic: str, reason: str) -> None:
         """Print a note that a topic is not filled again."""

@@ -46,6 +46,7 @@ from minikafka.http.server import HttpServer
 from minikafka.system import is_alive
 
 if TYPE_CHECKING:
+    from minikafka.cli.serving.stored_topic_notes import StoredTopicNotes
     from minikafka.harness.image_variables import ImageSettings
     from minikafka.schema_registry.registry_server import SchemaRegistryServer
 
@@ -120,6 +121,7 @@ def serve_cluster(
     has_client: bool = False,
     before_start: Callable[[AsyncCluster], None] = lambda cluster: None,
     up_command: str | None = None,
+    keep_notes: Callable[[StoredTopicNotes], None] = lambda notes: None,
 ) -> Coroutine[None, None, int]:
     """Check the options; return a coroutine that runs the cluster until `work` has ended.
 
@@ -127,12 +129,15 @@ def serve_cluster(
         has_client: `work` starts a client on this machine.
         before_start: gets the cluster before it listens on any port.
         up_command: the command line that has detached this cluster, which notes recommend.
+        keep_notes: gets the object in which the start lists the topics and inputs that it leaves out.
 
     Raises:
         UsageFailed: an option or a config is invalid.
         CommandFailed: files cannot be imported.
     """
-    cluster, server, image, config = check_options(options, has_client=has_client, up_command=up_command)
+    cluster, server, image, config = check_options(
+        options, has_client=has_client, up_command=up_command, keep_notes=keep_notes
+    )
     before_start(cluster)
     log_to_stderr(parse_log_level(options.log_level))
 
@@ -163,7 +168,11 @@ def serve_cluster(
 
 
 def check_options(
-    options: UpOptions, *, has_client: bool = False, up_command: str | None = None
+    options: UpOptions,
+    *,
+    has_client: bool = False,
+    up_command: str | None = None,
+    keep_notes: Callable[[StoredTopicNotes], None] = lambda notes: None,
 ) -> tuple[AsyncCluster, HttpServer | None, ImageSettings | None, dict[str, str]]:
     """Return the cluster and its HTTP server, not yet started, with their variables and configs."""
     with translate_option_errors(options.command):
@@ -180,7 +189,8 @@ def check_options(
             from minikafka.cli.serving.up_topics import create_topics, read_declared_input
 
             given = read_declared_input(cluster, options, specs)
-            notes = StoredTopicNotes(cluster, options.command, up_command)
+            notes = StoredTopicNotes(cluster, options.command, up_command, options.topics)
+            keep_notes(notes)
             brokers_of(cluster).before_clients = partial(create_topics, cluster, specs, given, notes)
     return cluster, server, image, config
 

@@ -61,6 +61,15 @@ def _records_from_topic_dumps(sources: Sequence[InputSource], topic: str) -> Ite
             yield from (line for line in source.lines if isinstance(line, InputRecord))
 
 
+def build_records(source: InputSource, partitions: int) -> list[InputRecord]:
+    """Return the records of one `--input`, which are the same at each start."""
+    topic = str(source.topic)
+    maker = RecordMaker({topic: partitions})
+    if source.template is None:
+        return [maker.build_from_line(topic, line) for line in source.lines]
+    return [maker.build_from_template(topic, source.template) for _ in range(RECORDS)]
+
+
 async def produce_initial_records(cluster: AsyncCluster, source: InputSource) -> None:
     """Write the records of one `--input` to its topic, which exists.
 
@@ -69,12 +78,7 @@ async def produce_initial_records(cluster: AsyncCluster, source: InputSource) ->
     """
     topic = str(source.topic)
     client = cluster.client()
-    partitions = len(metadata_image_of(cluster).topics[topic].partitions)
-    maker = RecordMaker({topic: partitions})
-    if source.template is None:
-        records = [maker.build_from_line(topic, line) for line in source.lines]
-    else:
-        records = [maker.build_from_template(topic, source.template) for _ in range(RECORDS)]
+    records = build_records(source, len(metadata_image_of(cluster).topics[topic].partitions))
     outgoing = (
         OutgoingRecord(record.key, record.value, record.headers, record.timestamp_ms, record.partition)
         for record in records

@@ -21,6 +21,8 @@ from minikafka.harness.record_writer import LineNotWritten
 if TYPE_CHECKING:
     from minikafka.cli.serving.up_input import StartInput
     from minikafka.cluster.nodes.file_hosting import FileHosting
+    from minikafka.core.log.partition_log import PartitionLog
+    from minikafka.harness.input_sources import InputSource
 
 
 class Edits(Struct, frozen=True):
@@ -59,6 +61,7 @@ async def add_topics_to_running_cluster(
         cluster,
         options.command,
         up_command,
+        declared_topics=options.topics,
         edited_topics=[parse_topic(text).name for text in edits.topics],
         edited_inputs=set().union(*topics_of_inputs.values()),
         earlier_specs=list(map(parse_topic, edits.earlier_topics)),
@@ -99,8 +102,8 @@ async def create_topics(
             elif name in stored:
                 if spec in specs:
                     notes.report_differences(spec)
-                if sources and (has := _describe_preexisting_records(cluster, name, begun is not None)):
-                    notes.report_skipped_input(name, has)
+                if sources and (logs := _logs_that_had_records(cluster, name)):
+                    _report_missing_input(notes, name, sources, logs, is_unfinished=begun is not None)
                     continue
             exists = name in metadata_image_of(cluster).topics  # also from --import
             if not exists or (spec in specs and name not in stored):
@@ -113,6 +116,9 @@ async def create_topics(
             with _translate_kafka_error(command, action):
                 await produce_initial_records(cluster, source)
         if sources:
+            from minikafka.cli.serving.loaded_inputs import remember_inputs
+
+            remember_inputs(cluster, name, sources)
             _save_input_progress(files, name, is_unfinished=False)
 
 
@@ -143,16 +149,27 @@ def _save_input_progress(files: FileHosting | None, topic: str, *, is_unfinished
         files.write_cluster_file()
 
 
-def _describe_preexisting_records(cluster: AsyncCluster, topic: str, is_unfinished: bool) -> str:
-    """Describe the records that a topic has had; "" if it never had one."""
-    logs = [
+def _logs_that_had_records(cluster: AsyncCluster, topic: str) -> list[PartitionLog]:
+    return [
         partition.log
         for node in brokers_of(cluster).nodes.values()
         for partition in node.broker.replicas
         if partition.topic_partition.topic == topic and partition.log.log_end_offset
     ]
-    if not logs:
-        return ""
+
+
+def _report_missing_input(
+    notes: StoredTopicNotes,
+    topic: str,
+    sources: Sequence[InputSource],
+    logs: Sequence[PartitionLog],
+    *,
+    is_unfinished: bool,
+) -> None:
+    """Print a note about a topic that is not filled again, unless it has this input already."""
+    from minikafka.cli.serving.loaded_inputs import has_loaded_inputs
+
     if all(log.log_start_offset == log.log_end_offset for log in logs):
-        return "has had records, which have expired or were deleted"
-    return "has a part of an earlier input" if is_unfinished else "has had records"
+        notes.report_skipped_input(topic, "has had records, which have expired or were deleted")
+    elif not has_loaded_inputs(notes.cluster, topic, sources, logs):
+        notes.report_skipped_input(topic, "has a part of an earlier input" if is_unfinished else "has other records")

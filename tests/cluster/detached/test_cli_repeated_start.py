@@ -268,3 +268,51 @@ def test_changing_kafka_create_topics_does_not_restart_the_cluster(shop: Project
     assert "restarts" not in notes
     assert "run: minikafka topics alter orders --partitions 2\n" in notes
     assert shop.run("topics list")[0] == "bills\norders\n"
+
+
+def start_again(project: Project, line: str) -> str:
+    project.run("down")
+    return project.run(line)[1]
+
+
+@pytest.mark.parametrize("hashes", ["kept", "missing", "damaged"])
+def test_start_has_advice_only_while_the_input_differs_from_the_loaded_one(hashes: str, shop: Project) -> None:
+    up = f"{UP} --brokers 1 --topic orders --input orders=@seed.txt --input bills={{uuid}}"
+    seed, file = shop.folder / "seed.txt", shop.folder / ".kafka" / ".inputs.json"
+    seed.write_text("tea\n")
+    shop.run(up)
+    shop.run("topics alter orders --partitions 3")
+    shop.run("produce orders", "cake\n")
+    if hashes == "missing":
+        file.unlink()
+    elif hashes == "damaged":
+        file.write_text("{")
+    assert "run:" not in start_again(shop, up) + shop.run(up)[1]
+    seed.write_text("coffee\n")
+    for notes in (start_again(shop, up), shop.run(up)[1]):
+        assert "'orders' has other records" in notes
+        assert "bills" not in notes
+    shop.follow_advice(notes)
+    assert "run:" not in shop.run(up)[1] + start_again(shop, up)
+    assert orders(shop) == ["coffee"]
+
+
+def test_start_names_an_input_that_its_topic_has_lost_or_never_got(shop: Project) -> None:
+    up = f"{UP} --brokers 1 --input orders={{n}} --input bills={{n}}"
+    shop.run(up)
+    shop.run("topics empty orders")
+    shop.run("topics delete bills")
+    shop.run("produce bills", "tea\n")
+    notes = start_again(shop, up)
+    assert "'orders' has had records, which have expired or were deleted" in notes
+    assert "'bills' has other records" in notes
+
+
+def test_setting_another_value_settles_the_note_about_a_removed_config(shop: Project) -> None:
+    up = "up -d --port 0 --brokers 1 --topic customers"
+    shop.run(f"{up}:2:cleanup.policy=compact")
+    notes = shop.run(f"{up}:2", code=1)[1]
+    assert shop.run(f"{up}:2", code=1)[1] == notes
+    shop.follow_advice(notes.replace("VALUE", "delete"))
+    assert "run:" not in shop.run(f"{up}:2")[1]
+    assert "has 2 partitions" in shop.run(up, code=1)[1]
