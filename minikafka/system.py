@@ -673,10 +673,21 @@ def expand_home(path: str | os.PathLike[str]) -> str:
     return os.fspath(path) if os.path.exists(path) else os.path.expanduser(path)
 
 
-def user_state_folder() -> str:
-    """Return the folder in which programs keep the state of this user."""
+def user_state_folder() -> str | None:
+    """Return the folder in which programs keep the state of this user; None if the user has no home."""
     named = os.environ.get("LOCALAPPDATA" if IS_WINDOWS else "XDG_STATE_HOME", "")
-    return named if os.path.isabs(named) else os.path.expanduser("~/.local/state")
+    folder = named if os.path.isabs(named) else os.path.expanduser("~/.local/state")
+    return None if folder.startswith("~") else folder
+
+
+def user_temporary_folder(name: str) -> Path:
+    """Return a path among the temporary files that is the same in all processes of this user."""
+    import tempfile
+    from pathlib import Path
+
+    if sys.platform != "win32":
+        name += f"-{os.geteuid()}"
+    return Path(tempfile.gettempdir(), name)
 
 
 def is_private_to_user(folder: Path) -> bool:

@@ -15,10 +15,11 @@ from pathlib import Path
 from minikafka.cli.detached.cluster_record import POLL_S, ClusterRecorder
 from minikafka.cli.detached.cluster_repair import ClusterRepair
 from minikafka.cli.detached.detach import COMMAND, hold_lock
-from minikafka.cli.discovery.project_state import Health, ProjectState, foreground_project
+from minikafka.cli.discovery.project_state import OTHER_PORT_MARKS, Health, ProjectState, foreground_project
 from minikafka.cli.discovery.start_request import StartRequest
 from minikafka.cli.serving.open_addresses import warn_about_open_addresses
-from minikafka.cli.serving.up import StartedCluster, serve_cluster, serve_in_foreground
+from minikafka.cli.serving.up import HTTP_PORT, PORT, StartedCluster, serve_cluster, serve_in_foreground
+from minikafka.cli.settings.up_options import UpOptions
 from minikafka.cli.terminal.output import print_to_stderr
 from minikafka.cli.terminal.running import run_until_signal
 from minikafka.cluster.cluster import AsyncCluster
@@ -37,9 +38,10 @@ def run_project_in_foreground(request: StartRequest, folder: Path) -> int:
             f"{COMMAND}: this project already has a running cluster; "
             "to use this one, give commands its address with --bootstrap-server or --http"
         )
+    marks = _mark_other_ports(request.options)
     with ExitStack() as stack:
         try:
-            state = stack.enter_context(temporary_state(project, is_scratch=not request.has_project_file))
+            state = stack.enter_context(temporary_state(project, is_scratch=not request.has_project_file, marks=marks))
         except OSError as error:
             _warn_that_unrecorded(request, error)
             work = serve_in_foreground
@@ -48,8 +50,19 @@ def run_project_in_foreground(request: StartRequest, folder: Path) -> int:
         return run_until_signal(serve_cluster(request.options, work, before_start=partial(_warn_if_open, request)))
 
 
+def _mark_other_ports(options: UpOptions) -> str:
+    """Return the marks that spare commands the wait for this start, which may itself wait for their output."""
+    marks = ""
+    # The later brokers use the following ports, so a lower port can lead to the default one.
+    if options.port is not None and not 0 < options.port <= PORT:
+        marks += OTHER_PORT_MARKS["--bootstrap-server"]
+    if options.http_port is not None and options.http_port.strip().lstrip("0") != str(HTTP_PORT):
+        marks += OTHER_PORT_MARKS["--http"]
+    return marks
+
+
 @contextmanager
-def temporary_state(project: ProjectState, *, is_scratch: bool) -> Iterator[ProjectState]:
+def temporary_state(project: ProjectState, *, is_scratch: bool, marks: str = "") -> Iterator[ProjectState]:
     """Yield a new, locked state. A project can run several clusters in the foreground."""
     for earlier in project.foreground_states():
         if earlier.record.exists() and not earlier.is_cluster_running():  # it was killed
@@ -57,7 +70,7 @@ def temporary_state(project: ProjectState, *, is_scratch: bool) -> Iterator[Proj
     project.folder.parent.mkdir(0o700, parents=True, exist_ok=True)
     started_ns = time.time_ns()  # noqa: TID251 - the names sort the clusters of different processes by age
     prefix = f"{project.foreground_prefix(is_scratch=is_scratch)}{started_ns}-"
-    state = ProjectState(Path(tempfile.mkdtemp(prefix=prefix, dir=project.folder.parent)))
+    state = ProjectState(Path(tempfile.mkdtemp(prefix=prefix, suffix=marks, dir=project.folder.parent)))
     try:
         with hold_lock(state.run_lock):
             yield state

@@ -23,7 +23,6 @@ from msgspec import Struct
 from minikafka.cli.discovery.api_client import ApiClient
 from minikafka.cli.discovery.known_clusters import (
     DEFAULT_HTTP,
-    AddressOption,
     Effect,
     address_of,
     advise_start,
@@ -36,6 +35,7 @@ from minikafka.cli.discovery.known_clusters import (
 )
 from minikafka.cli.discovery.project_search import find_project_file
 from minikafka.cli.discovery.project_state import (
+    AddressOption,
     RecordedCluster,
     current_project,
     foreground_clusters,
@@ -180,7 +180,7 @@ def _uses_default_address(
     """
     if own is not None and not own.is_foreground:
         return False
-    other = next((each for each in foreground_clusters(start_s) if _has_default_address(each, option)), None)
+    other = next((each for each in foreground_clusters(option, start_s) if _has_default_address(each, option)), None)
     if other is None:
         return False
     address = _declared_address_in_use(command, option) if own is None else address_of(own, option)

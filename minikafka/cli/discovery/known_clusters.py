@@ -9,6 +9,7 @@ from urllib.parse import urlsplit
 
 from minikafka.cli.discovery.project_search import find_project_file, folders_up_to_repository_root, repository_root
 from minikafka.cli.discovery.project_state import (
+    AddressOption,
     RecordedCluster,
     all_projects,
     foreground_clusters,
@@ -23,8 +24,6 @@ DEFAULT_HTTP = "http://127.0.0.1:8080"
 
 Effect = Literal["reads", "changes", "destroys"]
 """What a command does to a cluster. It destroys if records or committed offsets may be lost."""
-AddressOption = Literal["--bootstrap-server", "--http"]
-"""The option with which a command takes the address of its cluster."""
 
 
 def known_clusters() -> list[RecordedCluster]:
@@ -53,7 +52,7 @@ def advise_start(option: AddressOption) -> str:
 
 
 def _offer_scratch_clusters(option: AddressOption) -> str:
-    addresses = filter(None, (address_of(cluster, option) for cluster in foreground_clusters(0)))
+    addresses = filter(None, (address_of(cluster, option) for cluster in foreground_clusters(option, 0)))
     choices = " or ".join(join_shell_command([option, address]) for address in addresses)
     return choices and f"to use a cluster that runs here with --no-project-file, add {choices}; "
 

@@ -13,21 +13,27 @@ from __future__ import annotations
 
 import hashlib
 import os
-from collections.abc import Awaitable, Callable
+from collections.abc import Awaitable, Callable, Mapping
 from contextlib import suppress
 from pathlib import Path
-from typing import Any
+from typing import Any, Literal
 
 import msgspec
 from msgspec import Struct
 from msgspec.structs import replace
 
 from minikafka.cli.discovery.project_search import find_project_file, folders_up_to_repository_root
+from minikafka.cli.terminal.failures import CommandFailed
 from minikafka.cli.terminal.running import yield_elapsed_seconds_until_timeout
-from minikafka.system import close_locked, is_private_to_user, open_locked, user_state_folder
+from minikafka.system import close_locked, is_private_to_user, open_locked, user_state_folder, user_temporary_folder
 
 _FOREGROUND = "-foreground-"
 _SCRATCH = "-scratch-"
+
+AddressOption = Literal["--bootstrap-server", "--http"]
+"""The option with which a command takes the address of its cluster."""
+OTHER_PORT_MARKS: Mapping[AddressOption, str] = {"--bootstrap-server": "-other-port", "--http": "-other-http-port"}
+"""In the name of a foreground cluster's folder, these say that it will not take the default address."""
 
 
 class RecordedCluster(Struct, frozen=True):
@@ -238,18 +244,19 @@ def foreground_project(folder: Path) -> ProjectState | None:
     return next((state for state in states if not state.is_scratch and state.is_cluster_running()), None)
 
 
-def foreground_clusters(timeout_s: float) -> list[RecordedCluster]:
+def foreground_clusters(option: AddressOption, timeout_s: float) -> list[RecordedCluster]:
     """Return all foreground clusters of this project, or none if it has a detached cluster.
 
     Args:
-        timeout_s: how long to wait for those that are starting, whose ports may already be open.
+        timeout_s: how long to wait for those that are starting, and may already have the default address of `option`.
     """
     file = find_project_file()
     if file is None or any(state.record.exists() for state in _states_of_this_project()):
         return []
     states = ProjectState.for_directory(file.parent).foreground_states()
+    awaited = [state for state in states if OTHER_PORT_MARKS[option] not in state.folder.name]
     for _ in yield_elapsed_seconds_until_timeout(timeout_s):
-        if all(state.record.exists() or not state.is_cluster_running() for state in states):
+        if all(state.record.exists() or not state.is_cluster_running() for state in awaited):
             break
     return [cluster for state in states if (cluster := state.cluster_if_ready())]
 
@@ -279,8 +286,10 @@ def last_started_project() -> ProjectState | None:
 
 def all_projects() -> list[ProjectState]:
     """Return the states of all projects of this user."""
-    root = _state_root_folder()
-    folders = sorted(root.iterdir()) if os.path.isdir(root) else []
+    try:
+        folders = sorted(_state_root_folder().iterdir())
+    except OSError:  # the folder is missing, or root has created it in this user's home
+        return []
     return [ProjectState(folder) for folder in folders if is_private_to_user(folder)]
 
 
@@ -291,7 +300,12 @@ def running_clusters() -> list[RecordedCluster]:
 
 
 def _state_root_folder() -> Path:
-    return Path(user_state_folder(), "minikafka")
+    if (folder := user_state_folder()) is not None:
+        return Path(folder, "minikafka")
+    root = user_temporary_folder("minikafka-state")
+    if os.path.exists(root) and not is_private_to_user(root):
+        raise CommandFailed("minikafka", f"other users have access to {root}; set HOME or XDG_STATE_HOME")
+    return root
 
 
 def _is_locked(path: Path) -> bool:
