@@ -358,7 +358,7 @@ def _normalize_option_value(option: str, value: Any, where: str) -> Any:
         try:
             return split_command(value)
         except ValueError as error:
-            raise CheckImpossible(f"program of {where} is no command line: {error}") from error
+            raise CheckImpossible(f"program of {where} is not a command line: {error}") from error
     if isinstance(value, Mapping) and option in (*PAIR_OPTIONS, "topic"):
         separator = ":" if option == "topic" else "="
         return [f"{name}{separator}{format_config_value(item)}" for name, item in value.items()]

@@ -155,7 +155,7 @@ class _EnvironmentVariables:
             try:
                 lines = parse_properties(line)
             except ValueError as error:
-                raise ValueError(f"{name} is no value of a properties file: {error}") from error
+                raise ValueError(f"{name} is not a valid value for a properties file: {error}") from error
             if len(lines) > 1:
                 self.without_effect[f"the lines of {name} after one that lacks a final \\"] = None
             configs[_config_name(name)] = lines["value"]

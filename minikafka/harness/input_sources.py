@@ -68,7 +68,7 @@ def split_topic_prefix(text: str, topics: Mapping[str, int], option: str) -> tup
         return match[1], match[2]
     if option == "--schema" or match[2].startswith(("@", '{"')):
         names = ", ".join(topics)
-        raise InvalidInput(f"{option} names {match[1]}, which is no --topic; those are: {names}")
+        raise InvalidInput(f"{option} names {match[1]}, which is not a --topic; those are: {names}")
     return None, text
 
 

@@ -62,7 +62,7 @@ def _encode_record(record: InputRecord, encoders: Mapping[str, tuple[int, Encode
         return replace(record, value=encode(text))
     except NoJson as error:
         raise CheckImpossible(
-            f"--schema needs JSON as --input, and {shown} is no JSON ({error}); "
+            f"--schema needs JSON as --input, and {shown} is not valid JSON ({error}); "
             'write for example --input \'{"id": "{id}", "cents": {n}}\''
         ) from error
     except SchemaMismatch as error:

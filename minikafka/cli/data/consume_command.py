@@ -16,7 +16,7 @@ from minikafka.cli.arguments.parsing import parse_choice
 from minikafka.cli.data.positions import parse_position, recognize_timestamp, warn_about_positions_outside_log
 from minikafka.cli.data.target import ClusterClients, ConnectionOptions
 from minikafka.cli.terminal.failures import translate_errors
-from minikafka.cli.terminal.output import is_stdout_terminal
+from minikafka.cli.terminal.output import is_stdout_terminal, print_to_stderr
 from minikafka.cluster.admin.offset_reset import ResetTarget, find_log_positions
 from minikafka.cluster.client.admin_client import AdminClient
 from minikafka.cluster.client.consumer import RemoteConsumer
@@ -112,6 +112,8 @@ def consume(
         await clients.admin.call_with_retries(partial(consumer.start, tail=None if from_beginning else tail or 0))
         if start is not None:
             await _seek(consumer, clients.admin, topic, start)
+        elif exit_at_end and not from_beginning and tail is None and any(consumer.positions.values()):
+            print_to_stderr(f"{COMMAND}: reading starts at the end; to print earlier records, add --from-beginning")
         await _print_fetched_records(consumer, format_records, max_messages, exit_at_end=exit_at_end)
 
     return target.run_with_clients(COMMAND, consume_topic, effect="reads", code_after_signal=0)

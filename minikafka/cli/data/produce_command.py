@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import os
 import stat
 import sys
@@ -226,8 +227,28 @@ def _warn_about_input_format(first_lines: Sequence[str]) -> None:
     """Warn if the input is probably not meant as plain values."""
     if has_csv_header(first_lines):
         print_to_stderr(f"{COMMAND}: the input {CSV_NOTE}")
+    elif _begins_indented_json(first_lines):
+        print_to_stderr(
+            f"{COMMAND}: the input looks like indented JSON, but every line becomes one record; "
+            "to put each value on one line, pipe the input through `jq -c .`"
+        )
     elif is_topic_dump(first_lines) or any(map(looks_like_record, first_lines)):
         print_to_stderr(f"{COMMAND}: every line is sent as a value; add --format json to read keys and headers from it")
+
+
+def _begins_indented_json(lines: Sequence[str]) -> bool:
+    """Return True if the first line opens a JSON object or array, and leaves it open.
+
+    >>> [_begins_indented_json([line]) for line in ("{", '[{"id": 1,', '{"id": 1}', "[INFO] ready")]
+    [True, True, False, False]
+    """
+    first = next(filter(None, map(str.strip, lines)), "")
+    with suppress(ValueError, RecursionError):
+        try:
+            json.loads(first)
+        except json.JSONDecodeError as error:
+            return first.startswith(("{", "[")) and error.pos == len(first)
+    return False
 
 
 async def _read_topic_configs(cluster: RemoteCluster, topic: str) -> dict[str, str]:

@@ -62,7 +62,7 @@ class LineEncoder:
         try:
             return self._encoders[part](text)
         except NoJson as error:
-            raise ValueError(f"the {part} is no JSON ({error}); a schema needs JSON") from None
+            raise ValueError(f"the {part} is not valid JSON ({error}); a schema needs JSON on one line") from None
         except SchemaMismatch as error:
             raise ValueError(f"the {part} does not fit its schema: {error}") from None
 

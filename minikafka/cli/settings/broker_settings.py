@@ -42,7 +42,7 @@ def read_properties(path: str, option: str = "--properties") -> dict[str, str]:
     try:
         return parse_properties(data)
     except ValueError as error:
-        raise ValueError(f"{option} {path} is no properties file: {error}") from error
+        raise ValueError(f"{option} {path} is not a properties file: {error}") from error
 
 
 def merge_broker_config_sources(

@@ -82,7 +82,7 @@ async def test_input_is_encoded_with_a_json_schema(tmp_path: Path) -> None:
 @pytest.mark.parametrize(
     ("schema", "template", "message"),
     [
-        ("order.avsc", "{id}", "order-1 is no JSON"),
+        ("order.avsc", "{id}", "order-1 is not valid JSON"),
         ("order.avsc", '{"id": 1}', "does not fit"),
         ("unfinished.avsc", "{}", "unfinished.avsc is not valid JSON .*line 3"),
         ("unclosed.avsc", "{}", "a comment has no end"),

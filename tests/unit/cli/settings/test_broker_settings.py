@@ -13,8 +13,8 @@ from minikafka.core.base.properties import parse_properties, security_lines
 @pytest.mark.parametrize(
     ("data", "message"),
     [
-        (b"a=\\u12", "is no properties file: "),
-        (b"\x7fELF\0\0", "is no properties file: it is not text"),
+        (b"a=\\u12", "is not a properties file: "),
+        (b"\x7fELF\0\0", "is not a properties file: it is not text"),
         (None, "cannot read --properties "),
     ],
 )
