@@ -340,3 +340,23 @@ def test_transactions_and_groups_are_drawn_and_their_markup_stays_text(
     assert page.inner_text("#entry pre >> nth=0") == EVIL
     assert page.locator("img").count() == 0
     producer.abort_transaction(PATIENCE_S)
+
+
+def test_outage_without_a_controller_shows_leaderless_partitions_and_missing_coordinators(page: Any) -> None:
+    from confluent_kafka import Producer
+
+    with Cluster(3) as cluster, HttpServer(cluster) as server:
+        with Producer({"bootstrap.servers": cluster.bootstrap_servers, "transactional.id": "till"}) as producer:
+            producer.init_transactions()
+        cluster.crash(1)
+        cluster.crash(2)
+        page.goto(f"{server.url}/#transactions")
+        page.wait_for_selector("#transactions-about >> text=a coordinator is down")
+        page.wait_for_selector('#counts div:has-text("Leaderless") [data-tone="bad"]')
+
+
+@pytest.mark.parametrize(("has_registry", "text"), [(True, "The registry is at"), (False, "--schema-registry")])
+def test_schemas_view_advises_a_registry_only_if_there_is_none(page: Any, has_registry: bool, text: str) -> None:
+    with Cluster(1, schema_registry=has_registry) as cluster, HttpServer(cluster) as server:
+        page.goto(f"{server.url}/#schemas")
+        page.wait_for_selector(f"#schemas-about >> text={text}")

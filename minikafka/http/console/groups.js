@@ -11,7 +11,12 @@ const TONES = { Stable: "good", Empty: "plain", Dead: "bad" };
 const ROWS_MAX = 500;
 
 export class Groups {
+  #model;
   #refresher = new Refresher(() => this.#load(), (error) => setText(byId("groups-about"), errorText(error)));
+
+  constructor(model) {
+    this.#model = model;
+  }
 
   refresh() {
     this.#refresher.refresh();
@@ -21,16 +26,18 @@ export class Groups {
     const [{ groups, unanswered }, lag] = await Promise.all([api.get("v1/groups"), api.get("v1/groups/lag")]);
     const samples = new Map(lag.groups.map((group) => [group.group_id, group.samples]));
     for (const group of groups) group.samples = samples.get(group.group_id) ?? [];
-    setText(byId("groups-about"), countText(groups.length, "group", unanswered));
+    setText(byId("groups-about"), countText(groups.length, "group", unanswered, this.#model.lacksCoordinator("__consumer_offsets")));
     syncChildren(byId("groups"), groups.map((group) => [group.group_id, group]), makeGroup, fillGroup);
   }
 }
 
-/** Return the number of entries, and the brokers that did not answer. */
-export function countText(number, noun, unanswered) {
-  const all = number === 0 ? `No ${noun} yet` : formatCount(number, noun);
-  if (unanswered.length === 0) return all;
-  return `${all}; no response from broker ${unanswered.join(", ")}`;
+/** Return the number of entries, and why some may be missing. */
+export function countText(number, noun, unanswered, lacksCoordinator) {
+  const gaps = [];
+  if (unanswered.length > 0) gaps.push(`no response from broker ${unanswered.join(", ")}`);
+  if (lacksCoordinator) gaps.push(`a coordinator is down, so ${noun}s may be missing`);
+  const none = `No ${noun} ${gaps.length > 0 ? "found" : "yet"}`;
+  return [number === 0 ? none : formatCount(number, noun), ...gaps].join("; ");
 }
 
 function makeGroup(group) {

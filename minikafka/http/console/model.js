@@ -110,8 +110,18 @@ export class Model {
       up: brokers.filter((broker) => broker.state === "up").length,
       partitions: all.length,
       underReplicated: all.filter((partition) => partition.underReplicated).length,
-      leaderless: all.filter((partition) => partition.leader === null).length,
+      leaderless: all.filter((partition) => this.isLeaderless(partition)).length,
     };
+  }
+
+  /** Without a controller, the metadata still names a leader that is down. */
+  isLeaderless(partition) {
+    return partition.leader === null || this.brokers.get(partition.leader)?.state === "down";
+  }
+
+  /** Return true if a coordinator that keeps its state in this internal topic is down. */
+  lacksCoordinator(topic) {
+    return this.whyTopicsAreUnknown !== null || this.partitions(topic).some((partition) => this.isLeaderless(partition));
   }
 
   leads(broker) {

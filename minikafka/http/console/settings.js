@@ -95,13 +95,18 @@ export function schemasView() {
   byId("schema-version").addEventListener("change", (event) => show(chosen, event.target.value));
   return refresher("schemas", async () => {
     ({ subjects } = await api.get("v1/subjects"));
-    showLine("schemas-about", subjects.length ? formatCount(subjects.length, "subject") : "No subject yet. The option --schema-registry starts a registry.");
+    showLine("schemas-about", subjects.length ? formatCount(subjects.length, "subject") : await explainNoSubjects());
     showTable("schemas", ["Subject", "Type", "Versions", "Compatibility"], subjects.map((schema) => [
       link(schema.subject, () => show(schema.subject)), TYPES[schema.type], schema.versions.length, words(schema.compatibility),
     ]));
     byId("schema").hidden = subjects.length === 0;
     if (subjects.length > 0 && !subjects.some((schema) => schema.subject === chosen)) await show(subjects[0].subject);
   });
+}
+
+async function explainNoSubjects() {
+  const { schema_registry_url: url } = await api.get("v1/cluster");
+  return `No subject yet. ${url ? `The registry is at ${url}` : "The option --schema-registry starts a registry."}`;
 }
 
 /** Return the refresher of the ACLs. */

@@ -9,10 +9,15 @@ import { errorText } from "./notices.js";
 const HEADS = ["Transactional id", "State", "Since", "Timeout", "Producer", "Coordinator", "Partitions"];
 
 export class Transactions {
+  #model;
   #refresher = new Refresher(
     () => this.#load(),
     (error) => setText(byId("transactions-about"), errorText(error)),
   );
+
+  constructor(model) {
+    this.#model = model;
+  }
 
   refresh() {
     this.#refresher.refresh();
@@ -20,7 +25,8 @@ export class Transactions {
 
   async #load() {
     const { transactions, unanswered } = await api.get("v1/transactions");
-    setText(byId("transactions-about"), countText(transactions.length, "transactional id", unanswered));
+    const lacksCoordinator = this.#model.lacksCoordinator("__transaction_state");
+    setText(byId("transactions-about"), countText(transactions.length, "transactional id", unanswered, lacksCoordinator));
     showTable("transactions", HEADS, transactions.map(row));
   }
 }
