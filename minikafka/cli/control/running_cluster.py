@@ -57,9 +57,9 @@ def high_watermark(partition: Mapping[str, Any]) -> int | None:
 
 
 def total_lag(group: Mapping[str, Any]) -> int | None:
-    """Return a group's lag over all partitions, or None if it has no committed offset."""
-    lags = [offset["lag"] for offset in group["offsets"] if offset["lag"] is not None]
-    return sum(lags) if lags else None
+    """Return a group's lag over all partitions, or None if it has no committed offset or a part is unknown."""
+    lags = [offset["lag"] for offset in group["offsets"]]
+    return sum(lags) if lags and None not in lags else None
 
 
 def print_cluster_status(url: str | None, timeout_s: float) -> int:

@@ -103,7 +103,18 @@ def test_top_shows_group_lag_and_does_not_render_names_as_markup() -> None:
         "type": "classic",
         "state": "Stable",
         "members": [{}],
-        "offsets": [{"lag": 1_000}, {"lag": 234}, {"lag": None}],
+        "offsets": [{"lag": 1_000}, {"lag": 234}],
     }
     lines = drawn(None, snapshot(0, partition(0, 5), groups=[group]))
     assert line_of(lines, "[red]shop[/red]")[1:] == ["classic", "Stable", "1", "1,234"]
+
+
+def test_lag_is_unknown_if_that_of_one_partition_is() -> None:
+    group = {
+        "group_id": "shop",
+        "type": "classic",
+        "state": "Empty",
+        "members": [],
+        "offsets": [{"lag": 0}, {"lag": None}],
+    }
+    assert line_of(drawn(None, snapshot(0, partition(0, 5), groups=[group])), "shop")[-1] == "-"
