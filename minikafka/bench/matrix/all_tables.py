@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import logging
 from collections.abc import Sequence
 from dataclasses import asdict, replace
 from functools import cache
@@ -75,6 +76,7 @@ def run_cell_for_run_number(seed: int, trace_file: str | None = None, *, cells: 
         seed: the number of the run, which determines the cell and its seed.
         cells: the names of the row and the column of each cell.
     """
+    logging.getLogger("minikafka").setLevel(logging.CRITICAL)  # the brokers would report files that are simulated
     row, column = cells[seed % len(cells)]
     return replace(run_cell(find_cell_by_row_and_column((row, column)), seed // len(cells)), seed=seed)
 

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import logging
 from random import Random
 
 from minikafka.bench.matrix.retrying_producer import RetryingProducer
@@ -56,7 +55,6 @@ class ProducerRun(CellRun):
 
     async def run(self, fault: Column) -> None:
         """Write records while the fault happens, and compare the results with the log."""
-        logging.getLogger("minikafka").setLevel(logging.CRITICAL)  # it logs damaged files
         simulation = self.simulation
         configs = {name: self.settings[name] for name in (MIN_ISR, UNCLEAN)}
         await create_topic_on_brokers(simulation, TOPIC, REPLICAS, configs)

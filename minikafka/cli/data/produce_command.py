@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import json
 import os
 import stat
@@ -17,7 +18,7 @@ from minikafka.cli.arguments.parsing import parse_choice, parse_key_value_pairs
 from minikafka.cli.data.stdin_lines import read_numbered_lines
 from minikafka.cli.data.target import ClusterClients, ConnectionOptions
 from minikafka.cli.terminal.failures import CommandFailed, translate_errors
-from minikafka.cli.terminal.output import print_to_stderr
+from minikafka.cli.terminal.output import print_to_stderr, progress_bar
 from minikafka.cluster.client.cluster_connections import RemoteCluster
 from minikafka.cluster.client.errors import ConnectionLost
 from minikafka.cluster.client.producer import PARTITIONERS, RemoteProducer
@@ -274,19 +275,20 @@ def _show_progress() -> Iterator[Callable[[int, int], None]]:
     if not sys.stderr.isatty() or sys.stdin.isatty():
         yield lambda records, read: None
         return
-    from rich.console import Console
-    from rich.progress import BarColumn, Progress, TextColumn, TimeElapsedColumn
-
-    columns = (BarColumn(), TextColumn("{task.fields[records]:,} records"), TimeElapsedColumn())
     status = os.fstat(sys.stdin.fileno())
     size = status.st_size if stat.S_ISREG(status.st_mode) else None
-    with Progress(*columns, console=Console(stderr=True)) as progress:
-        task = progress.add_task("produce", total=size, records=0)
+    with progress_bar(counts_steps=False) as progress:
+        task = progress.add_task("0 records", total=size)
         total = 0
 
         def update_progress(records: int, read: int) -> None:
             nonlocal total
             total += records
-            progress.update(task, advance=read, records=total)
+            progress.update(task, advance=read, description=format_count(total, "record"))
 
-        yield update_progress
+        try:
+            yield update_progress
+        except asyncio.CancelledError:
+            print_to_stderr(f"{COMMAND}: interrupted after {format_count(total, 'record')}")
+            raise
+    print_to_stderr(f"{COMMAND}: sent {format_count(total, 'record')}")

@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-import sys
 from collections.abc import Iterator
 from datetime import UTC, datetime
 from pathlib import Path
 
 from minikafka.cli.data.consume_command import FORMATS, print_lines
 from minikafka.cli.terminal.failures import translate_errors
+from minikafka.cli.terminal.output import print_to_stderr, show_text
 from minikafka.cluster.importing.segment_files import file_content
 from minikafka.cluster.views.fetched_records import consumer_records
 from minikafka.core.base.ids import TopicPartition
@@ -22,7 +22,7 @@ from minikafka.system import expand_home
 def print_removed_records(directory: Path, topic: str | None, *, only_list: bool) -> int:
     """Print the records as JSON, and a line about each file; with `only_list`, only those lines."""
     directory = Path(expand_home(directory))
-    listing = sys.stdout if only_list else sys.stderr
+    list_file = show_text if only_list else print_to_stderr
     total = 0
     with translate_errors("minikafka recover"):
         if not any(directory.rglob("meta.properties")):
@@ -44,14 +44,14 @@ def print_removed_records(directory: Path, topic: str | None, *, only_list: bool
                 time = f"{datetime.fromtimestamp(at_ms / 1000, UTC):%Y-%m-%d %H:%M:%S} UTC"
                 what = f"{format_count(count, 'record')} at the offsets {first} to {last}"
                 line = f"{partition}: {what}, set aside at {time} in {path}"
-                print(escape_control_characters(line), file=listing)
+                list_file(escape_control_characters(line))
             if unread:
                 line = f"{partition}: skipped {format_count(unread, 'damaged byte')} in {path}"
-                print(escape_control_characters(line), file=listing)
+                list_file(escape_control_characters(line))
             total += count + unread
     if not total:
         of_topic = "" if topic is None else f" of {escape_control_characters(topic)}"
-        sys.stderr.write(f"No records{of_topic} are set aside.\n")
+        print_to_stderr(f"No records{of_topic} are set aside.")
     return 0
 
 

@@ -24,7 +24,7 @@ from minikafka.cli.discovery.project_state import (
 )
 from minikafka.cli.discovery.start_request import StartRequest, format_command_in, request_with_copied_pipes
 from minikafka.cli.terminal.failures import CommandFailed, UsageFailed
-from minikafka.cli.terminal.output import print_to_stderr
+from minikafka.cli.terminal.output import print_to_stderr, relay_text
 from minikafka.cli.terminal.running import interrupt_on_signals, yield_elapsed_seconds_until_timeout
 from minikafka.system import background_popen_options, close_locked, describe_exit_code, is_private_to_user, open_locked
 
@@ -190,7 +190,7 @@ def _start_detached_process(state: ProjectState, request: StartRequest) -> Recor
         process.wait()
         raise
     notes = state.log.read_bytes()[: cluster.start_log_bytes if cluster else None]
-    sys.stderr.write(request.restore_file_names(notes.decode("utf-8", "replace")))
+    relay_text(sys.stderr, request.restore_file_names(notes.decode("utf-8", "replace")))
     if cluster is None and process.returncode > 0 and not notes.endswith(b"\n"):
         raise CommandFailed(
             COMMAND, f"the start has failed, and {state.log} lacks the reason; check if the disk is full"

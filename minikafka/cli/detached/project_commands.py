@@ -16,7 +16,7 @@ from minikafka.cli.discovery.project_state import (
     own_project,
 )
 from minikafka.cli.terminal.failures import CommandFailed
-from minikafka.cli.terminal.output import escape_controls_except_newlines, print_aligned_columns
+from minikafka.cli.terminal.output import print_aligned_columns, relay_text
 from minikafka.cli.terminal.running import yield_elapsed_seconds_until_timeout
 
 _ANSWER_S = 10.0
@@ -66,8 +66,7 @@ def print_log(*, follow: bool) -> int:
             is_last = not follow or not state.is_cluster_starting_or_running()
             if state.log.stat().st_size < os.lseek(log.fileno(), 0, os.SEEK_CUR):  # a restart has replaced the log
                 log.seek(0)
-            sys.stdout.write(escape_controls_except_newlines(log.read()))
-            sys.stdout.flush()
+            relay_text(sys.stdout, log.read())
             if is_last:
                 break
     return 0

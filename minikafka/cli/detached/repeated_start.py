@@ -25,7 +25,7 @@ from minikafka.cli.serving.up import translate_option_errors
 from minikafka.cli.serving.up_rehearsal import rehearse_restart
 from minikafka.cli.settings.deleting_configs import may_delete_data
 from minikafka.cli.terminal.failures import CommandFailed
-from minikafka.cli.terminal.output import print_to_stderr
+from minikafka.cli.terminal.output import print_to_stderr, relay_text
 from minikafka.system import chain_shell_commands, tcp_connections
 
 _COMMAND = "minikafka up"
@@ -127,7 +127,7 @@ def _repair(state: ProjectState, cluster: RecordedCluster, request: RepairReques
     health = state.ask(request, _REPAIR_S)
     if health is None:
         raise CommandFailed(_COMMAND, f"the cluster has stopped responding; see {state.log}")
-    sys.stderr.write(request.start.restore_file_names(health.notes))
+    relay_text(sys.stderr, request.start.restore_file_names(health.notes))
     if health.error is not None:
         raise CommandFailed(_COMMAND, request.start.restore_file_names(health.error))
     if health.problems:

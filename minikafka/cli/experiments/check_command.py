@@ -19,9 +19,11 @@ from minikafka.check.checking import CheckInterrupted, run_check_and_write_repor
 from minikafka.check.judging.verdict import Progress, Verdict
 from minikafka.cli.experiments.engines import resolve_dask_scheduler
 from minikafka.cli.terminal.failures import UsageFailed
-from minikafka.cli.terminal.output import print_to_stderr, progress_bar, show_verdict
+from minikafka.cli.terminal.log_output import format_default_warnings
+from minikafka.cli.terminal.output import print_to_stderr, progress_bar, show_data, show_verdict
 from minikafka.cli.terminal.running import interrupt_on_signals, run_until_signal
-from minikafka.system import discard_buffered_stdout, install_signal_handlers, interrupting_signals, is_closed_pipe
+from minikafka.cli.terminal.text import Harm, Health
+from minikafka.system import install_signal_handlers, interrupting_signals
 
 COMMAND = "minikafka check"
 LOG_INTERVAL_S = 2.0
@@ -40,6 +42,7 @@ def run_check_and_print_verdict(
     if extra:
         program = " ".join([name or "", *extra])
         raise UsageFailed(COMMAND, f"put -- before a program: {COMMAND} -- {program}")
+    format_default_warnings()
     signals: list[int] = []
     try:
         options = read_options(name, option_values)
@@ -77,13 +80,15 @@ def _warn_about_replaced_options(options: CheckOptions) -> None:
 
 
 def _print_verdict(verdict: Verdict, *, as_json: bool) -> None:
-    try:
-        show_verdict(json.dumps(verdict.as_dict()) if as_json else verdict.text())
-    except OSError as error:
-        # Other commands exit with 0 if their reader has gone, which would turn a finding into a pass.
-        if not is_closed_pipe(error):
-            raise
-        discard_buffered_stdout()
+    if as_json:
+        show_data(json.dumps(verdict.as_dict()))
+        return
+    marked: dict[str, str] = {finding.title: Harm(finding.title) for finding in verdict.findings}
+    if verdict.findings or not verdict.interrupted:
+        mark = Harm if verdict.findings else Health
+        marked |= {line: mark(line) for line in (verdict.summary, verdict.conclusion)}
+    for line in verdict.text().split("\n"):
+        show_verdict(marked.get(line, line))
 
 
 def _run_interruptibly(received_signals: list[int], work: Coroutine[Any, Any, Any]) -> Any:

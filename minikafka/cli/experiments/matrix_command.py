@@ -15,11 +15,13 @@ from minikafka.cli.terminal.output import (
     is_stdout_terminal,
     iterate_with_progress_bar,
     print_to_stderr,
-    show_lines,
+    show_data,
     show_table,
     show_text,
     suppress_interrupt,
 )
+from minikafka.cli.terminal.text import Harm
+from minikafka.core.base.words import format_count
 from minikafka.sim.runner.job import Job, Report
 from minikafka.sim.runner.seed_runner import run_seeds
 
@@ -59,12 +61,13 @@ def run_delivery_guarantee_matrix(
         if write is not None and len(results) == len(cells):
             _write_matrix_page(Path(write), results)
         elif as_json:
-            show_text(json.dumps({"cells": [result.as_dict() for result in results]}))
+            show_data(json.dumps({"cells": [result.as_dict() for result in results]}))
         elif explain or not is_stdout_terminal():
             from minikafka.bench.matrix.results import summarize_cell
 
-            show_lines(summarize_cell(result) for result in results)
-        else:
+            for result in results:
+                show_text(summarize_cell(result))
+        elif results:
             _show_tables(results)
     problems = [problem for result in results for problem in result.describe_unexpected_results()]
     for problem in problems:
@@ -123,11 +126,11 @@ def _run_cell_and_print_events(cell: Cell, seed: int, *, as_json: bool) -> int:
     if not report.ok:
         raise CommandFailed(COMMAND, f"the run failed:\n{report.text}")
     if as_json:
-        show_text(report.text)
+        show_data(report.text)
         return 0
     from minikafka.bench.matrix.results import describe_run
 
-    show_lines(describe_run(cell, json.loads(report.text)))
+    show_text("\n".join(describe_run(cell, json.loads(report.text))))
     return 0
 
 
@@ -144,15 +147,19 @@ def _show_tables(results: Sequence[CellResult]) -> None:
     """Draw each table on the terminal: a line for each fault, a column for each row of settings."""
     for table in dict.fromkeys(result.cell.table for result in results):
         same = [result for result in results if result.cell.table == table]
-        letters = {result.cell.key: result.outcome_codes or "–" for result in same}
+        letters = {result.cell.key: Harm(result.outcome_codes) or "–" for result in same}
         rows = list(dict.fromkeys(result.cell.row for result in same))
         faults = dict.fromkeys(result.cell.column.name for result in same)
         numbers = [str(number) for number in range(1, len(rows) + 1)]
         lines = [[name, *(letters.get((row.name, name), "") for row in rows)] for name in faults]
-        show_table(table.title, ["", *numbers], lines)
-        show_lines(f"{number:>3}  {row.title}" for number, row in zip(numbers, rows, strict=True))
+        show_table(table.title, ["fault", *numbers], lines)
+        show_text("")
+        for number, row in zip(numbers, rows, strict=True):
+            show_text(f"{number:>3}  {row.title}")
         show_text("")
     from minikafka.bench.matrix.table import LETTERS
 
     least = min(result.runs for result in results)
-    show_text(f"{', '.join(f'{key} {word}' for key, word in LETTERS.items())}; – nothing in {least} runs")
+    show_text(
+        f"{', '.join(f'{key} {word}' for key, word in LETTERS.items())}; – nothing in {format_count(least, 'run')}"
+    )

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import sys
 import time
 from collections.abc import Iterator
 from contextlib import closing, contextmanager
@@ -14,10 +15,13 @@ from minikafka.cli.terminal.failures import CommandFailed, UsageFailed, suppress
 from minikafka.cli.terminal.output import (
     iterate_with_progress_bar,
     print_to_stderr,
+    show_data,
+    show_lines,
     show_text,
     show_verdict,
     suppress_interrupt,
 )
+from minikafka.cli.terminal.text import Harm, Health
 from minikafka.core.base.extras import install_instruction
 from minikafka.sim.runner.job import Job, JobRefused, Report
 from minikafka.sim.runner.replay import Replay, hash_seed_warning, replay_failed_seed, run_in_process
@@ -70,7 +74,11 @@ def simulate_seed(
             _find_minimal_failing_faults(job, report, shrink_s, write_to)
         if picture_file is not None:
             _write_timeline_page(job, seed, picture_file)
-    show_verdict(json.dumps(report.as_dict()) if as_json else report.summary_line())
+    if as_json:
+        show_data(json.dumps(report.as_dict()))
+    else:
+        mark = Health if report.ok else Harm
+        show_verdict(mark(report.summary_line()))
     return 0 if report.ok else 1
 
 
@@ -112,14 +120,16 @@ def simulate_seed_range(
             virtual_s += report.virtual_s
             if not report.ok:
                 violated += 1
-                lines = (report.summary_line(), report.sentence, _replay_command(job, report.seed))
-                show_text("\n    ".join(filter(None, lines)))
+                show_text("\n    ".join(filter(None, (report.summary_line(), report.sentence))))
+                show_lines([f"    {_replay_command(job, report.seed)}"])
+                sys.stdout.flush()
                 if stop_at_first:
                     break
-    show_verdict(
+    summary = (
         f"trials seeds={ran} ok={ran - violated} violations={violated} "
         f"virtual_h={virtual_s / 3600:.1f} wall_s={clock() - began:.1f}"
     )
+    show_verdict(Harm(summary) if violated else Health(summary))
     return 1 if violated else 0
 
 

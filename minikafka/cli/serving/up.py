@@ -22,7 +22,7 @@ from minikafka.cli.serving.container_health import answer_health_checks
 from minikafka.cli.serving.up_quorum import report_quorum_difference, restore_lost_votes, voter_count
 from minikafka.cli.settings.up_options import TOKEN_VARIABLE, UpOptions
 from minikafka.cli.terminal.failures import CommandFailed, UsageFailed
-from minikafka.cli.terminal.log_output import log_to_stderr, parse_log_level
+from minikafka.cli.terminal.log_output import format_default_warnings, log_to_stderr, parse_log_level
 from minikafka.cli.terminal.output import print_to_stderr
 from minikafka.cli.terminal.running import (
     collect_garbage_after_restart,
@@ -175,6 +175,7 @@ def check_options(
     keep_notes: Callable[[StoredTopicNotes], None] = lambda notes: None,
 ) -> tuple[AsyncCluster, HttpServer | None, ImageSettings | None, dict[str, str]]:
     """Return the cluster and its HTTP server, not yet started, with their variables and configs."""
+    format_default_warnings()
     with translate_option_errors(options.command):
         specs = [parse_topic(text) for text in options.topics]
         _validate_host_options(options)
@@ -420,7 +421,7 @@ async def _print_addresses_and_wait(started: StartedCluster) -> None:
     sys.stdout.write(format_connection_properties(started))
     sys.stdout.flush()
     if started.http_url is not None and sys.stderr.isatty():
-        sys.stderr.write(f"The console is at {started.http_url}/\n")
+        print_to_stderr(f"The console is at {started.http_url}/")
     await asyncio.sleep(_FIRST_CLIENTS_S)
     # If no file descriptor is free, or the package is gone already, modules are loaded on use.
     with contextlib.suppress(OSError, ImportError):

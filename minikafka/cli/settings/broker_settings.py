@@ -7,11 +7,11 @@ plugins and of other releases, so one line on stderr lists everything that has n
 from __future__ import annotations
 
 import os
-import sys
 from collections.abc import Iterable, Mapping
 from pathlib import Path
 from typing import TYPE_CHECKING
 
+from minikafka.cli.terminal.output import print_to_stderr
 from minikafka.cluster.cluster_config import resolve_config_providers
 from minikafka.core.base.addresses import LISTENER_CONFIGS
 from minikafka.core.base.config_listeners import has_secured_listener
@@ -104,7 +104,7 @@ def read_container_settings(command: str) -> ImageSettings:
 def show_warnings(command: str, lines: Iterable[str]) -> None:
     """Write each warning as one line."""
     for line in lines:
-        sys.stderr.write(f"{command}: {escape_control_characters(line)}\n")
+        print_to_stderr(f"{command}: {escape_control_characters(line)}")
 
 
 def format_client_security_properties(command: str, access: ConnectionDetails) -> str:

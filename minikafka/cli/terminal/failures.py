@@ -7,6 +7,7 @@ import sys
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 
+from minikafka.cli.terminal.text import write_text
 from minikafka.system import discard_buffered_stdout, is_closed_pipe, use_utf8_output
 
 INTERRUPTED = 130
@@ -77,12 +78,10 @@ def run_and_report_failures(command: Callable[[], int]) -> int:
             sys.stdout.flush()
         return code
     except CommandFailed as error:
-        from minikafka.core.base.words import escape_control_characters
-
         # Only line breaks go, because other spaces can be part of a name in a recommended command.
         lines = (line.strip(" \t\r") for line in str(error).split("\n"))
-        message = escape_control_characters(" ".join(filter(None, lines)))
-        sys.stderr.write(f"{error.command}: {message}\n")
+        message = " ".join(filter(None, lines))
+        write_text(sys.stderr, f"{error.command}: {message}")
         return 2 if isinstance(error, UsageFailed) else 1
     except MemoryError:
         sys.stderr.write("minikafka: out of memory\n")
@@ -91,6 +90,6 @@ def run_and_report_failures(command: Callable[[], int]) -> int:
         if error.errno not in _EXHAUSTED:
             raise
         where = "" if error.filename is None else f" {error.filename}"
-        sys.stderr.write(f"minikafka: cannot write{where}: {error.strerror}\n")
+        write_text(sys.stderr, f"minikafka: cannot write{where}: {error.strerror}")
         discard_buffered_stdout()
         return 1

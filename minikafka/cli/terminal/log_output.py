@@ -8,6 +8,7 @@ from contextlib import suppress
 from datetime import UTC, datetime
 
 from minikafka.cli.terminal.output import escape_controls_except_newlines
+from minikafka.cli.terminal.text import fit_text
 from minikafka.core.base.arguments import require_one_of
 from minikafka.core.base.words import escape_control_characters
 
@@ -18,9 +19,11 @@ class PrintableFormatter(logging.Formatter):
     """Escapes control characters, and puts the time before messages below WARNING."""
 
     def formatMessage(self, record: logging.LogRecord) -> str:  # noqa: N802 - overrides
-        """Return the message on one line, so that a name with a line break cannot pose as a second one."""
+        """Return the message, in which a name with a line break cannot pose as a second one."""
         text = escape_control_characters(super().formatMessage(record))
-        return f"{format_moment(record.created)} {text}" if record.levelno in (logging.DEBUG, logging.INFO) else text
+        if record.levelno in (logging.DEBUG, logging.INFO):
+            text = f"{format_moment(record.created)} {text}"
+        return fit_text(sys.stderr, text)
 
     def format(self, record: logging.LogRecord) -> str:
         """Return the message with its traceback, if it has one."""
@@ -49,6 +52,12 @@ def format_moment(seconds: float) -> str:
 def parse_log_level(text: str | None) -> str | None:
     """Return the level in lower case; raise ValueError if there is no such level."""
     return None if text is None else require_one_of("--log-level", text, LOG_LEVELS)
+
+
+def format_default_warnings() -> None:
+    """Escape and wrap the warnings that Python writes if no handler is set."""
+    if logging.lastResort is not None:
+        logging.lastResort.setFormatter(PrintableFormatter())
 
 
 def log_to_stderr(level: str | None) -> None:

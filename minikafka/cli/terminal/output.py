@@ -7,12 +7,19 @@ for terminals import rich.
 from __future__ import annotations
 
 import sys
-from collections.abc import Callable, Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from typing import TYPE_CHECKING, TextIO, TypeVar
 
 from minikafka.cli.terminal.failures import suppress_closed_pipe
-from minikafka.cli.terminal.text import Heading, marked_like, printable, terminal_width, wrap_line, write_marked_lines
+from minikafka.cli.terminal.text import (
+    Heading,
+    fit_text,
+    printable,
+    terminal_width,
+    write_marked_lines,
+    write_text,
+)
 from minikafka.core.base.words import escape_control_characters
 
 if TYPE_CHECKING:
@@ -48,7 +55,7 @@ def show_lines(lines: Iterable[str]) -> None:
 
 def show_text(text: str) -> None:
     """Write text of any number of lines to stdout, wrapped on a terminal; a reader of the pipe gets it at once."""
-    _write_text(sys.stdout, text)
+    write_text(sys.stdout, text)
     sys.stdout.flush()
 
 
@@ -58,22 +65,29 @@ def show_verdict(text: str) -> None:
         show_text(text)
 
 
+def show_data(text: str) -> None:
+    """Write JSON or code like `show_verdict`, but never wrap it."""
+    with suppress_closed_pipe():
+        show_lines(text.split("\n"))
+        sys.stdout.flush()
+
+
 def print_to_stderr(text: str) -> None:
     """Write text of any number of lines to stderr, wrapped on a terminal."""
-    _write_text(sys.stderr, text)
+    write_text(sys.stderr, text)
 
 
-def _write_text(stream: TextIO, text: str) -> None:
-    if not stream.isatty():
-        stream.write(f"{escape_controls_except_newlines(text)}\n")
+def relay_text(stream: TextIO, text: str) -> None:
+    """Write what another process has logged, with its own line ends; wrapped on a terminal."""
+    stream.write(fit_text(stream, text))
+    stream.flush()
+
+
+def print_aligned_columns(columns: Sequence[str], rows: Iterable[Sequence[str]], *, keys: int = 1) -> None:
+    """Write aligned columns to a pipe, as Kafka's tools do; a terminal gets `show_table`."""
+    if is_stdout_terminal():
+        show_table(None, [column.lower() for column in columns], rows, keys=keys)
         return
-    width = terminal_width(stream)
-    lines = (part for line in text.split("\n") for part in wrap_line(printable(line), width))
-    write_marked_lines(stream, ([marked_like(text, line)] for line in lines))
-
-
-def print_aligned_columns(columns: Sequence[str], rows: Iterable[Sequence[str]]) -> None:
-    """Write aligned columns, as Kafka's tools do. Unlike a table, they never shorten a name."""
     lines = [[escape_control_characters(cell) for cell in row] for row in (columns, *rows)]
     widths = [max(map(len, column)) for column in zip(*lines, strict=True)]
     show_lines("  ".join(map(str.ljust, line, widths)).rstrip() for line in lines)
@@ -95,16 +109,24 @@ def show_table(title: str | None, columns: Sequence[str], rows: Iterable[Sequenc
     write_marked_lines(sys.stdout, lay_out_table(columns, rows, terminal_width(sys.stdout), keys))
 
 
+def show_fields(title: str, fields: Mapping[str, str | None]) -> None:
+    """Show the properties of one thing on the terminal, one below the other, except those without a value."""
+    from minikafka.cli.terminal.tables import lay_out_fields
+
+    given = {name: value for name, value in fields.items() if value}
+    write_marked_lines(sys.stdout, [[printable(Heading(title))], *lay_out_fields(given, terminal_width(sys.stdout))])
+
+
 @contextmanager
 def suppress_interrupt() -> Iterator[None]:
     """End the block at Ctrl-C, and continue with its results so far."""
     try:
         yield
     except KeyboardInterrupt:
-        sys.stderr.write("interrupted\n")
+        print_to_stderr("interrupted")
 
 
-def progress_bar() -> Progress:
+def progress_bar(*, counts_steps: bool = True) -> Progress:
     """Return a progress bar on stderr, a context manager; it disappears when it ends.
 
     The description comes last and wraps, so that it cannot push the bar off the screen.
@@ -115,10 +137,10 @@ def progress_bar() -> Progress:
 
     return Progress(
         BarColumn(bar_width=_BAR_WIDTH, table_column=Column(no_wrap=True)),
-        MofNCompleteColumn(table_column=Column(no_wrap=True)),
+        *([MofNCompleteColumn(table_column=Column(no_wrap=True))] if counts_steps else []),
         TimeRemainingColumn(table_column=Column(no_wrap=True)),
         TextColumn("{task.description}", markup=False, table_column=Column(overflow="fold")),
-        console=Console(stderr=True),
+        console=Console(stderr=True, soft_wrap=True),  # lines above the bar are wrapped already
         transient=True,
         speed_estimate_period=3600,  # rich would forget the steps of more than 30 seconds ago, and show no time
         # Otherwise rich would also redirect output for a file or a pipe to stderr.

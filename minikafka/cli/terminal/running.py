@@ -8,7 +8,6 @@ from __future__ import annotations
 
 import asyncio
 import gc
-import logging
 import os
 import signal
 import sys
@@ -22,7 +21,7 @@ from minikafka.broker.net.descriptors import report_lack_of_descriptors
 from minikafka.broker.own_tasks import has_no_application
 
 # Imported now, because the first message may report that no more files can be opened.
-from minikafka.cli.terminal.log_output import PrintableFormatter
+from minikafka.cli.terminal.log_output import format_default_warnings
 from minikafka.faults import Fault, Restart
 from minikafka.system import install_signal_handlers, interrupting_signals
 
@@ -128,8 +127,7 @@ async def _run_with_signal_handlers(work: Coroutine[None, None, int], *, exit_on
     task = asyncio.current_task()
     assert task is not None
     loop = asyncio.get_running_loop()
-    if logging.lastResort is not None:
-        logging.lastResort.setFormatter(PrintableFormatter())
+    format_default_warnings()
     report_lack_of_descriptors(loop)
     _exit_on_memory_error(loop)
     signalled = False

@@ -7,10 +7,10 @@ lines first. Then the table is split into several, and if even that is too wide,
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
-from minikafka.cli.terminal.text import Heading, printable, text_width, wrap_line
+from minikafka.cli.terminal.text import Heading, Marked, marked_like, printable, text_width, wrap_line
 
 Line = list[str]
 """The parts of a line, some of which may be `Marked`."""
@@ -18,7 +18,7 @@ Line = list[str]
 _GAP = "  "
 _TITLE_LINES_MAX = 4
 _NUMBER = re.compile(r"(at least )?-?(\d+|\d{1,3}(,\d{3})+)(\.\d+)?( (ms|s|%))?( \(.*\))?")
-_NO_VALUE = ("", "-", "unknown")
+_NO_VALUE = ("", "-", "none", "unknown")
 
 
 @dataclass(slots=True)
@@ -64,6 +64,25 @@ def lay_out_table(titles: Sequence[str], rows: Sequence[Sequence[str]], width: i
     else:
         blocks = [_draw(part, width) for part in parts]
     return [line for block in blocks for line in ([], *block)][1:]
+
+
+def lay_out_fields(fields: Mapping[str, str], width: int) -> Iterator[Line]:
+    """Yield a line for each name and its value. A `Marked` value is a text that wraps; others stay whole."""
+    indent = max(map(len, fields)) + 2 * len(_GAP)
+    for name, given in fields.items():
+        label, value = (_GAP + name).ljust(indent), printable(given)
+        if isinstance(value, Marked):
+            for number, part in enumerate(wrap_line(value, width - indent, indent=0)):
+                yield [" " * indent if number else label, marked_like(value, part)]
+        elif indent + text_width(value) <= width:
+            yield [label, value]
+        else:
+            yield [label.rstrip()]
+            yield _below_title(value, width)
+
+
+def _below_title(cell: str, width: int) -> Line:
+    return [" " * min(2 * len(_GAP), width - text_width(cell)), cell]
 
 
 def _are_numbers(cells: Sequence[str]) -> bool:
@@ -125,5 +144,5 @@ def _turn(columns: Sequence[_Column], width: int) -> Iterator[list[Line]]:
                 block.append(line)
             else:
                 block += [[Heading(part)] for part in wrap_line(_GAP + column.title, width)]
-                block.append([" " * min(2 * len(_GAP), width - text_width(cell)), cell])
+                block.append(_below_title(cell, width))
         yield block

@@ -12,8 +12,17 @@ from minikafka.core.base.words import escape_control_characters
 
 _DEFAULT_WIDTH = 80
 _HANGING_INDENT = 2
-# A command in backquotes must stay whole to be copied, and a number belongs to its unit.
-_WORD = re.compile(r"( *)((?:`[^`]{1,1000}`|\d (?:ms|s|%)(?!\w)|[^ ])+)")
+_UNBROKEN = (
+    r"`[^`]{1,1000}`",
+    r"minikafka(?: [a-z-]+){0,2} --help|minikafka down",
+    r"--[a-z-]{1,40} (?=\d|http)",  # an option with its number or address
+    r"\d (?:ms|s|%)(?!\w)",
+)
+"""Phrases that stay on one line, mostly because users copy them."""
+_BEFORE_COMMAND = re.compile(
+    r"(?:(?:[,;]|and) (?:run|add)|^Again|(?:replay|command) with|a program|as in|as a test):(?= )"
+)
+"""After these words, the rest of a message is a command line."""
 _LAST_COLUMN = re.compile(r".*\S {2,}(?=\S)")
 
 
@@ -74,30 +83,77 @@ def text_width(text: str) -> int:
     return cell_len(text)
 
 
-def wrap_line(line: str, width: int, indent: int | None = None) -> list[str]:
+def wrap_line(line: str, width: int, indent: int | None = None, whole: Sequence[str] = ()) -> list[str]:
     """Break a line between words. A word that is too long, such as a path, stays whole.
+
+    An advised command gets a line of its own, however long it is.
 
     Args:
         indent: that of the later lines. By default, they start under the last column of a line
             that has columns, and otherwise two spaces further in than the first line.
+        whole: further phrases that must not be broken.
 
     >>> wrap_line("Writes paused for 1.3 s, so run `minikafka status`.", 21)
     ['Writes paused for', '  1.3 s, so run', '  `minikafka status`.']
     >>> wrap_line("1.7 s  broker 1 was killed", 21)
     ['1.7 s  broker 1 was', '       killed']
+    >>> wrap_line("to start, run: minikafka up --port 0", 25)
+    ['to start, run:', '    minikafka up --port 0']
     """
     if text_width(line) <= width:
         return [line]
+    if advice := _BEFORE_COMMAND.search(line):
+        command = _indent_if_room(line[advice.end() + 1 :], 2 * _HANGING_INDENT, width)
+        return [*wrap_line(line[: advice.end()], width, indent, whole), command]
     if indent is None:
         columns = _LAST_COLUMN.match(line[: width // 2])
         indent = text_width(columns[0]) if columns else len(line) - len(line.lstrip(" ")) + _HANGING_INDENT
     lines = [""]
-    for spaces, word in _WORD.findall(line.rstrip(" ")):
+    unbroken = "|".join([*map(re.escape, whole), *_UNBROKEN])
+    for spaces, word in re.findall(f"( *)((?:{unbroken}|[^ ])+)", line.rstrip(" ")):
         if lines[-1] and text_width(lines[-1] + spaces + word) > width:
-            lines.append(" " * min(indent, max(0, width - text_width(word))) + word)
+            lines.append(_indent_if_room(word, indent, width))
         else:
             lines[-1] += spaces + word
     return lines
+
+
+def _indent_if_room(text: str, indent: int, width: int) -> str:
+    return " " * min(indent, width - text_width(text)) + text
+
+
+def is_terminal(stream: TextIO) -> bool:
+    """Return True if a stream is a terminal, even while a progress bar of rich redirects it."""
+    return getattr(stream, "rich_proxied_file", stream).isatty()
+
+
+def fit_text(stream: TextIO, text: str) -> str:
+    """Return text of any number of lines with its control characters escaped, and wrapped for a terminal."""
+    lines = list(map(escape_control_characters, text.split("\n")))
+    # Measuring wide characters loads a module, but the text may report that no file can be opened.
+    with suppress(OSError, ImportError):
+        if is_terminal(stream):
+            width, folders = terminal_width(stream), _own_folders_with_spaces()
+            lines = [part for line in lines for part in wrap_line(line.expandtabs(), width, whole=folders)]
+    return "\n".join(lines)
+
+
+def _own_folders_with_spaces() -> list[str]:
+    """Return the folders with which most paths in messages begin, if they would be taken for several words."""
+    folders = []
+    with suppress(OSError):
+        for start in (os.getcwd(), os.path.expanduser("~")):
+            folder = start
+            while " " in folder and folder not in folders:
+                folders.append(folder)
+                folder = os.path.dirname(folder)
+    return folders
+
+
+def write_text(stream: TextIO, text: str) -> None:
+    """Write `fit_text` and a line end; a terminal highlights a text that is `Marked`."""
+    fitted = fit_text(stream, text)
+    write_marked_lines(stream, [[marked_like(text, fitted) if is_terminal(stream) else fitted]])
 
 
 def write_marked_lines(stream: TextIO, lines: Iterable[Sequence[str]]) -> None:

@@ -13,6 +13,7 @@ from typing import Any, NamedTuple, TypeAlias, TypeVar
 
 from msgspec import structs
 
+from minikafka.core.base.words import format_count
 from minikafka.faults import Fault
 from minikafka.sim.reduction.candidate_runs import Budget, CandidateRuns, Exhausted
 from minikafka.sim.reduction.recorded_faults import RecordedFaultRun, TimedFault, read_faults
@@ -142,7 +143,7 @@ class ShrinkResult(NamedTuple):
     def summary(self) -> str:
         """Return the faults that are left, a line for each of their calls."""
         left = len(self.test.faults)
-        head = f"Shrunk from {self.faults} faults to {left} in {self.runs} runs"
+        head = f"Shrunk from {format_count(self.faults, 'fault')} to {left} in {format_count(self.runs, 'run')}"
         ended = "" if self.is_complete else ", stopped early"
         return "\n".join([f"{head}{ended}:", *map(str, self.test.faults_in_time_order)])
 

@@ -141,7 +141,7 @@ def _describe_records(data: memoryview | None) -> str:
     except KafkaError:
         return f"{len(data)} bytes"
     count = sum(batch.record_count for batch in batches)
-    return f"[{batches[0].base_offset}..{batches[-1].last_offset}] {count} records"
+    return f"[{batches[0].base_offset}..{batches[-1].last_offset}] {count} record{'' if count == 1 else 's'}"
 
 
 class _NoFrameError(Exception):
