@@ -13,9 +13,21 @@ from minikafka.cli.discovery.api_client import ApiClient
 from minikafka.cli.discovery.cluster_lookup import find_cluster_http_api
 from minikafka.cli.discovery.known_clusters import Effect
 from minikafka.cli.terminal.failures import ClusterUnreachable
-from minikafka.cli.terminal.output import is_stdout_terminal, join_numbers, print_to_stderr, show_lines, show_table
+from minikafka.cli.terminal.output import (
+    is_stdout_terminal,
+    join_numbers,
+    print_to_stderr,
+    show_fields,
+    show_lines,
+    show_table,
+    show_text,
+)
 from minikafka.cli.terminal.running import yield_elapsed_seconds_until_timeout
+from minikafka.cli.terminal.text import Harm, Health, harm_if
+from minikafka.core.base.words import format_count
 
+_OFFSETS_TOPIC = "__consumer_offsets"
+_BROKER_COLUMNS = ("broker", "state", "fenced", "leads")
 _ANSWER_S_MIN = 5.0
 """The time for one response, even if the timeout of a wait is shorter."""
 
@@ -62,26 +74,76 @@ def total_lag(group: Mapping[str, Any]) -> int | None:
     return sum(lags) if lags and None not in lags else None
 
 
+def format_lag(group: Mapping[str, Any]) -> str:
+    """Return a group's lag for a terminal, where a dash only means that it has no offsets."""
+    if (lag := total_lag(group)) is not None:
+        return f"{lag:,}"
+    return Harm("unknown") if group["offsets"] else "-"
+
+
+def count_leaderless(now: Snapshot) -> int:
+    """Count the partitions without a leader. If there is no controller, a broker that is down keeps its own."""
+    abandoned = sum(broker["leads"] for broker in now.brokers if broker["state"] == "down")
+    return int(now.cluster["leaderless_partitions"] + abandoned)
+
+
+def describe_state(now: Snapshot) -> str:
+    """Return how many brokers are up, and what is wrong with the controller and the partitions."""
+    cluster = now.cluster
+    up, total = len(cluster["brokers_up"]), len(cluster["brokers"])
+    counts = {
+        "fenced broker": sum(broker["state"] == "up" and broker["fenced"] is not False for broker in now.brokers),
+        "unavailable controller": sum(node["state"] != "up" for node in cluster.get("controllers", ())),
+        "leaderless partition": count_leaderless(now),
+        "under-replicated partition": cluster["under_replicated_partitions"],
+    }
+    problems = [format_count(count, noun) for noun, count in counts.items() if count]
+    if cluster["controller"] is None:
+        problems.insert(0, "no controller")
+    text = ", ".join([f"{up} of {format_count(total, 'broker')} up", *problems])
+    if problems or up < total or cluster.get("quorum_problem"):
+        return Harm(f"degraded: {text}")
+    return Health(f"{text}, all replicas in sync")
+
+
 def print_cluster_status(url: str | None, timeout_s: float) -> int:
     """Show the cluster, its brokers, partitions and groups."""
     with closing(find_cluster_http_api("minikafka status", url, timeout_s)) as api:
         now = fetch_cluster_snapshot(api, internal=True)
     cluster = now.cluster
-    controller = "none" if cluster["controller"] is None else cluster["controller"]
-    head = f"cluster id={cluster['cluster_id']} controller={controller}"
-    show_lines([f"{head} bootstrap.servers={cluster['bootstrap_servers']}"])
-    _show_brokers(now.brokers)
-    # The cluster may be of an earlier release, which lacks these two keys.
-    if controllers := cluster.get("controllers"):
-        states = [(str(node["id"]), node["state"]) for node in controllers]
-        _print_rows("controller", ("controller", "state"), states)
+    controller = "none" if cluster["controller"] is None else str(cluster["controller"])
+    servers = cluster["bootstrap_servers"]
+    if is_stdout_terminal():
+        fields = {"state": describe_state(now), "brokers": servers, "console": f"{api.url}/", "controller": controller}
+        show_fields(f"Cluster {cluster['cluster_id']}", fields)
+    else:
+        show_lines([f"cluster id={cluster['cluster_id']} controller={controller} bootstrap.servers={servers}"])
+    partitions = [(topic, partition) for topic in now.topics for partition in topic["partitions"]]
+    # With Kafka's defaults, a hundred internal partitions would push the rest off the screen.
+    shown = [
+        _partition_row(topic, partition)
+        for topic, partition in partitions
+        if not (is_stdout_terminal() and topic["internal"] and high_watermark(partition) is not None)
+    ]
+    # The cluster may be of an earlier release, which lacks "controllers" and "quorum_problem".
+    tables: Mapping[Sequence[str], Sequence[Sequence[str]]] = {
+        _BROKER_COLUMNS: list(map(_broker_row, now.brokers)),
+        ("controller", "state"): [(str(node["id"]), _mark_state(node)) for node in cluster.get("controllers", ())],
+        ("partition", "leader", "epoch", "replicas", "isr", "high_watermark"): shown,
+        ("group", "type", "state", "lag"): list(map(_group_row, now.groups)),
+    }
+    for columns, rows in tables.items():
+        if rows and is_stdout_terminal():
+            show_text("")
+        _print_rows(columns, rows)
+    if not is_stdout_terminal():
+        show_lines([f"console url={api.url}/"])
+    elif hidden := len(partitions) - len(shown):
+        show_text(f"\nTo see {format_count(hidden, 'internal partition')} too, run: minikafka top --once --internal")
     if problem := cluster.get("quorum_problem"):
-        print_to_stderr(f"minikafka status: {problem}")
-    columns = ("partition", "leader", "epoch", "replicas", "isr", "high_watermark")
-    rows = [_partition_row(topic, partition) for topic in now.topics for partition in topic["partitions"]]
-    _print_rows("partition", columns, rows)
-    _print_rows("group", ("group", "type", "state", "lag"), map(_group_row, now.groups))
-    show_lines([f"console url={api.url}/"])
+        print_to_stderr(Harm(f"minikafka status: {problem}"))
+    if any(None in map(high_watermark, topic["partitions"]) for topic in now.topics if topic["name"] == _OFFSETS_TOPIC):
+        print_to_stderr("minikafka status: a coordinator is down, so groups may be missing")
     return 0
 
 
@@ -136,7 +198,9 @@ def run_faults_command(verb: str, url: str | None, timeout_s: float, rule: Mappi
         answer = api.request(method, "/v1/faults", rule)
     if verb != "clear":
         faults = answer["faults"] if verb == "list" else [answer]
-        _print_rows("fault", ("fault", "api", "fired", "rule"), map(_fault_row, faults))
+        _print_rows(("fault", "api", "fired", "rule"), map(_fault_row, faults))
+        if not faults and is_stdout_terminal():
+            show_text("There are no request faults.")
     return 0
 
 
@@ -150,22 +214,26 @@ def _fault_row(fault: Mapping[str, Any]) -> Sequence[str]:
 
 
 def _show_brokers(brokers: Iterable[Mapping[str, Any]]) -> None:
-    _print_rows("broker", ("broker", "state", "fenced", "leads"), map(_broker_row, brokers))
+    _print_rows(_BROKER_COLUMNS, map(_broker_row, brokers))
 
 
-def _print_rows(kind: str, columns: Sequence[str], rows: Iterable[Sequence[str]]) -> None:
+def _print_rows(columns: Sequence[str], rows: Iterable[Sequence[str]]) -> None:
     """Draw a table; in a pipe write a line per row: kind, name, then column=value."""
     if is_stdout_terminal():
-        show_table(None, columns, rows)
+        show_table(None, [column.replace("_", " ") for column in columns], rows)
         return
     for row in rows:
         cells = (f"{name}={cell}" for name, cell in zip(columns[1:], row[1:], strict=True))
-        show_lines([" ".join([kind, row[0], *cells])])
+        show_lines([" ".join([columns[0], row[0], *cells])])
+
+
+def _mark_state(node: Mapping[str, Any]) -> str:
+    return Health("up") if node["state"] == "up" else Harm(node["state"])
 
 
 def _broker_row(broker: Mapping[str, Any]) -> Sequence[str]:
     fenced = {True: "yes", False: "no", None: "unregistered"}[broker["fenced"]]
-    return (str(broker["id"]), broker["state"], fenced, str(broker["leads"]))
+    return (str(broker["id"]), _mark_state(broker), harm_if(fenced != "no", fenced), str(broker["leads"]))
 
 
 def _partition_row(topic: Mapping[str, Any], partition: Mapping[str, Any]) -> Sequence[str]:
@@ -173,14 +241,15 @@ def _partition_row(topic: Mapping[str, Any], partition: Mapping[str, Any]) -> Se
     watermark = high_watermark(partition)
     return (
         f"{topic['name']}-{partition['partition']}",
-        "none" if leader is None else str(leader),
+        harm_if(watermark is None, "none" if leader is None else str(leader)),
         str(partition["leader_epoch"]),
         join_numbers(partition["replicas"]),
-        join_numbers(partition["isr"]),
+        harm_if(len(partition["isr"]) < len(partition["replicas"]), join_numbers(partition["isr"])),
         "-" if watermark is None else str(watermark),
     )
 
 
 def _group_row(group: Mapping[str, Any]) -> Sequence[str]:
     lag = total_lag(group)
-    return (group["group_id"], group["type"], group["state"], "-" if lag is None else str(lag))
+    plain = "-" if lag is None else str(lag)
+    return (group["group_id"], group["type"], group["state"], format_lag(group) if is_stdout_terminal() else plain)

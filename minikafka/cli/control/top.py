@@ -1,13 +1,13 @@
 """`minikafka top`: a view of a running `minikafka up` that refreshes itself.
 
-`render_dashboard` is a pure function of two snapshots: rates are the differences between them. Names are
-wrapped in rich's Text, which does not read them as markup.
+A frame is a pure function of two snapshots: rates are the differences between them. A terminal gets
+`lay_out_dashboard`, and a pipe gets `render_dashboard`, whose layout scripts may rely on.
 """
 
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from contextlib import closing
 from dataclasses import dataclass
 from typing import Any
@@ -18,18 +18,32 @@ from rich.live import Live
 from rich.table import Table
 from rich.text import Text
 
-from minikafka.cli.control.running_cluster import Snapshot, fetch_cluster_snapshot, high_watermark, total_lag
+from minikafka.cli.control.running_cluster import (
+    Snapshot,
+    count_leaderless,
+    describe_state,
+    fetch_cluster_snapshot,
+    format_lag,
+    high_watermark,
+    total_lag,
+)
 from minikafka.cli.discovery.api_client import ApiClient
 from minikafka.cli.discovery.cluster_lookup import find_cluster_http_api
 from minikafka.cli.terminal.output import is_stdout_terminal
 from minikafka.cli.terminal.running import run_until_signal
-from minikafka.core.base.words import escape_control_characters
+from minikafka.cli.terminal.tables import Line, lay_out_fields, lay_out_table
+from minikafka.cli.terminal.text import Harm, Health, harm_if, highlight_line, wrap_line
+from minikafka.core.base.words import escape_control_characters, format_count
 
 GROUPS_MAX = 8
+PARTITIONS_MIN = 3
 PIPE_WIDTH = 160
 # Lines besides rows: the head, the heads of two tables with their margins, the legend.
 OTHER_LINES = 13
 LEGEND = "1* leader   2 in sync   3-7 out of sync, 7 records behind   4x unavailable"
+
+_Table = tuple[Sequence[str], Sequence[Sequence[str]]]
+"""The titles of the columns, and the rows."""
 
 
 def run_dashboard(url: str | None, timeout_s: float, *, interval_s: float, once: bool, internal: bool) -> int:
@@ -43,12 +57,12 @@ async def _refresh_dashboard_periodically(api: ApiClient, interval_s: float, *, 
     console = Console(width=None if is_stdout_terminal() else PIPE_WIDTH)
     now = fetch_cluster_snapshot(api, internal=internal)
     if once:
-        console.print(render_dashboard(None, now, rows=None))
+        console.print(_draw_frame(console, None, now, rows=None), soft_wrap=is_stdout_terminal())
         return 0
     with Live(console=console, screen=is_stdout_terminal(), auto_refresh=False) as live:
         before = None
         while True:
-            live.update(render_dashboard(before, now, rows=_max_partition_rows(console, now)), refresh=True)
+            live.update(_draw_frame(console, before, now, rows=_max_partition_rows(console, now)), refresh=True)
             await asyncio.sleep(interval_s)
             # The requests block the loop, which has no other task.
             before, now = now, fetch_cluster_snapshot(api, internal=internal)
@@ -56,11 +70,43 @@ async def _refresh_dashboard_periodically(api: ApiClient, interval_s: float, *, 
 
 def _max_partition_rows(console: Console, now: Snapshot) -> int:
     taken = OTHER_LINES + len(now.brokers) + min(len(now.groups), GROUPS_MAX)
-    return max(3, console.size.height - taken)
+    return max(PARTITIONS_MIN, console.size.height - taken)
+
+
+def _draw_frame(console: Console, before: Snapshot | None, now: Snapshot, *, rows: int | None) -> RenderableType:
+    if not is_stdout_terminal():
+        return render_dashboard(before, now, rows=rows)
+    height = None if rows is None else console.height
+    return Group(*map(highlight_line, lay_out_dashboard(before, now, console.width, height)))
+
+
+def lay_out_dashboard(before: Snapshot | None, now: Snapshot, width: int, height: int | None) -> list[Line]:
+    """Return the lines for a terminal, with as many partitions as fit; all of them without a height."""
+    partitions = sorted(_partition_rows_with_rates(before, now), key=_partition_sort_key)
+    fields = {"state": describe_state(now), "brokers": now.cluster["bootstrap_servers"]}
+    if problem := now.cluster.get("quorum_problem"):
+        fields["quorum"] = Harm(problem)
+    head = [*lay_out_fields(fields, width), *_lay_out_section(_broker_table(now), len(now.brokers), width)]
+    legend = [[line] for line in wrap_line(f"  {LEGEND}", width, indent=2)] if partitions else []
+    groups = _lay_out_section(_group_table(now.groups, format_lag), len(now.groups), width)
+    shown = partitions[:height]
+    while True:
+        lines = [*head, *_lay_out_section(_partition_table(shown), len(partitions), width), *legend, *groups]
+        if height is None or len(lines) <= height or len(shown) <= PARTITIONS_MIN:
+            return lines
+        shown.pop()
+
+
+def _lay_out_section(table: _Table, total: int, width: int) -> list[Line]:
+    columns, rows = table
+    lines = [[], *lay_out_table(columns, rows, width)] if rows else []
+    if len(rows) < total:
+        lines.append([f"  and {format_count(total - len(rows), f'more {columns[0]}')}"])
+    return lines
 
 
 def render_dashboard(before: Snapshot | None, now: Snapshot, *, rows: int | None) -> RenderableType:
-    """Return the drawing of a snapshot.
+    """Return the drawing of a snapshot for a pipe.
 
     Args:
         before: the previous snapshot, for rates.
@@ -68,49 +114,40 @@ def render_dashboard(before: Snapshot | None, now: Snapshot, *, rows: int | None
     """
     lines = sorted(_partition_rows_with_rates(before, now), key=_partition_sort_key)
     shown = lines[:rows]
-    parts: list[RenderableType] = [_render_header(now), _render_brokers(now), _render_partitions(shown)]
+    parts: list[RenderableType] = [
+        _render_header(now),
+        _render_table(_broker_table(now)),
+        _render_table(_partition_table(shown)),
+    ]
     if len(shown) < len(lines):
-        parts.append(Text(f"  and {len(lines) - len(shown)} more partitions", style="dim"))
+        parts.append(Text(f"  and {len(lines) - len(shown)} more partitions"))
     if now.groups:
-        parts.append(_render_groups(now.groups))
+        parts.append(_render_table(_group_table(now.groups, _format_lag_for_pipe)))
     if problem := now.cluster.get("quorum_problem"):
-        parts.insert(1, Text(escape_control_characters(problem), style="bold red"))
-    return Group(*parts, Text(f"  {LEGEND}", style="dim"))
+        parts.insert(1, Text(escape_control_characters(problem)))
+    return Group(*parts, Text(f"  {LEGEND}"))
 
 
 def _render_header(now: Snapshot) -> Text:
     cluster = now.cluster
     controller = "none" if cluster["controller"] is None else cluster["controller"]
-    line = Text.assemble(
-        ("minikafka", "bold"),
-        f"  controller {controller}"
-        f"  {len(cluster['brokers_up'])} of {len(cluster['brokers'])} up"
-        f"  {cluster['partitions']} partitions",
+    return Text(
+        f"minikafka  controller {controller}  {len(cluster['brokers_up'])} of {len(cluster['brokers'])} up"
+        f"  {cluster['partitions']} partitions  {cluster['under_replicated_partitions']} under-replicated"
+        f"  {count_leaderless(now)} leaderless\n{escape_control_characters(cluster['bootstrap_servers'])}",
+        no_wrap=True,
+        overflow="ellipsis",
     )
-    for name, style in (("under_replicated", "yellow"), ("leaderless", "bold red")):
-        count = cluster[f"{name}_partitions"]
-        line.append(f"  {count} {name.replace('_', '-')}", style=style if count else "")
-    line.append(f"\n{escape_control_characters(cluster['bootstrap_servers'])}", style="dim")
-    line.no_wrap = True
-    line.overflow = "ellipsis"
-    return line
 
 
-def _render_brokers(now: Snapshot) -> Table:
-    table = _create_table("broker", "state", "leads", "address")
+def _broker_table(now: Snapshot) -> _Table:
+    rows = []
     for broker in now.brokers:
-        state = str(broker["state"])
-        style = ""
-        if state != "up" or broker["fenced"] is not False:
-            style = "red" if state == "down" else "yellow"
-        if broker["fenced"]:
-            state += ", fenced"
-        if broker["controller"]:
-            state += ", controller"
+        state = ", ".join([broker["state"], *(role for role in ("fenced", "controller") if broker[role])])
+        mark = Health if broker["state"] == "up" and broker["fenced"] is False else Harm
         address = "" if broker["host"] is None else f"{broker['host']}:{broker['port']}"
-        cells = (str(broker["id"]), state, str(broker["leads"]), address)
-        table.add_row(*(Text(escape_control_characters(cell)) for cell in cells), style=style)
-    return table
+        rows.append((str(broker["id"]), mark(state), str(broker["leads"]), address))
+    return ("broker", "state", "leads", "address"), rows
 
 
 @dataclass(frozen=True)
@@ -142,57 +179,55 @@ def _partition_sort_key(line: _PartitionRow) -> tuple[bool, bool, float, tuple[s
     return (line.state["leader"] is not None, not short, -line.per_second, line.partition)
 
 
-def _render_partitions(lines: Sequence[_PartitionRow]) -> Table:
-    table = _create_table("partition", "leader", "epoch", "replicas", "watermark", "per second")
-    for line in lines:
-        leader = line.state["leader"]
-        table.add_row(
-            Text(escape_control_characters(f"{line.partition[0]}-{line.partition[1]}")),
-            Text("none", style="bold red") if leader is None else Text(str(leader)),
+def _partition_table(lines: Sequence[_PartitionRow]) -> _Table:
+    rows = [
+        (
+            f"{line.partition[0]}-{line.partition[1]}",
+            Harm("none") if line.state["leader"] is None else str(line.state["leader"]),
             str(line.state["leader_epoch"]),
-            _render_replicas(line.state),
+            _format_replicas(line.state),
             "-" if line.watermark is None else f"{line.watermark:,}",
             f"{line.per_second:,.0f}" if line.per_second else "",
         )
-    return table
+        for line in lines
+    ]
+    return ("partition", "leader", "epoch", "replicas", "watermark", "per second"), rows
 
 
-def _render_replicas(state: Mapping[str, Any]) -> Text:
+def _format_replicas(state: Mapping[str, Any]) -> str:
     ends = {log["broker"]: log["log_end_offset"] for log in state["logs"]}
-    text = Text()
+    words = []
     for broker in state["replicas"]:
-        if text:
-            text.append(" ")
         if broker == state["leader"]:
-            text.append(f"{broker}*", style="bold")
+            words.append(f"{broker}*")
         elif broker in state["isr"]:
-            text.append(str(broker))
+            words.append(str(broker))
         elif broker not in ends or state["leader"] not in ends:
-            text.append(f"{broker}x", style="red")
+            words.append(f"{broker}x")
         else:
-            behind = max(0, ends[state["leader"]] - ends[broker])
-            text.append(f"{broker}-{behind}", style="yellow")
-    return text
+            words.append(f"{broker}-{max(0, ends[state['leader']] - ends[broker])}")
+    return harm_if(len(state["isr"]) < len(state["replicas"]), " ".join(words))
 
 
-def _render_groups(groups: Sequence[Mapping[str, Any]]) -> Table:
-    table = _create_table("group", "type", "state", "members", "lag")
-    for group in groups[:GROUPS_MAX]:
-        lag = total_lag(group)
-        cells = (
-            group["group_id"],
-            group["type"],
-            group["state"],
-            str(len(group["members"])),
-            "-" if lag is None else f"{lag:,}",
-        )
-        table.add_row(*(Text(escape_control_characters(cell)) for cell in cells))
-    return table
+def _group_table(groups: Sequence[Mapping[str, Any]], lag_of: Callable[[Mapping[str, Any]], str]) -> _Table:
+    rows = [
+        (group["group_id"], group["type"], group["state"], str(len(group["members"])), lag_of(group))
+        for group in groups[:GROUPS_MAX]
+    ]
+    return ("group", "type", "state", "members", "lag"), rows
 
 
-def _create_table(*columns: str) -> Table:
-    table = Table(box=box.SIMPLE_HEAD, pad_edge=False, header_style="dim")
+def _format_lag_for_pipe(group: Mapping[str, Any]) -> str:
+    return "-" if total_lag(group) is None else format_lag(group)
+
+
+def _render_table(table: _Table) -> Table:
+    columns, rows = table
+    drawn = Table(box=box.SIMPLE_HEAD, pad_edge=False)
     for column in columns:
         right = column in ("leads", "epoch", "watermark", "per second", "members", "lag")
-        table.add_column(column, justify="right" if right else "left")
-    return table
+        drawn.add_column(column, justify="right" if right else "left")
+    for row in rows:
+        # Text keeps rich from reading square brackets in names as markup.
+        drawn.add_row(*(Text(escape_control_characters(cell)) for cell in row))
+    return drawn

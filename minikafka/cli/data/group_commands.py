@@ -15,7 +15,13 @@ from minikafka.cli.data.positions import (
 )
 from minikafka.cli.data.target import ClusterClients, ConnectionOptions
 from minikafka.cli.terminal.failures import translate_errors
-from minikafka.cli.terminal.output import is_stdout_terminal, print_aligned_columns, print_to_stderr, show_lines
+from minikafka.cli.terminal.output import (
+    is_stdout_terminal,
+    print_aligned_columns,
+    print_to_stderr,
+    show_lines,
+    show_text,
+)
 from minikafka.cluster.admin.offset_reset import LogPosition, ResetTarget, plan_offset_reset
 from minikafka.cluster.client.admin_client import EARLIEST, LATEST
 from minikafka.cluster.waits.group_view import Group, read_group, read_groups_of_coordinator
@@ -88,6 +94,8 @@ def list_groups(target: ConnectionOptions) -> int:
                 lambda source: [group for broker in brokers for group in read_groups_of_coordinator(source, broker)]
             )
             print_aligned_columns(_SUMMARY, sorted(map(_group_summary_row, groups)))
+            if not groups:
+                show_text("No groups were found.")
         else:
             show_lines(sorted([name for broker in brokers for name in await clients.admin.group_names(broker)]))
         if any(partition.leader < 0 for partition in offsets_topic.partitions):
@@ -135,7 +143,7 @@ def describe_group(target: ConnectionOptions, name: str) -> int:
         ]
         if offsets:
             show_lines([""])
-            print_aligned_columns(("TOPIC", "PARTITION", "OFFSET", "END", "LAG", "MEMBER"), offsets)
+            print_aligned_columns(("TOPIC", "PARTITION", "OFFSET", "END", "LAG", "MEMBER"), offsets, keys=2)
         if members:
             show_lines([""])
             print_aligned_columns(("MEMBER", "CLIENT-ID", "HOST", "PARTITIONS"), members)
@@ -194,7 +202,7 @@ def reset_group_offsets(
             (topic, str(number), _number_or_dash(previous.get((topic, number))), str(offset))
             for (topic, number), offset in offsets.items()
         ]
-        print_aligned_columns(("TOPIC", "PARTITION", "PREVIOUS", "NEW"), rows)
+        print_aligned_columns(("TOPIC", "PARTITION", "PREVIOUS", "NEW"), rows, keys=2)
 
     return target.run_with_clients(command, reset_offsets, effect="reads" if dry_run else "destroys")
 

@@ -9,7 +9,16 @@ from minikafka.cli.arguments.parsing import parse_key_value_pairs
 from minikafka.cli.data.target import ClusterClients, ConnectionOptions
 from minikafka.cli.settings.deleting_configs import may_delete_data
 from minikafka.cli.terminal.failures import translate_errors
-from minikafka.cli.terminal.output import is_stdout_terminal, join_numbers, print_to_stderr, show_lines, show_table
+from minikafka.cli.terminal.output import (
+    is_stdout_terminal,
+    join_numbers,
+    print_to_stderr,
+    show_fields,
+    show_lines,
+    show_table,
+    show_text,
+)
+from minikafka.cli.terminal.text import Harm, harm_if
 from minikafka.cluster.client.cluster_connections import RemoteTopic, TopicConfig
 from minikafka.core.base.errors import ErrorCode, KafkaError
 
@@ -25,6 +34,8 @@ def list_topics(target: ConnectionOptions, *, internal: bool) -> int:
             return
         rows = [(topic.name, str(len(topic.partitions)), str(_replication_factor(topic))) for topic in shown]
         show_table(None, ("topic", "partitions", "replication factor"), rows)
+        if not rows:
+            show_text("There are no topics.")
 
     return target.run_with_clients("minikafka topics list", fetch_and_print, effect="reads")
 
@@ -113,7 +124,11 @@ def describe_topics(target: ConnectionOptions, topic: str | None) -> int:
             shown = [metadata for _, metadata in sorted(by_name.items()) if not metadata.is_internal]
         else:
             shown = [await clients.cluster.describe_topic(topic)]
-        for metadata in shown:
+        if not shown and is_stdout_terminal():
+            show_text("There are no topics.")
+        for number, metadata in enumerate(shown):
+            if number and is_stdout_terminal():
+                show_text("")
             _show_topic(metadata, await clients.cluster.describe_configs(metadata.name))
 
     return target.run_with_clients("minikafka topics describe", fetch_and_print, effect="reads")
@@ -128,15 +143,22 @@ def _show_topic(topic: RemoteTopic, configs: Sequence[TopicConfig]) -> None:
     rows = [
         (
             str(partition.number),
-            "none" if partition.leader < 0 else str(partition.leader),
+            Harm("none") if partition.leader < 0 else str(partition.leader),
             join_numbers(partition.replicas),
-            join_numbers(partition.isr),
-            join_numbers(partition.offline),
+            harm_if(len(partition.isr) < len(partition.replicas), join_numbers(partition.isr)),
+            harm_if(bool(partition.offline), join_numbers(partition.offline)),
         )
         for partition in topic.partitions
     ]
     if is_stdout_terminal():
-        show_table(head, ("partition", "leader", "replicas", "isr", "offline"), rows)
+        fields = {
+            "id": topic.topic_id,
+            "partitions": str(len(topic.partitions)),
+            "replication factor": str(_replication_factor(topic)),
+        }
+        show_fields(topic.name, fields | {config.name: config.value or '""' for config in configs if config.given})
+        show_text("")
+        show_table(None, ("partition", "leader", "replicas", "isr", "offline"), rows)
         return
     show_lines([head])
     show_lines(

@@ -16,8 +16,9 @@ from minikafka.cli.discovery.project_state import (
     own_project,
 )
 from minikafka.cli.terminal.failures import CommandFailed
-from minikafka.cli.terminal.output import print_aligned_columns, relay_text
+from minikafka.cli.terminal.output import is_stdout_terminal, print_aligned_columns, relay_text, show_fields, show_text
 from minikafka.cli.terminal.running import yield_elapsed_seconds_until_timeout
+from minikafka.cli.terminal.text import Harm, Health
 
 _ANSWER_S = 10.0
 
@@ -38,7 +39,22 @@ def list_detached_clusters() -> int:
         and os.path.isdir(cluster.directory)
         and (not cluster.is_foreground or state.is_cluster_running())
     ]
-    print_aligned_columns(("DIRECTORY", "BROKERS", "REGISTRY", "CONSOLE", "DATA", "HEALTH"), sorted(rows))
+    if not is_stdout_terminal():
+        print_aligned_columns(("DIRECTORY", "BROKERS", "REGISTRY", "CONSOLE", "DATA", "HEALTH"), sorted(rows))
+        return 0
+    if not rows:
+        show_text("No project has a running cluster. To start one, run: minikafka up -d")
+    for number, (directory, brokers, registry, console, data, health) in enumerate(sorted(rows)):
+        if number:
+            show_text("")
+        fields = {
+            "health": Health(health) if health == "healthy" else Harm(health),
+            "brokers": brokers,
+            "registry": registry,
+            "console": console,
+            "data": "in memory" if data == "-" else data,
+        }
+        show_fields(directory, {name: value for name, value in fields.items() if value != "-"})
     return 0
 
 

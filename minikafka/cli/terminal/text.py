@@ -6,9 +6,12 @@ import os
 import re
 from collections.abc import Iterable, Sequence
 from contextlib import suppress
-from typing import ClassVar, TextIO
+from typing import TYPE_CHECKING, ClassVar, TextIO
 
 from minikafka.core.base.words import escape_control_characters
+
+if TYPE_CHECKING:
+    from rich.text import Text
 
 _DEFAULT_WIDTH = 80
 _HANGING_INDENT = 2
@@ -16,6 +19,7 @@ _UNBROKEN = (
     r"`[^`]{1,1000}`",
     r"minikafka(?: [a-z-]+){0,2} --help|minikafka down",
     r"--[a-z-]{1,40} (?=\d|http)",  # an option with its number or address
+    r"(?<=, )\d+ (?=[a-z])",  # a count in a list, with its noun
     r"\d (?:ms|s|%)(?!\w)",
 )
 """Phrases that stay on one line, mostly because users copy them."""
@@ -52,6 +56,11 @@ class Heading(Marked):
 
     __slots__ = ()
     style = "bold"
+
+
+def harm_if(is_harm: bool, text: str) -> str:
+    """Return the text, marked as a `Harm` if it is one."""
+    return Harm(text) if is_harm else text
 
 
 def marked_like(original: str, text: str) -> str:
@@ -163,9 +172,15 @@ def write_marked_lines(stream: TextIO, lines: Iterable[Sequence[str]]) -> None:
         stream.write("".join(f"{''.join(parts)}\n" for parts in lines))
         return
     from rich.console import Console
-    from rich.text import Text
 
     # rich knows NO_COLOR, dumb terminals and the console of Windows.
     console = Console(file=stream, soft_wrap=True)
     for parts in lines:
-        console.print(Text.assemble(*((part, part.style if isinstance(part, Marked) else "") for part in parts)))
+        console.print(highlight_line(parts))
+
+
+def highlight_line(parts: Sequence[str]) -> Text:
+    """Return a line for rich, which does not read it as markup."""
+    from rich.text import Text
+
+    return Text.assemble(*((part, part.style if isinstance(part, Marked) else "") for part in parts))

@@ -9,7 +9,7 @@ from typing import Any
 from rich.console import Console
 
 from minikafka.cli.control.running_cluster import Snapshot
-from minikafka.cli.control.top import render_dashboard
+from minikafka.cli.control.top import lay_out_dashboard, render_dashboard
 
 CLUSTER = {
     "bootstrap_servers": "127.0.0.1:9092",
@@ -118,3 +118,18 @@ def test_lag_is_unknown_if_that_of_one_partition_is() -> None:
         "offsets": [{"lag": 0}, {"lag": None}],
     }
     assert line_of(drawn(None, snapshot(0, partition(0, 5), groups=[group])), "shop")[-1] == "-"
+
+
+def test_frame_with_long_names_fits_the_terminal_and_cuts_none() -> None:
+    name = "billing.invoices.created.by.the.nightly.batch.job.v1"
+    topics = [{"name": name, "partitions": [partition(number, 5) for number in range(40)]}]
+    lines = list(map("".join, lay_out_dashboard(None, Snapshot(0, CLUSTER, BROKERS, topics, []), 80, 24)))
+    assert len(lines) <= 24
+    assert max(map(len, lines)) <= 80
+    shown = {line.split()[0] for line in lines if name in line}
+    assert f"  and {40 - len(shown)} more partitions" in lines
+
+
+def test_partitions_of_a_dead_leader_count_as_leaderless_before_an_election() -> None:
+    brokers = [BROKERS[0], {**BROKERS[1], "fenced": False, "leads": 2}]
+    assert drawn(None, Snapshot(0, CLUSTER, brokers, [], []))[0].endswith("2 leaderless")
