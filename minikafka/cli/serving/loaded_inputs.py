@@ -76,8 +76,7 @@ def _begin_with_input(logs: Sequence[PartitionLog], sources: Sequence[InputSourc
     found: Counter[tuple[bytes | None, bytes | None]] = Counter()
     longest = {log.partition: log for log in sorted(logs, key=lambda log: log.log_end_offset)}
     for partition, log in longest.items():
-        batches = (batch for segment in log.segments for batch in segment.scan_batches())
-        records = (record for batch in batches for record in consumer_records(partition, batch, 0))
+        records = (record for batch in log.batches() for record in consumer_records(partition, batch, 0))
         with suppress(DamagedRecords):
             found.update((record.key, record.value) for record in islice(records, wanted.total()))
     return wanted <= found
