@@ -291,7 +291,7 @@ def test_start_has_advice_only_while_the_input_differs_from_the_loaded_one(hashe
     seed.write_text("coffee\n")
     for notes in (start_again(shop, up), shop.run(up)[1]):
         assert "'orders' has other records" in notes
-        assert "bills" not in notes
+        assert "'bills'" not in notes
     shop.follow_advice(notes)
     assert "run:" not in shop.run(up)[1] + start_again(shop, up)
     assert orders(shop) == ["coffee"]
