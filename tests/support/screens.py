@@ -25,7 +25,7 @@ import pyte
 from tests.support.projects import Project, private_network, project_in
 
 GOLDENS = Path(__file__).parents[1] / "screens" / "golden"
-SHOWN_HOME = "/home/alexandra/projects"
+SHOWN_HOME = "/path/to/all-my-projects"
 """Stands for the temporary folder, whose path is just as long."""
 _ROWS = 1_000
 _SAME_LENGTH = {r"(?<=127\.0\.0\.1:)[3-6]\d{4}\b": "41237", r"(?<=/minikafka/)[0-9a-f]{16}": "0123456789abcdef"}
