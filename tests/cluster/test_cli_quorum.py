@@ -30,7 +30,7 @@ def test_start_leaves_a_node_running_whatever_its_state_was(capsys):
         assert command("crash", "4") == command("status") == 0
         shown = capsys.readouterr()
         assert "controller 4 state=down" in shown.out
-        assert "(voters up: none; down: 4); start 1 more voter" in shown.err
+        assert "(voter ids up: none; down: 4); start 1 more voter" in shown.err
         assert command("wait", "for-group", "billing", "--timeout", "0.1") == 1
         assert "down: 4" in capsys.readouterr().err
 

@@ -241,7 +241,7 @@ async def test_topic_request_without_a_quorum_names_the_voters_that_are_down() -
         for answer in (await api.post("/v1/topics", {"name": "orders"}), await api.ask("DELETE", "/v1/topics/orders")):
             assert answer.status in (503, 504)
             assert answer.value["error"]["message"] == (
-                "the metadata quorum has no majority (voters up: 1; down: 2, 3); "
+                "the metadata quorum has no majority (voter ids up: 1; down: 2, 3); "
                 "start 1 more voter (with controllers=1 or --controllers 1, no broker is a voter)"
             )
 

@@ -108,10 +108,10 @@ async def test_removing_the_last_voter_or_a_non_voter_is_refused() -> None:
 @pytest.mark.parametrize(
     ("voters", "crashed", "paused", "message"),
     [
-        (3, [2, 3], [], "(voters up: 1; down: 2, 3); start 1 more voter"),
-        (5, [1, 2, 3, 5], [], "(voters up: 4; down: 1, 2, 3, 5); start 2 more voters"),
-        (3, [2], [3], "(voters up: 1; paused: 3; down: 2); start or resume 1 more voter"),
-        (1, [1], [], "(voters up: none; down: 1); start 1 more voter"),
+        (3, [2, 3], [], "(voter ids up: 1; down: 2, 3); start 1 more voter"),
+        (5, [1, 2, 3, 5], [], "(voter ids up: 4; down: 1, 2, 3, 5); start 2 more voters"),
+        (3, [2], [3], "(voter ids up: 1; paused: 3; down: 2); start or resume 1 more voter"),
+        (1, [1], [], "(voter ids up: none; down: 1); start 1 more voter"),
     ],
 )
 async def test_voter_change_without_a_majority_names_the_voters_that_are_down(

@@ -54,7 +54,7 @@ class QuorumHealth:
         sentences = []
         if self._ids and not self.electable:
             states = "; ".join(self._voters_by_state())
-            sentences.append(f"the metadata quorum has no majority (voters {states}); {self._fix()}")
+            sentences.append(f"the metadata quorum has no majority (voter ids {states}); {self._fix()}")
         if self.lost_votes and self.can_recover:
             sentences.append(
                 f"the vote of {named(self.lost_votes)} was lost with the disk: while a controller is "
