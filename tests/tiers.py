@@ -83,6 +83,8 @@ def _tiers_in(path: Path, root: Path) -> set[str | None]:
     """Return the tiers that the tests of a file may have, without importing the file."""
     given = _path_markers(path, root)
     written = re.findall(r"\bmark\.(\w+)", path.read_text("utf-8"))
+    if "wide" in written:
+        written.append("long")
     return {tier_of(given), *(tier_of([*given, name]) for name in written)}
 
 
@@ -135,10 +137,12 @@ def pytest_ignore_collect(collection_path: Path, config: pytest.Config) -> bool 
 
 @pytest.hookimpl(tryfirst=True)
 def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item]) -> None:
-    """Add the markers of the folders before `-m` selects by them, and select the tiers."""
+    """Add the markers of the folders and of wide tests before `-m` selects by them, and select the tiers."""
     for item in items:
         for name in _path_markers(item.path, config.rootpath):
             item.add_marker(name)
+        if item.get_closest_marker("wide") and any(item.callspec.indices.values()):  # type: ignore[attr-defined]
+            item.add_marker("long")
     chosen = config.stash[_CHOSEN]
     if chosen is None:
         return

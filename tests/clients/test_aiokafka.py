@@ -58,6 +58,7 @@ async def test_aiokafka_lists_three_brokers(bootstrap_servers: str) -> None:
     assert [f"{each.host}:{each.port}" for each in brokers] == bootstrap_servers.split(",")
 
 
+@pytest.mark.wide
 @pytest.mark.parametrize("codec", CODECS)
 async def test_aiokafka_reads_back_exactly_what_it_produced(
     bootstrap_servers: str, topic: str, codec: str, replicas_agree: Callable[[str], None]

@@ -168,6 +168,7 @@ def test_jobs_are_refused_for_runs_on_sockets(tmp_path, capsys):
     assert "add --virtual, or leave out --jobs" in capsys.readouterr().err
 
 
+@pytest.mark.wide
 @pytest.mark.parametrize(
     ("start", "message"),
     [("runs = 0", "line 1: runs must be a whole number from 1 to 100"), ("runs = 100", "more than 5,000 runs")],

@@ -53,6 +53,7 @@ def produce(kafka: Cluster, count: int = RECORDS) -> None:
         kafka.client().produce("orders", number % PARTITIONS, [b"%d" % number])
 
 
+@pytest.mark.long
 @each_client(by_day="kafka")
 @pytest.mark.parametrize("commit", ["before", "after"])
 def test_committing_before_processing_loses_records_and_committing_after_repeats_them(
@@ -79,6 +80,7 @@ def test_committing_before_processing_loses_records_and_committing_after_repeats
     assert (len(lost), repeated) == expected
 
 
+@pytest.mark.long
 @each_client(by_day="confluent_kafka")
 @pytest.mark.parametrize(("interval_ms", "repeated"), [(60_000, RECORDS), (100, 0)])
 def test_records_read_since_the_last_auto_commit_are_redelivered_after_a_kill(
@@ -131,6 +133,7 @@ def test_paused_member_that_keeps_polling_stays_in_the_group(
     assert _generation(kafka) == generation
 
 
+@pytest.mark.long
 @pytest.mark.kafka(
     config={"replica.lag.time.max.ms": 1_000, "broker.heartbeat.interval.ms": 100, "broker.session.timeout.ms": 1_000}
 )

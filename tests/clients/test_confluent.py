@@ -67,6 +67,7 @@ def test_confluent_lists_three_brokers(bootstrap_servers: str) -> None:
     assert addresses == bootstrap_servers.split(",")
 
 
+@pytest.mark.wide
 @pytest.mark.parametrize("codec", CODECS)
 def test_confluent_reads_back_exactly_what_it_produced(
     bootstrap_servers: str, topic: str, codec: str, replicas_agree: Callable[[str], None]

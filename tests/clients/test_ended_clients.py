@@ -108,6 +108,7 @@ def succeeds(wait: Callable[..., object], timeout: float) -> bool:
     return True
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("kind", "ending", "group"),
     [

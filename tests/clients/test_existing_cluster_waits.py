@@ -47,6 +47,7 @@ def test_record_that_is_written_after_wait_for_group_reaches_each_client_library
     result.assert_outcomes(passed=8)
 
 
+@pytest.mark.long
 @each_protocol
 def test_wait_for_group_gives_consumers_time_to_look_up_their_start_offsets(kafka, existing, protocol):
     with billing(kafka, protocol, "orders"):
@@ -68,6 +69,7 @@ def test_old_commit_is_no_position(kafka, existing, protocol):
     assert "may not have their positions yet" in "".join(take_doubts())
 
 
+@pytest.mark.long
 def test_wait_consumed_can_be_limited_to_topics(kafka, existing):
     commit_offset(kafka, "billing", "orders", 0)
     kafka.produce("orders", "one coffee")
@@ -77,6 +79,7 @@ def test_wait_consumed_can_be_limited_to_topics(kafka, existing):
         existing.wait_consumed("billing", timeout=0.1, topics=["refunds"])
 
 
+@pytest.mark.long
 def test_wait_for_group_warns_if_a_partition_is_unassigned(kafka, existing):
     commit_offset(kafka, "billing", "orders", 0)
     with billing(kafka, "classic", "orders"):
@@ -88,6 +91,7 @@ def test_wait_for_group_warns_if_a_partition_is_unassigned(kafka, existing):
     assert "has assigned orders-1 to no member yet" in "".join(take_doubts())
 
 
+@pytest.mark.long
 @each_protocol
 def test_member_that_leaves_before_it_has_had_its_time_is_not_ready(kafka, existing, protocol, monkeypatch):
     doubt_about_members = remote_groups.SettlingGroup.doubt
@@ -104,6 +108,7 @@ def test_member_that_leaves_before_it_has_had_its_time_is_not_ready(kafka, exist
             existing.wait_for_group("billing", timeout=5)
 
 
+@pytest.mark.long
 @each_protocol
 @pytest.mark.parametrize("look", ["wait_for_group", "wait_consumed", "group"])
 def test_topic_of_a_member_that_has_left_counts_until_another_member_replaces_it(kafka, existing, protocol, look):

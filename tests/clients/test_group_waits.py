@@ -122,6 +122,7 @@ def test_wait_for_group_returns_with_a_warning_if_a_consumer_is_paused(
             kafka.wait_for_group("billing", 2, timeout=0)
 
 
+@pytest.mark.long
 @pytest.mark.kafka(brokers=1, topics={"orders": 1})
 def test_kafka_python_is_reading_while_it_has_fetched_records_left(kafka):
     kafka.produce("orders", ["coffee"] * 10, partition=0)

@@ -66,6 +66,7 @@ def everything(per_partition: int = RECORDS // PARTITIONS) -> list[tuple[int, in
     return [(p, offset) for p in range(PARTITIONS) for offset in range(per_partition)]
 
 
+@pytest.mark.wide
 @each_client()
 def test_members_share_the_partitions_and_read_every_record(
     client: str, kafka: Cluster, join: Callable[..., Member]
@@ -94,6 +95,7 @@ def test_remaining_member_takes_over_without_repeating_committed_records(
     assert len(read(first, second)) == before + PARTITIONS
 
 
+@pytest.mark.long
 @each_client()
 def test_restarted_consumer_resumes_at_the_committed_offset(
     client: str, kafka: Cluster, join: Callable[..., Member]
@@ -173,6 +175,7 @@ def test_cooperative_sticky_members_share_the_partitions(
     until(lambda: set(everything()) <= set(read(first, second)), "they do not read all")
 
 
+@pytest.mark.long
 @each_client(by_day="confluent_kafka")
 @pytest.mark.parametrize(("reset", "want"), [("earliest", RECORDS), ("latest", 0)])
 def test_group_without_offsets_follows_auto_offset_reset(

@@ -103,6 +103,7 @@ def stored(kafka: Cluster) -> list[bytes | None]:
     return [record.value for record in kafka.records("t")]
 
 
+@pytest.mark.wide
 @CLIENTS
 def test_lost_produce_response_causes_no_duplicate_with_idempotence(
     kafka: Cluster, lost: list[ActiveFault], produce: Produce
@@ -112,6 +113,7 @@ def test_lost_produce_response_causes_no_duplicate_with_idempotence(
     assert stored(kafka) == VALUES
 
 
+@pytest.mark.wide
 @CLIENTS
 def test_lost_produce_response_causes_duplicates_without_idempotence(
     kafka: Cluster, lost: list[ActiveFault], produce: Produce

@@ -52,6 +52,7 @@ def without_open_transactions(found: Any) -> Any:
     return found
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("count", "copy"),
     # The last of three voters that stops waits for a session timeout.

@@ -64,6 +64,7 @@ async def test_metadata_delay_hides_a_new_topic_at_first():
         assert await listed_topics(cluster, waits) == ([], ["orders"])
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("brokers", [1, 3])
 @pytest.mark.parametrize(
     ("config", "ask", "expected"), [(MARKERS, stable_offsets, (0, 2)), (METADATA, listed_topics, ([], ["orders"]))]

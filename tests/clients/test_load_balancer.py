@@ -26,6 +26,7 @@ async def reached(cluster):
     return cluster.requests[-1].broker if works else None
 
 
+@pytest.mark.long
 @in_both
 def test_load_balancer_distributes_connections_round_robin_over_running_brokers(run):
     """New brokers and new ports count, and without a broker the connection ends."""

@@ -11,6 +11,7 @@ client = pytest.importorskip("kafka", reason="kafka-python is not installed")
 pytestmark = [pytest.mark.client, pytest.mark.kafka(brokers=1, topics=["orders"], version="3.9")]
 
 
+@pytest.mark.wide
 @pytest.mark.parametrize("api_version", [(0, 9), (0, 10)])
 @pytest.mark.parametrize("codec", [None, "gzip"])
 def test_old_clients_produce_and_consume_legacy_message_sets(

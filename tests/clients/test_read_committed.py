@@ -17,6 +17,7 @@ pytestmark = [pytest.mark.client, pytest.mark.filterwarnings("ignore::pytest.Pyt
 SILENCE_S = 0.2
 
 
+@pytest.mark.wide
 @pytest.mark.parametrize("client", CLIENTS)
 def test_only_read_uncommitted_returns_aborted_records(
     client: str, cluster: Cluster | ExternalCluster, topic: str

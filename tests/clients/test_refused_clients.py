@@ -115,6 +115,7 @@ def test_kafka_python_fails_to_bootstrap_with_bad_credentials(
         each.close()
 
 
+@pytest.mark.wide
 @pytest.mark.parametrize("case", CASES)
 def test_aiokafka_fails_to_bootstrap_with_bad_credentials(secured: Secured, case: str) -> None:
     """It raises the same error for all reasons."""

@@ -30,6 +30,7 @@ def handshake(cluster, broker=1):
         return None
 
 
+@pytest.mark.long
 def test_rotated_certificate_affects_one_broker_and_lasts_until_a_restore():
     """The certificate is like a file: a restart does not repair it."""
     with Cluster(2, security="sasl_ssl") as cluster:
@@ -71,6 +72,7 @@ async def test_rotate_certificate_command_works_over_http():
         assert "issuer" in await asyncio.to_thread(handshake, cluster)
 
 
+@pytest.mark.long
 def test_rotation_is_refused_unless_the_cluster_issued_the_certificate():
     with Cluster(1) as cluster, pytest.raises(ValueError, match="has no TLS: create it"):
         cluster.rotate_certificate(1)

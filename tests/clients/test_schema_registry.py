@@ -122,6 +122,7 @@ def test_name_with_a_slash_is_one_subject(cluster):
     assert "a/b c" in answer(f"{cluster.schema_registry_url}/subjects")[1]
 
 
+@pytest.mark.long
 def test_restarted_registry_keeps_its_address_and_schemas(cluster, client):
     """A client works again after the pause."""
     schema = registry.Schema('"string"', "AVRO")
@@ -187,6 +188,7 @@ WITH_REFERENCE = {
 }
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("kind", WITH_REFERENCE)
 @pytest.mark.parametrize("option", ["use.latest.version", "normalize.schemas"])
 def test_serializer_round_trips_with_a_preregistered_schema_that_references_another(cluster, client, kind, option):
@@ -210,6 +212,7 @@ def test_serializer_round_trips_with_a_preregistered_schema_that_references_anot
         assert read(write(value, context(kind)), context(kind)) == value
 
 
+@pytest.mark.wide
 @pytest.mark.parametrize(
     ("status", "times", "works"), [(429, 3, True), (503, 3, True), (503, 4, False), (401, 1, False)]
 )

@@ -32,6 +32,7 @@ def clusters() -> object:
         yield cluster
 
 
+@pytest.mark.wide
 @pytest.mark.parametrize(("protocol", "mechanism"), WAYS)
 def test_confluent_kafka_connects_with_each_security_mechanism(
     clusters: Cluster, protocol: str, mechanism: str
@@ -41,6 +42,7 @@ def test_confluent_kafka_connects_with_each_security_mechanism(
     assert len(admin.list_topics(timeout=30).brokers) == 2
 
 
+@pytest.mark.wide
 @pytest.mark.parametrize(("protocol", "mechanism"), WAYS)
 def test_kafka_python_connects_with_each_security_mechanism(clusters: Cluster, protocol: str, mechanism: str) -> None:
     settings = clusters.client_settings("kafka-python", mechanism=mechanism, listener=protocol)
@@ -49,6 +51,7 @@ def test_kafka_python_connects_with_each_security_mechanism(clusters: Cluster, p
     admin.close()
 
 
+@pytest.mark.wide
 @pytest.mark.parametrize(("protocol", "mechanism"), WAYS)
 async def test_aiokafka_connects_with_each_security_mechanism(clusters: Cluster, protocol: str, mechanism: str) -> None:
     settings = clusters.client_settings("aiokafka", mechanism=mechanism, listener=protocol)

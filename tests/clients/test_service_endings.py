@@ -57,6 +57,7 @@ def send_junk(kafka, command):
     return billing.output
 
 
+@pytest.mark.wide
 @pytest.mark.parametrize(
     "command",
     [
@@ -72,6 +73,7 @@ def test_service_that_dies_slowly_fails_its_block(kafka, command):
         send_junk(kafka, command)
 
 
+@pytest.mark.long
 async def test_service_that_dies_slowly_fails_its_block_in_an_async_test():
     async with AsyncCluster(1, topics=["orders"]) as kafka:
         await kafka.produce("orders", b"junk")
@@ -80,10 +82,12 @@ async def test_service_that_dies_slowly_fails_its_block_in_an_async_test():
                 await kafka.wait_until(lambda: "closed" in billing.output, LONG_S)
 
 
+@pytest.mark.long
 def test_service_that_lives_on_without_its_consumer_is_killed(kafka):
     assert "JSONDecodeError" not in send_junk(kafka, fragile(shutdown_s=3600))
 
 
+@pytest.mark.long
 def test_block_does_not_wait_for_the_consumer_of_the_test_or_of_a_former_start(kafka):
     with kafka.service(python(WORKER)) as web, kafka.service(fragile()) as billing:
         kafka.wait_for_group("billing", timeout=LONG_S)
@@ -96,6 +100,7 @@ def test_block_does_not_wait_for_the_consumer_of_the_test_or_of_a_former_start(k
         assert [each._service._host.seconds_without_members() for each in (web, billing)] == [None, None]
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     "handler", ["raise", "raise KeyError from error", "raise BaseExceptionGroup('', [error])", "pass"]
 )

@@ -52,6 +52,7 @@ def skipped_s(kafka):
     return kafka.records("now")[0].timestamp_ms / 1000 - time.time()
 
 
+@pytest.mark.wide
 @pytest.mark.parametrize(
     "settings",
     [{"session_timeout_ms": 200_000}, {"group_protocol": "consumer"}, {"group_instance_id": "one"}],
@@ -67,6 +68,7 @@ def test_restart_expires_its_member_without_advancing_the_clock(kafka, settings)
         kafka.wait_for_group("billing", timeout=LONG_S)
 
 
+@pytest.mark.long
 def test_kill_and_start_keep_the_member_until_a_restart(kafka):
     with kafka.service(consumer()) as billing:
         kafka.wait_for_group("billing", timeout=LONG_S)
@@ -79,6 +81,7 @@ def test_kill_and_start_keep_the_member_until_a_restart(kafka):
         assert not killed & member_ids(kafka)
 
 
+@pytest.mark.long
 def test_restart_skips_no_time_for_the_member_of_another_service(kafka):
     with (
         kafka.service(consumer()) as billing,
@@ -93,6 +96,7 @@ def test_restart_skips_no_time_for_the_member_of_another_service(kafka):
         assert skipped_s(kafka) < 1
 
 
+@pytest.mark.long
 def test_restart_during_a_failover_of_the_coordinator_removes_only_the_killed_member(kafka):
     with kafka.service(consumer(client_id="stays", heartbeat_interval_ms=500)):
         kafka.wait_for_group("billing", timeout=LONG_S)
@@ -107,6 +111,7 @@ def test_restart_during_a_failover_of_the_coordinator_removes_only_the_killed_me
             assert running < member_ids(kafka)
 
 
+@pytest.mark.long
 def test_restart_during_a_rebalance_removes_only_the_killed_member(kafka):
     """The skipped session is longer than the time that the running member has to join."""
     quick = {"session_timeout_ms": 30_000, "max_poll_interval_ms": 30_000}
@@ -128,16 +133,19 @@ def assert_restart_expires_the_member(kafka):
         assert not killed & member_ids(kafka)
 
 
+@pytest.mark.long
 def test_restart_expires_the_member_in_a_cluster_with_files(tmp_path):
     with Cluster(1, data=tmp_path, topics=["orders"]) as kafka:
         assert_restart_expires_the_member(kafka)
 
 
+@pytest.mark.long
 def test_restart_expires_a_member_whose_socket_the_system_does_not_show(kafka, monkeypatch):
     monkeypatch.setattr(service_clients, "has_tcp_port", lambda pid, port: False)
     assert_restart_expires_the_member(kafka)
 
 
+@pytest.mark.long
 def test_restart_expires_a_static_member_in_its_first_join_and_the_dead_replica_that_it_waits_for(kafka):
     with kafka.service(consumer(session_timeout_ms=200_000)) as first:
         kafka.wait_for_group("billing", timeout=LONG_S)
@@ -149,6 +157,7 @@ def test_restart_expires_a_static_member_in_its_first_join_and_the_dead_replica_
             assert not before & member_ids(kafka)
 
 
+@pytest.mark.long
 def test_restart_expires_a_member_that_has_rejoined_and_waits_for_a_slow_neighbour(kafka):
     slow = Consumer({"bootstrap.servers": kafka.bootstrap_servers, "group.id": "billing", "heartbeat.interval.ms": 100})
     slow.subscribe(["orders"])
@@ -163,6 +172,7 @@ def test_restart_expires_a_member_that_has_rejoined_and_waits_for_a_slow_neighbo
     slow.close()
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(("timeout_s", "restarts"), [(150, 1), (350, 2)])
 def test_skipped_sessions_pass_only_for_the_transactions_of_the_service(kafka, timeout_s, restarts):
     def aborted():
@@ -183,6 +193,7 @@ def test_skipped_sessions_pass_only_for_the_transactions_of_the_service(kafka, t
     neighbour.commit_transaction(LONG_S)
 
 
+@pytest.mark.long
 def test_restart_after_a_kill_expires_a_member_whose_socket_the_system_does_not_show(kafka, monkeypatch):
     monkeypatch.setattr(service_clients, "has_tcp_port", lambda pid, port: False)
     with kafka.service(consumer()) as billing:

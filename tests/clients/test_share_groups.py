@@ -141,6 +141,7 @@ def test_two_members_share_one_partition(kafka: Cluster, join: Callable[[], Shar
     assert sorted(got) == list(range(10))
 
 
+@pytest.mark.long
 @one_partition
 def test_released_record_is_redelivered_up_to_the_delivery_limit(kafka: Cluster, join: Callable[[], Sharer]) -> None:
     sharer = join()

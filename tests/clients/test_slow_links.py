@@ -48,6 +48,7 @@ def test_bandwidth_limit_slows_replication(run):
     assert run(body, brokers=2, config={"broker.session.timeout.ms": 9000}) >= 0.3
 
 
+@pytest.mark.wide
 @in_both
 def test_jitter_varies_latency_without_reordering_records(run):
 

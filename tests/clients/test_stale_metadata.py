@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import pytest
 from aiokafka.client import AIOKafkaClient
 from aiokafka.protocol.coordination import FindCoordinatorRequest
 from aiokafka.protocol.metadata import MetadataRequest
@@ -18,6 +19,7 @@ async def shown(client, broker):
     return sorted(leaders), leaders["orders"], found.coordinator_id
 
 
+@pytest.mark.wide
 @in_both
 def test_frozen_broker_serves_stale_metadata_until_thawed(run):
     """The other brokers are current, and the stale one still replicates."""

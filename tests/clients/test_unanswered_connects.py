@@ -26,6 +26,7 @@ async def unanswered(cluster, broker):
     return connect
 
 
+@pytest.mark.wide
 @on_linux
 @in_both
 def test_drop_connects_fault_stalls_only_new_connections_until_heal(run):

@@ -84,6 +84,7 @@ def client(address: str) -> Iterator[RawClient]:
         yield raw
 
 
+@pytest.mark.wide
 @pytest.mark.parametrize(
     ("topic", "partition", "records", "code"),
     [
@@ -165,11 +166,13 @@ def test_unknown_version_of_api_versions_is_answered_in_version_0(client: RawCli
     assert int(client.send(API_VERSIONS, 0).error_code) == NONE
 
 
+@pytest.mark.wide
 @pytest.mark.parametrize("data", SPOILT.values(), ids=SPOILT.keys())
 def test_malformed_frame_closes_the_connection(address: str, data: bytes) -> None:
     assert closes_unprompted(address, data)
 
 
+@pytest.mark.wide
 @pytest.mark.parametrize("size", [0, 3, 4, 20, 99])
 def test_truncated_frame_gets_no_response(address: str, size: int) -> None:
     assert closes(address, framed(header(METADATA, 1), bytes(100))[:size])

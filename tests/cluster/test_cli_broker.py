@@ -57,6 +57,7 @@ def test_broker_exits_with_an_error_if_it_cannot_register_in_time(refused: Refus
     assert line.startswith("minikafka broker: not registered within 0.3 s")
 
 
+@pytest.mark.long
 def test_unusable_port_or_data_directory_gives_a_one_line_error(tmp_path: Path, refused: Refused) -> None:
     (port,) = free_ports(1)
     voters = ("--voters", f"1@{HOST}:{port}")

@@ -28,6 +28,7 @@ def test_check_detects_the_topics_of_a_program_and_reports_its_loss(capsys: pyte
     assert [each["anomaly"] for each in found["findings"]] == ["lost"]
 
 
+@pytest.mark.wide
 @pytest.mark.parametrize(
     ("arguments", "complaint"),
     [
@@ -62,6 +63,7 @@ sys.exit("served" if client.recv(1) else "closed")
 """
 
 
+@pytest.mark.wide
 @pytest.mark.parametrize(
     ("release", "complaint"),
     [

@@ -62,6 +62,7 @@ def run(tmp_path: Path, capfd: pytest.CaptureFixture[str]) -> Run:
     return run
 
 
+@pytest.mark.wide
 @pytest.mark.parametrize(("listener", "mechanism"), WAYS)
 def test_commands_work_with_each_security_protocol_and_mechanism(
     listener: str, mechanism: str, cluster: Cluster, run: Run, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
@@ -103,6 +104,7 @@ def test_command_config_accepts_bom_crlf_continuations_and_relative_paths(
     assert "orders" in outcome.stdout.splitlines()
 
 
+@pytest.mark.wide
 @pytest.mark.parametrize(
     ("client", "listener", "message"),
     [

@@ -197,6 +197,7 @@ def test_variables_name_a_broker_only_if_minikafka_runs_it_on_this_machine(
     assert find_container_address() == address
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     "command", ["up --port 0", "up --port 0 --data data", "broker --node-id 1 --voters 1@127.0.0.1:1"]
 )

@@ -41,6 +41,7 @@ def numeric_options(command: Any, *words: str) -> Iterator[tuple[str, set[str]]]
         yield " ".join(line), set(types)
 
 
+@pytest.mark.long
 def test_every_option_refuses_numbers_out_of_range(capsys: pytest.CaptureFixture[str]) -> None:
     lines = [line for line, _ in numeric_options(typer.main.get_command(app))]
     assert len(lines) > 100
@@ -55,6 +56,7 @@ def test_every_option_refuses_numbers_out_of_range(capsys: pytest.CaptureFixture
             assert capsys.readouterr().err.count("\n") == 1, (line, value)
 
 
+@pytest.mark.long
 def test_client_commands_survive_the_largest_accepted_numbers(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
     """Neither the command nor the cluster ends up with a traceback."""
     extra = {"consume": ["--exit-at-end"], "top": ["--once"], "wait": ["--timeout=0.01"]}
@@ -102,6 +104,7 @@ def test_client_commands_survive_the_largest_accepted_numbers(monkeypatch: pytes
     assert "Traceback" not in log.read_text()
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("line", ["wait in-sync --http http://{}", "topics create orders -b {}"])
 def test_interrupted_command_does_not_report_success(line: str) -> None:
     with socket.create_server(("127.0.0.1", 0)) as silent:
@@ -112,6 +115,7 @@ def test_interrupted_command_does_not_report_success(line: str) -> None:
             assert command.wait() == 130
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(("show", "code"), [("show_text", 0), ("show_verdict", 1)])
 def test_closed_pipe_is_no_failure_and_hides_no_verdict(show: str, code: int) -> None:
     program = (

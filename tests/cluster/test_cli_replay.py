@@ -48,6 +48,7 @@ def cli(cluster: Cluster, capsys: pytest.CaptureFixture[str], monkeypatch: pytes
     return run
 
 
+@pytest.mark.wide
 @pytest.mark.parametrize("position", ["3", str(FIRST_MS + 3000), f"{FIRST_MS + 2001}ms", "2023-11-14T23:13:23+01:00"])
 def test_consume_and_reset_read_a_position_alike(cli: Cli, position: str) -> None:
     assert cli(f"consume orders -e --partition 1 --from {position}") == (["3", "4"], "")
@@ -57,6 +58,7 @@ def test_consume_and_reset_read_a_position_alike(cli: Cli, position: str) -> Non
     assert cli(f"groups reset billing --topic orders --dry-run --to {understood}") == (out, err)
 
 
+@pytest.mark.long
 def test_position_outside_the_log_gets_a_warning(cli: Cli) -> None:
     assert "offset 6 is after the end of orders-1" in cli("consume orders -e --from 6")[1]
     assert "warning" not in cli("groups reset billing --topic orders --to 5")[1]
@@ -64,6 +66,7 @@ def test_position_outside_the_log_gets_a_warning(cli: Cli) -> None:
     assert "offset -1 is before the start" in cli("groups reset billing --shift-by -6")[1]
 
 
+@pytest.mark.long
 def test_reset_shifts_only_the_chosen_partition(cluster: Cluster, cli: Cli) -> None:
     cli("groups reset billing --topic orders --to 2")
     cli("groups reset billing --partition 1 --shift-by 1")
@@ -72,6 +75,7 @@ def test_reset_shifts_only_the_chosen_partition(cluster: Cluster, cli: Cli) -> N
     assert cluster.group("billing").committed == {("orders", 0): 2, ("orders", 1): 3}
 
 
+@pytest.mark.long
 def test_tail_counts_records_and_not_offsets(cluster: Cluster, cli: Cli) -> None:
     producer = Producer({"bootstrap.servers": cluster.bootstrap_servers, "transactional.id": "t"})
     producer.init_transactions()
@@ -144,6 +148,7 @@ def dump_with_changed_line_38(change: dict[str, object]) -> list[dict[str, objec
     return records
 
 
+@pytest.mark.wide
 @REFUSED
 def test_produce_writes_exactly_the_lines_before_a_refused_one(
     cluster: Cluster, cli: Cli, change: dict[str, object]

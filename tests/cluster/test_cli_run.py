@@ -121,6 +121,7 @@ def test_run_configured_by_env_variables_gives_its_child_the_host_facing_listene
     assert done.stdout.count("leader=0 replicas=0 ") == 2
 
 
+@pytest.mark.wide
 @pytest.mark.parametrize(
     ("arguments", "message"),
     [
@@ -142,6 +143,7 @@ def test_invalid_run_option_gives_a_one_line_error(
     assert message in line
 
 
+@pytest.mark.long
 def test_run_ends_the_background_processes_of_its_child_when_the_child_exits() -> None:
     """It has the pipe of standard output, so `run` returns only when the process has ended."""
     done = run("--brokers", "1", "--", "sh", "-c", "sleep 1000 & echo started")

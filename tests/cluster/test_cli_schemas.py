@@ -33,6 +33,7 @@ def client(cluster, monkeypatch, tmp_path):
         yield found
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("kind", ["avro", "protobuf", "json"])
 def test_produce_and_consume_interoperate_with_confluent_serializers(kind, cluster, client, cli, stdin):
     from google.protobuf.api_pb2 import Method
@@ -79,6 +80,7 @@ def test_produce_stops_at_the_first_line_that_violates_the_schema(cluster, cli, 
     assert len(cluster.records("wrong")) == 1
 
 
+@pytest.mark.wide
 @pytest.mark.parametrize(
     ("options", "message"),
     [
@@ -110,6 +112,7 @@ def test_registry_failure_is_reported_without_the_password(cluster, cli, stdin):
         cluster.set_schema_registry_users(None)
 
 
+@pytest.mark.wide
 @pytest.mark.parametrize("form", ["value", "key", "full", "json"])
 def test_consume_prints_no_control_characters_from_records_to_a_terminal(form, cluster, client, cli, monkeypatch):
     """Data with an unknown schema stays as it is, with one note."""

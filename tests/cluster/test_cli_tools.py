@@ -77,6 +77,7 @@ def test_broker_error_is_printed_in_one_line_with_its_kafka_name(cli: Callable[.
     assert err.count("\n") == 1
 
 
+@pytest.mark.wide
 @pytest.mark.parametrize("compression", ["none", "gzip", "snappy", "lz4", "zstd"])
 def test_produced_lines_are_consumed_unchanged_with_each_codec(
     compression: str, cluster: Cluster, cli: Callable[..., tuple[int, str, str]], stdin: Callable[[bytes], None]
@@ -184,6 +185,7 @@ def contents(cluster: Cluster, topic: str) -> list[tuple[object, ...]]:
     return [(record.key, record.value, record.headers, record.timestamp_ms) for record in cluster.records(topic)]
 
 
+@pytest.mark.wide
 @pytest.mark.parametrize("layout", ["lines", "utf-16", "array", "pretty"])
 def test_json_output_of_consume_round_trips_through_produce(
     cluster: Cluster, cli: Cli, stdin: Callable[[bytes], None], layout: str

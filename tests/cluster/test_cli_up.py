@@ -38,6 +38,7 @@ def lines_of(process: subprocess.Popen[str]) -> list[str]:
     return [process.stdout.readline().rstrip("\n") for _ in range(2)]
 
 
+@pytest.mark.long
 def test_ctrl_c_shuts_the_cluster_down_cleanly() -> None:
     with up("--port", "0", "--brokers", "2", "--http-port", "off") as process:
         first, second = lines_of(process)
@@ -79,6 +80,7 @@ def owned_here(port: int) -> str:
     return f"Port {port} belongs to {process.name()} (process {process.pid})"
 
 
+@pytest.mark.long
 def test_port_in_use_prints_a_one_line_error_and_exits_with_1() -> None:
     """A second cluster on the same ports is refused before it begins."""
     with socket.socket() as taken:
@@ -92,6 +94,7 @@ def test_port_in_use_prints_a_one_line_error_and_exits_with_1() -> None:
     assert complaints == f"minikafka up: {said}. {owned_here(port)}\n"
 
 
+@pytest.mark.long
 def test_rejected_topic_prints_a_one_line_error_and_exits_with_1() -> None:
     with up("--port", "0", "--brokers", "1", "--topic", "orders:1:2") as process:
         output, complaints = process.communicate()
@@ -100,6 +103,7 @@ def test_rejected_topic_prints_a_one_line_error_and_exits_with_1() -> None:
     assert complaints.count("\n") == 1
 
 
+@pytest.mark.long
 def test_up_prints_the_http_api_url_on_its_second_line() -> None:
     """It answers there, at once; after a signal the port is free and nothing was complained of."""
     with up("--port", "0", "--brokers", "1", "--http-port", "0") as process:
@@ -117,6 +121,7 @@ def test_up_prints_the_http_api_url_on_its_second_line() -> None:
             socket.create_connection(each)
 
 
+@pytest.mark.long
 def test_up_fails_if_an_explicitly_requested_http_port_is_in_use() -> None:
     with socket.socket() as taken:
         taken.bind(("127.0.0.1", 0))
@@ -143,6 +148,7 @@ def test_default_http_port_falls_back_to_a_free_one() -> None:
     assert sum(text.startswith(note) for text in complaints) == len(others) >= 1
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("arguments", "advertised"),
     [(("--host", "0.0.0.0"), "localhost"), (("--host", "0.0.0.0", "--advertised-host", "kafka.test"), "kafka.test")],
@@ -184,6 +190,7 @@ def test_import_that_fails_has_exit_code_1(
     assert capsys.readouterr().err.startswith(reason)
 
 
+@pytest.mark.long
 @pytest.mark.skipif(sys.platform != "linux", reason="limits another process's memory")
 def test_out_of_memory_prints_a_one_line_error_and_exits_with_1() -> None:
     """A request that does not fit into memory; otherwise each one would print a traceback."""

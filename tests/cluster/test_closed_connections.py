@@ -38,6 +38,7 @@ def send_until_closed(cluster: Cluster, data: bytes) -> None:
             pass
 
 
+@pytest.mark.wide
 @pytest.mark.parametrize(
     ("options", "data", "api", "reason"),
     [

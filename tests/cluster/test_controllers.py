@@ -30,6 +30,7 @@ def test_dedicated_controllers_vote_but_are_not_brokers(run):
     run(body, brokers=2, controllers=3)
 
 
+@pytest.mark.wide
 @pytest.mark.parametrize("victim", [None, 1, 3])
 def test_cluster_with_a_dedicated_controller_is_restored(victim):
     with Cluster(2, controllers=1) as kafka:
@@ -71,6 +72,7 @@ def test_impossible_number_of_controllers_is_refused(options):
         AsyncCluster(**options)
 
 
+@pytest.mark.wide
 @in_both
 def test_timeout_names_the_missing_voter_and_its_advice_works(run):
     async def body(kafka):
@@ -84,6 +86,7 @@ def test_timeout_names_the_missing_voter_and_its_advice_works(run):
     run(body, brokers=2)
 
 
+@pytest.mark.wide
 @in_both
 def test_lost_vote_is_reported_until_it_is_restored(run):
     async def body(kafka):
@@ -101,6 +104,7 @@ def test_lost_vote_is_reported_until_it_is_restored(run):
     run(body)
 
 
+@pytest.mark.wide
 @in_both
 def test_voters_that_are_cut_off_are_reported(run):
     async def body(kafka):
@@ -133,6 +137,7 @@ def test_paused_controller_fences_no_broker(run):
     run(body, brokers=2, config={"broker.session.timeout.ms": 600, "broker.heartbeat.interval.ms": 200})
 
 
+@pytest.mark.wide
 @pytest.mark.parametrize("brokers", [1, 5])
 def test_restart_returns_when_the_broker_accepts_connections(brokers):
     with Cluster(brokers) as kafka:

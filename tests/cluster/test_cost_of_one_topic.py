@@ -220,6 +220,7 @@ async def test_methods_and_routes_do_not_read_other_topics_and_groups():
         assert not {name: (many[name], limit) for name, limit in limits.items()}
 
 
+@pytest.mark.long
 async def test_restoring_a_snapshot_does_not_reload_untouched_groups():
     async def costs_beside(count):
         for number in range(count):

@@ -17,6 +17,7 @@ def changed(config: BrokerConfig) -> set[str]:
     return {name for name, text in KAFKAS.items() if config.get_text(name) != text} - {"broker.id"}
 
 
+@pytest.mark.long
 def test_cluster_with_defaults_set_to_kafka_uses_apache_kafkas_default_broker_configs() -> None:
     """Only the given config differs, in a cluster and in a simulation."""
     given = {"num.partitions": 2}

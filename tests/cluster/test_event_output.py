@@ -53,6 +53,7 @@ def test_log_level_adds_events_to_stderr_and_leaves_stdout_alone():
     assert "was created" not in info.stderr
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("command", [["up", "--port", "0"], ["broker", "--node-id", "1", "--voters", "1@127.0.0.1:0"]])
 def test_unknown_log_level_is_rejected(command):
     arguments = [sys.executable, "-m", "minikafka", *command, "--log-level", "loud"]

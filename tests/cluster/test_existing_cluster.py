@@ -163,6 +163,7 @@ def test_kafka_command_config_connects_to_a_secured_cluster(pytester: pytest.Pyt
         result.stdout.fnmatch_lines(["*name a file with the settings*--kafka-command-config*"])
 
 
+@pytest.mark.long
 def test_in_process_pytester_run_leaves_its_imports_but_not_its_tests_in_sys_modules(pytester: pytest.Pytester) -> None:
     """Later tests would otherwise get a second copy of each."""
     pytester.makepyfile(test_it="import sched\ndef test_it(): pass")

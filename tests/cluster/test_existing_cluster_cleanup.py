@@ -40,6 +40,7 @@ def use_two_topics_and_groups(kafka: Cluster, existing: ExistingCluster) -> None
         commit_offset(kafka, f"reads-{name}", name, 0)
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("api", "error", "times", "groups_left"),
     [
@@ -59,6 +60,7 @@ def test_topics_are_deleted_whatever_happens_to_the_groups(kafka, existing, log,
     assert len(kafka.groups()) == groups_left
 
 
+@pytest.mark.long
 def test_group_that_is_busy_for_a_moment_is_deleted(kafka, existing):
     with existing.clean_up_after_test():
         use_two_topics_and_groups(kafka, existing)
@@ -73,6 +75,7 @@ def test_topic_that_cannot_be_deleted_is_noted_and_keeps_no_other_topic_alive(ka
     assert topics_of(kafka) == list(log.left) == ["a"]
 
 
+@pytest.mark.wide
 @pytest.mark.parametrize(("returns", "left"), [(1, []), (100, ["orders"])])
 def test_topic_that_returns_is_deleted_again_or_noted_as_left_over(kafka, existing, log, monkeypatch, returns, left):
     """A late request of a closed consumer creates it once; an open consumer does so every time."""
@@ -91,6 +94,7 @@ def test_topic_that_returns_is_deleted_again_or_noted_as_left_over(kafka, existi
     assert topics_of(kafka) == list(log.left) == left
 
 
+@pytest.mark.long
 def test_topic_of_another_program_stays_although_the_test_names_a_group_like_it(kafka, existing):
     with pytest.warns(UserWarning, match="are not deleted: billing;"), existing.clean_up_after_test():  # noqa: PT031
         kafka.create_topic("billing")

@@ -69,6 +69,7 @@ async def test_unflushed_records_survive_a_kill_but_not_a_power_loss(transport: 
             assert (kept > 0) == (mode == "kill")
 
 
+@pytest.mark.long
 @both
 async def test_flushed_records_survive_a_power_loss_of_all_brokers(transport: Transport) -> None:
     """`flush.messages=1` keeps what Kafka's default loses if all replicas lose power at once."""
@@ -132,6 +133,7 @@ async def test_kill_resets_connections_but_power_loss_leaves_them_hanging() -> N
         second.close()
 
 
+@pytest.mark.wide
 @both
 async def test_paused_broker_responds_only_after_it_resumes(transport: Transport) -> None:
     async with cluster_of(transport) as cluster:

@@ -32,6 +32,7 @@ def test_removed_records_are_freed_without_the_garbage_collector(restores):
             gc.enable()
 
 
+@pytest.mark.wide
 @pytest.mark.client
 @pytest.mark.parametrize("security", [None, "sasl_ssl"])
 def test_closed_connections_are_freed_without_the_garbage_collector(security):

@@ -195,6 +195,7 @@ async def broker_state(api: Api, broker: int) -> str:
     return state
 
 
+@pytest.mark.wide
 @pytest.mark.parametrize(
     ("way_out", "down", "way_in"),
     [

@@ -51,6 +51,7 @@ async def take_offline(cluster: AsyncCluster, leader: int, successor: int) -> No
     await cluster.restart(successor)
 
 
+@pytest.mark.wide
 @pytest.mark.parametrize("fault", ["stop", "kill", "power", "replace_disk"])
 @pytest.mark.parametrize("has_files", [False, pytest.param(True, marks=pytest.mark.long)])
 async def test_broker_that_is_down_shows_the_log_that_it_opens_at_its_restart(

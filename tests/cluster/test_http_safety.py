@@ -164,6 +164,7 @@ async def test_malformed_http_gets_400_and_is_neither_echoed_nor_logged(
     assert capfd.readouterr() == ("", "")
 
 
+@pytest.mark.wide
 @pytest.mark.parametrize(
     ("line", "status"),
     [

@@ -181,6 +181,7 @@ async def test_invalid_search_request_is_refused() -> None:
             assert (await api.post(PATH, body)).status == 404
 
 
+@pytest.mark.long
 async def test_searching_a_large_batch_does_not_block_the_brokers(monkeypatch: pytest.MonkeyPatch) -> None:
     """No turn of the event loop parses or compares more than a few hundred records."""
     from minikafka.core.records import record_parser

@@ -47,6 +47,7 @@ def files(folder: Path) -> dict[str, tuple[int, bytes]]:
     }
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(("copy", "brokers"), [(RUNNING, 3), (CLEAN, 1), (CLEAN, 5)])
 async def test_import_preserves_records_configs_and_offsets(data: Path, copy: str, brokers: int) -> None:
     before = files(data)
@@ -144,6 +145,7 @@ async def test_import_tolerates_the_unfinished_files_of_a_running_broker(
     assert "has an incomplete end: the last 70 bytes, from offset 51 on, are left out" in caplog.text
 
 
+@pytest.mark.wide
 @pytest.mark.parametrize("written", [0, 12, 70], ids=["idle", "in a header", "in a batch"])
 async def test_import_accepts_trailing_zeros_of_a_preallocated_segment(data: Path, written: int) -> None:
     """With `log.preallocate`, zeros fill the active segment; zeros before a batch are damage."""

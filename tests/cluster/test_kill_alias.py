@@ -19,6 +19,7 @@ WAYS = {
 }
 
 
+@pytest.mark.wide
 @pytest.mark.parametrize("way", WAYS)
 def test_kill_crashes_a_broker(way):
     seen = []
@@ -37,6 +38,7 @@ async def test_kill_crashes_a_broker_of_an_async_cluster():
         assert seen == [Crash(4), Crash(5)]
 
 
+@pytest.mark.long
 def test_simulation_has_the_same_events_with_either_name():
     def run_with(name):
         async def scenario(s):

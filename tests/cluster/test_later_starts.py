@@ -104,6 +104,7 @@ def test_order_of_registrations_at_a_start_causes_no_unclean_election(tmp_path, 
     assert values(tmp_path, config=UNCLEAN) == [b"a"]
 
 
+@pytest.mark.long
 def test_topic_survives_when_two_of_three_voters_restart_with_stale_metadata(tmp_path):
     """Only broker 3 still knows the topic."""
     data = tmp_path / "data"
@@ -149,6 +150,7 @@ def test_start_without_the_metadata_log_fails_until_the_log_is_restored(tmp_path
     assert values(data, 2) == [b"a"]
 
 
+@pytest.mark.wide
 @posix
 @pytest.mark.parametrize("moved", ["broker-1", "broker-1/orders-0", f"broker-1/orders-0/{0:020}.log"])
 def test_topic_stored_behind_a_symlink_can_be_read_deleted_and_recreated(tmp_path, moved):
@@ -168,6 +170,7 @@ def test_topic_stored_behind_a_symlink_can_be_read_deleted_and_recreated(tmp_pat
     assert values(data, 1) == [b"b"]
 
 
+@pytest.mark.long
 @posix
 @pytest.mark.parametrize("target", ["broker-2/orders-0", "nowhere"])
 def test_unusable_symlink_prevents_startup_until_it_is_removed(tmp_path, target):
@@ -207,6 +210,7 @@ def test_restart_warns_about_options_that_stored_data_overrides(tmp_path, caplog
     assert "__consumer_offsets was created with 5" in note
 
 
+@pytest.mark.long
 def test_restart_after_ten_days_logs_the_retention_configs_that_keep_records_and_offsets(tmp_path, caplog, monkeypatch):
     """The test passes the configs that the notes name, and lets the brokers check often."""
 

@@ -88,6 +88,7 @@ def test_wait_for_records_raises_at_once_if_its_filter_is_invalid_or_fails(any_c
         any_cluster.wait_for_records("orders", 1, where=lambda record: 1 / record.offset)
 
 
+@pytest.mark.wide
 @pytest.mark.parametrize("where", [None, lambda record: False])
 def test_timeout_shows_the_last_records_shortened_and_escaped(any_cluster: Cluster, where: Any) -> None:
     any_cluster.produce("orders", ["hidden", "old"])

@@ -124,6 +124,7 @@ async def test_restore_rolls_back_voter_and_disk_changes() -> None:
         await cluster.create_topic("orders")
 
 
+@pytest.mark.long
 async def test_broker_restarting_during_a_snapshot_rejoins_the_isr_after_the_restore() -> None:
     """It has lost records, and the controller has not registered it again yet."""
     async with AsyncCluster(brokers=3, config={"min.insync.replicas": 2}) as cluster:

@@ -54,6 +54,7 @@ def test_buffered_requests_share_a_round():
         assert count_rounds(kafka, client, [produce()] * 40) <= 5
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("obstacle", ["tcp", "rule", "quota", "follower link", "client link"])
 def test_each_request_has_its_own_round_if_a_client_could_tell(obstacle):
     transport = "tcp" if obstacle == "tcp" else "memory"
@@ -67,6 +68,7 @@ def test_each_request_has_its_own_round_if_a_client_could_tell(obstacle):
         assert count_rounds(kafka, client, [produce()] * 20) == 20
 
 
+@pytest.mark.wide
 @pytest.mark.parametrize("fault", ["pause", "isolate", "crash", "power_off"])
 def test_leader_appends_only_one_request_after_a_follower_has_failed(fault):
     config = {"broker.session.timeout.ms": 600_000}
@@ -82,6 +84,7 @@ def test_leader_appends_only_one_request_after_a_follower_has_failed(fault):
         assert leader_end() == before + 1
 
 
+@pytest.mark.long
 def test_event_loop_never_sees_a_round_that_has_not_ended():
     """A fault is a callback of the loop, too. Small fetches make a round take many steps."""
     with Cluster(config={"replica.fetch.max.bytes": 1}) as kafka, connect(kafka) as client:
@@ -93,6 +96,7 @@ def test_event_loop_never_sees_a_round_that_has_not_ended():
             assert leader.log_end_offset <= committed + 1
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("seed", range(4))
 def test_responses_and_request_log_equal_those_of_serial_requests(seed):
     """The requests include duplicates, gaps and errors, and the last one closes the connection."""

@@ -26,6 +26,7 @@ def values(cluster: Cluster, topic: str) -> list[bytes | None]:
     return [each.value for each in cluster.records(topic)]
 
 
+@pytest.mark.long
 def test_reopened_cluster_keeps_its_topics_and_brokers(tmp_path: Path) -> None:
     """A stored cluster keeps its data, and reuses no topic or broker id with the same seed."""
     with Cluster(data=tmp_path, seed=1) as first:
@@ -112,6 +113,7 @@ def test_broker_halts_if_its_disk_fails(
         cluster.wait_in_sync(timeout=60)
 
 
+@pytest.mark.long
 def test_imported_data_and_certificate_authority_survive_a_restart(tmp_path: Path) -> None:
     unpack_kafka_data(tmp_path)
     seen = []
@@ -155,6 +157,7 @@ def test_input_file_is_loaded_again_on_restart_only_if_its_first_load_was_unfini
     assert "began with broker 1" in capfd.readouterr().err
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("advice", ["restore cluster.json", "restore broker-2", "empty broker-2"])
 def test_repairing_a_data_folder_as_the_startup_error_suggests_loses_no_record(tmp_path, advice):
     """The backup is older than the last record, which at least two replicas have."""
@@ -178,6 +181,7 @@ def test_repairing_a_data_folder_as_the_startup_error_suggests_loses_no_record(t
         assert [record.value for record in records] == [b"old", b"new"]
 
 
+@pytest.mark.wide
 @pytest.mark.parametrize("is_first_start", [True, False])
 @pytest.mark.parametrize("broker", ["broker-1", "broker-3"])
 def test_start_fails_with_the_reason_of_a_broker_that_halts(

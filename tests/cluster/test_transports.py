@@ -53,6 +53,7 @@ async def delete_records(cluster: AsyncCluster, offset: int) -> int:
     return int(told.low_watermark)
 
 
+@pytest.mark.wide
 @both
 async def test_topic_lifecycle_works_on_each_transport(transport: Transport) -> None:
     config = {"replica.fetch.wait.max.ms": 20}
@@ -108,6 +109,7 @@ async def test_deleting_a_topic_fails_a_pending_produce_at_once(transport: Trans
         await deleting
 
 
+@pytest.mark.wide
 @both
 @pytest.mark.parametrize("alone", [1, 2])
 async def test_cluster_with_cut_links_closes_at_once(transport: Transport, alone: int) -> None:
@@ -124,6 +126,7 @@ async def test_cluster_with_cut_links_closes_at_once(transport: Transport, alone
     assert hidden_tasks(asyncio.get_running_loop()) == []
 
 
+@pytest.mark.wide
 @pytest.mark.parametrize("turns", range(4, 12))
 async def test_cancelled_restart_leaves_no_listener_behind(turns: int) -> None:
     def listeners() -> set[object]:

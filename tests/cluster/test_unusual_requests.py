@@ -22,6 +22,7 @@ def test_names_and_configs_can_be_subclasses() -> None:
         assert [record.value for record in kafka.records("orders")] == [b"tea"]
 
 
+@pytest.mark.long
 def test_broker_without_a_quorum_does_not_deny_a_topic() -> None:
     with Cluster(3) as kafka:
         kafka.create_topic("orders")

@@ -44,6 +44,7 @@ def observer(request, kafka):
         yield kafka
 
 
+@pytest.mark.long
 @pytest.mark.kafka(topics=["orders"])
 async def test_wait_for_records_reads_each_batch_once(kafka, observer, reads):
     def write():
@@ -91,6 +92,7 @@ def test_wait_until_predicate_sees_the_new_records_of_a_recreated_topic(kafka):
     assert seen == [b"0", b"1"]
 
 
+@pytest.mark.wide
 @pytest.mark.kafka(topics=["orders"])
 def test_wait_consumed_reads_only_unconsumed_records_and_each_only_once(kafka, observer, reads, monkeypatch):
     for number in range(20):
@@ -103,6 +105,7 @@ def test_wait_consumed_reads_only_unconsumed_records_and_each_only_once(kafka, o
     assert reads == Counter([18, 19])
 
 
+@pytest.mark.wide
 @pytest.mark.kafka(topics=["orders"])
 def test_wait_for_records_times_out_without_reading_all_of_a_large_topic(kafka, observer, reads):
     kafka.produce("orders", [bytes(log_progress.CHECK_BYTES_MAX // 3)] * 20)
@@ -112,6 +115,7 @@ def test_wait_for_records_times_out_without_reading_all_of_a_large_topic(kafka, 
     assert len(observer.wait_for_records("orders", 20, timeout=PATIENCE_S)) == 20
 
 
+@pytest.mark.long
 @pytest.mark.kafka(topics=["orders"])
 async def test_wait_consumed_and_wait_for_records_ignore_transaction_markers_and_aborted_records(kafka, observer):
     large = bytes(600_000)  # a read returns one such batch, so it splits the transactions
@@ -158,6 +162,7 @@ async def test_http_wait_ends_when_its_client_leaves(monkeypatch):
         await cluster.wait_until(handler.done, PATIENCE_S)
 
 
+@pytest.mark.wide
 @pytest.mark.kafka(topics=["orders"], config={"broker.session.timeout.ms": 600_000})
 def test_lag_and_record_count_are_unknown_while_the_leader_is_down(kafka, observer):
     kafka.produce("orders", [b"a", b"b"])
@@ -184,6 +189,7 @@ def test_groups_of_a_crashed_coordinator_are_not_reported_as_absent(kafka):
     assert "groups may be missing" in kafka.summary()
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("had_group", [False, True])
 @pytest.mark.kafka(topics=["orders"])
 def test_groups_are_listed_throughout_the_failover_of_a_broker_without_groups(kafka, had_group):

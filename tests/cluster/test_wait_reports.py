@@ -64,6 +64,7 @@ def test_own_failure(before):
 """
 
 
+@pytest.mark.wide
 @pytest.mark.parametrize("style", ["short", "long"])
 def test_timeout_shows_the_state_once_and_no_frame_of_minikafka(pytester, style):
     pytester.makepyfile(TIMEOUTS)
@@ -86,11 +87,13 @@ def test_closing_summary_names_a_wait_with_a_doubt(pytester, workers):
     )
 
 
+@pytest.mark.long
 def test_doubt_is_no_python_warning(pytester):
     pytester.makepyfile(PHASES)
     pytester.runpytest_inprocess(*OPTIONS, "-Werror", "-k", "not own_failure").assert_outcomes(passed=4, warnings=0)
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("workers", ["0", pytest.param("1", marks=pytest.mark.long)])
 def test_kafka_strict_fails_a_test_for_a_doubt_in_any_phase(pytester, workers):
     pytester.makepyfile(PHASES)
@@ -102,6 +105,7 @@ def test_kafka_strict_fails_a_test_for_a_doubt_in_any_phase(pytester, workers):
     )
 
 
+@pytest.mark.long
 def test_doubt_says_that_the_reset_undoes_a_wider_fixture_which_was_set_up_during_an_outage(pytester):
     pytester.makepyfile("""
         import pytest

@@ -88,6 +88,7 @@ def check_outcome(name, mode, packet_filter=None):
     MODES[mode](play, Layout(1))
 
 
+@pytest.mark.wide
 @pytest.mark.parametrize("name", OUTCOMES)
 def test_link_on_sockets_has_the_outcome_of_a_packet_filter(name):
     if name == "kill" and IS_WINDOWS:
@@ -95,6 +96,7 @@ def test_link_on_sockets_has_the_outcome_of_a_packet_filter(name):
     check_outcome(name, "fixture")
 
 
+@pytest.mark.wide
 @pytest.mark.parametrize("name", [name for name in OUTCOMES if name != "kill"])
 def test_simulated_link_has_the_outcome_of_a_packet_filter(name):
     """A simulated host has no real process to kill, and closes its sockets in the same way if it crashes."""

@@ -132,6 +132,7 @@ def all_runs():
                 yield pytest.param(mode, layout, scenario, fault, id=name, marks=() if is_quick else marks)
 
 
+@pytest.mark.wide
 @pytest.mark.parametrize(("mode", "layout", "scenario", "fault"), list(all_runs()))
 def test_fault_leaves_each_event_once_with_its_reason(mode, layout, scenario, fault, tmp_path, monkeypatch):
     log_file = tmp_path / "brokers.log"

@@ -94,6 +94,7 @@ def all_runs():
     yield from runs_of("retry", scenario, [Layout(3, 1)], ["kill"], needs="isolate")
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(("mode", "layout", "scenario", "arguments"), list(all_runs()))
 def test_fault_has_the_outcome_that_it_has_on_kafka(mode, layout, scenario, arguments):
     async def play(nodes):

@@ -37,6 +37,7 @@ async def write_after_failover(client, producer):
     await eventually(is_written, "the new coordinator has begun the transaction")
 
 
+@pytest.mark.long
 def test_retry_does_not_wait_for_an_attempt_that_is_stuck_at_the_frozen_coordinator():
     async def play(nodes):
         client, _, producer = await freeze_coordinator(nodes)

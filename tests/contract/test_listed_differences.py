@@ -126,6 +126,7 @@ def test_apache_kafka_has_the_listed_outcome(name):
     assert run_on_kafka(difference.scenario, difference.config) == difference.on_kafka
 
 
+@pytest.mark.wide
 @pytest.mark.slow
 @pytest.mark.parametrize("name", DIFFERENCES)
 def test_brokers_without_shortcuts_have_the_listed_outcome(name):

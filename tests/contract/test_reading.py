@@ -98,6 +98,7 @@ def test_overview_has_the_same_brokers_and_topics(kafka, reader):
     assert reader.overview(with_topics=False).topics == {}
 
 
+@pytest.mark.wide
 def test_records_are_the_same_at_both_isolation_levels(kafka, reader):
     producer = Producer({"bootstrap.servers": kafka.bootstrap_servers, "transactional.id": "shop"})
     producer.init_transactions(PATIENCE_S)
@@ -112,6 +113,7 @@ def test_records_are_the_same_at_both_isolation_levels(kafka, reader):
     assert reader.client().list_offsets("orders", 0).offset == 2
 
 
+@pytest.mark.wide
 @pytest.mark.parametrize("protocol", ["classic", "consumer"])
 def test_group_has_the_same_members_and_offsets(kafka, reader, protocol):
     assert reader.groups() == []

@@ -72,6 +72,7 @@ def test_apache_kafka_has_the_listed_outcomes(version):
         assert asyncio.run(observe_rules(kafka.bootstrap_servers, kafka)) == OUTCOMES[version]
 
 
+@pytest.mark.wide
 @pytest.mark.slow
 @pytest.mark.parametrize("version", OUTCOMES)
 def test_emulated_release_has_the_outcomes_of_apache_kafka(version):
@@ -86,7 +87,7 @@ def test_cluster_with_zookeeper_elects_as_soon_as_unclean_elections_are_enabled(
     assert seen["unclean election when the config is set"]
 
 
-@pytest.mark.slow
+@pytest.mark.long
 def test_invariants_permit_the_loss_of_the_last_replicas_disk_without_elr():
     async def scenario(s):
         client = Requests(s.bootstrap_servers, 2)

@@ -52,13 +52,14 @@ def test_apache_kafka_has_the_listed_outcomes(scenario):
     assert run_on_kafka(scenario, CONFIG) == ON_KAFKA[scenario]
 
 
+@pytest.mark.wide
 @pytest.mark.slow
 @each_scenario
 def test_brokers_without_shortcuts_have_the_outcomes_of_apache_kafka(scenario):
     assert simulate(scenario, CONFIG) == ON_KAFKA[scenario]
 
 
-@pytest.mark.slow
+@pytest.mark.long
 @each_scenario
 def test_brokers_with_shortcuts_remember_more_and_release_records_sooner(scenario):
     assert simulate(scenario, CONFIG | {"shortcuts.enable": True}) == WITH_SHORTCUTS[scenario]

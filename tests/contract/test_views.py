@@ -218,6 +218,7 @@ SETUPS = [Setup(*values) for values in product((Cluster, AsyncCluster), ("memory
 GATE = [Setup(AsyncCluster, "memory", 1, 0), pytest.param(Setup(Cluster, "tcp", 1, 20), marks=pytest.mark.long)]
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("setup", GATE, ids=str)
 async def test_readers_include_each_change_at_once(setup):
     await cross_changes_with_readers(setup, [0])
@@ -270,6 +271,7 @@ async def lose_with_acks_1(kafka, clients):
     await result_of(kafka.wait_until(lambda: kafka.leader(TOPIC, 0) in followers, PATIENCE_S))
 
 
+@pytest.mark.wide
 @pytest.mark.parametrize("lose", [lose_by_unclean_election, lose_by_power_cut, lose_with_acks_1])
 @pytest.mark.parametrize("cluster_class", [AsyncCluster, pytest.param(Cluster, marks=pytest.mark.long)])
 async def test_readers_show_a_real_loss(cluster_class, lose):

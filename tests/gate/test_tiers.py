@@ -43,6 +43,13 @@ def test_folder_and_marker_put_each_non_nightly_test_in_exactly_one_tier(project
     assert len(passed(project, "-m", "nightly")) == 4
 
 
+def test_only_the_first_case_of_a_wide_test_stays_in_its_tier(project):
+    marks = "@pytest.mark.wide\n@pytest.mark.parametrize('y', 'cd')\n@pytest.mark.parametrize('x', 'ab')"
+    plant(project.path, "tests/unit/test_wide.py", f"import pytest\n{marks}\ndef test_wide(x, y): pass")
+    assert passed(project, "--tier", "quick") == {"unit wide[a-c]"}
+    assert passed(project, "--tier", "long") == {"unit wide[a-d]", "unit wide[b-c]", "unit wide[b-d]"}
+
+
 def test_files_of_other_tiers_are_not_imported(project):
     """This keeps the collection of each tier short."""
     plant(project.path, "tests/unit/test_broken.py", "raise ImportError")

@@ -39,7 +39,7 @@ def test_recording_does_not_start_while_other_work_uses_the_cores():
         require_idle_machine(usage_of_runs(30))
 
 
-@pytest.mark.realtime
+@pytest.mark.long
 def test_process_of_a_run_counts_as_own_work_once_it_has_ended():
     before = read_usage()
     subprocess.run([sys.executable, "-c", "import time\nwhile time.process_time() < 0.5: pass"], check=True)

@@ -108,6 +108,7 @@ def outcome(scenario, brokers=3, **options):
     return result.value
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("file", "verb"),
     [
@@ -133,6 +134,7 @@ def test_following_the_advice_for_a_damaged_checkpoint_or_metadata_file_keeps_al
     assert outcome(scenario) == VALUES
 
 
+@pytest.mark.long
 def test_broker_starts_after_a_segment_of_another_log_is_removed_as_its_error_advises():
     """Its offsets are too far from the log's to be a hole."""
 
@@ -146,6 +148,7 @@ def test_broker_starts_after_a_segment_of_another_log_is_removed_as_its_error_ad
     assert outcome(scenario) == VALUES
 
 
+@pytest.mark.long
 def test_moving_a_damaged_metadata_log_away_keeps_all_records():
 
     async def scenario(s):

@@ -261,6 +261,7 @@ def test_voter_with_a_wiped_disk_does_not_help_elect_a_controller_with_stale_met
     assert outcome(scenario, **options) == [b"a"]
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("compares", [True, False])
 def test_electing_a_wiped_replica_loses_records_only_if_replica_comparison_is_disabled(compares):
     """The empty broker is elected and stopped before the other replica returns."""
@@ -284,6 +285,7 @@ def test_electing_a_wiped_replica_loses_records_only_if_replica_comparison_is_di
     assert outcome(scenario, voters=1, config={"replica.comparison.enable": compares}) == compares
 
 
+@pytest.mark.long
 def test_quorum_recovers_when_two_of_three_voters_start_with_empty_disks():
 
     async def scenario(s):

@@ -66,6 +66,7 @@ async def request_unclean_election(s):
     await s.sleep(1)
 
 
+@pytest.mark.wide
 @with_and_without_elr
 @pytest.mark.parametrize("choice", ["config", "request"])
 @pytest.mark.parametrize("then", ["runs", "stops", "is killed"])
@@ -90,6 +91,7 @@ def test_records_that_an_unclean_election_dropped_never_return(release, choice, 
     run(scenario, [2, 3], UNCLEAN if choice == "config" else None, **release)
 
 
+@pytest.mark.wide
 @with_and_without_elr
 @pytest.mark.parametrize("cure", ["start", "retire", "elect"])
 def test_partition_has_no_leader_while_its_killed_last_replica_waits(caplog, release, cure):
@@ -114,6 +116,7 @@ def test_partition_has_no_leader_while_its_killed_last_replica_waits(caplog, rel
     assert run(scenario, [2, 3], **release) == b"ab"
 
 
+@pytest.mark.wide
 @with_and_without_elr
 @pytest.mark.parametrize("config", [None, UNCLEAN], ids=["stopped", "killed-unclean"])
 def test_last_replica_leads_at_once_if_it_stopped_cleanly_or_may_lose(release, config):
@@ -127,6 +130,7 @@ def test_last_replica_leads_at_once_if_it_stopped_cleanly_or_may_lose(release, c
     assert run(scenario, [2, 3], config, **release) == b"a"
 
 
+@pytest.mark.wide
 @with_and_without_elr
 @pytest.mark.parametrize("min_isr", [1, 2])
 def test_two_in_sync_copies_that_agree_need_no_third(release, min_isr):
@@ -141,6 +145,7 @@ def test_two_in_sync_copies_that_agree_need_no_third(release, min_isr):
     assert run(scenario, [2, 3, 4], {"min.insync.replicas": min_isr}, **release) == b"ab"
 
 
+@pytest.mark.long
 def test_start_of_a_stored_cluster_fails_if_a_comparison_never_ends():
 
     async def scenario(s):
@@ -156,6 +161,7 @@ def test_start_of_a_stored_cluster_fails_if_a_comparison_never_ends():
     assert run(scenario, [2, 3]) == b"a"
 
 
+@pytest.mark.long
 def test_backup_that_agrees_with_a_stale_copy_waits_for_the_in_sync_one():
 
     async def scenario(s):
@@ -173,6 +179,7 @@ def test_backup_that_agrees_with_a_stale_copy_waits_for_the_in_sync_one():
     assert run(scenario, [2, 3, 4]) == b"ab"
 
 
+@pytest.mark.long
 def test_two_empty_directories_do_not_count_as_copies_that_agree():
 
     async def scenario(s):
@@ -188,6 +195,7 @@ def test_two_empty_directories_do_not_count_as_copies_that_agree():
     assert run(scenario, [2, 3, 4]) == b"a"
 
 
+@pytest.mark.wide
 @pytest.mark.parametrize("ending", ["stop", "kill"])
 @pytest.mark.parametrize("mishap", ["backup", "no checkpoints"])
 @pytest.mark.parametrize("offset", [1, 2])

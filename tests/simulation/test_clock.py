@@ -44,6 +44,7 @@ def epochs(s: sim.Simulation) -> list[int]:
     return [each.leader_epoch for each in s.cluster.overview().topics["orders"].partitions]
 
 
+@pytest.mark.wide
 @pytest.mark.parametrize("seed", range(5))
 def test_clock_advance_expires_dead_members_and_old_records_but_keeps_leaders(seed: int) -> None:
 

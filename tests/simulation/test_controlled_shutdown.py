@@ -5,6 +5,8 @@ from __future__ import annotations
 from collections.abc import Callable, Coroutine
 from typing import Any
 
+import pytest
+
 from minikafka.broker.broker import Broker
 from minikafka.core.base.errors import ErrorCode
 from minikafka.core.base.ids import NO_LEADER, TopicPartition
@@ -151,6 +153,7 @@ def test_killed_broker_is_removed_from_the_elr_when_it_registers() -> None:
     ran(scenario, min_isr=2)
 
 
+@pytest.mark.long
 def test_crash_is_unclean_even_if_the_previous_shutdown_was_clean() -> None:
 
     async def scenario(s: Simulation) -> None:

@@ -58,6 +58,7 @@ def outcome(scenario: Any, memory: int | None) -> Any:
     return result.value
 
 
+@pytest.mark.long
 @SMALL_AND_LARGE
 @pytest.mark.parametrize("size", [None, 0, 3000])
 def test_damaged_last_isr_member_is_repaired_from_its_followers(size: int | None, memory: int | None) -> None:
@@ -104,6 +105,7 @@ def test_damage_to_one_partition_log_loses_no_record_of_another_partition(memory
     assert outcome(scenario, memory) == VALUES
 
 
+@pytest.mark.long
 @SMALL_AND_LARGE
 def test_replicas_that_are_all_damaged_repair_each_other(memory: int | None) -> None:
     """Each batch has one good copy."""
@@ -119,6 +121,7 @@ def test_replicas_that_are_all_damaged_repair_each_other(memory: int | None) -> 
     assert outcome(scenario, memory) == VALUES
 
 
+@pytest.mark.wide
 @SMALL_AND_LARGE
 @pytest.mark.parametrize("position", [7, 15, 70])
 def test_corrupt_compacted_log_is_repaired_from_another_replica(position: int, memory: int | None) -> None:
@@ -157,6 +160,7 @@ def test_unrepairable_log_range_is_logged_once_by_leader_and_follower(
     assert [line.partition(":")[0] for line in stuck] == ["broker 2 cannot follow t-0 from offset 8 on"]
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("position", [90, 20], ids=["records", "header"])
 @pytest.mark.parametrize("batches", [(1, 0), (0, 1), (1, 2, 0)])
 def test_adjacent_corrupt_batches_of_different_leader_epochs_are_repaired_from_a_replica(
@@ -188,6 +192,7 @@ def test_adjacent_corrupt_batches_of_different_leader_epochs_are_repaired_from_a
     assert outcome(scenario, None) == VALUES[:4]
 
 
+@pytest.mark.long
 def test_follower_with_a_damaged_range_and_missing_records_rejoins_the_isr() -> None:
     """It starts from the beginning, so no repair of the hole will ever release it."""
 
@@ -224,6 +229,7 @@ def test_follower_logs_the_committed_offsets_that_it_truncates(said: pytest.LogC
     assert "removed the committed offsets 0 to 29 of t-0" in said.text
 
 
+@pytest.mark.long
 def test_broker_without_its_metadata_log_refetches_it_and_keeps_its_records() -> None:
     """The advice for a damaged metadata log must not empty the next leader of a partition."""
 

@@ -97,6 +97,7 @@ async def test_repeated_out_of_order_and_fenced_writes_each_leave_an_event(s):
     ]
 
 
+@pytest.mark.long
 @simulated
 async def test_transaction_that_its_producer_does_not_end_is_aborted_with_a_reason(s):
     producers = []
@@ -141,6 +142,7 @@ async def test_classic_group_names_the_trigger_of_each_rebalance(s):
     ]
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("api", ["ConsumerGroupHeartbeat", "ShareGroupHeartbeat"])
 def test_group_with_heartbeats_names_the_trigger_of_each_rebalance(api):
     async def scenario(s):
@@ -185,6 +187,7 @@ async def test_filter_rejects_a_word_that_no_event_can_have(s):
     assert s.cluster.events.filter(reason="crash") == []
 
 
+@pytest.mark.long
 def test_recording_and_logging_change_no_hash(monkeypatch, caplog):
     async def scenario(s):
         await s.cluster.produce("orders", b"x")

@@ -162,6 +162,7 @@ def test_latency_is_stated_with_the_records_that_it_leaves_out():
     assert "ms, not counting 3 records without an acknowledgement" in run(refusals, seconds=1).sentence
 
 
+@pytest.mark.long
 def test_fault_that_fails_after_the_end_of_the_load_fails_the_run(monkeypatch):
     async def fail_late(self, fault):
         await asyncio.sleep(3)

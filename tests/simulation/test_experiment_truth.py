@@ -140,6 +140,7 @@ faults = [
     assert "unflushed" in {cause.kind for cause in truth.row.causes}
 
 
+@pytest.mark.long
 def test_experiment_accepts_topic_already_exists_after_a_lost_create_topics_response(monkeypatch):
     create_topic = AdminClient.create_topic
 

@@ -36,6 +36,7 @@ def test_forwarded_request_times_out_after_a_minute(cut_s: int) -> None:
     assert result.error is None, result.text()
 
 
+@pytest.mark.long
 def test_failed_producer_id_block_request_fails_all_waiting_callers() -> None:
     """The next caller requests a block again."""
 

@@ -348,6 +348,7 @@ async def test_report_counts_the_connected_clients_that_it_leaves_out(s):
     assert shown + hidden >= shown + connected >= 12 > shown
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("owner", "name", "left"),
     [

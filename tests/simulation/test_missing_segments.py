@@ -47,6 +47,7 @@ def outcome(scenario):
     return result.value
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("policy", ["delete", "compact"])
 @pytest.mark.parametrize("files", [[0], [3], [0, -1], [3, -2, -1]], ids=str)
 def test_follower_refetches_missing_segments(files: list[int], policy: str) -> None:
@@ -60,6 +61,7 @@ def test_follower_refetches_missing_segments(files: list[int], policy: str) -> N
     assert outcome(scenario) == VALUES
 
 
+@pytest.mark.long
 def test_follower_refetches_missing_segments_after_a_second_restart() -> None:
     """Only the first start can compare the log with what it was."""
 
@@ -76,6 +78,7 @@ def test_follower_refetches_missing_segments_after_a_second_restart() -> None:
     assert outcome(scenario) == VALUES
 
 
+@pytest.mark.long
 def test_killed_broker_refetches_its_missing_first_segment_on_restart() -> None:
     """It has no record of a clean shutdown, but the stored log start offset."""
 

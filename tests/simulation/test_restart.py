@@ -15,6 +15,7 @@ KAFKA = {
 """Kafka's defaults."""
 
 
+@pytest.mark.wide
 @pytest.mark.parametrize("order", [(1, 2, 3), (3, 2, 1)])
 def test_killed_cluster_elects_a_controller_on_restart_without_awaiting_a_timeout(order: tuple[int, ...]) -> None:
     """The controller cannot lead again, so its voters need not wait for a timeout."""

@@ -56,6 +56,7 @@ async def scenario(s: Simulation) -> list[Any]:
     return found
 
 
+@pytest.mark.long
 def test_registry_keeps_schema_ids_across_its_restart_and_a_leader_crash() -> None:
     first, second = (run(scenario, seed=3, config=CONFIG, keep_trace=False) for _ in range(2))
     assert first.error is None, first.text()
@@ -63,6 +64,7 @@ def test_registry_keeps_schema_ids_across_its_restart_and_a_leader_crash() -> No
     assert first.hash == second.hash
 
 
+@pytest.mark.wide
 @pytest.mark.parametrize("memory", [None, 0], ids=["read", "unread"])
 @pytest.mark.parametrize("size", [None, 0], ids=["flipped", "emptied"])
 def test_registry_gives_no_id_twice_while_its_topic_is_damaged(size: int | None, memory: int | None) -> None:

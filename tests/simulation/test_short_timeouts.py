@@ -11,6 +11,7 @@ CHANGES = [{}, {}, {"broker.session.timeout.ms": 1000}, {"controller.quorum.fetc
 NIGHTLY_SEEDS = [pytest.param(seed, marks=pytest.mark.nightly) for seed in range(2, 100)]
 
 
+@pytest.mark.wide
 @pytest.mark.parametrize("seed", [0, 1, *NIGHTLY_SEEDS])
 def test_fault_of_the_controller_fences_no_other_broker_whatever_its_duration(seed):
     async def scenario(s):

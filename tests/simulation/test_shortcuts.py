@@ -23,6 +23,7 @@ def outcomes(scenario, **options):
     return values
 
 
+@pytest.mark.long
 def test_unclean_election_waits_for_its_interval_only_without_shortcuts():
     async def scenario(s):
         client = Requests(s.bootstrap_servers)
@@ -40,6 +41,7 @@ def test_unclean_election_waits_for_its_interval_only_without_shortcuts():
     assert kafka_s == pytest.approx(30, abs=1)
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("broker", [2, 3])
 def test_admin_request_waits_for_a_frozen_former_controller(broker):
     """One of the two brokers is the new controller itself."""
@@ -60,6 +62,7 @@ def test_admin_request_waits_for_a_frozen_former_controller(broker):
     assert outcomes(scenario) == [[0, 0, 0], [0, 30, 0]]
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("broker", [1, 2, 3])
 def test_requests_leave_a_former_controller_that_is_still_running(broker):
     async def scenario(s):
@@ -77,6 +80,7 @@ def test_requests_leave_a_former_controller_that_is_still_running(broker):
     assert max(outcomes(scenario)) < 5
 
 
+@pytest.mark.long
 def test_isr_change_waits_for_a_frozen_former_controller():
     async def scenario(s):
         client = Requests(s.bootstrap_servers)
@@ -92,6 +96,7 @@ def test_isr_change_waits_for_a_frozen_former_controller():
     assert outcomes(scenario, brokers=2, controllers=3) == pytest.approx([0, 30], abs=2)
 
 
+@pytest.mark.long
 def test_former_controller_stops_sending_requests_to_itself():
     """Its responses to itself are objects of another class than those from a socket."""
 
@@ -110,6 +115,7 @@ def test_former_controller_stops_sending_requests_to_itself():
     assert outcomes(scenario, brokers=4) == ["NONE", "NONE"]
 
 
+@pytest.mark.long
 def test_voters_wait_for_their_former_leader_after_a_restart():
     async def scenario(s):
         for broker in (1, 2, 3):
@@ -124,6 +130,7 @@ def test_voters_wait_for_their_former_leader_after_a_restart():
     assert quick_s < 2 <= kafka_s
 
 
+@pytest.mark.long
 def test_unregistered_broker_does_not_register_again():
     async def scenario(s):
         client = Requests(s.bootstrap_servers)
@@ -144,6 +151,7 @@ def test_broker_is_fenced_if_its_round_trip_exceeds_the_heartbeat_interval():
     assert outcomes(scenario, brokers=2, config={"broker.heartbeat.interval.ms": 400}) == [2, 1]
 
 
+@pytest.mark.long
 def test_first_lookup_of_a_coordinator_fails():
     async def scenario(s):
         client = Requests(s.bootstrap_servers)
@@ -152,6 +160,7 @@ def test_first_lookup_of_a_coordinator_fails():
     assert outcomes(scenario, brokers=1) == ["NONE", "COORDINATOR_NOT_AVAILABLE"]
 
 
+@pytest.mark.long
 def test_new_group_coordinator_below_min_isr_serves_offsets_but_fails_heartbeats():
     async def scenario(s):
         client = Requests(s.bootstrap_servers)
@@ -178,6 +187,7 @@ def test_new_group_coordinator_below_min_isr_serves_offsets_but_fails_heartbeats
     ]
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(("has_other_producer", "kafka_s"), [(False, 33), (True, 6)])
 def test_refused_completion_waits_for_other_markers_or_the_timeout(has_other_producer, kafka_s):
     async def commit(client, producer):
@@ -204,6 +214,7 @@ def test_refused_completion_waits_for_other_markers_or_the_timeout(has_other_pro
     assert outcomes(scenario, brokers=2, config=config) == pytest.approx([4, kafka_s], abs=1.5)
 
 
+@pytest.mark.long
 def test_removed_replica_stays_eligible_and_can_lose_records_if_it_is_added_again():
     """The invariants must permit this loss, which follows from Kafka's rule for the ELR."""
 

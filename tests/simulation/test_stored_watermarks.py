@@ -11,6 +11,7 @@ from minikafka.sim.scenario import run
 INTERVAL = "replica.high.watermark.checkpoint.interval.ms"
 
 
+@pytest.mark.wide
 @pytest.mark.parametrize(
     ("config", "is_damaged", "readable"), [({}, False, 10), ({INTERVAL: 600_000}, False, 0), ({}, True, 0)]
 )

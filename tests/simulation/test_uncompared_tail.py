@@ -5,6 +5,7 @@ import pytest
 from minikafka.sim.scenario import run
 
 
+@pytest.mark.wide
 @pytest.mark.parametrize("unreplicated", [1, 2, 3], ids=["below", "at", "above"])
 def test_diverged_former_leader_rejoins_the_isr_after_delete_records_on_the_new_leader(unreplicated):
     """The simulator's invariants compare the logs when the leader expands the ISR."""

@@ -44,6 +44,7 @@ def consumer(s, *topics, **settings):
     return AIOKafkaConsumer(*topics, bootstrap_servers=s.cluster.bootstrap_servers, **defaults | settings)
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("first", range(0, 30, 10))
 def test_no_wait_ends_too_early_or_too_late(first):
     assert {seed: wrong for seed in range(first, first + 10) if (wrong := wrong_verdicts(seed))} == {}
@@ -54,6 +55,7 @@ def test_partition_does_not_count_because_another_group_reads_it_with_the_same_c
     assert [verdict for verdict in judge(run_seed(2933, sockets=False)) if verdict.fault] == []
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("bug", SEED_THAT_FINDS)
 def test_judge_finds_a_planted_bug(bug, monkeypatch):
     assert not wrong_verdicts(SEED_THAT_FINDS[bug])

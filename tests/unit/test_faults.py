@@ -68,6 +68,7 @@ def test_each_fault_has_a_unique_name_and_a_description():
     assert all("__str__" in vars(kind) for kind in KINDS)
 
 
+@pytest.mark.wide
 @pytest.mark.parametrize("kind", faults.cluster_faults(), ids=lambda kind: kind.name)
 def test_fault_has_the_same_name_in_python_http_and_cli(kind, capsys):
     verb = kind.name.replace("_", "-")
@@ -106,6 +107,7 @@ def test_faults_applied_to_a_cluster_are_published_as_events():
         assert seen == STEPS[:-1]
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("target", ["s", "s.cluster"])
 def test_faults_applied_to_a_simulation_are_published_as_events(target):
     """A simulation and its cluster take the same values."""

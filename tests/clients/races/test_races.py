@@ -50,6 +50,7 @@ def outcomes(race, library, brokers):
     return found
 
 
+@pytest.mark.wide
 @each_race
 @each_library
 def test_client_that_looks_at_once_loses_the_race_and_one_that_polls_succeeds(race, library):
@@ -73,6 +74,7 @@ def test_outcome_is_the_same_in_fifty_runs(race, library, brokers):
     assert [outcomes(race, library, brokers) for _ in range(50)] == [[not is_racy, is_racy, True, is_racy]] * 50
 
 
+@pytest.mark.wide
 @each_race
 def test_no_client_loses_a_race_without_the_switch(race, kafka):
     assert succeeds(race, "confluent-kafka", polling, kafka.bootstrap_servers)
@@ -187,6 +189,7 @@ def test_end_offset_never_goes_back_behind_what_a_client_has_seen(proof, kafka, 
     assert client.stable_offset("orders") == (1 if proof == "fetch" else 2)
 
 
+@pytest.mark.long
 @racing
 def test_group_offsets_of_a_transaction_are_late_and_the_next_transaction_is_not_held_up(kafka, client):
     kafka.coordinator(group="billing")

@@ -121,6 +121,7 @@ async def inject_random_faults(cluster, draws):
     time.sleep(0.02)  # noqa: ASYNC251 - as above, for the end of the cluster
 
 
+@pytest.mark.wide
 @pytest.mark.parametrize(
     "seed", [*range(3), *(pytest.param(seed, marks=pytest.mark.nightly) for seed in range(3, 200))]
 )

@@ -65,6 +65,7 @@ def output_of(code):
     return done.stdout.strip()
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("collections", [20, *[pytest.param(200, marks=pytest.mark.nightly)] * 5])
 def test_finalizers_that_use_the_cluster_end_while_the_brokers_allocate(collections):
     assert output_of(f"COLLECTIONS = {collections}" + FINALIZERS) == str(collections)
@@ -96,6 +97,7 @@ print(set(threads) == {threading.get_ident()})
     assert output_of("from minikafka.cluster.sync import async_cluster_and_thread_of" + code) == "True"
 
 
+@pytest.mark.long
 def test_finalizer_with_a_blocking_client_is_named_as_blocking_an_async_cluster(tmp_path):
     code = """
 from confluent_kafka import Producer
@@ -122,6 +124,7 @@ asyncio.run(main())
     )
 
 
+@pytest.mark.long
 def test_main_thread_collects_young_and_old_garbage_if_only_the_brokers_allocate():
     code = """
 with Cluster(brokers=1) as cluster:
@@ -165,6 +168,7 @@ with Cluster(brokers=1) as cluster:
     assert output_of(code).split() == ["True", "False"]
 
 
+@pytest.mark.long
 def test_collections_in_the_applications_thread_run_no_code_of_ours():
     code = """
 with Cluster(brokers=1):
@@ -208,6 +212,7 @@ with Cluster(brokers=1, topics=["orders"]) as cluster:
     assert output_of(code) == "True True"
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("turn_off", ["gc.disable()", "gc.set_threshold(0)"])
 def test_nothing_is_collected_while_the_application_has_turned_collections_off(turn_off):
     code = f"""
@@ -222,6 +227,7 @@ print(garbage() is not None, gc.isenabled() and gc.get_threshold()[0] > 0)
     assert output_of(code) == "True False"
 
 
+@pytest.mark.long
 def test_application_sees_its_own_settings_and_nothing_stays_changed_after_the_last_cluster():
     code = """
 def state():
@@ -247,6 +253,7 @@ print(gc.get_threshold()[:2], state() == before)
     assert output_of(code).splitlines() == ["(500, 7) True", "(900, 8)", "(901, 8) True"]
 
 
+@pytest.mark.long
 def test_collections_do_not_disturb_a_thread_that_builds_tuples():
     """A tuple can be resized only while nothing else refers to it, such as the result of `gc.get_objects`."""
     code = """

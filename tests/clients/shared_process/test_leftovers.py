@@ -71,6 +71,7 @@ def seconds_to_close_after_the_test(options, fault="no fault", **settings):
     return time.monotonic() - began
 
 
+@pytest.mark.wide
 @pytest.mark.parametrize("protocol", ["classic", "consumer"])
 @pytest.mark.parametrize("fault", FAULTS)
 def test_consumer_closes_without_a_timeout_whatever_fault_its_test_has_left(fault, protocol):
@@ -287,6 +288,7 @@ def test_without_kafka():
 """
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("options", [(), pytest.param(("-pxdist", "-n1"), marks=pytest.mark.long)], ids=str)
 def test_closing_summary_names_a_client_that_writes_to_the_cluster_of_an_earlier_test(options, tmp_path):
     tests = KEPT_PRODUCER.replace("FIXTURE", "kafka")

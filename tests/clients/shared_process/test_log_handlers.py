@@ -66,6 +66,7 @@ async def test_methods_of_an_async_cluster_wait_for_a_handler_that_runs_outside_
     assert threading.get_ident() not in handler.threads
 
 
+@pytest.mark.long
 def test_handler_that_writes_to_the_only_broker_does_not_block_its_crash_and_restart(handler):
     with Cluster(brokers=1, topics=["logs"]) as cluster:
         producer = Producer({"bootstrap.servers": cluster.bootstrap_servers, "log_level": 0})

@@ -9,6 +9,7 @@ from tests.support.user_project import run_program, run_pytest
 pytestmark = [pytest.mark.client, pytest.mark.slow]
 
 
+@pytest.mark.long
 def test_only_tests_in_a_run_with_a_shared_cluster_get_our_fixture(tmp_path):
     tests = """
         def ours(request):
@@ -30,6 +31,7 @@ def test_only_tests_in_a_run_with_a_shared_cluster_get_our_fixture(tmp_path):
     assert "4 passed" in run_pytest(tmp_path, {"test_shop.py": tests}).stdout
 
 
+@pytest.mark.long
 def test_forgotten_modules_are_not_loaded_again_and_the_finders_keep_their_order():
     code = """
         import sys

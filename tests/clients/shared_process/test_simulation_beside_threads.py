@@ -78,6 +78,7 @@ def lingering_cluster():
         lingering.take_writers()  # or pytest's summary would name this test
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("surroundings", [busy_cluster, lingering_cluster])
 def test_hash_is_the_same_alone_and_beside_a_real_cluster(surroundings, caplog):
     alone = run_simulation()
@@ -113,6 +114,7 @@ def test_other_thread_keeps_its_clocks_processes_threads_and_sockets():
     assert observed.result() == observe()
 
 
+@pytest.mark.long
 def test_other_thread_and_the_run_each_keep_their_sequence_of_random_numbers():
     def draw():
         uuid.uuid4()
@@ -128,6 +130,7 @@ def test_other_thread_and_the_run_each_keep_their_sequence_of_random_numbers():
     assert [drawn.result(), draw()] == expected
 
 
+@pytest.mark.long
 def test_other_thread_uses_aiokafka_and_a_new_cluster_during_a_run():
     async def write(servers):
         async with AIOKafkaProducer(bootstrap_servers=servers) as producer:
@@ -171,6 +174,7 @@ def test_end_of_a_run_silences_only_its_own_logs_and_warnings(caplog):
     assert [str(each.message) for each in warned if each.category is UserWarning] == ["another thread"]
 
 
+@pytest.mark.long
 def test_runs_in_two_threads_have_the_results_of_a_single_run():
     alone = run_simulation()
     begin = threading.Barrier(2)

@@ -48,7 +48,7 @@ async def test_task_factory_of_the_application_gets_no_task_of_the_brokers():
     assert [name for name in modules if name.startswith("minikafka")] == []
 
 
-@pytest.mark.slow
+@pytest.mark.long
 def test_async_cluster_that_is_never_closed_ends_quietly_with_its_loop():
     code = """
         import asyncio, gc, time

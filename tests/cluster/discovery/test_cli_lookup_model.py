@@ -43,6 +43,7 @@ def assert_no_rule_is_broken(seed, day):
     assert not day.problems, f"seed {seed}: {day.problems[0][0]}, after:\n{day.problems[0][1]}"
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("count", [60, pytest.param(2_000, marks=[pytest.mark.nightly, pytest.mark.timeout(900)])])
 def test_lookup_keeps_the_rules_of_the_model(count, tmp_path):
     seen = Counter()

@@ -97,6 +97,7 @@ def test_command_gets_the_login_and_the_registry():
         assert parse_properties(service.output.encode()) == kafka.client_settings("java")
 
 
+@pytest.mark.long
 def test_each_start_gets_a_working_broker_and_the_same_folder_and_port(kafka):
     with kafka.service(python("import sys; print(*sys.argv[1:], sep='|')", "{address}", "{dir}{free_port}")) as service:
         service.wait(LONG_S)
@@ -108,6 +109,7 @@ def test_each_start_gets_a_working_broker_and_the_same_folder_and_port(kafka):
     assert first[1] == second[1]
 
 
+@pytest.mark.long
 def test_restart_kill_and_the_end_of_the_block_end_the_worker_of_a_launcher(cluster, tmp_path):
     with cluster.service(python(LAUNCHER, *python(WORKER, tmp_path))) as service:
         wait_until_ready(cluster, service)
@@ -154,6 +156,7 @@ def test_failure_ends_each_wait_and_the_block(cluster):
         cluster.wait_until(lambda: False, 0)
 
 
+@pytest.mark.long
 def test_failure_is_reported_although_a_worker_keeps_the_output_open(kafka, tmp_path):
     launcher = "import subprocess, sys; subprocess.Popen(sys.argv[1:]); print('last', 'words'); sys.exit(3)"
     with pytest.raises(RuntimeError, match=FAILURE), kafka.service(python(launcher, *python(WORKER, tmp_path))):
@@ -199,6 +202,7 @@ def test_wait_times_out_and_leaves_the_service_running(kafka, tmp_path):
         assert processes_with(tmp_path)
 
 
+@pytest.mark.long
 def test_endless_output_takes_little_memory_and_stays_text(kafka):
     floods = (
         "import sys\nfor _ in range(200): sys.stdout.buffer.write(b'x' * 2**20)\n"
@@ -217,6 +221,7 @@ def test_endless_output_takes_little_memory_and_stays_text(kafka):
     assert str(failure.value).endswith("x\n  red\\x1b[2J\ufffd")
 
 
+@pytest.mark.wide
 @needs_sigterm
 def test_stop_reaches_the_program_behind_a_shell_and_returns_its_exit_code(cluster):
     with cluster.service(["sh", "-c", '"$@"; exit $?', "sh", *python(GRACEFUL, "connect")]) as service:
@@ -225,6 +230,7 @@ def test_stop_reaches_the_program_behind_a_shell_and_returns_its_exit_code(clust
     assert service.output == "ready\nclosed\n"
 
 
+@pytest.mark.long
 @needs_sigterm
 @pytest.mark.parametrize("argument", ["connect", "idle"])
 def test_stop_lets_a_worker_finish_whose_launcher_dies_of_the_signal(kafka, argument):
@@ -250,6 +256,7 @@ def test_stop_is_refused_without_sigterm(kafka):
         service.stop()
 
 
+@pytest.mark.wide
 @pytest.mark.parametrize(
     ("command", "options", "kind", "words"),
     [
@@ -294,6 +301,7 @@ def greeting_at(port):
         return connection.recv(1)
 
 
+@pytest.mark.wide
 def test_port_accepts_a_connection_after_the_wait_in_each_start(cluster):
     with cluster.service(python(GREETS, "{free_port}")) as service:
         port = service.port
@@ -347,6 +355,7 @@ def test_command_is_the_only_new_child_and_inherits_nothing_from_its_start(kafka
     assert service.output.split() == ["0", "1", "2", str(128 + signal.SIGPIPE), "ready"]
 
 
+@pytest.mark.wide
 @pytest.mark.parametrize(("crashed", "word", "is_named"), [(1, "", True), (2, "", False), (1, "{addresses}", False)])
 def test_error_names_a_service_whose_only_address_is_down(kafka, crashed, word, is_named):
     def fail_after_the_crash():
@@ -377,16 +386,19 @@ async def use_async_service(kafka, mark):
         assert await service.wait() == 3
 
 
+@pytest.mark.long
 async def test_async_cluster_runs_a_service(tmp_path):
     async with AsyncCluster(1) as kafka:
         await use_async_service(kafka, tmp_path)
 
 
+@pytest.mark.long
 async def test_existing_cluster_runs_a_service_in_an_async_test(kafka, tmp_path):
     with ExistingCluster(kafka.bootstrap_servers, pytest.fail) as existing:
         await use_async_service(AsyncExistingCluster(existing), tmp_path)
 
 
+@pytest.mark.long
 async def test_cancelled_block_leaves_no_process(tmp_path):
     async def run(service):
         async with service:

@@ -120,6 +120,7 @@ def test_service_ends_with_its_test_unless_a_wider_fixture_has_started_it(tmp_pa
     assert " 4 passed in " in output, output
 
 
+@pytest.mark.long
 def test_report_shows_the_end_of_each_output_once_and_no_frames_of_minikafka(tmp_path):
     output = run_tests(tmp_path, FAILING)
     assert " 2 failed in " in output, output
@@ -128,6 +129,7 @@ def test_report_shows_the_end_of_each_output_once_and_no_frames_of_minikafka(tmp
     assert [line for line in output.splitlines() if ": in " in line and not line.startswith("test_it.py")] == []
 
 
+@pytest.mark.long
 @pytest.mark.skipif(not HAS_SIGTERM, reason="only a console sends Ctrl-C on Windows")
 @pytest.mark.parametrize("kind", INTERRUPTED)
 def test_ctrl_c_leaves_no_process(kind, tmp_path):
@@ -152,12 +154,14 @@ def test_ctrl_c_leaves_no_process(kind, tmp_path):
     assert processes_with(tmp_path) == []
 
 
+@pytest.mark.long
 def test_report_names_each_unexpected_exit_with_0_once(tmp_path):
     output = run_tests(tmp_path, EXITED)
     assert " 3 failed in " in output, output
     assert output.count("has exited by itself, with exit code 0") == 2, output
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("ending", ["kill", *["kill beside a fork", "SIGTERM", "SIGHUP", "SIGKILL"] * HAS_SIGTERM])
 def test_service_and_watchdog_end_with_a_killed_pytest(ending, tmp_path):
     command = python(LAUNCHER, *python(WORKER, tmp_path))

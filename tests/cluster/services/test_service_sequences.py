@@ -69,6 +69,7 @@ def run_block(cluster, chance, mark):
             raise Interrupted
 
 
+@pytest.mark.wide
 @pytest.mark.parametrize("seed", [*range(GATE_SEEDS), *NIGHTLY])
 def test_no_process_is_left(cluster, seed, tmp_path):
     try:

@@ -27,6 +27,7 @@ def spy(monkeypatch, owner, method):
     return objects
 
 
+@pytest.mark.long
 @pytest.mark.kafka(topics=["orders", "untouched"])
 def test_cluster_reset_between_tests_neither_reopens_nor_copies_unchanged_partition_logs(kafka, monkeypatch):
     kafka.produce("untouched", b"kept")

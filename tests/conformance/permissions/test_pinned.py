@@ -28,6 +28,7 @@ def server() -> Iterator[Server]:
         yield found
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("run", RUNS, ids=str)
 def test_authorization_error_codes_match_those_recorded_from_apache_kafka(run: Run, server: Server) -> None:
     """`test_permissions.py` compares the whole responses."""

@@ -30,6 +30,7 @@ def test_direction_follows_the_ranks_and_not_one_large_value():
     assert not compare_ranks([5, 6, 7, 8, 9], [1, 2, 3, 4, 1000]).is_higher
 
 
+@pytest.mark.long
 def test_approximation_for_large_samples_rejects_about_one_equal_pair_in_a_hundred():
     draws = Random(0)
     samples = [[draws.randrange(20) for _ in range(EXACT_VALUES_MAX)] for _ in range(2000)]

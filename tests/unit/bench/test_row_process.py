@@ -24,7 +24,7 @@ assert len(set(rows)) == 1
 """
 
 
-@pytest.mark.realtime
+@pytest.mark.long
 def test_threads_of_a_new_worker_can_start_their_first_rows_at_the_same_time() -> None:
     """Only msgspec before 0.23 can crash here; `make versions` runs such a version."""
     assert subprocess.call([sys.executable, "-c", FIRST_ROWS]) == 0

@@ -32,7 +32,7 @@ def test_check_report_warns_that_a_placeholder_was_expanded_inside_inline_code()
     assert second == "of a run"
 
 
-@pytest.mark.slow
+@pytest.mark.long
 def test_error_mentions_the_replaced_placeholder_that_broke_the_program() -> None:
     options = read_options(None, {"program": [sys.executable, "-c", "hosts = {host}"]})
     with pytest.raises(CheckImpossible) as caught:

@@ -16,6 +16,7 @@ BROKER = ("broker", "--node-id", "1", "--voters")
 FAILOVER = ("bench", "failover")
 
 
+@pytest.mark.wide
 @pytest.mark.parametrize(
     ("arguments", "said"),
     [
@@ -169,6 +170,7 @@ def test_help_groups_commands_by_purpose(capsys: pytest.CaptureFixture[str]) -> 
     assert places[-1] < text.index(" trials ")
 
 
+@pytest.mark.long
 def test_every_help_fits_80_columns_and_lists_its_options(
     capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -29,6 +29,7 @@ def test_start_fails_if_the_controller_refuses_a_topic():
         Cluster(1, topics={"orders": {"replication_factor": 2}}).start()
 
 
+@pytest.mark.long
 def test_stored_topic_keeps_its_records_and_must_have_the_same_settings(tmp_path):
     with Cluster(data=tmp_path, topics=["orders"]) as cluster:
         cluster.produce("orders", "tea")

@@ -59,6 +59,7 @@ def test_console_timeline_shows_a_record_being_stored_replicated_and_committed()
     ]
 
 
+@pytest.mark.wide
 @pytest.mark.parametrize("next_end", [10, 12, 15, 20])
 def test_console_history_shows_truncated_offsets_as_lost_even_if_they_are_refilled(next_end: int) -> None:
     loss = {"topic": "orders", "partition": 0, "broker": 1, "start_offset": 10, "end_offset": 15, "text": "lost"}

@@ -62,6 +62,7 @@ def test_lag_is_the_distance_to_the_leaders_end() -> None:
     assert after(events, lag) == [0, 2, None]
 
 
+@pytest.mark.long
 def test_records_per_second_is_zero_until_offset_samples_span_at_least_a_second() -> None:
     """A shorter interval would give an inexact rate."""
     rate = "model.rate()"
@@ -69,6 +70,7 @@ def test_records_per_second_is_zero_until_offset_samples_span_at_least_a_second(
     assert after([HELLO, offsets(0, b1=0), offsets(2_000, b1=50)], rate) == 25
 
 
+@pytest.mark.long
 def test_lag_of_a_down_broker_is_unknown() -> None:
     down = ("broker", {"time_ms": 2, "id": 2, "state": "down", "fenced": False})
     events = [HELLO, offsets(1, b1=9, b2=9), down]
@@ -82,6 +84,7 @@ def test_lag_of_a_down_broker_is_unknown() -> None:
     }
 
 
+@pytest.mark.long
 def test_console_model_tracks_each_cut_link_and_clears_all_on_heal() -> None:
     """Each direction of a link is separate."""
     cut = ("partition", {"time_ms": 1, "a": [3], "b": [1], "oneway": False})
@@ -95,6 +98,7 @@ def watermark_in(event: tuple[str, dict[str, Any]]) -> tuple[str, int] | None:
     return next(((name, lines[0]["high_watermark"]) for name, lines in topics.items()), None)
 
 
+@pytest.mark.long
 async def test_console_updates_leader_isr_controller_and_topic_list_from_server_events() -> None:
     async with AsyncCluster(2) as cluster:
         feed = EventFeed(cluster, 1)

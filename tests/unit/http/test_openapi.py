@@ -41,6 +41,7 @@ def test_every_referenced_openapi_schema_is_defined_and_every_defined_one_is_ref
     assert used == set(DOCUMENT["components"]["schemas"])
 
 
+@pytest.mark.wide
 @pytest.mark.parametrize("route", ROUTES, ids=lambda route: route.name)
 def test_operation_documents_its_parameters_statuses_and_formats(route: Any) -> None:
     operation = DOCUMENT["paths"][route.path][route.method.lower()]

@@ -46,6 +46,7 @@ def test_fixtures(kafka, kafka_session):
 """
 
 
+@pytest.mark.wide
 @pytest.mark.parametrize(
     ("module", "plugins"),
     [("conftest", OURS), ("earlier", ("-p", "earlier", *OURS)), ("later", (*OURS, "-p", "later"))],

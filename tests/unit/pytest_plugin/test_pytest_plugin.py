@@ -57,6 +57,7 @@ def project(home: str, pytester: pytest.Pytester, monkeypatch: pytest.MonkeyPatc
     return pytester
 
 
+@pytest.mark.long
 def test_plugin_imports_neither_brokers_nor_an_event_loop() -> None:
     """Every pytest run of a project with minikafka installed imports it, so it is light."""
     code = (
@@ -96,6 +97,7 @@ def test_pytest_does_not_rewrite_assertions_in_the_package(project: pytest.Pytes
     project.runpytest_subprocess(*WITHOUT_OTHERS, "-pno:xdist").assert_outcomes(passed=1)
 
 
+@pytest.mark.long
 def test_each_test_gets_a_fresh_cluster_as_its_marker_says(project: pytest.Pytester) -> None:
     """Brokers, configs and topics come from the marker; nothing survives into the next test."""
     project.makepyfile(
@@ -155,6 +157,7 @@ def check_markers(project: pytest.Pytester, said: dict[str, str]) -> None:
     result.stdout.fnmatch_lines(list(said.values()))
 
 
+@pytest.mark.long
 def test_invalid_kafka_marker_is_an_error(project: pytest.Pytester) -> None:
     said = {
         "3": "*keyword arguments only*",
@@ -181,7 +184,7 @@ def simulated(project: pytest.Pytester, *options: str) -> pytest.RunResult:
     return project.runpytest_inprocess(*options, str(file))
 
 
-@pytest.mark.slow
+@pytest.mark.long
 def test_failed_simulation_prints_one_message_with_the_replay_command(project: pytest.Pytester) -> None:
     result = simulated(project)
     result.assert_outcomes(failed=1)
@@ -217,6 +220,7 @@ def test_in_process_simulation_shows_the_traceback_and_output_of_the_scenario(pr
     result.stdout.fnmatch_lines(["*assert s.seed < 2, *", "*--sim-seed=2*", "ran seed 2"])
 
 
+@pytest.mark.wide
 @pytest.mark.parametrize(
     "option",
     ["--sim-seeds=0", "--sim-jobs=-1", "--sim-seed=x", "--sim-write=no_such_directory/test_a.py", "--sim-picture=."],
@@ -247,6 +251,7 @@ ASYNC_TEST = """
     """
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("marker", "options"),
     [
@@ -283,6 +288,7 @@ def test_async_fixture_without_an_async_runner_fails_with_an_explanation(
     result.stdout.fnmatch_lines([message])
 
 
+@pytest.mark.long
 def test_session_cluster_is_clean_for_each_test(project: pytest.Pytester) -> None:
     """A test's changes vanish, and those of a module's fixture stay for its tests."""
     project.makepyfile(
@@ -321,6 +327,7 @@ def test_session_cluster_is_clean_for_each_test(project: pytest.Pytester) -> Non
     project.runpytest_inprocess("-p", "no:randomly").assert_outcomes(passed=3)
 
 
+@pytest.mark.long
 def test_failure_report_includes_the_cluster_state(project: pytest.Pytester) -> None:
     project.makepyfile(
         """
@@ -368,6 +375,7 @@ def test_kafka_marker_help_lists_the_cluster_arguments_with_their_defaults(proje
     assert listed == {each.name: repr(each.default) for each in arguments if each.name not in addresses}
 
 
+@pytest.mark.long
 def test_misspelled_marker_option_suggests_the_closest_match(project: pytest.Pytester) -> None:
     said = {
         "broker=1": "*no option 'broker': did you mean 'brokers'?*",
@@ -384,6 +392,7 @@ def test_misspelled_marker_option_suggests_the_closest_match(project: pytest.Pyt
 # --- topic configs, the exported address, and other projects' fixtures -------------------------
 
 
+@pytest.mark.long
 def test_kafka_marker_creates_topics_with_the_given_partitions_and_configs(project: pytest.Pytester) -> None:
     """Configs stand beside the partitions, or under `config` as in `create_topic`."""
     project.makepyfile(
@@ -406,6 +415,7 @@ def test_kafka_marker_creates_topics_with_the_given_partitions_and_configs(proje
     project.runpytest_inprocess().assert_outcomes(passed=1)
 
 
+@pytest.mark.long
 def test_invalid_topic_in_the_marker_is_named_in_the_error(project: pytest.Pytester) -> None:
     said = {
         "topics={'a': {'partition': 3}}": "*has no key 'partition': use partitions, *",
@@ -416,6 +426,7 @@ def test_invalid_topic_in_the_marker_is_named_in_the_error(project: pytest.Pytes
     check_markers(project, said)
 
 
+@pytest.mark.long
 def test_kafka_env_cluster_is_ready_at_import_and_reset_for_each_test(project: pytest.Pytester) -> None:
     """The variables end with the run. A test without a fixture leaves nothing behind either."""
     project.makeini(
@@ -463,6 +474,7 @@ def test_kafka_env_cluster_is_ready_at_import_and_reset_for_each_test(project: p
     assert "SHOP_SERVERS" not in os.environ
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("settings", "message"),
     [
@@ -481,6 +493,7 @@ def test_invalid_ini_setting_gives_a_one_line_usage_error(
     result.stderr.fnmatch_lines([message])
 
 
+@pytest.mark.long
 def test_project_can_override_the_plugin_fixtures(project: pytest.Pytester) -> None:
     project.makepyfile(
         """
@@ -512,6 +525,7 @@ def test_plugin_uses_no_api_that_old_pytest_and_pluggy_lack() -> None:
     assert not used & {"StashKey", "stash"}
 
 
+@pytest.mark.long
 def test_marker_can_select_apache_kafka_defaults(project: pytest.Pytester) -> None:
     project.makepyfile(
         """
@@ -576,6 +590,7 @@ def test_session_cluster_is_reset_when_requested_through_getfixturevalue(project
     project.runpytest_inprocess().assert_outcomes(passed=7)
 
 
+@pytest.mark.long
 def test_failure_report_shows_the_tests_own_cluster_before_the_sessions(project: pytest.Pytester) -> None:
     project.makepyfile(
         """

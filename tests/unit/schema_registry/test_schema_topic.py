@@ -89,6 +89,7 @@ async def test_registry_keeps_its_schemas_if_retention_deletes_all_records() -> 
         assert topic.state.subjects_with_setting("MODE") == ["a", "b"]
 
 
+@pytest.mark.long
 def test_unresponsive_broker_causes_a_timeout_error() -> None:
     """No call waits without a limit, and the registry works again afterwards."""
 

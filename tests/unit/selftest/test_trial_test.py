@@ -9,6 +9,7 @@ from minikafka.selftest.trial_test import EDITS, build_test_from_trial
 from minikafka.sim.reduction.recorded_faults import RecordedFaultRun, TimedFault
 
 
+@pytest.mark.wide
 @pytest.mark.parametrize("profile", ["default", "swarm", "groups", "transactions"])
 def test_every_shrinking_edit_produces_a_test_that_compiles(profile: str) -> None:
     """All edits together leave a cluster with one partition and no clients."""

@@ -10,6 +10,7 @@ from minikafka.sim.simulation import Simulation
 TEXT = "a\x00\x1b[2J\udc80\r</script>{{script}}"
 
 
+@pytest.mark.wide
 @pytest.mark.parametrize("is_violation", [False, True])
 def test_no_control_character_reaches_a_report(is_violation: bool) -> None:
     """A terminal would execute it, and a file cannot store a lone surrogate."""

@@ -177,6 +177,7 @@ def test_each_listener_advertises_every_broker_host_with_its_port() -> None:
     assert result.value == (",".join(outside), inside, outside), result.error
 
 
+@pytest.mark.long
 def test_scheduled_calls_run_at_their_virtual_times() -> None:
     """Functions and coroutine functions are called; what is impossible becomes a note."""
     called: list[tuple[str, float]] = []

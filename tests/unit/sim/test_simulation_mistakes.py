@@ -70,6 +70,7 @@ def test_sim_test_rejects_empty_or_invalid_seeds(seeds: Any, message: str) -> No
         sim.test(seeds)
 
 
+@pytest.mark.long
 def test_invalid_scenario_topics_and_run_count_are_rejected() -> None:
     for wrong in (lambda _: None, None):
         error = sim.run(wrong, seed=1, brokers=1).error  # type: ignore[arg-type]

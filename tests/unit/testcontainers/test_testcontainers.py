@@ -146,6 +146,7 @@ def test_other_containers_use_docker():
 """
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     "option", ["--kafka-testcontainers", pytest.param("-okafka_testcontainers=true", marks=pytest.mark.long)]
 )

@@ -36,6 +36,7 @@ def events_of(monkeypatch, *, send_s=0.0, block_s=0.0):
     return events
 
 
+@pytest.mark.wide
 @pytest.mark.parametrize(("options", "is_late"), [({}, False), ({"block_s": 1.0}, False), ({"send_s": 0.0004}, True)])
 def test_records_count_as_sent_late_if_every_send_is_slow_but_not_if_one_send_blocks(monkeypatch, options, is_late):
     """A client that blocks once waits for the cluster; one that is slow for each record does not."""

@@ -62,6 +62,7 @@ def refusal(text=FILE, changes=None, **options):
     return str(caught.value)
 
 
+@pytest.mark.wide
 @pytest.mark.parametrize(
     ("right", "wrong", "line", "words"),
     [
@@ -183,6 +184,7 @@ def test_sweep_with_too_many_combinations_is_rejected():
     assert "use at most 1,000" in refusal(changes={"sweep.seed": list(range(501))})
 
 
+@pytest.mark.wide
 @pytest.mark.parametrize("name", built_in_experiment_files())
 def test_built_in_experiments_are_valid(name):
     pytest.importorskip("confluent_kafka")

@@ -12,6 +12,7 @@ from tests.house.tree import ROOT
 FILES = sorted(ROOT.glob("examples/experiments/*.toml"))
 
 
+@pytest.mark.wide
 @pytest.mark.parametrize("file", FILES, ids=lambda file: file.stem)
 def test_example_experiment_is_valid_and_its_title_is_a_question(file: Path) -> None:
     pytest.importorskip("confluent_kafka")

@@ -16,6 +16,7 @@ def lags(seconds, *, floor, period_s, growth):
     return [(at_s, round(floor + growth * at_s + RATE * (at_s % period_s)) + noise.randrange(5)) for at_s in times]
 
 
+@pytest.mark.wide
 @pytest.mark.parametrize("period_s", [1, 5])
 @pytest.mark.parametrize(("floor", "growth"), [(0, 0), (80, 0), (2_000, -20), (0, 40), (2_000, 40)])
 def test_lag_is_growing_only_if_the_group_falls_further_behind(floor, growth, period_s):

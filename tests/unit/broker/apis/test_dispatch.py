@@ -41,6 +41,7 @@ class OneSlot:
         self.outcome = "closed"
 
 
+@pytest.mark.wide
 @pytest.mark.parametrize("api_key", BETWEEN_BROKERS)
 @pytest.mark.parametrize(("from_broker", "closed"), [(False, True), (True, False)])
 async def test_inter_broker_request_from_a_client_closes_the_connection(

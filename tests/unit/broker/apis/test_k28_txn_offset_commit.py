@@ -62,6 +62,7 @@ async def fetched(stub: BrokerStub, *, stable: bool = False) -> tuple[int, Error
     return found.committed_offset, code(found)
 
 
+@pytest.mark.wide
 @pytest.mark.parametrize("committed", [True, False])
 @pytest.mark.parametrize("version", registered(ApiKey.TXN_OFFSET_COMMIT))
 async def test_transactional_offset_is_visible_only_after_the_commit_marker(version: int, committed: bool) -> None:

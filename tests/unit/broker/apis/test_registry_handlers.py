@@ -268,6 +268,7 @@ def test_each_supported_api_has_one_handler_in_a_module_named_after_it() -> None
     assert sorted(REQUESTS) == sorted(set(SERVED) - set(HAND_WRITTEN))
 
 
+@pytest.mark.wide
 @pytest.mark.parametrize("api_key", REQUESTS)
 @pytest.mark.slow
 async def test_every_handler_returns_an_encodable_response_in_every_version(api_key: int) -> None:
@@ -281,6 +282,7 @@ async def test_every_handler_returns_an_encodable_response_in_every_version(api_
         assert "unknown_server_error" not in repr(answer)
 
 
+@pytest.mark.wide
 @pytest.mark.parametrize("api_key", REQUESTS)
 @pytest.mark.slow
 def test_every_api_can_encode_a_request_level_error_in_every_version(api_key: int) -> None:

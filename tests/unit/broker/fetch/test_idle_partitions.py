@@ -101,6 +101,7 @@ class History:
         return int(self.chance.random() < 0.1)
 
 
+@pytest.mark.wide
 @pytest.mark.parametrize("seed", range(5))
 def test_skipping_idle_partitions_does_not_change_fetch_responses(seed: int) -> None:
     """They also leave at the same moment, whatever changes during or between the fetches."""

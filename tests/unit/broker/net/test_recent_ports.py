@@ -47,6 +47,7 @@ def shortest_distance_between_repeats(ports):
     return min(distances)
 
 
+@pytest.mark.long
 def test_long_suite_gets_a_port_again_only_after_five_thousand_others():
     assert shortest_distance_between_repeats(take_ports(15_000, {})) > 5_000
 

@@ -50,6 +50,7 @@ async def test_large_response_to_a_slow_client_is_not_copied_into_the_write_buff
     await server.stop()
 
 
+@pytest.mark.long
 async def test_closing_a_connection_finishes_the_current_response() -> None:
     """A broker that stops does not cut a response that the client is reading."""
     batches = Batches()

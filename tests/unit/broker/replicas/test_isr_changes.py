@@ -48,6 +48,7 @@ def same_bytes(cluster: AsyncCluster) -> bool:
     return len(logs) == 1 and len({state.high_watermark for state in states}) == 1
 
 
+@pytest.mark.wide
 @both
 @pytest.mark.parametrize(
     ("source", "target", "oneway"),

@@ -87,6 +87,7 @@ def sent(key: ApiKey, version: int) -> Any:
     return decode_request(key, version, memoryview(out), 0)
 
 
+@pytest.mark.wide
 @pytest.mark.parametrize(("key", "version"), VERSIONS)
 def test_error_injected_for_one_resource_is_not_set_on_the_other_resources_in_the_response(
     key: ApiKey, version: int
@@ -118,6 +119,7 @@ def codes_in(value: Any) -> list[int]:
     return found
 
 
+@pytest.mark.wide
 @pytest.mark.parametrize(("key", "version"), VERSIONS)
 def test_removing_one_resource_from_a_request_leaves_an_encodable_request_with_the_others(
     key: ApiKey, version: int

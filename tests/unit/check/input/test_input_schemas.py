@@ -65,6 +65,7 @@ async def test_input_is_encoded_with_a_protobuf_schema(tmp_path: Path) -> None:
     assert [(each.field_number, each.data) for each in UnknownFieldSet(message)] == [(1, b"order-1"), (2, b"\x08\x07")]
 
 
+@pytest.mark.wide
 @pytest.mark.parametrize(
     ("commented", "plain"),
     [("licensed.avsc", "order.avsc"), ("licensed.json", "order.avsc"), ("commented.proto", "order.proto")],
@@ -79,6 +80,7 @@ async def test_input_is_encoded_with_a_json_schema(tmp_path: Path) -> None:
     assert json.loads(await encoded(tmp_path, "order.json", '{"id": {n}}')) == {"id": 1}
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("schema", "template", "message"),
     [

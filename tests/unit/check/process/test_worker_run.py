@@ -12,6 +12,7 @@ from minikafka.check.process.worker_run import perform_run_on_worker
 pytestmark = pytest.mark.realtime
 
 
+@pytest.mark.long
 def test_task_that_dask_repeats_gets_a_new_run_id() -> None:
     return_run_id = partial(asyncio.sleep, 0)
     first, second = (perform_run_on_worker(return_run_id, "70001") for _ in range(2))

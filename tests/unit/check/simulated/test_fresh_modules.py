@@ -34,6 +34,7 @@ print(reimport_module("{module}").memory.seen)
     return (done.stdout + done.stderr).splitlines()[-1]
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("file", "statement"),
     [
@@ -47,11 +48,13 @@ def test_modules_of_the_project_lose_their_state(file, statement, tmp_path):
     assert memory_after_restart(tmp_path, {"app/worker.py": statement, file: "seen = []"}) == "[]"
 
 
+@pytest.mark.long
 def test_installed_application_loses_its_state(tmp_path):
     files = {"site-packages/shop/worker.py": "from shop import memory", "site-packages/shop/memory.py": "seen = []"}
     assert memory_after_restart(tmp_path, files, "shop.worker") == "[]"
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("folder", ["site-packages", "vendor"])
 def test_library_is_not_imported_again(folder, tmp_path):
     files = {
@@ -62,6 +65,7 @@ def test_library_is_not_imported_again(folder, tmp_path):
     assert memory_after_restart(tmp_path, files) == "[1]"
 
 
+@pytest.mark.long
 def test_library_that_refuses_a_second_registration_is_imported_again(tmp_path):
     files = {
         "app/worker.py": "import memory, registry\nregistry.register('orders')",

@@ -88,6 +88,7 @@ def show(monkeypatch):
     return show
 
 
+@pytest.mark.wide
 @pytest.mark.parametrize("seed", range(40))
 def test_short_form_has_every_harm_bound_expectation_missing_fault_column_and_note(show, seed):
     drawing = Drawing(seed)
@@ -100,6 +101,7 @@ def test_short_form_has_every_harm_bound_expectation_missing_fault_column_and_no
         assert "No acknowledged record was lost" not in words
 
 
+@pytest.mark.wide
 @pytest.mark.parametrize("seed", range(10))
 def test_explain_has_every_word_of_the_sentences_that_a_pipe_gets(show, seed):
     results = Drawing(seed).results

@@ -98,6 +98,7 @@ def test_command_line_overrides_values_and_adds_to_lists(for_typer: str, project
     assert files == [project / "seed" / "orders.jsonl", project / "src" / "bills.txt"]
 
 
+@pytest.mark.wide
 @pytest.mark.parametrize(
     ("text", "message"),
     [
@@ -179,6 +180,7 @@ def test_file_of_another_user_is_taken_only_from_the_current_directory(
     assert start()[0].brokers == 5
 
 
+@pytest.mark.wide
 @pytest.mark.parametrize(
     "line",
     [

@@ -76,6 +76,7 @@ def values_to_try(definition: OptionDefinition) -> Iterator[tuple[object, bool]]
         yield most + 1, False
 
 
+@pytest.mark.wide
 @pytest.mark.parametrize("name", [name for name in UP_OPTIONS if name != "no_project_file"])
 def test_all_three_parsers_apply_the_type_and_the_limits_of_an_option(
     name: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch

@@ -57,6 +57,7 @@ def test_log_messages_cannot_control_the_terminal(capfd: pytest.CaptureFixture[s
     assert capfd.readouterr().err == "no topic 'a\\x1b' \\x1b[2J\\nb"
 
 
+@pytest.mark.long
 def test_log_message_can_be_written_without_a_free_descriptor() -> None:
     """The message that there is none left is often the first one, so it must not import anything."""
     program = """

@@ -20,6 +20,7 @@ def sent(cluster, topic, user="app"):
     return errors[0] and errors[0].code()
 
 
+@pytest.mark.long
 def test_adding_an_acl_turns_authorization_on_and_restoring_an_older_snapshot_turns_it_off():
     users = {"app": "secret", "other": "secret"}
     with Cluster(1, security="sasl_plaintext", users=users) as cluster:

@@ -36,6 +36,7 @@ async def chooses(cluster):
         assert await found_by_clients(cluster, "pay", 1) == broker
 
 
+@pytest.mark.long
 async def test_leader_and_coordinators_can_be_moved_to_any_running_broker():
     async with AsyncCluster(4) as cluster:
         await chooses(cluster)
@@ -107,5 +108,6 @@ async def test_unclean_election_right_after_a_crash_elects_a_replica_that_lacks_
         await elect_uncleanly(cluster)
 
 
+@pytest.mark.long
 def test_unclean_election_can_be_requested_in_a_simulation():
     assert sim.run(lambda s: elect_uncleanly(s.cluster), seed=1, brokers=2, controllers=1).error is None

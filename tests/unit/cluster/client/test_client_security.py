@@ -105,6 +105,7 @@ def test_unknown_security_protocol_is_refused() -> None:
         opened("tls")
 
 
+@pytest.mark.wide
 @pytest.mark.parametrize(
     ("settings", "message"),
     [

@@ -49,6 +49,7 @@ def as_subclass(value: Any) -> Any:
     return subclass(value.hex if isinstance(value, UUID) else value)
 
 
+@pytest.mark.long
 @settings(derandomize=True, max_examples=200, deadline=None)
 @given(VALUES)
 def test_subclasses_are_stored_as_the_same_bytes_as_plain_values(value: object) -> None:
@@ -57,6 +58,7 @@ def test_subclasses_are_stored_as_the_same_bytes_as_plain_values(value: object) 
     assert stored([as_subclass(value)]) == stored([value]) == [text.encode()]
 
 
+@pytest.mark.long
 @pytest.mark.filterwarnings("ignore:Core Pydantic V1")
 def test_pydantic_1_model_is_one_record() -> None:
     model = pytest.importorskip("pydantic.v1").create_model("Order", id=(int, ...), item=(str, ...))

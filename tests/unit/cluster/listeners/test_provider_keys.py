@@ -75,6 +75,7 @@ def test_oauth_audience_and_issuer_checks_can_be_disabled(tmp_path: Path) -> Non
         assert not accepts_token(cluster.bootstrap_servers, provider.token())
 
 
+@pytest.mark.long
 def test_jwks_keys_are_refreshed() -> None:
     """A token with an unknown key causes that, and so does the period on the cluster's clock."""
     first, second, third = Provider("1"), Provider("2"), Provider("3")
@@ -102,6 +103,7 @@ def test_https_jwks_endpoint_uses_the_truststore_from_jaas(tmp_path: Path) -> No
             assert accepts_token(cluster.bootstrap_servers, provider.token())
 
 
+@pytest.mark.wide
 @pytest.mark.parametrize(
     ("path", "cause"), [("/none", "HTTP Error 404"), ("/page", "is malformed"), ("/about", "use the jwks_uri")]
 )

@@ -75,6 +75,7 @@ def test_directory_is_removed_with_its_last_file(storage: FileStorage, tmp_path:
     assert (tmp_path / "a-0/1").read_bytes() == b"y"
 
 
+@pytest.mark.long
 def test_storage_handles_more_files_than_its_descriptor_limit(storage: FileStorage) -> None:
     names = [f"t-{number}/1" for number in range(DESCRIPTORS_MAX + 5)]
     for name in names * 2:
@@ -147,7 +148,7 @@ while True:
 """
 
 
-@pytest.mark.realtime
+@pytest.mark.long
 def test_killed_process_loses_nothing_it_has_written(tmp_path: Path) -> None:
     """SIGKILL at any moment: the log opens again, whole, with all that was appended."""
     command = [sys.executable, "-c", WRITER, str(tmp_path)]

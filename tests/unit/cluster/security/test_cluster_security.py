@@ -50,6 +50,7 @@ def works(settings: dict[str, Any]) -> bool:
         return False
 
 
+@pytest.mark.wide
 @pytest.mark.parametrize(
     ("config", "users"),
     [

@@ -56,6 +56,7 @@ async def cluster_with_remote_coordinator():
         yield cluster
 
 
+@pytest.mark.wide
 @pytest.mark.parametrize("peers", [[5], [1, 2, 3]], ids=["follower", "coordinator"])
 async def test_transaction_stays_hidden_while_a_cut_holds_back_its_marker(peers):
     async with cluster_with_remote_coordinator() as cluster, open_transaction(cluster, "shop", b"tea") as producer:
@@ -68,6 +69,7 @@ async def test_transaction_stays_hidden_while_a_cut_holds_back_its_marker(peers)
         assert values(cluster) == [b"tea"]
 
 
+@pytest.mark.wide
 @pytest.mark.parametrize("fault", ["cut", "pause", "crash"])
 async def test_fault_after_a_commit_does_not_hide_the_transaction(fault):
     async with cluster_with_remote_coordinator() as cluster, open_transaction(cluster, "shop", b"tea") as producer:
@@ -113,6 +115,7 @@ async def test_topic_stays_in_the_view_if_the_controller_fails_before_the_broker
         assert values(cluster) == []
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("seed", range(4))
 def test_acknowledged_record_is_shown_at_every_moment_of_simulated_failovers(seed):
     async def scenario(s):

@@ -5,6 +5,8 @@ from __future__ import annotations
 import re
 from pathlib import Path
 
+import pytest
+
 import minikafka
 from minikafka.core.base.config_brokers import BROKER_KEYS
 from minikafka.core.base.config_topics import TOPIC_KEYS, TOPIC_SYNONYMS
@@ -39,6 +41,7 @@ def source() -> str:
     )
 
 
+@pytest.mark.long
 def test_configs_listed_as_having_no_effect_are_not_read_by_any_module() -> None:
     """Remove a config from the list when it gets an effect."""
     text = source()
@@ -54,6 +57,7 @@ def test_configs_listed_as_having_no_effect_are_not_read_by_any_module() -> None
     assert len(configs_without_effect(BROKER_KEYS)) > 100
 
 
+@pytest.mark.long
 def test_every_config_not_listed_as_unused_is_read() -> None:
     """Add a config to the list if no module reads it.
 

@@ -35,7 +35,7 @@ def test_different_names_and_seeds_give_different_numbers() -> None:
     assert len({tuple(numbers) for numbers in families}) == len(families)
 
 
-@pytest.mark.realtime
+@pytest.mark.long
 def test_random_numbers_do_not_depend_on_pythonhashseed() -> None:
     code = "from minikafka.core.base.seeds import Seeds; print(Seeds(7).new_generator('a').random())"
     printed = [

@@ -120,6 +120,7 @@ def pairs(found: Mapping[str, Partitions]) -> list[tuple[TopicId, int]]:
     ]
 
 
+@pytest.mark.wide
 @pytest.mark.parametrize("name", sorted(ASSIGNORS))
 @given(st.data())
 def test_every_partition_is_assigned_to_exactly_one_subscriber(name: str, data: st.DataObject) -> None:
@@ -166,6 +167,7 @@ def test_uniform_assignment_sizes_of_a_topics_subscribers_differ_by_at_most_two(
             assert sizes[name] - min(sizes[other] for other in others) <= 2
 
 
+@pytest.mark.wide
 @pytest.mark.parametrize("name", sorted(ASSIGNORS))
 @given(st.data())
 def test_running_an_assignor_again_moves_nothing(name: str, data: st.DataObject) -> None:

@@ -121,6 +121,7 @@ def test_arbitrary_pattern_compiles_or_raises_regex_error(regex: str) -> None:
     assert program.matches("ab") in {True, False}
 
 
+@pytest.mark.wide
 @pytest.mark.parametrize("regex", ["(" * 500 + ")" * 500, "(a{1000}){1000}", "((a{99}){99}){99}"])
 def test_oversized_or_deeply_nested_regex_is_rejected(regex: str) -> None:
     with pytest.raises(RegexError):
@@ -134,6 +135,7 @@ def test_regex_listing_many_topic_names_is_accepted() -> None:
     assert [program.matches(f"orders-region-{each}") for each in (0, 2_999, 3_000)] == [True, True, False]
 
 
+@pytest.mark.wide
 @pytest.mark.parametrize(
     ("regex", "reason"),
     [

@@ -100,6 +100,7 @@ class Writer:
         self.log.append_as_leader(batch, self.epoch, now_timestamp_ms=0, origin=origin)
 
 
+@pytest.mark.wide
 @pytest.mark.parametrize("seed", range(10))
 def test_recovery_restores_the_log_state_after_random_appends_and_truncations(seed: int) -> None:
     """Recovery restores the log after truncations and deletions, from any recovery point."""

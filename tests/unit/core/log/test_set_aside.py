@@ -48,6 +48,7 @@ def kept(storage, log_name="t-0"):
     return sorted(batch.base_offset for file in files for batch in valid_batches(file))
 
 
+@pytest.mark.wide
 @pytest.mark.parametrize("memory_bytes", [None, 200])
 @pytest.mark.parametrize("method", ["truncate_to", "truncate_fully"])
 @pytest.mark.parametrize("offset", [0, 3, 4, 9, 10])

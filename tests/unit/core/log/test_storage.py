@@ -38,6 +38,7 @@ def test_append_returns_its_file_position(storage: Storage) -> None:
     assert _read(storage, "a/1") == b"abcde"
 
 
+@pytest.mark.wide
 @pytest.mark.parametrize("position", range(9))
 @pytest.mark.parametrize("size", [0, 1, 3, 100])
 def test_read_returns_any_byte_range(storage: Storage, position: int, size: int) -> None:

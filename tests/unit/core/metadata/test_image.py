@@ -5,6 +5,7 @@ from __future__ import annotations
 import copy
 from random import Random
 
+import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -49,6 +50,7 @@ def _busy_cluster(seed: int, steps: int) -> Cluster:
     return cluster
 
 
+@pytest.mark.long
 @given(st.integers(0, 10_000), st.integers(0, 40), st.data())
 def test_applying_records_in_a_batch_or_one_by_one_gives_the_same_image(
     seed: int, steps: int, data: st.DataObject

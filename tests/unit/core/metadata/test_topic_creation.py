@@ -251,6 +251,7 @@ def test_duplicate_or_validate_only_request_adds_no_partitions() -> None:
     assert len(cluster.image.topics["t"].partitions) == 1
 
 
+@pytest.mark.long
 def test_request_for_too_many_partitions_is_refused_as_a_whole() -> None:
     """All topics count, with their default and their assignments; so do additional partitions."""
     cluster = Cluster(1, {"num.partitions": 2})

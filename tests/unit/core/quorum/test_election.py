@@ -246,6 +246,7 @@ def test_vote_survives_a_power_loss() -> None:
 # --- anything may happen ---
 
 
+@pytest.mark.wide
 @pytest.mark.parametrize("voters", [3, 5])
 @pytest.mark.parametrize("seed", range(3))
 def test_no_committed_record_is_lost_under_message_faults_and_crashes(voters: int, seed: int) -> None:
@@ -270,6 +271,7 @@ def test_no_committed_record_is_lost_under_message_faults_and_crashes(voters: in
 # --- disks are replaced, voters change, logs begin at snapshots ---
 
 
+@pytest.mark.wide
 @pytest.mark.parametrize("seed", range(6))
 def test_no_committed_record_is_lost_under_voter_changes_and_snapshots(seed: int) -> None:
     """This also checks invariants K13 and K14."""

@@ -20,6 +20,7 @@ _records = st.lists(
 )
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("codec", list(Codec))
 @given(records=_records, base_offset=st.integers(0, 2**50))
 def test_records_round_trip_with_every_codec(codec: Codec, records: list[DecodedRecord], base_offset: int) -> None:

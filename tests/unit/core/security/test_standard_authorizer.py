@@ -15,6 +15,7 @@ from tests.support.drawn_acls import CONFIG, answer, authorizer_of, draw_world, 
 ALICE = Principal("alice")
 
 
+@pytest.mark.long
 def test_authorizer_agrees_with_the_reference_model() -> None:
     """Allowed and denied cases must both be frequent for the comparison to mean anything."""
     chance = random.Random(25)

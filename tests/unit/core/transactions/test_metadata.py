@@ -27,6 +27,7 @@ def test_transaction_states_and_transitions_match_kafka() -> None:
     assert ours == KAFKAS
 
 
+@pytest.mark.wide
 @pytest.mark.parametrize("state", list(TransactionState))
 @pytest.mark.parametrize("former", list(TransactionState))
 def test_invalid_transaction_state_transition_raises_an_internal_error(

@@ -42,7 +42,7 @@ def test_zero_uuid_reads_as_none() -> None:
         assert build_request(ApiKey.BROKER_REGISTRATION, 4, shape).incarnation_id == want
 
 
-@pytest.mark.realtime
+@pytest.mark.long
 def test_cluster_starts_without_importing_kio() -> None:
     """Loading kio's schemas takes a sixth of the start-up time."""
     code = (

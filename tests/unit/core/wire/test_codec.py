@@ -38,6 +38,7 @@ def one_frame(buffers: list[bytes | bytearray | memoryview]) -> memoryview:
     return sent[4:]
 
 
+@pytest.mark.wide
 @EVERY_API
 def test_request_matches_kio_and_round_trips(api_key: int) -> None:
     """A truncated request must raise FrameError."""
@@ -67,6 +68,7 @@ def sent_response(chance: random.Random, api_key: int, version: int) -> Any:
             return entity
 
 
+@pytest.mark.wide
 @EVERY_API
 @pytest.mark.slow
 def test_response_matches_kio_and_round_trips(api_key: int) -> None:
@@ -148,6 +150,7 @@ def test_truncated_records_field_raises_frame_error(version: int) -> None:
             decode_request(ApiKey.PRODUCE, version, frame[:size], position)
 
 
+@pytest.mark.wide
 @EVERY_API
 def test_decoding_arbitrary_bytes_succeeds_or_raises_a_frame_error(api_key: int) -> None:
     for chance in examples("bytes", api_key, share=1):
@@ -159,6 +162,7 @@ def test_decoding_arbitrary_bytes_succeeds_or_raises_a_frame_error(api_key: int)
             decode_response(api_key, version, frame_of(body))
 
 
+@pytest.mark.wide
 @EVERY_API
 def test_decoding_a_corrupted_message_succeeds_or_raises_a_frame_error(api_key: int) -> None:
     """A valid message with some bytes changed, cut or put in raises FrameError or nothing."""
@@ -211,6 +215,7 @@ def little_memory() -> Iterator[None]:
     resource.setrlimit(resource.RLIMIT_AS, (soft, hard))
 
 
+@pytest.mark.wide
 @pytest.mark.usefixtures("little_memory")
 @EVERY_API
 def test_huge_length_prefix_does_not_allocate_memory(api_key: int) -> None:

@@ -24,6 +24,7 @@ class StoredBatch:
     view: memoryview
 
 
+@pytest.mark.wide
 @pytest.mark.parametrize("version", VERSIONS)
 def test_fetch_response_codec_matches_kio(version: int) -> None:
     for chance in examples("fetch_response", version):

@@ -43,6 +43,7 @@ def test_produce_request_codec_matches_kio(version: int) -> None:
         assert joined(encode_produce_request(version, request)) == body
 
 
+@pytest.mark.wide
 @pytest.mark.parametrize("version", VERSIONS)
 def test_produce_response_codec_matches_kio(version: int) -> None:
     for chance in examples("produce_response", version):

@@ -58,6 +58,7 @@ def sample(kafka_type: str | None) -> Any:
     return {"uuid": TOPIC_ID, "bool": True, "records": b"batch", "bytes": b"data"}.get(kafka_type or "", 1)
 
 
+@pytest.mark.wide
 @EVERY_API
 @pytest.mark.slow
 def test_message_built_with_all_fields_set_round_trips_at_every_api_version(api_key: int) -> None:
@@ -71,6 +72,7 @@ def test_message_built_with_all_fields_set_round_trips_at_every_api_version(api_
             assert read(load(api_key, version), written(entity)) == entity
 
 
+@pytest.mark.wide
 @EVERY_API
 @pytest.mark.slow
 def test_message_built_from_defaults_alone_can_be_encoded_at_every_api_version(api_key: int) -> None:

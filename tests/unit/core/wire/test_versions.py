@@ -12,6 +12,7 @@ from tests.unit.core.wire.entities import EVERY_API, served
 from tools.gen_docs import ROOT, apis_document, main
 
 
+@pytest.mark.wide
 @EVERY_API
 def test_header_version_of_every_served_api_version_matches_its_schema(api_key: int) -> None:
     """Header versions follow from the table, so the table must follow the schemas."""
@@ -34,6 +35,7 @@ def test_document_of_apis_is_up_to_date() -> None:
     assert (ROOT / "docs" / "reference" / "apis.md").read_text("utf-8") == apis_document()
 
 
+@pytest.mark.long
 def test_api_docs_check_fails_on_a_stale_file_and_passes_after_regeneration(
     tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:

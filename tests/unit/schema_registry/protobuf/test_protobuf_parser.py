@@ -72,6 +72,7 @@ def library_tree(text):
     return tree
 
 
+@pytest.mark.wide
 @pytest.mark.parametrize("seed", range(12))
 def test_parser_matches_proto_schema_parser_and_yields_a_valid_descriptor(seed):
     """Comments between the tokens, which the library refuses, change nothing."""
@@ -83,6 +84,7 @@ def test_parser_matches_proto_schema_parser_and_yields_a_valid_descriptor(seed):
     DescriptorPool().Add(FileDescriptorProto.FromString(b64decode(schema.text_in_format("serialized"))))
 
 
+@pytest.mark.wide
 @pytest.mark.parametrize("seed", range(12))
 def test_parser_agrees_with_proto_schema_parser_on_mutated_files(seed):
     """One token is missing, or stands twice."""

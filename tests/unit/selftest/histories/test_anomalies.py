@@ -99,6 +99,7 @@ def clean(seed: int = 1, steps: int = 400) -> History:
     return world.finish()
 
 
+@pytest.mark.wide
 @pytest.mark.parametrize("block", range(10))
 def test_clean_history_has_no_anomaly(block: int) -> None:
     """A thousand interleavings of failed, unknown and acknowledged sends raise nothing."""
@@ -235,6 +236,7 @@ ALSO: dict[Callable[[History], None], set[str]] = {
 }
 
 
+@pytest.mark.wide
 @pytest.mark.parametrize(("name", "plant"), PLANTS, ids=lambda it: getattr(it, "__name__", it))
 def test_history_checker_reports_an_injected_anomaly_and_no_unrelated_one(
     name: str, plant: Callable[[History], None]

@@ -41,6 +41,7 @@ def test_unknown_planted_bug_is_refused() -> None:
         pass
 
 
+@pytest.mark.wide
 @pytest.mark.parametrize("mutation", MUTATIONS)
 def test_planted_bug_has_valid_patch_targets_faults_and_configs(mutation: str) -> None:
     planted = MUTATIONS[mutation]
@@ -54,6 +55,7 @@ def test_planted_bug_has_valid_patch_targets_faults_and_configs(mutation: str) -
     assert all(now is then for now, then in zip(after, before, strict=True))
 
 
+@pytest.mark.wide
 @pytest.mark.parametrize("mutation", MUTATIONS)
 def test_no_module_can_call_the_function_that_a_planted_bug_replaces(mutation: str) -> None:
     """Otherwise a rule could use the correct function to find a bug that an edit would hide from it."""
@@ -91,6 +93,7 @@ def _arguments(function: Callable[..., Any]) -> tuple[list[object], dict[str, ob
     return by_position, by_name
 
 
+@pytest.mark.wide
 @pytest.mark.parametrize("mutation", MUTATIONS)
 def test_planted_bug_accepts_the_arguments_of_the_function_it_replaces(mutation: str) -> None:
     """A bug that is called wrongly is another bug: the brokers then do not work at all."""

@@ -103,6 +103,7 @@ def _heartbeats(act: Callable[[Simulation, GroupWorkload], Any]) -> list[tuple[i
     return seen
 
 
+@pytest.mark.long
 def test_stable_member_omits_unchanged_partitions_from_heartbeats() -> None:
     async def act(simulation: Simulation, groups: GroupWorkload) -> None:
         await simulation.sleep(5)
@@ -112,6 +113,7 @@ def test_stable_member_omits_unchanged_partitions_from_heartbeats() -> None:
     assert [(owned, code) for _, owned, code in seen] == [(None, 0)] * len(seen)
 
 
+@pytest.mark.long
 def test_evicted_member_rejoins_with_epoch_0_and_no_partitions() -> None:
     async def act(simulation: Simulation, groups: GroupWorkload) -> None:
         simulation.host("member-g0-0").pause(8)
@@ -123,7 +125,7 @@ def test_evicted_member_rejoins_with_epoch_0_and_no_partitions() -> None:
     assert (0, (), 0) in [(epoch, tuple(owned or ()), code) for epoch, owned, code in seen]
 
 
-@pytest.mark.slow
+@pytest.mark.long
 def test_member_sends_a_full_heartbeat_to_a_new_coordinator() -> None:
     async def act(simulation: Simulation, groups: GroupWorkload) -> None:
         leader = simulation.cluster.leader("__consumer_offsets", 0)

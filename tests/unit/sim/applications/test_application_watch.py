@@ -49,6 +49,7 @@ async def die_after_empty_fetch():
     await die()
 
 
+@pytest.mark.wide
 @pytest.mark.parametrize(
     "program", [die, die_in_kept_task, die_in_freed_task, die_in_task_group, die_after_empty_fetch]
 )
@@ -93,6 +94,7 @@ async def meet_refusal(s):
         await write(s)
 
 
+@pytest.mark.wide
 @pytest.mark.parametrize("first", [write, write_without_ack, write_with_own_client, read, meet_crash, meet_refusal])
 def test_death_after_a_record_or_a_fault_is_a_doubt(first):
     async def program(s):

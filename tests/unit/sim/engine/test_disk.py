@@ -40,7 +40,7 @@ def content(disk: SimDisk, name: str) -> bytes:
     return b"".join(disk.read(name, 0, disk.size(name)))
 
 
-@pytest.mark.slow
+@pytest.mark.long
 def test_power_loss_keeps_flushed_bytes_and_a_prefix_of_the_rest() -> None:
     def work(loop: SimLoop, disk: SimDisk) -> int:
         disk.append("f", b"durable")
@@ -67,7 +67,7 @@ def test_process_kill_keeps_unflushed_writes() -> None:
     assert with_disk(work) == b"written"
 
 
-@pytest.mark.slow
+@pytest.mark.long
 def test_disk_that_ignores_fsync_can_lose_flushed_bytes() -> None:
     def work(loop: SimLoop, disk: SimDisk) -> bytes:
         disk.forgets_fsync = True

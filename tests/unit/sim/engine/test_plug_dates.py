@@ -34,6 +34,7 @@ def test_libraries_treat_dates_of_a_run_like_any_others(encode):
     assert at_noon(lambda: encode(date(2020, 1, 1))) == encode(date(2020, 1, 1))
 
 
+@pytest.mark.long
 @pytest.mark.filterwarnings("ignore:.*utcnow:DeprecationWarning")
 def test_functions_that_were_bound_before_the_run_read_the_virtual_clock():
     assert at_noon(datetime.utcnow).replace(microsecond=0, tzinfo=UTC) == NOON
@@ -59,7 +60,7 @@ def test_travel_around_a_run_continues_after_it():
         assert (at_noon(datetime.now).year, datetime.now(UTC).year) == (2025, 1999)
 
 
-@pytest.mark.realtime
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("around", "inside", "years"),
     [
@@ -92,7 +93,7 @@ assert "pytest" not in sys.modules
     assert (done.returncode, done.stdout.strip()) == (0, years), done.stderr
 
 
-@pytest.mark.realtime
+@pytest.mark.long
 def test_pytest_that_starts_after_a_run_has_the_fixture_of_time_machine(tmp_path):
     program = """
 import asyncio, time

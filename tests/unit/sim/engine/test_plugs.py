@@ -40,6 +40,7 @@ def run(what: Callable[[], Any], *, forbidden: tuple[str, ...] = (), seed: int =
     return simulate(main, seed=seed, forbidden=forbidden)
 
 
+@pytest.mark.wide
 @pytest.mark.parametrize(
     "clock",
     [
@@ -61,12 +62,14 @@ def test_clocks_of_client_code_are_virtual(clock: Callable[[], float]) -> None:
     assert since_epoch == pytest.approx(1, abs=0.01)
 
 
+@pytest.mark.long
 @pytest.mark.filterwarnings("ignore:.*utcnow:DeprecationWarning")
 def test_current_date_comes_from_the_virtual_clock() -> None:
     outcome = run(lambda: (datetime.date.today(), datetime.datetime.utcnow().year))
     assert outcome.value == (datetime.date(2025, 1, 1), 2025)
 
 
+@pytest.mark.wide
 @pytest.mark.parametrize(
     "draw",
     [
@@ -95,6 +98,7 @@ def test_random_generator_created_before_a_run_is_seeded() -> None:
         del sys.modules["imported_just_now"]
 
 
+@pytest.mark.long
 def test_random_generator_imported_during_a_run_is_seeded(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """Its later runs draw from the seed; generators that the run itself made are left alone."""
     monkeypatch.syspath_prepend(tmp_path)
@@ -197,6 +201,7 @@ def test_nondeterministic_call_fails_the_run_and_names_its_line(what: Callable[[
     assert "test_plugs.py:" in str(outcome.error)
 
 
+@pytest.mark.wide
 @pytest.mark.parametrize(
     "what",
     [

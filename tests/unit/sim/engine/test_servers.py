@@ -39,6 +39,7 @@ def test_listening_on_a_used_port_raises_eaddrinuse(run: Run) -> None:
     run(main)
 
 
+@pytest.mark.wide
 def test_port_of_a_closed_listener_is_free(run: Run) -> None:
     """A server can take over a port at once, also while connections to the old one live."""
 

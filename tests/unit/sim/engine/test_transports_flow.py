@@ -124,6 +124,7 @@ def test_only_bytes_can_be_written(run: Run) -> None:
     run(main)
 
 
+@pytest.mark.wide
 def test_buffer_can_be_reused_after_write_returns(run: Run) -> None:
     async def main() -> None:
         near, far = Recorder(), Recorder()
@@ -163,6 +164,7 @@ def test_writer_pauses_while_its_peer_does_not_read(run: Run) -> None:
     run(main)
 
 
+@pytest.mark.wide
 def test_pause_writing_and_resume_writing_callbacks_alternate(run: Run) -> None:
     """However often a writer is paused, it is resumed before it is paused again."""
 

@@ -31,6 +31,7 @@ class DeliberateError(Exception):
 # --- the order of calls -------------------------------------------------------------------
 
 
+@pytest.mark.wide
 @pytest.mark.parametrize("size", [1, 100_000, len(BIG)])
 def test_protocol_callbacks_are_called_in_order(run: Run, size: int) -> None:
     async def main() -> None:
@@ -188,6 +189,7 @@ def hear() -> list[Any]:
     return heard
 
 
+@pytest.mark.wide
 @pytest.mark.parametrize(
     ("kind", "method"),
     [

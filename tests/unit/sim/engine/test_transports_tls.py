@@ -25,6 +25,7 @@ from tests.unit.sim.engine.tcp_support import (
 pytestmark = [pytest.mark.realtime, in_both_worlds]
 
 
+@pytest.mark.long
 def test_tls_carries_large_writes_both_ways(run: Run, tmp_path: Path) -> None:
     tls = contexts(tmp_path)
 
@@ -59,6 +60,7 @@ def test_tls_close_flushes_buffered_data(run: Run, tmp_path: Path) -> None:
     run(main)
 
 
+@pytest.mark.long
 def test_tls_writer_pauses_while_its_peer_does_not_read(run: Run, tmp_path: Path) -> None:
     tls = contexts(tmp_path)
 
@@ -77,6 +79,7 @@ def test_tls_writer_pauses_while_its_peer_does_not_read(run: Run, tmp_path: Path
     run(main)
 
 
+@pytest.mark.wide
 def test_start_tls_upgrades_a_plaintext_connection(run: Run, tmp_path: Path) -> None:
     ours, theirs = contexts(tmp_path)
 

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import pytest
+
 from minikafka.core.wire.versions import ApiKey
 from minikafka.selftest.mutations.all_mutations import mutated
 from minikafka.sim.model.partition_model import PartitionModel
@@ -75,6 +77,7 @@ def test_out_of_sync_preferred_read_replica_is_reported_as_violation_r16() -> No
     assert broken(scenario) == "R16"
 
 
+@pytest.mark.long
 def test_changed_record_at_a_consumed_offset_is_reported_as_violation_r19() -> None:
     async def scenario(s: Simulation) -> None:
         await produced(s)

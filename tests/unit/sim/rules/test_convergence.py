@@ -71,6 +71,7 @@ def test_healthy_cluster_meets_all_convergence_conditions() -> None:
     assert found(scenario) == (None, None)
 
 
+@pytest.mark.long
 def test_crashed_broker_that_is_expected_to_be_up_is_reported_as_violation_l2() -> None:
     async def scenario(s: Simulation) -> Any:
         s.broker(2).crash("kill")
@@ -83,6 +84,7 @@ def test_crashed_broker_that_is_expected_to_be_up_is_reported_as_violation_l2() 
     assert found(scenario) == ("L2", "L4", None)
 
 
+@pytest.mark.long
 def test_restarted_broker_that_has_not_registered_again_is_reported_as_violation_l2() -> None:
     async def scenario(s: Simulation) -> Any:
         s.broker(2).crash("kill")
@@ -117,10 +119,12 @@ def _changed(**fields: Any) -> str | None:
     return unmet_rule
 
 
+@pytest.mark.long
 def test_partition_without_a_leader_is_reported_as_violation_l3() -> None:
     assert _changed(leader=-1) == "L3"
 
 
+@pytest.mark.long
 def test_replica_that_is_not_in_sync_is_reported_as_violation_l4() -> None:
     assert _changed(isr=(1, 2)) == "L4"
 
@@ -218,6 +222,7 @@ def test_committed_record_on_no_disk_is_reported_as_violation_r20() -> None:
     assert found(scenario) == "R20"
 
 
+@pytest.mark.long
 def test_busy_loop_in_an_idle_cluster_is_reported_as_violation_l9() -> None:
     async def scenario(s: Simulation) -> Any:
         before = s.loop.steps
@@ -231,6 +236,7 @@ def test_busy_loop_in_an_idle_cluster_is_reported_as_violation_l9() -> None:
     assert busy is not None
 
 
+@pytest.mark.long
 def test_corruption_missed_at_startup_is_repaired_in_the_background() -> None:
     """Brokers with little memory verify their files after the start, and keep running."""
 

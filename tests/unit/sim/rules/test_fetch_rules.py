@@ -106,6 +106,7 @@ def test_follower_at_the_log_start_may_fetch_with_a_last_epoch_unknown_to_the_le
     assert broken(scenario) is None
 
 
+@pytest.mark.long
 def test_response_in_the_wrong_leader_epoch_is_reported_as_violation_w3() -> None:
     async def scenario(s: Simulation) -> None:
         partition = await produced(s)

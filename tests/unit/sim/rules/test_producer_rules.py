@@ -28,6 +28,7 @@ async def send(s: Simulation, sequence: int, epoch: int = 1) -> int:
     return result.base_offset
 
 
+@pytest.mark.long
 def test_idempotent_producer_with_retries_and_failover_violates_no_invariant() -> None:
     async def scenario(s: Simulation) -> None:
         for sequence in (0, 1, 1, 2):
@@ -71,6 +72,7 @@ def test_older_producer_epoch_after_a_newer_one_is_reported_as_violation_p3() ->
     assert broken(scenario) == "P3"
 
 
+@pytest.mark.long
 def test_new_leader_with_missing_producer_state_is_reported_as_violation_p4() -> None:
     async def scenario(s: Simulation) -> None:
         await send(s, 0)
@@ -84,6 +86,7 @@ def test_new_leader_with_missing_producer_state_is_reported_as_violation_p4() ->
     assert broken(scenario) == "P4"
 
 
+@pytest.mark.wide
 @pytest.mark.parametrize("what", ["invented", "ahead", "short"])
 def test_wrong_producer_state_after_truncation_is_reported_as_violation_p4(what: str) -> None:
     """A producer that never wrote, a batch that was never written, or too few batches."""

@@ -98,6 +98,7 @@ def test_aborted_transaction_missing_from_a_fetch_is_reported_as_violation_t7() 
     assert broken(scenario) == "T7"
 
 
+@pytest.mark.long
 def test_transaction_wrongly_listed_as_aborted_is_reported_as_violation_t7() -> None:
     """A consumer would skip the records of a transaction that is wrongly listed as aborted."""
 

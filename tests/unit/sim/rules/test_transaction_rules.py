@@ -165,6 +165,7 @@ def test_marker_in_a_partition_outside_the_transaction_is_reported_as_violation_
     assert broken(scenario) == "T4"
 
 
+@pytest.mark.wide
 @pytest.mark.parametrize("last", ["data", "the opposite", "nothing"])
 def test_completed_transaction_with_a_missing_marker_is_reported_as_violation_t3(last: str) -> None:
     async def scenario(s: Simulation) -> None:
@@ -183,6 +184,7 @@ def test_completed_transaction_with_a_missing_marker_is_reported_as_violation_t3
     assert broken(scenario) == "T3"
 
 
+@pytest.mark.wide
 @pytest.mark.parametrize("case", ["elsewhere", "fenced", "complete", "marked"])
 def test_transactional_batch_without_an_ongoing_transaction_is_reported_as_violation_t5(case: str) -> None:
     """It would start a hanging transaction."""

@@ -112,6 +112,7 @@ def test_ordered_responses_violate_no_invariant_however_the_bytes_are_split(
     assert violations(requests, answers, cuts) == []
 
 
+@pytest.mark.long
 @settings(phases=(Phase.generate,))  # it runs once to fail, and needs no smallest example
 @given(cuts=CUTS, order=st.permutations(range(5)))
 def test_response_out_of_order_is_reported_as_violation_w1(cuts: tuple[int, ...], order: list[int]) -> None:
@@ -198,6 +199,7 @@ def test_response_order_is_not_checked_on_non_kafka_ports() -> None:
     assert found == []
 
 
+@pytest.mark.long
 def test_response_order_checker_handles_a_fragmented_50_mb_request_in_under_a_second() -> None:
     """Bytes behind the head are counted: neither joined nor copied at each write."""
     order = ResponseOrderChecker(lambda name, text: None, ports=(PORT,))

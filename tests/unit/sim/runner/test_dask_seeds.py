@@ -38,6 +38,7 @@ def scheduler(tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
         yield address
 
 
+@pytest.mark.long
 def test_dask_reports_equal_local_reports(scheduler: str) -> None:
     def reports(found):
         return sorted((report.seed, report.hash, report.verdict) for report in found)

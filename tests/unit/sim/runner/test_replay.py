@@ -80,6 +80,7 @@ def test_timed_out_run_is_not_replayed() -> None:
     assert again.report.text == "it was here"
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("hash_seed", ["0", "5", "random"])
 def test_replay_hint_mentions_pythonhashseed_only_if_hashes_are_randomized(hash_seed: str) -> None:
     code = "from minikafka.sim.runner.replay import not_replayed_message; print(not_replayed_message())"

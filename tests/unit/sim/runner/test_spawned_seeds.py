@@ -44,6 +44,7 @@ def reports(target: str, *seeds: int, processor_limit_s: float = 120) -> dict[in
     return {report.seed: report for report in found}
 
 
+@pytest.mark.long
 def test_each_seed_starts_from_the_same_state() -> None:
     """A counter of the module is one in every run, and a set of strings has one order."""
     found = reports("counting", 5, 3, 1 << 80)
@@ -52,6 +53,7 @@ def test_each_seed_starts_from_the_same_state() -> None:
     assert state.startswith("1 ")
 
 
+@pytest.mark.long
 def test_seed_process_that_exits_or_raises_is_reported() -> None:
     """The other seeds go on."""
     found = reports("crashing", 3, 4, 5)
@@ -60,6 +62,7 @@ def test_seed_process_that_exits_or_raises_is_reported() -> None:
     assert found[5].ok
 
 
+@pytest.mark.long
 def test_timed_out_run_reports_its_stack() -> None:
     """The process gets the time to report its stack before it is killed."""
     (found,) = reports("busy", 0, processor_limit_s=0.2).values()
@@ -82,6 +85,7 @@ def test_target_stdout_is_redirected_to_stderr(capfd: pytest.CaptureFixture[str]
     assert (printed.out, "seed 0 says hello" in printed.err) == ("", True)
 
 
+@pytest.mark.long
 def test_run_seeds_raises_for_invalid_options_or_a_module_that_exits_on_import(tmp_path: Path) -> None:
     """For wrong options, and for a module that ends the process."""
     job = Job(f"{TARGETS}:steady", {"taste": "sour"}, check=f"{TARGETS}:check_taste")

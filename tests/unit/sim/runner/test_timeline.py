@@ -255,6 +255,7 @@ def test_timeline_never_raises_on_corrupt_frames(pair: tuple[bytes, bytes]) -> N
         format_timeline(written((0, damaged[0]), (1, damaged[1])))
 
 
+@pytest.mark.wide
 @EVERY_API
 def test_timeline_never_raises_on_random_bodies_of_any_api(api_key: int) -> None:
     row = SERVED[api_key]

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import errno
 
+import pytest
+
 from minikafka.cluster.internals import metadata_image_of
 from minikafka.core.base.ids import TopicPartition
 from minikafka.sim.scenario import run
@@ -89,6 +91,7 @@ def test_records_lost_in_a_power_failure_are_recorded_as_missing() -> None:
     assert [step.kind for step in broker_steps(recorder, 1)] == ["power", "restarted"]
 
 
+@pytest.mark.long
 def test_new_leader_and_truncation_are_recorded() -> None:
     """A leader that was cut off stores a record that the next leader does not have."""
 
@@ -127,6 +130,7 @@ def test_broker_halt_is_recorded_with_its_reason() -> None:
     assert "No space left" in str(halted.fault)
 
 
+@pytest.mark.long
 def test_failed_broker_start_is_recorded_with_its_reason() -> None:
     async def scenario(s: Simulation) -> None:
         s.broker(2).crash()

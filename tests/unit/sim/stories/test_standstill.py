@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import pytest
+
 from minikafka.sim.scenario import run
 from minikafka.sim.simulation import Simulation
 
@@ -25,6 +27,7 @@ def test_healthy_cluster_is_reported_as_running_and_in_sync() -> None:
     assert reasons(scenario) == ["all brokers are running, and all replicas are in sync"]
 
 
+@pytest.mark.long
 def test_lost_quorum_report_names_the_missing_voters() -> None:
     async def scenario(s: Simulation) -> list[str]:
         await s.converged()
@@ -44,6 +47,7 @@ def test_lost_quorum_report_names_the_missing_voters() -> None:
     assert all(line.startswith("t-0: ") for line in partitions)
 
 
+@pytest.mark.long
 def test_report_on_a_leaderless_partition_names_the_replica_with_all_records() -> None:
     """The other replicas lack records, so the controller waits."""
 

@@ -17,6 +17,7 @@ def test_every_invariant_has_a_user_facing_message() -> None:
     assert [rule for rule in ANOMALIES if rule not in SENTENCES] == []
 
 
+@pytest.mark.wide
 @pytest.mark.parametrize("name", list(SENTENCES))
 def test_violation_message_has_no_unfilled_placeholder_if_details_are_unknown(name: str) -> None:
     sentence = summarize_violation(name, "text", Subject())

@@ -38,6 +38,7 @@ def test_pem_stores_load_from_files_and_inline_configs(tmp_path: Path) -> None:
     )
 
 
+@pytest.mark.long
 def test_pkcs12_store_loads_only_with_the_right_passwords(tmp_path: Path) -> None:
     """The format is detected from the content, not from the file name."""
     files = TlsFiles(tmp_path)

@@ -70,6 +70,7 @@ async def test_frames_of_any_size_arrive_over_tls(tmp_path: Path, version: ssl.T
     await writer.wait_closed()
 
 
+@pytest.mark.long
 async def test_slow_tls_client_receives_all_large_responses(tmp_path: Path) -> None:
     theirs, ours = contexts(TlsFiles(tmp_path))
     server = await listening(Echo(theirs))

@@ -65,6 +65,7 @@ STREAMS = {
 }
 
 
+@pytest.mark.wide
 @pytest.mark.parametrize("piece_size", [1, 7, 1000])
 @pytest.mark.parametrize("name", STREAMS)
 def test_statements_do_not_depend_on_the_size_of_tcp_segments(name, piece_size):

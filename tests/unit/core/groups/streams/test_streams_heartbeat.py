@@ -265,6 +265,7 @@ def test_classic_member_can_join_a_streams_group_only_once_it_is_empty() -> None
     assert desk.refused(thread.joining()) is ErrorCode.GROUP_ID_NOT_FOUND
 
 
+@pytest.mark.wide
 @pytest.mark.parametrize("seed", range(20))
 def test_every_task_is_eventually_assigned_after_random_joins_leaves_and_failovers(seed: int) -> None:
     """All tasks get assigned despite joins, leaves, expired sessions and failovers.

@@ -314,6 +314,7 @@ def test_damaged_abort_marker_holds_back_the_last_stable_offset_until_it_is_repa
     assert log.last_stable_offset == 48
 
 
+@pytest.mark.wide
 @pytest.mark.parametrize("offset", [6, 9, 12, 15])
 def test_damaged_log_is_truncated_exactly_to_the_requested_offset(offset: int) -> None:
     """A follower in the ISR must not lose the offsets before the divergence."""

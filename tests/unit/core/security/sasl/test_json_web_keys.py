@@ -76,6 +76,7 @@ def test_jwks_key_that_is_too_short_or_has_a_mismatched_type_is_ignored() -> Non
         build_signature_verifier(json.dumps({"keys": [short, *wrong]}))
 
 
+@pytest.mark.wide
 @pytest.mark.parametrize(("module", "package"), [("jwt", "PyJWT"), ("cryptography", "cryptography")])
 @pytest.mark.realtime
 def test_pyjwt_and_cryptography_are_required_only_for_signed_tokens(module: str, package: str) -> None:

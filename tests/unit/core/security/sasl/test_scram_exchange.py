@@ -76,6 +76,7 @@ def test_delegation_token_authenticates_as_its_owner() -> None:
     assert (server.user, server.by_token, server.expires_ms) == ("owner", True, 5)
 
 
+@pytest.mark.wide
 @pytest.mark.parametrize(
     ("first", "final"),
     [

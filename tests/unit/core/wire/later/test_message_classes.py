@@ -21,6 +21,7 @@ def _bytes_of(struct, entity):  # type: ignore[no-untyped-def]
     return bytes(body)
 
 
+@pytest.mark.wide
 @pytest.mark.parametrize("load", [request_class, response_class])
 @pytest.mark.parametrize(("api_key", "version"), _MODULES)
 def test_our_codec_and_kio_agree_on_kafka_4_4_messages(load, api_key, version) -> None:  # type: ignore[no-untyped-def]

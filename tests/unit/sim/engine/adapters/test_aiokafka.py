@@ -55,6 +55,7 @@ def test_aiokafka_producer_and_consumer_work_in_the_simulator() -> None:
     assert all(0 <= timestamp - epoch_ms < 60_000 for _, timestamp in result.value)
 
 
+@pytest.mark.long
 def test_same_seed_gives_the_same_trace_hash_with_aiokafka() -> None:
     hashes = [run(round_trip, seed=5, topics={"t": 3}).hash for _ in range(2)]
     assert hashes[0] == hashes[1]
