@@ -225,7 +225,7 @@ async def test_assigning_consumer_gets_time_for_its_first_commit_and_is_then_lef
         await second.getone()
         await s.cluster.wait_consumed("billing", 1)
         assert "it left out changelog-0" in "".join(take_doubts())
-        s.at(s.now + 2, second.commit)
-        await s.cluster.wait_consumed("billing")
+        s.at(s.now + 100, second.commit)
+        await s.cluster.wait_consumed("billing", 120)
         assert s.cluster.group("billing").committed["changelog", 0] == 1
         assert take_doubts() == []

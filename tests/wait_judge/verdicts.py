@@ -354,7 +354,9 @@ class _Consumed(_Rules):
         ]
         # The test's own reader looks like a worker before its first commit.
         has_reader = any(record.partition[0] == OUTPUT for record in records)
-        return max([self.reading_since(), *handled, self.call.began + DOUBT_S if has_reader else -inf])
+        # The doubt about the test's own reader may use up the timeout, but that reader must not make the wait fail.
+        delay_s = self.call.timeout if self.call.outcome == "warned" else DOUBT_S
+        return max([self.reading_since(), *handled, self.call.began + delay_s if has_reader else -inf])
 
     def _circumstance(self, record: Written) -> str:
         if record.how == "aborted":

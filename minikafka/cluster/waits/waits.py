@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Callable, Sequence
 from functools import cached_property, partial
 from typing import TYPE_CHECKING
@@ -217,7 +218,7 @@ class Waits:
         topics of a member that has left or died still count, unless a later member subscribes to at least
         one of them and so replaces it. With `assign()`, it reads the partitions whose offsets its
         consumers have asked for, but a consumer adds a new topic only once it has committed. While it is
-        connected, it gets half of the default timeout for that; then a doubt names its partitions. A consumer
+        connected, it has until the timeout for that; then a doubt names its partitions. A consumer
         that chooses its own offsets is known from its first commit on, by what its client id fetches in
         the topics of the group's offsets.
 
@@ -241,7 +242,7 @@ class Waits:
         condition = Consumption(self.observed.group_work, self.observed.record_finder, name, topics)
         # A consumer that is still connected may be a worker before its first commit.
         await self._wait_until_ready(
-            condition, lambda _: condition.doubt_about_other_readers(only_connected=True), timeout
+            condition, lambda _: condition.doubt_about_other_readers(only_connected=True), timeout, doubt_s=math.inf
         )
         announce_doubt("wait_consumed", condition.doubt)
         announce_doubt("wait_consumed", condition.doubt_about_other_readers())
@@ -347,17 +348,19 @@ class Waits:
         doubt_since: Callable[[int], str | None],
         timeout: float | None,
         rest_min_s: float = 0.0,
+        doubt_s: float | None = None,
     ) -> str | None:
         """Wait for a condition, give a doubt some time to clear, and return the doubt that is left.
 
         Args:
             doubt_since: gets the steady time of the call.
+            doubt_s: that time, unless the timeout comes first; None for half of the default timeout.
         """
         from minikafka.cluster.waits.readiness import Readiness
 
         hosting = self._brokers.hosting
         doubt = partial(doubt_since, hosting.clock.unadvanced_monotonic_ms())
-        condition = Readiness(reason_absent, doubt, hosting.time.time, doubt_s=self.seconds(None) / 2)
+        condition = Readiness(reason_absent, doubt, hosting.time.time, doubt_s or self.seconds(None) / 2)
         # Let the brokers notice which clients have just exited.
         for _ in range(0 if self._brokers.is_simulated else _DISCONNECT_TURNS):
             await asyncio.sleep(0)
