@@ -14,7 +14,7 @@ _HARMLESS = (CreateTopic, Heal, Mend, Reconnect, Resume)
 
 
 class ApplicationDied(SimError):
-    """An application has raised an exception without any fault, and has never handled a record."""
+    """An application has raised an exception without any fault, and has never tried to write or read."""
 
 
 class ApplicationWatch:
@@ -52,7 +52,7 @@ class ApplicationWatch:
         return self._dead_before_faults
 
     def _has_been_exercised(self, task: DeadTask) -> bool:
-        """Return True if the task's host has handled a record, or had accepted a connection when the task died."""
+        """Return True if the task's host has produced or fetched, or had accepted a connection when the task died."""
         # aiokafka refuses a large record in the brokers' place, so they see no request.
         if task.host in self._records.hosts or type(task.error).__name__ == "MessageSizeTooLargeError":
             return True
@@ -66,7 +66,9 @@ class ApplicationWatch:
         """
         dead = self._finder.find()
         for task in dead:
-            if not self._has_been_exercised(task) and task in self._tasks_dead_before_faults():
+            # A test may spawn a coroutine only to see it end, but `Host.start` runs what it is meant to test.
+            is_application = self._network.hosts[task.host].program is not None
+            if is_application and not self._has_been_exercised(task) and task in self._tasks_dead_before_faults():
                 raise ApplicationDied(
                     f"{task.describe()}. No fault came before, and {task.host} never wrote or received a record. "
                     "If the test expects this exception, await the task and catch it."

@@ -1,4 +1,4 @@
-"""Notes which hosts have written or received a record."""
+"""Notes which hosts have tried to write or to read records."""
 
 from __future__ import annotations
 
@@ -15,7 +15,8 @@ from minikafka.sim.simulation import Simulation
 if TYPE_CHECKING:
     from minikafka.broker.requests.fault_rules import ActiveFault
 
-_FETCH_APIS = frozenset({ApiKey.FETCH, ApiKey.SHARE_FETCH})
+_RECORD_APIS = frozenset({ApiKey.PRODUCE, ApiKey.FETCH, ApiKey.SHARE_FETCH})
+"""Their responses do not matter, because a test may be about a refused write or an idle consumer."""
 
 
 class RecordTraffic(RequestJournal):
@@ -48,7 +49,7 @@ class RecordTraffic(RequestJournal):
     ) -> None:
         """Record a request, and note the host of its connection."""
         super().add_socket_request(broker, header, frame, request, buffers, response, faults, connection)
-        if connection not in self._noted_connections and _has_moved_records(header.api_key, response):
+        if connection not in self._noted_connections and header.api_key in _RECORD_APIS:
             self._noted_connections.add(connection)
             for each in self._connections.open_connections():
                 if each.record_id == connection:
@@ -59,16 +60,5 @@ class RecordTraffic(RequestJournal):
     ) -> None:
         """Record a request of the cluster's own client. It has no address, so it counts for all its users."""
         super().add_in_process_request(broker, header, request, response, faults)
-        if _has_moved_records(header.api_key, response):
+        if header.api_key in _RECORD_APIS:
             self.hosts |= self._direct_callers
-
-
-def _has_moved_records(api_key: int, response: Any) -> bool:
-    if api_key == ApiKey.PRODUCE:
-        return True  # a refusal may be what the test is about
-    if api_key not in _FETCH_APIS or response is None:
-        return False
-    if api_key == ApiKey.SHARE_FETCH:
-        return any(partition.acquired_records for topic in response.responses for partition in topic.partitions)
-    partitions = (partition for topic in response.topics for partition in topic.partitions)
-    return any(partition.size or partition.records for partition in partitions)

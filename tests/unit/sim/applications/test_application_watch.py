@@ -43,16 +43,13 @@ async def die_in_task_group():
         group.create_task(die())
 
 
-async def die_after_empty_fetch():
+async def fetch_nothing(s):
     async with AIOKafkaConsumer("orders") as consumer:
         await consumer.getmany(timeout_ms=2000)
-    await die()
 
 
 @pytest.mark.wide
-@pytest.mark.parametrize(
-    "program", [die, die_in_kept_task, die_in_freed_task, die_in_task_group, die_after_empty_fetch]
-)
+@pytest.mark.parametrize("program", [die, die_in_kept_task, die_in_freed_task, die_in_task_group])
 def test_death_before_any_record_and_fault_fails_the_run(program):
     async def scenario(s):
         await s.cluster.produce("orders", [b"from the test"])
@@ -95,7 +92,9 @@ async def meet_refusal(s):
 
 
 @pytest.mark.wide
-@pytest.mark.parametrize("first", [write, write_without_ack, write_with_own_client, read, meet_crash, meet_refusal])
+@pytest.mark.parametrize(
+    "first", [write, write_without_ack, write_with_own_client, read, fetch_nothing, meet_crash, meet_refusal]
+)
 def test_death_after_a_record_or_a_fault_is_a_doubt(first):
     async def program(s):
         await first(s)
@@ -103,8 +102,17 @@ def test_death_after_a_record_or_a_fault_is_a_doubt(first):
 
     async def scenario(s):
         await s.cluster.produce("orders", [b"from the test"])
-        s.host("shop").spawn(program(s))
+        s.host("shop").start(lambda: program(s))
         await s.sleep(5)
+
+    result, doubts = run(scenario)
+    assert (result.error, doubts) == (None, [DIED])
+
+
+def test_death_of_a_spawned_coroutine_is_a_doubt():
+    async def scenario(s):
+        s.host("shop").spawn(die())
+        await s.sleep(1)
 
     result, doubts = run(scenario)
     assert (result.error, doubts) == (None, [DIED])
