@@ -25,15 +25,16 @@ _TIME = new_instance_of_c_module("time")
 
 
 def patch_dates(loop: SimLoop, patches: Patches) -> None:
-    """Let the built-in functions read the virtual wall clock in the run's thread, and the real one elsewhere."""
+    """Let the built-in functions read the virtual wall clock in the run's thread, and the former one elsewhere."""
     with _built_in_clocks_in_place():
         time_machine = sys.modules.get("time_machine") or _import_time_machine()
+        outer = _current_traveller(time_machine)
         travel = time_machine.travel(_TIME.time())
         traveller = travel.start()
 
     def read_wall_clock_ns() -> int:
         if not patches.is_in_run():
-            return _real_time_ns(time_machine.escape_hatch)
+            return _real_time_ns(time_machine.escape_hatch) if outer is None else int(outer.time_ns())
         caller = sys._getframe(1)
         while caller.f_globals is vars(time_machine) and caller.f_back is not None:
             caller = caller.f_back
@@ -46,6 +47,13 @@ def patch_dates(loop: SimLoop, patches: Patches) -> None:
 
     traveller.time_ns = read_wall_clock_ns  # each replaced function calls this method
     patches.add_undo_callback(end_travel)
+
+
+def _current_traveller(time_machine: Any) -> Any:
+    """Return the travel of the application that is in effect, or None."""
+    # time-machine 3.0 has renamed the list.
+    stack = getattr(time_machine, "traveller_stack", None) or getattr(time_machine, "coordinates_stack", None)
+    return stack[-1] if stack else None
 
 
 def _import_time_machine() -> Any:

@@ -55,6 +55,13 @@ def test_other_threads_and_later_code_keep_the_real_time():
     assert not time_machine.escape_hatch.is_travelling()
 
 
+def test_other_threads_keep_the_time_to_which_the_test_has_travelled():
+    with time_machine.travel(datetime(1999, 6, 1, tzinfo=UTC)), ThreadPoolExecutor(1) as pool:
+        before = pool.submit(datetime.now, UTC).result()
+        meanwhile = at_noon(lambda: pool.submit(datetime.now, UTC).result())
+    assert before.year == meanwhile.year == 1999
+
+
 def test_travel_around_a_run_continues_after_it():
     with time_machine.travel(datetime(1999, 6, 1, tzinfo=UTC)):
         assert (at_noon(datetime.now).year, datetime.now(UTC).year) == (2025, 1999)
