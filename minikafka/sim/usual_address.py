@@ -12,13 +12,13 @@ _KAFKA_PORT = 9092
 def route_to_cluster(cluster: AsyncCluster, target: Host, port: int) -> Address | None:
     """Return the address of a broker if a connection is meant for Kafka, and None otherwise.
 
-    Kafka's port leads to the cluster on the caller's own host, and on a host that is only a name
-    because nothing has ever run on it.
+    Kafka's port leads to the cluster on the caller's own host, and on a host named `kafka`
+    if nothing has ever run on it. Any other host may be a proxy that has yet to start.
     """
     if port != _KAFKA_PORT or isinstance(target.endpoint, int):
         return None
     network = target.network
-    is_only_name = not target.incarnation.tasks and target.crashed_ns < 0
+    is_only_name = target.name == "kafka" and not target.incarnation.tasks and target.crashed_ns < 0
     if not (is_only_name or target.incarnation is network.loop.running_incarnation):
         return None
     servers = [server.rpartition(":") for server in cluster.bootstrap_servers.split(",")]

@@ -39,3 +39,11 @@ def test_own_server_on_that_port_is_not_bypassed_even_after_it_has_closed():
         await asyncio.open_connection("localhost", 9092)
 
     assert isinstance(sim.run(scenario, seed=1).error, ConnectionRefusedError)
+
+
+def test_proxy_that_has_not_started_is_not_bypassed():
+    async def scenario(s):
+        s.host("proxy")
+        await asyncio.open_connection("proxy", 9092)
+
+    assert isinstance(sim.run(scenario, seed=1).error, ConnectionRefusedError)
