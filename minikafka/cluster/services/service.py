@@ -71,7 +71,7 @@ class AsyncService:
         if error is not None:
             if failure is not None and not (isinstance(error, ServiceFailed) and error.args == failure.args):
                 error.add_note(str(failure))
-            if isinstance(error, AssertionError | OSError | ServiceFailed):  # a test may match its own error's text
+            if isinstance(error, TimeoutError | ServiceFailed):  # a test may match its own error's text
                 _add_notes(error, supervisor.causes)
 
     async def _wait_if_dying(self) -> None:

@@ -361,12 +361,22 @@ def test_error_names_a_service_whose_only_address_is_down(kafka, crashed, word, 
     def fail_after_the_crash():
         with kafka.service(python(WORKER, word)):
             kafka.crash(crashed)
-            raise AssertionError("of the test")
+            raise TimeoutError("of the test")
 
-    with pytest.raises(AssertionError) as caught:
+    with pytest.raises(TimeoutError) as caught:
         fail_after_the_crash()
     notes = getattr(caught.value, "__notes__", [])
     assert [note.startswith("broker 1 is down") and "{addresses}" in note for note in notes] == [True] * is_named
+
+
+def test_assertion_of_the_test_keeps_its_text_although_the_service_is_cut_off(kafka):
+    def fail_after_the_crash():
+        with kafka.service(python(WORKER, "")):
+            kafka.crash(1)
+            raise AssertionError("of the test")
+
+    with pytest.raises(AssertionError, match=r"^of the test$"):
+        fail_after_the_crash()
 
 
 async def use_async_service(kafka, mark):
