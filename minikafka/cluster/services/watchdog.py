@@ -1,7 +1,7 @@
 """A process that kills the services of this one, if this one exits without having done so.
 
-The first service starts it, and it lasts as long as its owner. It is neither the owner's child nor
-in its session, so a signal to the owner's group misses it, and so does a test that counts its children.
+The first service starts it, and it lasts as long as one is running. It is neither the owner's child
+nor in its session, so a signal to the owner's group misses it, and so does a test that counts its children.
 """
 
 from __future__ import annotations
@@ -46,6 +46,8 @@ class Watchdog:
         with self._lock:
             self._first_pids.pop(family.number, None)
             self._send_families()
+            if not self._first_pids:
+                self._close_pipe()  # a test may look for leaked descriptors
 
     def leave_to_parent(self) -> None:
         """Forget everything in a forked process, whose own services need another watchdog."""

@@ -7,6 +7,8 @@ import json
 import re
 import signal
 import socket
+import subprocess
+import sys
 import threading
 import tracemalloc
 import weakref
@@ -377,6 +379,20 @@ def test_assertion_of_the_test_keeps_its_text_although_the_service_is_cut_off(ka
 
     with pytest.raises(AssertionError, match=r"^of the test$"):
         fail_after_the_crash()
+
+
+@pytest.mark.long
+@pytest.mark.skipif(sys.platform == "win32", reason="psutil counts descriptors only on POSIX systems")
+def test_first_service_of_a_process_leaves_no_descriptor_open():
+    program = """
+import psutil, minikafka
+with minikafka.Cluster(brokers=1) as kafka:
+    before = psutil.Process().num_fds()
+    with kafka.service(["sleep", "60"]):
+        pass
+    print(psutil.Process().num_fds() - before)
+"""
+    assert subprocess.check_output([sys.executable, "-c", program], text=True) == "0\n"
 
 
 async def use_async_service(kafka, mark):
