@@ -30,7 +30,6 @@ def node_folder(tmp_path: Path) -> Path:
     return tmp_path
 
 
-@pytest.mark.long
 def test_kafkajs_loses_no_acknowledged_record_under_faults_injected_over_http(node_folder: Path) -> None:
     with running("--topic", "orders:1:3", config=(*SOON, "min.insync.replicas=2")) as up:
         done = subprocess.run(
