@@ -47,7 +47,7 @@ STATUS_RUNS = 3
 CLIENTS_AT_ONCE = 50
 IDLE_S = 5.0
 LOADING_S = 3.0
-"""Two seconds after its start, `minikafka up` loads its remaining modules, which is no growth."""
+"""Two seconds after its start, `minikafka up` loads its remaining modules, which is not growth."""
 FACTOR = 10
 POLL_S = 0.5
 CLUSTER = replace(ALL["minikafka"], command=partial(minikafka_command, http_port="0"))

@@ -47,7 +47,7 @@ MOVED = {
     "sim.profiles": "selftest.profiles",
     "sim.trial_clients": "selftest.trial_clients",
 }
-"""The present path below `minikafka` by the released one. A package stands for its modules.
+"""The current path below `minikafka` by the released one. A package stands for its modules.
 
 The manual named some of these paths, and `minikafka trial --write` wrote others into tests.
 """
@@ -60,7 +60,7 @@ ABOVE_SIM = {
 
 
 def _current_module_name(name: str) -> str | None:
-    """Return the present name of a moved module; None for any other module."""
+    """Return the current name of a moved module; None for any other module."""
     package, _, path = name.partition(".")
     while path and package == "minikafka":
         if path in MOVED:
@@ -90,7 +90,7 @@ class MovedModules:
         """Let Python create the module."""
 
     def exec_module(self, module: ModuleType) -> None:
-        """Put the present module in place of its alias."""
+        """Put the current module in place of its alias."""
         spec = module.__spec__
         if spec is not None and spec.submodule_search_locations is None:
             sys.modules[spec.name] = import_module(spec.loader_state)

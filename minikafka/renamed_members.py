@@ -99,7 +99,7 @@ RENAMED = {
         "publish": "notify_fault_callbacks",
     },
 }
-"""For each class below `minikafka`, the present name of a member by its released name."""
+"""For each class below `minikafka`, the current name of a member by its released name."""
 
 RENAMED_PARAMETERS = {
     "count_match_and_try_fire": {"free": "may_fire"},
@@ -109,11 +109,11 @@ RENAMED_PARAMETERS = {
     "replay_command": {"seed": "selection"},
     "spend_virtual_time": {"ns": "duration_ns"},
 }
-"""For some of these methods, the present name of a parameter by its released name."""
+"""For some of these methods, the current name of a parameter by its released name."""
 
 
 class _OldName:
-    """Reads and writes a member under its present name, which a subclass may override."""
+    """Reads and writes a member under its current name, which a subclass may override."""
 
     def __init__(self, present: str, parameters: Mapping[str, str]) -> None:
         self._present = present

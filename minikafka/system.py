@@ -423,7 +423,7 @@ class ProcessFamily:
         return process
 
     def ignore_existing_processes(self) -> None:
-        """Before the start of a short command, exclude all present processes from its searches."""
+        """Before the start of a short command, exclude all current processes from its searches."""
         import psutil
 
         self._foreign.update(psutil.pids())

@@ -190,7 +190,7 @@ _PLANTED_FIRST = """
 ## Planted first
 
 These bugs were planted before the trials were changed to find their kinds. The faults, clients and rules of that time found {before} of {total} in six
-seeds each. The present ones, some of which were written for one of these bugs, find {after}.
+seeds each. The current ones, some of which were written for one of these bugs, find {after}.
 
 The bugs are {names}.
 """

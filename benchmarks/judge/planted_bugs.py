@@ -117,7 +117,7 @@ def _exit_code(copy: Path) -> int:
 
 
 def _is_caught(bug: PlantedBug, copy: Path) -> bool:
-    """Return True if a test fails with the bug. An error in the import of the tests is no catch."""
+    """Return True if a test fails with the bug. An error in the import of the tests is not a catch."""
     path = copy / JUDGE / bug.file
     text = path.read_text("utf-8")
     try:

@@ -167,7 +167,7 @@ class _Sample(NamedTuple):
 def _values_as_shown(results: ExperimentResults, summary: RowSummary, title: str) -> _Sample | None:
     """Return a figure of each run, or None if a run does not know it.
 
-    The runs that lack a figure are often the worst ones, so the others are no fair sample. The values are rounded
+    The runs that lack a figure are often the worst ones, so the others are not a fair sample. The values are rounded
     as in the table, which would otherwise show two equal numbers for a difference.
     """
     figure = summary.figures.get(title)

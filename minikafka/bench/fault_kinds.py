@@ -24,7 +24,7 @@ _CALLS = {
     "add_voter": "{} was added to the voters",
     "remove_voter": "{} was removed from the voters",
 }
-"""The methods of `AsyncCluster` that a file can use although they are no values of `faults`."""
+"""The methods of `AsyncCluster` that a file can use although they are not values of `faults`."""
 UNDO = "undo"
 """The repair of such a call: it removes the rule or the quotas."""
 

@@ -111,7 +111,7 @@ class BrokerObserver(LogObserver, GroupObserver, Protocol):
     def on_isr_evaluated(
         self, partition: Partition, leader: PartitionLeader, change: IsrRequest | None, now_ms: int
     ) -> None:
-        """A leader is about to request this ISR, or None if the present ISR is right."""
+        """A leader is about to request this ISR, or None if the current ISR is right."""
         ...
 
     def on_end_txn_requested(self, command: EndTransaction) -> None:

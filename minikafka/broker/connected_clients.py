@@ -83,7 +83,7 @@ class ConnectedClients:
 
     def record_waiting_fetch(self, connection_id: int, answer: Deferred[Any]) -> None:
         """Note that the connection's last fetch waits until it has this answer."""
-        if connection_id in self._readers:  # a follower is no reader
+        if connection_id in self._readers:  # a follower is not a reader
             self._waiting_fetches[connection_id] = answer
 
     def record_refused_position(self, connection_id: int, keys: Iterable[tuple[Any, int]]) -> None:

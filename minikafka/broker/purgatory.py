@@ -47,7 +47,7 @@ class Condition:
         self.watchers: dict[Watcher, None] = {}
 
     def notify_watchers(self) -> None:
-        """Call every present watcher; a watcher that joins meanwhile waits for the next wake."""
+        """Call every current watcher; a watcher that joins meanwhile waits for the next wake."""
         if self.watchers:
             for watcher in tuple(self.watchers):
                 watcher.on_condition_changed(self)

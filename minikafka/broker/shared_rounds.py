@@ -4,7 +4,7 @@ As in Kafka, a connection's next request waits for the response to the one befor
 a slow or frozen follower does to a producer. But a follower in this process replicates before the
 event loop continues, and a round for each small request would cost twice as much as the append.
 
-So the next request is appended early if the one before is certain to be committed in the present
+So the next request is appended early if the one before is certain to be committed in the current
 drain of the `CallbackQueue`. No client can tell that from serial requests:
 
 - The appends and the responses keep their order, and an append does not depend on the high watermark.
@@ -56,7 +56,7 @@ class InstantFollowers:
         self._sessions: dict[BrokerId, SessionActivity | None] = {}
 
     def will_commit(self, awaited: AwaitedCommit) -> bool:
-        """Return True if all replicas are certain to get these appends in the present drain."""
+        """Return True if all replicas are certain to get these appends in the current drain."""
         if self._fault_count != self._links.fault_count:
             self._fault_count = self._links.fault_count
             self._sessions.clear()
@@ -70,7 +70,7 @@ class InstantFollowers:
         return True
 
     def observe(self, awaited: AwaitedCommit) -> None:
-        """Note the followers that replicate these appends before the present drain ends."""
+        """Note the followers that replicate these appends before the current drain ends."""
         behind = [
             (progress, append.required_offset)
             for append in awaited.appends

@@ -6,7 +6,7 @@ synchronous code, and runs each call on an event loop in a background thread. `f
 does both steps, so that the signature and the docstring of a method are written only once.
 
 The `Hosting` interface separates a cluster from the machines that it runs on. It provides the
-network, storage and clock for each start of a broker, and it carries out faults. `LocalHosting`
+network, storage and clock whenever a broker starts, and it carries out faults. `LocalHosting`
 does this with the sockets of this process, and the simulator has its own implementation. A test
 therefore uses the same methods in real time and in virtual time.
 

@@ -553,7 +553,7 @@ class AsyncCluster:
 
     @property
     def first_voters(self) -> tuple[int, ...]:
-        """Ids of the voters at the start of the cluster."""
+        """Ids of the voters when the cluster started."""
         return self._brokers.first_voters.ids
 
     @property

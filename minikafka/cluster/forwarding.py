@@ -41,7 +41,7 @@ def delegate_to_component(method: Callable[Concatenate[Any, P], T]) -> Callable[
 def cluster_method(method: F) -> F:
     """Return a method of `AsyncCluster` with what all of them have in common.
 
-    Its log records have reached the handlers when it returns. It shows the present state, so no
+    Its log records have reached the handlers when it returns. It shows the current state, so no
     client may see a former one afterwards.
     """
 

@@ -38,5 +38,5 @@ def decode_text(data: bytes, name: str, option: str) -> str:
         message = f"{option}: line {line} of {name} is not UTF-8: save the file as UTF-8"
         raise InvalidInput(message) from error
     if "\0" in text:
-        raise InvalidInput(f"{option}: {name} has zero bytes: save the file as UTF-8 text")
+        raise InvalidInput(f"{option}: {name} contains NUL bytes: save the file as UTF-8 text")
     return text.replace("\r\n", "\n")

@@ -108,7 +108,7 @@ class EventFeed:
         return len(self._listeners) >= self._listeners_max
 
     def start_recording_events(self) -> None:
-        """Begin to record changes for later listeners, starting with the present topics."""
+        """Begin to record changes for later listeners, starting with the current topics."""
         view = self._brokers.view
         if view.nodes:
             existing = deque(describe_existing_topics(view.image(), self._latest.timestamp_ms), PAST_EVENTS_MAX)
@@ -124,7 +124,7 @@ class EventFeed:
             await self._publish_moved_offsets()
 
     def add_listener(self, *, offsets: bool = False, replay_past_events: bool = False) -> EventListener:
-        """Return a new listener; its first event is `hello`, with the present state.
+        """Return a new listener; its first event is `hello`, with the current state.
 
         Args:
             replay_past_events: first send the earlier events.

@@ -46,7 +46,7 @@ async def get_replicas(call: ApiRequest) -> dict[str, Any]:
     open_logs = {broker: log for broker, log in logs.items() if not isinstance(log, DiskLog)}
     state = brokers.logs.partition_state(*name, image.topics[name.topic].partitions[name.partition], open_logs)
     winner = divergence.unclean_election_winner(image, name)
-    # The disk of a leader that has just failed is no measure: its successor may have more.
+    # The disk of a leader that has just failed is unreliable: its successor may have more.
     reference = open_logs.get(state.leader) if winner is None else logs.get(winner)
     truncations = divergence.latest_truncations(brokers.events.events, name)
     detail = _detailed_offsets(call.given, logs, truncations)

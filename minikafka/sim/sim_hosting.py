@@ -219,7 +219,7 @@ class SimHosting:
         return f"{host.name}:{_FIRST_PORT}"
 
     def prepare_broker_environment(self, broker: int, listeners: ClusterListeners) -> BrokerEnvironment:
-        """Return listeners, clock, storage and network for one start of a broker.
+        """Return listeners, clock, storage and network for a broker that is starting.
 
         Every broker has a host of its own, so all of them have the same ports.
         """

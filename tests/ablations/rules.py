@@ -44,7 +44,7 @@ ABLATIONS: Mapping[str, tuple[str, ...]] = {
     "harmless-pre-votes": ("stored-pre-vote",),
     "committed-metadata-stays": ("committed-cut", "M86"),
     "flush-before-commit": ("leader-unflushed", "M85"),
-    # That the leader leads until the removal is committed is no question of safety: without it
+    # That the leader leads until the removal is committed is not a question of safety: without it
     # no leader could ever be removed.
     "removed-leader-resigns": ("removed-leader",),
     "voters-follow-log": ("voters-passed-over", "voters-outlive-truncation"),

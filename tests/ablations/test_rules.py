@@ -27,7 +27,7 @@ RECORDED = recorded()
 
 def _virtual_s(mutation: str) -> float:
     replay = RECORDED[mutation]
-    # What is found on few seeds only is no test for every run: its seed may go stale any time.
+    # What is found on few seeds only is not a test for every run: its seed may go stale any time.
     return math.inf if replay is None or replay.seed >= RARE_SEED else replay.virtual_s
 
 

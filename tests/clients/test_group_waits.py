@@ -103,7 +103,7 @@ def test_wait_for_group_returns_once_the_members_have_their_fetch_positions(kafk
 def test_wait_for_group_returns_with_a_warning_if_a_consumer_is_paused(
     kafka: Cluster, timeout: float | None, caplog: pytest.LogCaptureFixture
 ) -> None:
-    """It never fetches. A short timeout is no error, a long one is not used up, and both warn."""
+    """It never fetches. A short timeout is not an error, a long one is not used up, and both warn."""
     from confluent_kafka import Consumer
 
     def pause(consumer: Any, partitions: Any) -> None:

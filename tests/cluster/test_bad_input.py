@@ -180,7 +180,7 @@ def test_truncated_frame_gets_no_response(address: str, size: int) -> None:
 
 @pytest.mark.parametrize("seed", range(5))
 def test_megabyte_of_random_bytes_closes_the_connection(address: str, seed: int) -> None:
-    """Bytes that are no frames, the length included, never get an answer."""
+    """Bytes that are not frames, the length included, never get an answer."""
     assert closes(address, random.Random(seed).randbytes(MIB))
 
 

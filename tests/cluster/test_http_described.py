@@ -119,7 +119,7 @@ def in_media(body: Any, content_type: str) -> dict[str, Any]:
 
 
 def check(operation: Mapping[str, Any], answer: Answer) -> None:
-    """The status and the body are as described, and the status is no bug."""
+    """The status and the body are as described, and the status is not a bug."""
     name = operation["operationId"]
     assert str(answer.status) in operation["responses"], (name, answer.status, answer.value)
     assert answer.status != 500

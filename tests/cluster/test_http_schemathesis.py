@@ -44,7 +44,7 @@ class Asker:
         self._generator = random.Random(7)
 
     def ask(self, name: str, case: Any) -> None:
-        """Send a request; the answer is one that is described, and is no bug."""
+        """Send a request; the answer is one that is described, and is not a bug."""
         self._narrow(case)
         self.whole = self.whole and not name.endswith(BREAKING)
         response = case.call(timeout=90)

@@ -28,7 +28,7 @@ def test_async_tests_run_on_asyncio_without_a_marker(project: pytest.Pytester) -
 
 
 def test_a_task_left_behind_is_an_error_of_its_test(project: pytest.Pytester) -> None:
-    """The tasks of a fixture are no leftovers if the fixture ends them."""
+    """The tasks of a fixture are not leftovers if the fixture ends them."""
     project.makepyfile(
         "import asyncio\nasync def test_fixture(async_kafka): pass\n"
         "async def test_task():\n    task = asyncio.create_task(asyncio.sleep(900))\n"

@@ -1,4 +1,4 @@
-"""The names of earlier releases keep working, but the project uses only the present ones."""
+"""The names of earlier releases keep working, but the project uses only the current ones."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ ALIASES = {
     r"--(?:skip-)?fault \S*(?<![\w-])power-loss": ("--fault kill,power-loss", "power"),
     r"--fault \S*\bcut(?!-)": ("bench failover --fault cut", "isolate"),
 }
-"""A pattern for each old name, with a line that it must find, and the present name."""
+"""A pattern for each old name, with a line that it must find, and the current name."""
 
 
 def used_aliases(root: Path) -> list[str]:

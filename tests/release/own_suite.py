@@ -1,6 +1,6 @@
-"""Stores a release's own tests of the public API, and runs them against the present package.
+"""Stores a release's own tests of the public API, and runs them against the current package.
 
-The present tests change together with the code, so they cannot show that a change breaks users.
+The current tests change together with the code, so they cannot show that a change breaks users.
 """
 
 from __future__ import annotations
@@ -36,7 +36,7 @@ NIGHTLY = (
     "tests/clients/test_schema_registry.py",
 )
 _EARLIER_PATHS = {"tests/unit/pytest_plugin/test_pytest_plugin.py": "tests/unit/test_pytest_plugin.py"}
-"""Where the releases up to 0.5.0 have a file, by its present path."""
+"""Where the releases up to 0.5.0 have a file, by its current path."""
 _SETUP = (
     "pyproject.toml",
     "tests/conftest.py",

@@ -47,7 +47,7 @@ def record(version: str, commit: str) -> None:
             tar.extractall(tree, filter="data")
         record_names_and_data(tree, target)
         record_suite(tree, target / "tests.tar.xz")
-        # The probes are those of the present tests, so the tests of the release must not hide them.
+        # The probes are those of the current tests, so the tests of the release must not hide them.
         shutil.copytree(tree / "minikafka", code / "minikafka")
         record_members(version, tree, code, target)
         record_outputs(version, code, target)

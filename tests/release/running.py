@@ -1,4 +1,4 @@
-"""Runs probes and examples in a process of their own, on the present code or on a release."""
+"""Runs probes and examples in a process of their own, on the current code or on a release."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The Python examples in the manual of each release work with the present code."""
+"""The Python examples in the manual of each release work with the current code."""
 
 from __future__ import annotations
 

@@ -83,7 +83,7 @@ def printed_commands(page: str) -> list[tuple[str, str]]:
 
 @pytest.fixture(scope="module")
 def repository(tmp_path_factory: pytest.TempPathFactory) -> Path:
-    """A git repository with the present files of the project, committed or not."""
+    """A git repository with the current files of the project, committed or not."""
     folder = tmp_path_factory.mktemp("repository")
     for path in tracked(ROOT):
         copy = folder / path.relative_to(ROOT)

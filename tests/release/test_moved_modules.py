@@ -1,4 +1,4 @@
-"""Module paths of earlier releases import the present modules."""
+"""Module paths of earlier releases import the current modules."""
 
 import subprocess
 import sys

@@ -1,4 +1,4 @@
-"""The earlier releases' own tests of the public API pass with the present package."""
+"""The earlier releases' own tests of the public API pass with the current package."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from tests.release.releases import recordings, version_key
 
 *_, PREVIOUS = recordings("surface.txt")
 
-_REPEATED_STATE = "it expects a failure's report to repeat the state that the error shows; the present test does not"
+_REPEATED_STATE = "it expects a failure's report to repeat the state that the error shows; the current test does not"
 OUTDATED: dict[str, dict[str, str]] = {
     "0.4.0": {
         "test_marker_lists_the_options_of_a_cluster": "`Cluster` now takes `topics`, too",

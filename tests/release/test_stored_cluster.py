@@ -1,4 +1,4 @@
-"""A cluster with `data` opens the folders of earlier releases, and those of the present code."""
+"""A cluster with `data` opens the folders of earlier releases, and those of the current code."""
 
 from __future__ import annotations
 

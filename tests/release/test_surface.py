@@ -1,4 +1,4 @@
-"""Programs, scripts and HTTP clients written for a release work with the present version."""
+"""Programs, scripts and HTTP clients written for a release work with the current version."""
 
 from __future__ import annotations
 

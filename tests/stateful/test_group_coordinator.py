@@ -95,7 +95,7 @@ class Groups(RuleBasedStateMachine):
 
     @rule(name=NAMES)
     def commit(self, name: str) -> None:
-        """Commit a new offset; only the present generation may (G3)."""
+        """Commit a new offset; only the current generation may (G3)."""
         consumer = self.consumers[name]
         if consumer.joined is None:
             return
@@ -213,7 +213,7 @@ class Groups(RuleBasedStateMachine):
 
     @invariant()
     def no_assignment_is_held_twice(self) -> None:
-        """G2: no two members of the present generation hold the same part of it."""
+        """G2: no two members of the current generation hold the same part of it."""
         group = self.desk.coordinator.classic_group("g")
         if group is not None:
             held = [each.assignment for each in group.members.values() if each.assignment]

@@ -44,7 +44,7 @@ class Command:
 
 
 def run_block(block: str, run: Callable[[Command], list[str]]) -> str:
-    """Return the block with the present output of its commands."""
+    """Return the block with the current output of its commands."""
     before, separator, _ = block.partition(f"\n{SEPARATOR}")
     lines = before.split("\n")
     commands = [line for line in lines if line and not line.startswith("#")]

@@ -76,7 +76,7 @@ class Plan:
 
     Args:
         old_commits: the group's offsets before the service starts.
-        bystander: a consumer that is no part of the service.
+        bystander: a consumer that is not part of the service.
         lookup_delay_s: delays ListOffsets, which gives a consumer its position.
         topics_argument: the argument `topics` of `wait_consumed`.
     """

@@ -149,7 +149,7 @@ class ConsumingMember:
         if not self._commits.every or self._must_rewind:
             return
         if not self._is_transactional:
-            from_s = self._control.now_s()  # the wait for the results is no part of this commit
+            from_s = self._control.now_s()  # the wait for the results is not part of this commit
             try:
                 await self._reader.commit(synchronous=synchronous)
             except Exception as failure:  # noqa: BLE001 - the next owner repeats these records

@@ -57,7 +57,7 @@ class ClusterMonitor:
         brokers: all that the metadata has ever named.
         struck: the brokers that have a fault now.
         down: the struck brokers that do not run.
-        links: who can reach whom under the present faults.
+        links: who can reach whom under the current faults.
         has_faults: a fault is in effect.
         voter_changes: the times from which the controller quorum had certain voters.
         replaced_leaders: by partition, broker and leader epoch, the first and the last time at

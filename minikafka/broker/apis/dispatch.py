@@ -303,7 +303,7 @@ class Dispatcher:
     ) -> Deferred[Any]:
         """Answer a request that a client in this process sent as an object."""
         if self._races is not None:
-            self._races.end()  # this client sees the present state, so no other may see a former one afterwards
+            self._races.end()  # this client sees the current state, so no other may see a former one afterwards
         header = RequestHeader(registration.key, context.api_version, 0, context.client_id, 0)
         faulty = self._match_fault_rules(registration, request, context, None)
         if faulty is None:
@@ -501,7 +501,7 @@ class Dispatcher:
         return registration.on_error(request, refusal, version)
 
     def _report_failure(self, key: ApiKey, error: Exception) -> None:
-        """Report an error that is no refusal of the request."""
+        """Report an error that is not a refusal of the request."""
         if isinstance(error, (MemoryError, QuorumDataLost)):
             # The command line's exception handler ends the process.
             context = {"message": f"{key.name} failed", "exception": error}

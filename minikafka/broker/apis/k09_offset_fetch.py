@@ -3,7 +3,7 @@
 Behaviour
     Returns committed offsets. With `require_stable` the response waits for pending commits, and
     offsets of an ongoing transaction are UNSTABLE_OFFSET_COMMIT.
-    A group or partition without an offset is no error in any version: the response has offset
+    A group or partition without an offset is not an error in any version: the response has offset
     -1, epoch -1 and no metadata. An offset is valid only for the topic with the id that it was
     committed for.
 

@@ -99,7 +99,7 @@ def _describe_partitions(
     return [
         {
             **build_partition_metadata(index, topic.partitions[index], image, addresses),
-            # A partition without a leader is no error in this API; its leader_id is -1.
+            # A partition without a leader is not an error in this API; its leader_id is -1.
             "error_code": ErrorCode.NONE,
             "eligible_leader_replicas": topic.partitions[index].elr,
             "last_known_elr": topic.partitions[index].last_known_elr,

@@ -1,6 +1,6 @@
 """Sends the markers of a decided transaction until every partition has its marker.
 
-Each decision has one task. The task sends the markers to the present leaders of the partitions,
+Each decision has one task. The task sends the markers to the current leaders of the partitions,
 and repeats the request after a pause for partitions that failed. The task ends with its
 coordinator; the next coordinator starts again. Counterpart: TransactionMarkerChannelManager.
 KIP-98.

@@ -466,7 +466,7 @@ class Connection(asyncio.BufferedProtocol):
     def unmute(self) -> None:
         """Handle the requests that arrived meanwhile, and continue to read.
 
-        This begins after the present step, because the handler of an earlier request may be in the
+        This begins after the current step, because the handler of an earlier request may be in the
         middle of its responses.
         """
         if self._mutes:

@@ -43,7 +43,7 @@ class _Link:
     def __init__(self) -> None:
         self.waiting: deque[tuple[Callable[..., None], tuple[object, ...], int]] = deque()
         self.in_flight = 0
-        self.cut_at = 0  # the table's `fault_count` when the present cut began
+        self.cut_at = 0  # the table's `fault_count` when the current cut began
         self.round = 0  # counts how often the data in flight was sent again
         self.free_at = -inf  # when the link has sent all data at its bandwidth
         self.is_like_socket = False

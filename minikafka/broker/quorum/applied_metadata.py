@@ -97,7 +97,7 @@ class AppliedMetadata:
     def apply_committed(self) -> None:
         """Apply the committed records that are not delayed, and publish the new image."""
         if self._rest:
-            # `_apply_next_chunk` applies them after the present change.
+            # `_apply_next_chunk` applies them after the current change.
             self._metadata.changed.notify_watchers()
             return
         start = self._metadata.image.offset

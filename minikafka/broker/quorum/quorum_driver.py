@@ -231,7 +231,7 @@ class QuorumDriver:
         """Change the voters of the quorum, and return when the change is committed.
 
         Args:
-            change: returns the new voters for the present ones; see `quorum.voter_changes`.
+            change: returns the new voters for the current ones; see `quorum.voter_changes`.
             until_committed: False to return when this node has written the change.
 
         Raises:

@@ -76,7 +76,7 @@ class MetadataRace(Race):
             self._lose(key, context, *difference)
         elif key not in _TOPIC_LISTS and any(_differences_of_topics(_topics_in(request), former, broker.image)):
             context.former_image = None
-            self.end()  # the replicas and the coordinators serve the present topics
+            self.end()  # the replicas and the coordinators serve the current topics
 
     def on_response(self, key: ApiKey, request: Any, response: Any, image: MetadataImage) -> None:
         """Start the time limit when the admin request has its response."""
@@ -84,10 +84,10 @@ class MetadataRace(Race):
             self._acknowledged_offset = self._newest_offset()
             self._deadline_ms = self._now_ms() + HOLD_MS
         elif key in _ASSIGNMENTS and getattr(response, "assignment", None) is not None:
-            self.end()  # the coordinator assigns the present partitions
+            self.end()  # the coordinator assigns the current partitions
 
     def end(self) -> None:
-        """Show clients the present metadata."""
+        """Show clients the current metadata."""
         self._former = {}
 
     def _is_over(self) -> bool:
@@ -106,7 +106,7 @@ class MetadataRace(Race):
 
 
 class _FormerAuthorizer(StandardAuthorizer):
-    """Decides by the former ACLs, and reports when the present ones would decide otherwise."""
+    """Decides by the former ACLs, and reports when the current ones would decide otherwise."""
 
     def __init__(self, present: StandardAuthorizer, acls: AclIndex, on_difference: Callable[[], None]) -> None:
         super().__init__(present.config, lambda: acls)

@@ -69,7 +69,7 @@ class ReplicationRace(Race):
                     del self._held[name]
 
     def end(self) -> None:
-        """Show clients the present end offsets."""
+        """Show clients the current end offsets."""
         self._held.clear()
 
     def _hold_watermarks(self, response: Any, image: MetadataImage) -> None:

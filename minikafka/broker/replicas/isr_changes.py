@@ -81,7 +81,7 @@ class AlterPartitionManager:
         broker_epoch: returns the epoch of this broker's registration; -1 before there is one.
         call_later: calls a function after a number of seconds, as an event loop does.
         on_considered: called with the ISR that a leader is about to request, or None if the
-            present ISR is right, and with the monotonic milliseconds.
+            current ISR is right, and with the monotonic milliseconds.
     """
 
     def __init__(

@@ -307,7 +307,7 @@ class ReplicaManager:
 
     @property
     def image(self) -> MetadataImage | None:
-        """The metadata that the present roles follow; None before the first."""
+        """The metadata that the current roles follow; None before the first."""
         return self._image
 
     # changes of the metadata

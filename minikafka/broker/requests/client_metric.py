@@ -87,7 +87,7 @@ def decode_metrics(payload: bytes) -> Iterator[ClientMetric]:
                 for metric in _length_delimited_fields(scope, 2):
                     yield from _decode_data_points(metric, labels)
     except (IndexError, struct.error, UnicodeDecodeError) as error:
-        raise ValueError("the payload is no MetricsData of OpenTelemetry") from error
+        raise ValueError("the payload is not OpenTelemetry MetricsData") from error
 
 
 def _decode_data_points(metric: memoryview, labels: Mapping[str, str]) -> Iterator[ClientMetric]:
@@ -140,9 +140,9 @@ def _decode_fields(message: memoryview) -> Iterator[tuple[int, _Field]]:
         elif kind in (_FIXED64, _FIXED32):
             size = 8 if kind == _FIXED64 else 4
         else:
-            raise ValueError(f"the payload is no MetricsData of OpenTelemetry: wire type {kind}")
+            raise ValueError(f"the payload is not OpenTelemetry MetricsData: wire type {kind}")
         if position + size > len(message):
-            raise ValueError("the payload is no MetricsData of OpenTelemetry: it is cut off")
+            raise ValueError("the payload is not OpenTelemetry MetricsData: it is cut off")
         yield field, message[position : position + size]
         position += size
 

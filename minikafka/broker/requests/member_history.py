@@ -23,7 +23,7 @@ MemberKey: TypeAlias = tuple[str, str]
 
 @dataclass(slots=True)
 class KnownMember:
-    """A present or former member, or a client that has tried to become one.
+    """A current or former member, or a client that has tried to become one.
 
     Attributes:
         first_seen_ms, last_seen_ms: the steady times of its first and its last request.
@@ -152,13 +152,13 @@ class MemberHistory:
         return self._offset_users
 
     def unreplaced_members(self, group_id: str, present: Container[str]) -> dict[str, KnownMember]:
-        """Return the present members of a group, and the former ones that no other has replaced.
+        """Return the current members of a group, and the former ones that no other has replaced.
 
         A member replaces a former one if it came later and shares a topic with it. It is then
         taken for the next version of the same service, which may read fewer topics.
 
         Args:
-            present: the ids of the group's present members.
+            present: the ids of the group's current members.
         """
         members = self.members_of(group_id)
         last_arrival = {topic: member.first_request for member in members.values() for topic in member.topics}

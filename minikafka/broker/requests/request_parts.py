@@ -127,7 +127,7 @@ def _with_coordinator_key(current_part: ResourceRef, message: Any, key: str) -> 
 def _nested_arrays(
     message: Any, current_part: ResourceRef
 ) -> Iterator[tuple[str, list[tuple[Any, ResourceRef | None]]]]:
-    """Return each array of a struct: its values, with their parts if they are no structs."""
+    """Return each array of a struct: its values, with their parts if they are not structs."""
     struct: Any = type(message)
     for name in _id_and_array_fields(struct).arrays:
         values = getattr(message, name)

@@ -1,4 +1,4 @@
-"""The present configs of share groups on a broker. KIP-932."""
+"""The current configs of share groups on a broker. KIP-932."""
 
 from __future__ import annotations
 

@@ -150,14 +150,14 @@ class SharePartitionRunner:
         self.changed.notify_watchers()
 
     def _current_limits(self) -> ShareLimits:
-        """Return the present limits, which are resolved once for each image."""
+        """Return the current limits, which are resolved once for each image."""
         image = self._services.metadata.image
         if self._known_limits is None or self._known_limits[0] is not image:
             self._known_limits = image, share_limits(image, self.key.group_id)
         return self._known_limits[1]
 
     def share_partition_with_current_limits(self) -> SharePartition | None:
-        """Return the share-partition with the present configs; None if it is not loaded or has ended."""
+        """Return the share-partition with the current configs; None if it is not loaded or has ended."""
         if self.share is None or self.dropped or self._retired:
             return None
         self.share.limits = self._current_limits()

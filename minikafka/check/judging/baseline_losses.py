@@ -55,7 +55,7 @@ async def settle_gaps(
 
     Raises:
         LostWithoutFaults: the program loses records again, and only with one way of feeding it.
-        ResultsVary: the gaps are no proof of a loss, but lateness does not explain them either.
+        ResultsVary: the gaps are not proof of a loss, but lateness does not explain them either.
     """
     if baseline.compare != "ids":
         _refuse_run_with_fewer_results(baseline, runs)

@@ -28,7 +28,7 @@ class Progress:
         """Set the number of episodes."""
 
     def advance(self, stage: str, finished_count: int) -> None:
-        """Note the present stage, and the runs or episodes that have ended since the last call."""
+        """Note the current stage, and the runs or episodes that have ended since the last call."""
 
     def announce_finding(self, finding: str) -> None:
         """Show a finding that is confirmed, while the check goes on."""

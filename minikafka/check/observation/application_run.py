@@ -273,7 +273,7 @@ class ApplicationRun:
 
         An orderly rebalance does not, and neither does a response that an idempotent producer loses.
         If `record` is given, the refusal of another record's result does not either.
-        A producer's own sequence error is no fault, and neither is the exit that it causes.
+        A producer's own sequence error is not a fault, and neither is the exit that it causes.
         """
         kinds = {"killed", "stopped", "disrupted", "failed", "refused"}
         if not self.usage.idempotent:

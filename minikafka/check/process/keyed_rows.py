@@ -18,7 +18,7 @@ from minikafka.harness.record_reader import InputRecord
 
 
 class KeptRows:
-    """The present rows of a source, and the rows that later records were allowed to overwrite."""
+    """The current rows of a source, and the rows that later records were allowed to overwrite."""
 
     def __init__(self, source: ResultSource, baseline: Baseline) -> None:
         self._source = source
@@ -27,7 +27,7 @@ class KeptRows:
         self._kept: dict[str, list[AppResult]] = {}
 
     async def read(self) -> Sequence[AppResult]:
-        """Return the kept rows, and the present rows of all other records."""
+        """Return the kept rows, and the current rows of all other records."""
         rows = await self._source.read()
         self._present = [row for row in rows if self._kept.keys().isdisjoint(self._ids_of(row))]
         return [*(row for kept in self._kept.values() for row in kept), *self._present]

@@ -39,7 +39,7 @@ UNFINISHED_SHARE = 0.5
 With the default, this outlasts the flushes, back-offs and visibility timeouts of 30 s.
 """
 CHANGES_PER_RESULT_MAX = 3
-"""Without ids, a repeat looks like a new result. Changes beyond this number are no progress."""
+"""Without ids, a repeat looks like a new result. Changes beyond this number are not progress."""
 
 
 class RunProgress:

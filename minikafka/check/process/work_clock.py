@@ -63,7 +63,7 @@ class StallAdjustedClock:
         return work[0] + (work[1] - work[0]) * (real_s - real[0]) / (real[1] - real[0])
 
     def now(self) -> float:
-        """Return the present reading."""
+        """Return the current reading."""
         return self._work_times[-1]
 
     def seconds_since(self, real_s: float) -> float:

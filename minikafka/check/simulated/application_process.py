@@ -84,7 +84,7 @@ class ApplicationProcess:
         except asyncio.CancelledError as error:
             reason = "" if self._signalled is self._host.incarnation else describe_exception(error)
         except Unsupported as error:
-            self._host.network.loop.abort_run(error)  # a limit of the simulation is no crash of the application
+            self._host.network.loop.abort_run(error)  # a limit of the simulation is not a crash of the application
         except (Exception, SystemExit) as error:  # noqa: BLE001 - an application may raise anything
             reason = describe_exception(error)
         tasks = self._host.incarnation.pending_tasks()

@@ -44,7 +44,7 @@ async def read_numbered_lines(
             continue
         data = bytes(pending)
         if next_number == 1:
-            # Tools of Windows begin a file with a byte-order mark, which is no part of a record.
+            # Tools of Windows begin a file with a byte-order mark, which is not part of a record.
             data = data.removeprefix(codecs.BOM_UTF8)
             if is_json and _starts_json_document(data):
                 yield await _read_json_document(data, chunks)

@@ -17,7 +17,7 @@ _CURES = {"down": "restart", "paused": "resume"}
 
 
 def find_unreported_quorum_problem(cluster: RecordedCluster) -> str | None:
-    """Return the problem of a cluster of 0.6.0, which calls itself healthy despite a lost vote."""
+    """Return the problem of a 0.6.0 cluster, which calls itself healthy despite a lost vote."""
     if cluster.typed is not None or cluster.http_url is None:
         return None
     with closing(ApiClient(_COMMAND, cluster.http_url, _ANSWER_S, cluster.token)) as api:

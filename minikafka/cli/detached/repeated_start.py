@@ -151,7 +151,7 @@ def _refuse_harmful_restart(
     if present is None or any("${" in value and _decides_on_deletion(name) for name, value in wanted.items()):
         raise CommandFailed(
             _COMMAND,
-            f"{reason}, and its present retention is unknown; a restart may delete old data, so "
+            f"{reason}, and its current retention is unknown; a restart may delete old data, so "
             f"check your settings, and then {fix}",
         )
     changed = changed_settings(present, wanted)

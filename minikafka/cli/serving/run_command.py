@@ -70,7 +70,7 @@ def run_with_cluster(options: UpOptions, variables: Sequence[str], command: Sequ
 
     with advise_rescue(options.data, options_besides_defaults(options)):
         run_until_signal(serve_cluster(options, run_user_command, has_client=True))
-    # After a signal during the start the command has not run, which is no success.
+    # After a signal during the start the command has not run, which is not a success.
     return codes[0] if codes else SIGNALLED + signal.SIGINT
 
 

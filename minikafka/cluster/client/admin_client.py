@@ -215,7 +215,7 @@ class AdminClient:
         await self.elect_leaders(partitions, unclean=False)
 
     async def elect_leaders(self, partitions: Iterable[TopicPartition], *, unclean: bool) -> None:
-        """Request preferred or unclean elections. A partition that needs none is no error."""
+        """Request preferred or unclean elections. A partition that needs none is not an error."""
         kind = _UNCLEAN_ELECTION if unclean else _PREFERRED_ELECTION
         wanted = [{"topic": topic, "partitions": [number]} for topic, number in partitions]
         shape: Shape = {"timeout": self._timeout_ms, "election_type": kind, "topic_partitions": wanted}

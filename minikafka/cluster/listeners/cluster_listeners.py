@@ -83,7 +83,7 @@ def resolve_cluster_listeners(
 
     Raises:
         ConfigError: the configs are malformed or contradict each other.
-        ValueError: a broker would get an invalid port, or `security` is no protocol or
+        ValueError: a broker would get an invalid port, or `security` is not a protocol or
             contradicts `listeners`.
     """
     protocol = parse_security_protocol(security)

@@ -130,7 +130,7 @@ class SaslListener:
     """The SASL mechanisms of a listener, and the frames of its connections.
 
     Args:
-        configs: returns the present configs of the listener.
+        configs: returns the current configs of the listener.
         broker: returns the running broker.
         handler: receives the requests that are allowed.
         rng: draws nonces.
@@ -247,7 +247,7 @@ class SaslListener:
         return ScramExchange(mechanism, find, self._chance, self._broker().config.release)
 
     def _reload_login_configs(self, mechanism: str) -> None:
-        """Apply the present configs; keep the former ones if a change has made them invalid."""
+        """Apply the current configs; keep the former ones if a change has made them invalid."""
         configs = self._configs()
         try:
             if mechanism == "PLAIN":

@@ -68,7 +68,7 @@ class _ClusterActionFilter:
 class SecureListener:
     """The security of one listener.
 
-    Each new connection gets the present configs, also those that were changed with
+    Each new connection gets the current configs, also those that were changed with
     `kafka-configs`. A replaced keystore takes effect, too.
 
     Args:
@@ -160,7 +160,7 @@ class SecureListener:
         return TlsTransport(self._tls_context(), connection, partial(self._on_tls_handshake, connection))
 
     def _tls_context(self) -> ssl.SSLContext:
-        """Return the settings for new connections; the former ones if the present are invalid."""
+        """Return the settings for new connections; the former ones if the current ones are invalid."""
         configs = self._configs
         present = (*map(configs.get_text, _OF_TLS), *(_modified_time_ns(configs.get_text(name)) for name in _FILES))
         if present != self._context_of:

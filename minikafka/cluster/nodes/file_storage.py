@@ -79,7 +79,7 @@ class FileStorage:
     def check_log_directories_exist(self) -> None:
         """Raise OSError if the directory of a log is gone: writes to its open files would succeed.
 
-        Also close the files that exceed this storage's present share of descriptors.
+        Also close the files that exceed this storage's current share of descriptors.
         """
         self._descriptors.close_least_recently_used()
         modified_ns = self._root.stat().st_mtime_ns

@@ -86,7 +86,7 @@ class BrokerEnvironment(Struct, frozen=True):
 
 
 class Hosting(Protocol):
-    """Provides an environment for each start of a broker, and injects machine and link faults.
+    """Provides an environment whenever a broker starts, and injects machine and link faults.
 
     Attributes:
         on_fault: functions that get each fault.

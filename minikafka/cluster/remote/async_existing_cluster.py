@@ -98,7 +98,7 @@ def _as_coroutine_function(method: Callable[..., Any]) -> Callable[..., Coroutin
 
     async def call_in_thread(*args: Any, **kwargs: Any) -> Any:
         try:
-            return await asyncio.to_thread(method, *args, **kwargs)  # noqa: TID251 - this is no broker
+            return await asyncio.to_thread(method, *args, **kwargs)  # noqa: TID251 - this is not a broker
         except (TimeoutError, ServiceFailed) as error:
             if is_failed_wait(error):
                 error.__traceback__ = None  # the frames of the other thread would hide the test's own line

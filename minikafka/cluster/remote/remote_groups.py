@@ -28,7 +28,7 @@ class SeenSubscriptions:
         self._topics: dict[str, dict[str, frozenset[str]]] = {}
 
     def observe(self, group: Group) -> set[str]:
-        """Note the topics of the present members of a group, and return them.
+        """Note the topics of the current members of a group, and return them.
 
         A new member replaces each former one with which it shares a topic.
         """

@@ -27,7 +27,7 @@ def fresh_seed() -> str:
     """Return a new random seed.
 
     Ids must differ between clusters, because a client recognises a topic of a former cluster by
-    its id. Each start of a broker needs a new incarnation id, too.
+    its id. A broker also needs a new incarnation id whenever it starts.
     """
     return os.urandom(16).hex()  # noqa: TID251 - the seed itself
 

@@ -213,7 +213,7 @@ class AsyncService:
         await self.start()
 
     async def wait(self, timeout: float | None = None) -> int:
-        """Wait until the service exits by itself, and return its exit code, which then is no failure.
+        """Wait until the service exits by itself, and return its exit code, which then is not a failure.
 
         Args:
             timeout: seconds to wait; see `wait_until` for the default.

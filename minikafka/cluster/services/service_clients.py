@@ -74,7 +74,7 @@ class ServiceClients:
                 self._own.setdefault(record.id, None)
 
     def members(self) -> list[MemberKey]:
-        """Return the service's present and former members."""
+        """Return the service's current and former members."""
         return [key for key, known in self._brokers.traffic.members.members().items() if known.connection in self._own]
 
     def take_unnamed_joins(self) -> list[str]:

@@ -16,7 +16,7 @@ class ServiceHost(NamedTuple):
 
     Args:
         owner: identifies the cluster in `open_services.py`.
-        access: returns the present addresses.
+        access: returns the current addresses.
         ports: returns the ports of the brokers.
         refuse_registry: raises the error for `{registry}` without a registry.
         timeout_s: the default timeout of the cluster's waits.

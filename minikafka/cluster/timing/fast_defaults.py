@@ -64,7 +64,7 @@ def faster_timing_defaults(
         failover: True for a cluster whose clock stops while its brokers cannot run.
 
     Raises:
-        ValueError: `defaults` is unknown, or a bound is no number.
+        ValueError: `defaults` is unknown, or a bound is not a number.
     """
     if require_one_of("defaults", defaults or "minikafka", ("minikafka", "kafka")) == "kafka":
         return {SHORTCUTS: False}

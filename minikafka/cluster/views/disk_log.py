@@ -1,6 +1,6 @@
 """Reads a log from the disk of a broker that does not have it open, and changes no file.
 
-A broker's former process is no witness of its disk: a power loss drops what was not flushed, and a
+A broker's former process does not show what its disk holds: a power loss drops what was not flushed, and a
 disk can be replaced. Unlike a start, this module verifies no checksum and repairs nothing.
 """
 

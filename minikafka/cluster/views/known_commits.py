@@ -39,7 +39,7 @@ class CommitPoint(NamedTuple):
 
     @classmethod
     def of(cls, log: PartitionLog) -> CommitPoint:
-        """Return the present point of a log."""
+        """Return the log's current commit point."""
         return cls(log.high_watermark, tuple(log.epochs.entries))
 
     def end_in(self, log: LogOutline) -> Offset:

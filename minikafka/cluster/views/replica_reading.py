@@ -1,6 +1,6 @@
 """Reads the committed batches of a partition from its leader's log.
 
-`CommittedLogs` imports this module on first use, because the start of a cluster does not need it.
+`CommittedLogs` imports this module on first use, because a cluster does not need it to start.
 """
 
 from __future__ import annotations

@@ -46,7 +46,7 @@ class ClientReport:
     """Describes the clients of a cluster.
 
     Args:
-        members: the present members of all groups.
+        members: the current members of all groups.
         removals: for former members, the reason of the rebalance that they have caused last.
     """
 
@@ -118,7 +118,7 @@ class ClientReport:
         return _name_connections(client) if len(client) > 1 else None
 
     def _memberships(self, client: Client) -> dict[MemberKey, Membership]:
-        """Return the members that a client has been; a present one comes last."""
+        """Return the members that a client has been; a current one comes last."""
         merged = {
             key: membership
             for connection in client

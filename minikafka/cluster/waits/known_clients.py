@@ -60,7 +60,7 @@ class KnownClients:
     Create a new object for each check, because it caches what it has read.
 
     Attributes:
-        history: the present and former members of all groups.
+        history: the current and former members of all groups.
     """
 
     def __init__(self, brokers: Brokers) -> None:

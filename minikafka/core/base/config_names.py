@@ -16,7 +16,7 @@ from minikafka.core.base.config_own import OWN_KEYS
 from minikafka.core.base.config_topics import TOPIC_KEYS, TOPIC_SYNONYMS
 
 _LISTENER_PREFIX = "listener.name."
-# Configs of earlier releases. Some resemble a present config that means something else.
+# Configs of earlier releases. Some resemble a current config that means something else.
 _REMOVED = ("zookeeper.",)
 _RESEMBLANCE = 0.8
 

@@ -483,7 +483,7 @@ class GroupCoordinator:
         return tuple(self._table.groups.values())
 
     def has_classic_group_in_use(self) -> bool:
-        """Return True if a classic group has present or pending members, or is rebalancing."""
+        """Return True if a classic group has current or pending members, or is rebalancing."""
         # Each session and each rebalance has a timer, so idle groups need not be read.
         groups = self._table.groups
         return any(key != _CLEANUP and key[1] in groups for key in self._table.timers)

@@ -422,7 +422,7 @@ class ProgramBuilder:
         return lambda next_step: self._add_step(Step(to=tuple(part(next_step) for part in parts)), len(parts))
 
     def repetition_fragment(self, part: RegexFragment, low: int, high: int | None) -> RegexFragment:
-        """Return a part that matches `low` to `high` times; None is no limit."""
+        """Return a part that matches `low` to `high` times; None means no limit."""
 
         def emit_steps(next_step: int) -> int:
             first = next_step

@@ -90,7 +90,7 @@ def owning_topic_id(storage: Storage, log_name: str) -> TopicId | None:
     try:
         return read_topic_id(text, name)
     except UnreadableFile as error:
-        fix = "Restore it, or delete it: then the log belongs to the present topic of this name."
+        fix = "Restore it, or delete it: then the log belongs to the current topic of this name."
         raise DamagedFile(name, error.reason, fix) from error
 
 

@@ -466,7 +466,7 @@ class PartitionLog(RepairableLog):
         self.durable_end_offset = self.log_end_offset
 
     def save_recovery_point(self) -> None:
-        """Write a recovery point, so that the next start reads the log from its present end on.
+        """Write a recovery point, so that the next start reads the log from its current end on.
 
         No effect if that saves little, or if the log is in memory.
         """

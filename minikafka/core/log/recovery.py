@@ -6,7 +6,7 @@ leaves gaps and removes the first batches of epochs, so files beside the segment
 offset that it reached and the epochs up to that offset. Counterparts: LogLoader,
 LogSegment.recover.
 
-A broker first turns the damage that is no torn tail into holes (`checking/mended_start.py`).
+A broker first turns the damage that is not a torn tail into holes (`checking/mended_start.py`).
 
 Rules of this file
     corrupt-tail-removed: A torn or corrupt batch is removed, with everything after it.

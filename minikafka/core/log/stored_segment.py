@@ -289,7 +289,7 @@ class StoredSegment(Segment):
         self._epochs_below = self.next_offset
 
     def new_index_verifier(self) -> IndexVerifier:
-        """Return a check of the present indexes against the present batches."""
+        """Return a check of the current indexes against the current batches."""
         return IndexVerifier(self.base_offset, self._index)
 
     def _file_name_with_suffix(self, suffix: str) -> str:

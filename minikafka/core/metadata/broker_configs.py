@@ -1,6 +1,6 @@
 """Checks changes of the dynamic configs of one broker, or of the defaults of all brokers.
 
-The broker that receives a request checks the change against its own present config; the controller
+The broker that receives a request checks the change against its own current config; the controller
 has no part in that. Messages are Kafka's own. Counterparts: kafka.server.ConfigAdminManager,
 org.apache.kafka.server.config.DynamicBrokerConfig; KIP-226.
 """

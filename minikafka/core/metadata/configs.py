@@ -257,7 +257,7 @@ def _check_type_and_operations(
 
         check_broker_config_change(image, resource, receiving_broker, replaces_all=replaces_all)
     elif resource.resource_type == BROKER_LOGGER_RESOURCE and receiving_broker is not None and not replaces_all:
-        return  # The levels of its loggers are no metadata: `broker/loggers.py` changes them.
+        return  # The levels of its loggers are not metadata: `broker/loggers.py` changes them.
     elif resource.resource_type not in _KINDS:
         raise invalid_request_error(f"Unknown resource type {resource.resource_type}")
     for op in resource.ops:

@@ -22,7 +22,7 @@ from minikafka.core.base.ids import ZERO_ID, BrokerId, LeaderEpoch, ProducerId, 
 
 
 class RegisterBroker(Struct, frozen=True):
-    """Register a broker. `incarnation_id` is new for each start of the process.
+    """Register a broker. `incarnation_id` is new each time the process starts.
 
     Clients connect to `host` and `port`, other brokers to `broker_host` and `broker_port` if
     set. `previous_broker_epoch` is the broker epoch of the last clean shutdown, or -1

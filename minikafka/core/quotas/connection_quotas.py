@@ -81,7 +81,7 @@ class ConnectionQuotas:
     """The connections of one broker, over all its listeners for clients.
 
     Args:
-        limits: returns the present limits of a listener.
+        limits: returns the current limits of a listener.
     """
 
     def __init__(self, window: QuotaWindow, limits: Callable[[str], ConnectionLimits]) -> None:

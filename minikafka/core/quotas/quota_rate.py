@@ -42,7 +42,7 @@ class QuotaRate:
     """A rate per second.
 
     A sample counts until a whole window has passed since its last value. The elapsed time
-    counts as at least the length of all samples but one, so that a short burst is no violation.
+    counts as at least the length of all samples but one, so that a short burst is not a violation.
     """
 
     __slots__ = ("_samples", "_window")

@@ -31,7 +31,7 @@ class StandardAuthorizer:
     """An authorizer that allows or denies the operations of users by ACLs.
 
     Args:
-        acls: returns the present ACLs.
+        acls: returns the current ACLs.
     """
 
     def __init__(self, config: AuthorizerConfig, acls: Callable[[], AclIndex]) -> None:
@@ -98,7 +98,7 @@ def configured_authorizer(broker_configs: Mapping[str, str], acls: Callable[[], 
 
     Args:
         broker_configs: the configs that are set, by Kafka's names.
-        acls: returns the present ACLs.
+        acls: returns the current ACLs.
     """
     config = authorizer_config(broker_configs)
     return None if config is None else StandardAuthorizer(config, acls)

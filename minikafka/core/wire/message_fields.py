@@ -22,7 +22,7 @@ _WITHOUT_FIELDS = (int, str, type(None), bytes, UUID)
 
 
 def field_names(message_class: Any) -> Iterable[str]:
-    """Return the names of the fields of a message's class; none if it is no such class."""
+    """Return the names of the fields of a message's class; none if it is not such a class."""
     names: Iterable[str] = getattr(message_class, "__struct_fields__", ())
     return names or getattr(message_class, "__dataclass_fields__", ())
 

@@ -179,7 +179,7 @@ def timedelta_from_ms(milliseconds: int) -> timedelta | int:
 
 
 def datetime_from_epoch_ms(milliseconds: int) -> datetime.datetime | int | None:
-    """Return a time since 1970 as entities have it; -1 is no time.
+    """Return a time since 1970 as entities have it; -1 means no time.
 
     A time that `datetime` cannot hold, such as Java's Long.MAX_VALUE, stays a number.
     """

@@ -86,7 +86,7 @@ def build_response(api_key: int, version: int, shape: Shape) -> Any:
     """Return the response entity of this version; for APIs between brokers a `BrokerMessage`.
 
     Error codes are numbers. Durations and times are milliseconds, with -1 for no time. ZERO_ID
-    is no id. A field that the shape lacks gets the schema's default, or else zero, "", (), or
+    means no id. A field that the shape lacks gets the schema's default, or else zero, "", (), or
     None for a nullable string.
 
     Raises:

@@ -36,7 +36,7 @@ class ScenarioProducer:
         self._sequence = 0
 
     async def init_producer_id(self) -> None:
-        """Get a producer id, or the next epoch of the present one (KIP-360)."""
+        """Get a producer id, or the next epoch of the current one (KIP-360)."""
         shape = self.identity | {"transaction_timeout": _TIMEOUT_MS}
         response = await self._admin.request(ApiKey.INIT_PRODUCER_ID, shape, self.coordinator, 3)
         self.identity |= {"producer_id": response.producer_id, "producer_epoch": response.producer_epoch}

@@ -45,7 +45,7 @@ class Poll:
 
     Args:
         records: offset and value, in the order of delivery.
-        positioned: this entry is no poll: the process set its position to the only offset in
+        positioned: this entry is not a poll: the process set its position to the only offset in
             `records`, or to an unknown one if there is none.
     """
 

@@ -349,7 +349,7 @@ class ClusterModel:
         damaged: brokers whose logs a fault has damaged after a clean shutdown, until they start.
         has_had_damage: a fault has damaged a log in this run.
         user_files: by broker and name, the files that a user has put on a disk: the size then,
-            and a function that returns the present size.
+            and a function that returns the current size.
         living: the latest incarnation of each broker.
         producer_blocks: assigned blocks of producer ids, as (first, count).
         identities: producer ids and epochs in responses to producers.

@@ -1,6 +1,6 @@
 """Explains why a cluster makes no progress: brokers that are down, missing votes, cut links.
 
-The explanation needs only the present state, so a wait that times out can use it in every run.
+The explanation needs only the current state, so a wait that times out can use it in every run.
 """
 
 from __future__ import annotations

@@ -15,7 +15,7 @@ LEGACY, ALTER, DESCRIBE, LIST, UNREGISTER = 33, 44, 32, 74, 94
 TOPIC, BROKER, LOGGER, METRICS, GROUP = 2, 4, 8, 16, 32
 SET, DELETE, APPEND = 0, 1, 2
 
-# What the present configs of a broker forbid, and their neighbours that it accepts.
+# What the current configs of a broker forbid, and their neighbours that it accepts.
 DYNAMIC = (
     ("num.io.threads", "3"), ("num.io.threads", "4"), ("num.io.threads", "17"),
     ("num.network.threads", "7"), ("num.replica.fetchers", "3"), ("background.threads", "21"),

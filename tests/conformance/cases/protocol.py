@@ -1,4 +1,4 @@
-"""ApiVersions (18, versions 0 to 5), and what is no proper request at all."""
+"""ApiVersions (18, versions 0 to 5), and what is not a proper request at all."""
 
 from __future__ import annotations
 

@@ -126,7 +126,7 @@ def _benchmark(prober: Prober, line: str, name: str = "") -> None:
 
 
 def _cheap_rows() -> Any:
-    """Return a patch that runs the present code's rows in this process, and virtually if possible.
+    """Return a patch that runs the current code's rows in this process, and virtually if possible.
 
     A row has the same fields on sockets and in the simulator, and the command builds its table
     and its file from the row. In virtual time, the load of the machine cannot change them.

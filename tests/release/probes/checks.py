@@ -71,7 +71,7 @@ def probe(prober: Prober) -> None:
     _check(prober, "finding", "billing:main --topic orders:1 --records 10 --runs 3")
     _check(prober, "no verdict", "--topic orders -- missing-program")
     options = "--topic audit:1 --records 3 --seed 0 --at-least-once"
-    # That release refused braces that are not a placeholder, which is no promise.
+    # That release refused braces that are not a placeholder, which is not a promise.
     braces = "" if prober.version == "0.3.0" else "{value}"
     _check(prober, "pass", f"{options} -- PYTHON worker.py {{port}} {braces}")
     _probe_input(prober)

@@ -27,7 +27,7 @@ class Prober:
     """Collects facts.
 
     Args:
-        version: the release that is being recorded, or None for the present code.
+        version: the release that is being recorded, or None for the current code.
 
     Attributes:
         facts: the facts of each probe, by its name.

@@ -63,7 +63,7 @@ def test_report_files_mask_option_values_that_could_be_secrets(option, value, tm
 
 
 def test_masking_leaves_text_that_is_not_a_password() -> None:
-    """A short password is removed only where its form shows it, and a variable is no password."""
+    """A short password is removed only where its form shows it, and a variable is not a password."""
     mask = make_password_masker(["URL=postgresql://app:app@db", "PASSWORD=hunter22"])
     assert mask("app:app@db at postgresql://app:app@db") == "app:app@db at postgresql://app:***@db"
     assert mask("hunter22 is wrong") == "*** is wrong"

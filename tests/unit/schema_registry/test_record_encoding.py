@@ -112,7 +112,7 @@ def test_invalid_json_input_is_rejected(text: str | bytes) -> None:
 
 
 def test_protobuf_message_is_chosen_by_its_name() -> None:
-    """The entry of a map counts in the path, and is no choice."""
+    """The entry of a map counts in the path, and is not a choice."""
     schema, text = SchemaWithReferences(1, "PROTOBUF", PROTO), '{"at":"1970-01-01T00:00:01Z"}'
     data = build_payload_encoder(schema, "shop.Order.Line")(text)[5:]
     assert data.endswith(b"\n\2\x08\1")

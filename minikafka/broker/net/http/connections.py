@@ -177,7 +177,7 @@ class _ServerFullProtocol(asyncio.Protocol):
         self._body = body
 
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
-        transport = cast("asyncio.WriteTransport", transport)  # uvloop's is no subclass
+        transport = cast("asyncio.WriteTransport", transport)  # uvloop's is not a subclass
         transport.write(_FULL % (len(self._body), self._body))
         transport.close()
 

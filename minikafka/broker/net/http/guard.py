@@ -17,7 +17,7 @@ from minikafka.broker.net.http.errors import HttpError
 from minikafka.core.base.errors import ErrorCode
 
 if TYPE_CHECKING:
-    # The functions import their modules, so that the start of a cluster does not wait for them.
+    # The functions import their modules, so that a starting cluster does not wait for them.
     from ipaddress import IPv4Address, IPv6Address
 
 FORBIDDEN = 403

@@ -47,7 +47,7 @@ class TlsTransport(asyncio.Transport, asyncio.Protocol):
     # the protocol of the socket
 
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
-        self._socket = cast("asyncio.Transport", transport)  # uvloop's is no subclass
+        self._socket = cast("asyncio.Transport", transport)  # uvloop's is not a subclass
         self._loop = asyncio.get_running_loop()
         self._connection.connection_made(self)
 

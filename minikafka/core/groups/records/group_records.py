@@ -159,7 +159,7 @@ def decode_record(key: bytes | None, value: bytes | None) -> GroupRecord | None:
     """Return the record with this key and value, or None for an unsupported type.
 
     Raises:
-        BrokerBug: the bytes are no valid record, or have an unsupported version.
+        BrokerBug: the bytes are not a valid record, or have an unsupported version.
     """
     if key is None:
         raise BrokerBug("a record of __consumer_offsets has no key")

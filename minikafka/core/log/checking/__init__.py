@@ -1,1 +1,1 @@
-"""Checks the files of a log at the start of a broker, and afterwards."""
+"""Checks a log's files when a broker starts, and afterwards."""

@@ -1,4 +1,4 @@
-"""Loads the segments of a log at the start of a broker, and turns their damage into holes.
+"""Loads a log's segments when a broker starts, and turns their damage into holes.
 
 Three things show that a log had more than its files have now: the record of a clean shutdown, a
 recovery point, and valid batches after the damage. Without any of them, an incomplete end is what

@@ -1,4 +1,4 @@
-"""Checks the files that the start of a broker has not read: records and indexes.
+"""Checks the files that a broker did not read when it started: records and indexes.
 
 Without this, only a reader would find damage, perhaps after the last good copy has gone.
 """

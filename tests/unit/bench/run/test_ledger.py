@@ -139,7 +139,7 @@ def test_ledger_memory_stays_bounded_in_an_hour_long_run():
 
 
 def test_external_consumer_stall_is_measured_from_the_oldest_uncommitted_record():
-    """Later records do not shorten it, and a time without records is no pause."""
+    """Later records do not shorten it, and a time without records is not a pause."""
     account = ledger()
     account.record_end_offset(PLACE, 1, 1.0)
     account.record_commit("billing", PLACE, 1, 1.5)

@@ -46,5 +46,5 @@ def test_metric_values_and_labels_are_decoded() -> None:
 @pytest.mark.parametrize("data", [b"xyz", payload()[:-3], b"\x0a\xff"])
 def test_malformed_metrics_payload_raises_value_error(data: bytes) -> None:
     """A client may push anything; the test that reads it gets the error."""
-    with pytest.raises(ValueError, match="no MetricsData"):
+    with pytest.raises(ValueError, match="not OpenTelemetry MetricsData"):
         _ = pushed(data).metrics

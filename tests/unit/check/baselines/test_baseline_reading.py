@@ -33,7 +33,7 @@ def baseline(*runs: ObservedRun, **options: Any) -> Baseline:
 
 
 def test_results_without_a_record_id_are_compared_by_default_only_if_fault_free_runs_agree() -> None:
-    """A header that the command prints from the start is no result."""
+    """A header that the command prints from the start is not a result."""
     rows = run(["id|count", *INPUTS, "north|20", "south|30"], COMMAND)
     rows.before = rows.results[:1]
     remark = "the check ignores 2 results without an id; add --compare all [no-id]"

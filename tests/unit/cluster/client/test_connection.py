@@ -1,4 +1,4 @@
-"""A connection to something that is no broker, or gone, says so in one line."""
+"""A connection to something that is not a broker, or gone, says so in one line."""
 
 from __future__ import annotations
 

@@ -82,7 +82,7 @@ async def test_client_certificate_is_mapped_to_the_principal(tmp_path: Path) -> 
 async def test_keystore_config_change_replaces_the_certificate_without_a_restart(
     tmp_path: Path, caplog: pytest.LogCaptureFixture
 ) -> None:
-    """`kafka-configs` changes it; one that cannot be read leaves the present one."""
+    """`kafka-configs` changes it; one that cannot be read leaves the current one."""
     caplog.set_level(logging.WARNING)
     files = TlsFiles(tmp_path)
     first, second = (files.issue("broker", "127.0.0.1") for _ in range(2))

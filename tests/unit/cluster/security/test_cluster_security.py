@@ -231,7 +231,7 @@ def test_oversized_sasl_authentication_request_is_rejected() -> None:
 
 
 def test_recorded_requests_have_no_secrets() -> None:
-    """Values that are no secrets stay."""
+    """Values that are not secrets stay."""
     config = {"delegation.token.secret.key": "key"}
     with Cluster(1, config, security="sasl_plaintext", users={"a": "SECRET"}) as cluster:
         with RawClient.to(cluster.bootstrap_servers) as client:

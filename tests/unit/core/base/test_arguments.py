@@ -64,7 +64,7 @@ class Sample:
 
 
 class Index:
-    """A whole number that is no int, such as those of numpy."""
+    """A whole number that is not an int, such as those of numpy."""
 
     def __index__(self) -> int:
         return 2

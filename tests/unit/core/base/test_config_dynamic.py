@@ -1,4 +1,4 @@
-"""Changes of a running broker that its present configs forbid."""
+"""Changes of a running broker that its current configs forbid."""
 
 from __future__ import annotations
 

@@ -138,7 +138,7 @@ class Desk:
 
     @property
     def now(self) -> Moment:
-        """The present."""
+        """The current time."""
         return Moment(self.now_ms, EPOCH_MS + self.now_ms)
 
     def group(self, group_id: str = "g") -> ClassicGroup:

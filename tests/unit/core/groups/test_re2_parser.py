@@ -12,7 +12,7 @@ TEXTS = (
     "", "a", "b", "aa", "ab", "abA", "A", "a.b", "-", "AB", "aab", "aaab", "1", "a1", "{", "a{", "{a",
 )  # fmt: skip
 # Made with re2j 1.8, which Apache Kafka 4.1.1 comes with: those of TEXTS that match as a whole,
-# and the word for what is no expression.
+# and the word for what is not an expression.
 MATCHED = [
     ("", '""'),
     ("a", "a"),

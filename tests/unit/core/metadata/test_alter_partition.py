@@ -20,7 +20,7 @@ def _cluster(config: dict[str, str | int | float | bool] | None = None) -> Clust
 
 
 def _change(cluster: Cluster, *new_isr: int) -> IsrChange:
-    """Return the proposal of a leader that knows the present state."""
+    """Return the proposal of a leader that knows the current state."""
     state = cluster.partition("t")
     return IsrChange(
         topic_id=cluster.image.topics["t"].topic_id,

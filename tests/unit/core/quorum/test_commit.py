@@ -19,7 +19,7 @@ def test_majority_is_more_than_half(voters: int, count: int) -> None:
         ({1: 9, 2: 7, 3: 4}, 7),
         ({1: 9, 2: 9, 3: 0}, 9),
         ({1: 9}, 0),  # of the others nothing is known
-        ({1: 9, 4: 9, 5: 9}, 0),  # 4 and 5 are no voters
+        ({1: 9, 4: 9, 5: 9}, 0),  # 4 and 5 are not voters
     ],
 )
 def test_majority_end_offset_is_the_median_of_the_voters(ends: dict[int, int], end: int) -> None:
