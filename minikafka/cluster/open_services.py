@@ -28,7 +28,7 @@ class OpenService(Protocol):
         """Return the error for an exit that the test has not expected."""
 
     def find_causes(self) -> list[str]:
-        """Return notes that are not service failures, but may explain one of the test."""
+        """Return notes that do not fail the service, but may explain a failed test."""
 
     def last_lines(self) -> list[str]:
         """Return the end of its output, for a report."""

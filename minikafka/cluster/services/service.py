@@ -30,7 +30,7 @@ _SHUTDOWN_S = 3.0
 
 @with_argument_type_checks
 class AsyncService:
-    """A command that runs beside a cluster for the time of a `with` block.
+    """A command that runs beside a cluster for the duration of a `with` block.
 
     The service consists of all processes that the command starts, and its exit code is that of the
     first one. Outside the block, its methods raise `RuntimeError`.
@@ -213,7 +213,7 @@ class AsyncService:
         await self.start()
 
     async def wait(self, timeout: float | None = None) -> int:
-        """Wait until the service exits by itself, and return its exit code, which then is not a failure.
+        """Wait until the service exits by itself, and return its exit code, which then does not count as a failure.
 
         Args:
             timeout: seconds to wait; see `wait_until` for the default.

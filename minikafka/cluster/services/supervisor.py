@@ -111,7 +111,7 @@ class Supervisor:
         return ServiceFailed(f"the service {self.name} has failed ({ending}){self.describe_output(process)}")
 
     def find_causes(self) -> list[str]:
-        """Return notes that are not service failures, but may explain one of the test; after the block, as at its end."""
+        """Return notes that do not fail the service, but may explain a failed test; after the block, as at its end."""
         process = self._process
         if process is None or not is_open(self):
             return self.causes

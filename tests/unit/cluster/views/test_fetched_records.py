@@ -51,7 +51,7 @@ def test_batch_cut_short_at_the_end_of_a_fetch_is_left_for_the_next_one() -> Non
 
 
 def test_fetch_with_only_a_partial_batch_yields_no_batches() -> None:
-    """Less than one batch is not a batch, not an error."""
+    """An incomplete batch gives no records, and is not an error."""
     span = memoryview(bytearray(bytes(batch(0, b"a").view)[:-1]))
     assert parse_complete_batches(span) == []
     assert parse_complete_batches(None) == []
