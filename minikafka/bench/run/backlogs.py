@@ -74,6 +74,9 @@ def is_lag_growing(lags: Sequence[tuple[float, int]], rate: float, steady_since_
     usual = max(1.0, STALL_S * rate)
     if not lags or lags[-1][1] <= usual:
         return False
+    since = [lag for at_s, lag in lags if at_s >= steady_since_s]
+    if since and since[-1] < since[0] and all(after <= before + 1 for before, after in pairwise(since)):
+        return False  # the change has relieved the group, so the trend before it is over
     *earlier, last = (list(part) for is_behind, part in groupby(lags, lambda each: each[1] > usual) if is_behind)
     last = [each for each in last if each[0] >= min(steady_since_s, last[-1][0] - _TREND_MIN_S)]
     seconds = last[-1][0] - last[0][0]

@@ -99,7 +99,9 @@ class LowerBounds:
             self.paused.add(name)
         rate = sum(plan.rate for plan in experiment.scheduled_producers_of(name).values())
         lags = self._ledger.series.lags(name, self._end_s)
-        is_growing = name in self.paused or (rate and is_lag_growing(lags, rate, self._last_change_s))
+        # The last sample is older than the end of the load, and a group can catch up at once.
+        has_backlog = rate and account.lag_at_end > STALL_S * rate
+        is_growing = name in self.paused or (has_backlog and is_lag_growing(lags, rate, self._last_change_s))
         if is_growing or self.behind & inputs.keys() or self._is_backlog_aging(name):
             self.behind.add(name)
             # Records that were held up can raise the lag after the load.

@@ -26,3 +26,10 @@ def test_lag_is_growing_only_if_the_group_falls_further_behind(floor, growth, pe
 
 def test_last_batch_is_no_growing_backlog_after_a_late_change():
     assert not is_lag_growing(lags(20, floor=0, period_s=3, growth=0), RATE, steady_since_s=16)
+
+
+@pytest.mark.parametrize(("later_growth", "is_growing"), [(-10, False), (10, True)])
+def test_backlog_grows_only_if_it_still_does_after_the_end_of_a_burst(later_growth, is_growing):
+    times = [tenth / 10 for tenth in range(40)]
+    sizes = [(at_s, round(60 * min(at_s, 3) + later_growth * max(0, at_s - 3))) for at_s in times]
+    assert is_lag_growing(sizes, RATE, steady_since_s=3) is is_growing
