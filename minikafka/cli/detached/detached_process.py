@@ -115,6 +115,7 @@ class _ReadyCluster:
         self._files = brokers_of(cluster).files
         self._folder_at_start = self._identify_data_folder()
         self._known_topics = self._topic_ids()
+        self._refused_topics: Sequence[str] = ()
         if choose_local_listener_name(cluster) is None:
             print_to_stderr(
                 f"{COMMAND}: the advertised host is not this machine, so other clients here may "
@@ -183,6 +184,7 @@ class _ReadyCluster:
             topics=[text for text in start.options.topics if topic_setting_name(text) in edited],
             inputs=[text for text, name in input_names.items() if name in edited],
             earlier_topics=record.options.get("topics", ()),
+            refused_topics=self._refused_topics,
         )
         has_all = not edits.topics and not edits.inputs and self._known_topics <= self._topic_ids()
         if has_all or not (start.options.topics or start.options.input):
@@ -191,6 +193,7 @@ class _ReadyCluster:
         up_command = format_up_command(start.typed)
         refused = await add_topics_to_running_cluster(self._cluster, start.readable_options, edits, up_command)
         self._known_topics |= self._topic_ids()
+        self._refused_topics = refused.topics
         # The record keeps the earlier form of a refused edit, so that the next `up` reports it again.
         unapplied = {*map(topic_setting_name, refused.topics), *(input_names[text] for text in refused.inputs)}
         topics = [text for text in start.options.topics if text not in refused.topics]

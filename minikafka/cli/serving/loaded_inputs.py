@@ -6,7 +6,6 @@ import hashlib
 from collections import Counter
 from collections.abc import Sequence
 from contextlib import suppress
-from itertools import islice
 from pathlib import Path
 
 import msgspec
@@ -65,18 +64,24 @@ def _read_hashes(path: Path) -> dict[str, list[str]]:
 
 def _hash_source(source: InputSource) -> str:
     """Hash the records and not their file, whose name and line ends do not matter."""
-    digest = hashlib.sha256()
+    digest = hashlib.sha256(
+        msgspec.msgpack.encode([line.partition for line in source.lines if not isinstance(line, str)])
+    )
     for record in build_records(source, partitions=1):
         digest.update(msgspec.msgpack.encode((record.key, record.value, record.headers, record.timestamp_ms)))
     return digest.hexdigest()
 
 
 def _begin_with_input(logs: Sequence[PartitionLog], sources: Sequence[InputSource]) -> bool:
-    wanted = Counter((record.key, record.value) for source in sources for record in build_records(source, partitions=1))
+    """Return True if the partitions begin with parts of the input, in its order, that add up to all of it."""
+    wanted = [(record.key, record.value) for source in sources for record in build_records(source, partitions=1)]
     found: Counter[tuple[bytes | None, bytes | None]] = Counter()
     longest = {log.partition: log for log in sorted(logs, key=lambda log: log.log_end_offset)}
     for partition, log in longest.items():
-        records = (record for batch in log.batches() for record in consumer_records(partition, batch, 0))
+        rest = iter(wanted)
         with suppress(DamagedRecords):
-            found.update((record.key, record.value) for record in islice(records, wanted.total()))
-    return wanted <= found
+            for record in (record for batch in log.batches() for record in consumer_records(partition, batch, 0)):
+                if (record.key, record.value) not in rest:  # the search uses up the records before it
+                    break
+                found[record.key, record.value] += 1
+    return Counter(wanted) <= found

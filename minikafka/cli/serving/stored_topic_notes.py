@@ -26,6 +26,7 @@ class StoredTopicNotes(Struct, frozen=True):
         edited_topics: the only topics whose `--topic` gets a note; None for all.
         edited_inputs: the same for `--input`.
         earlier_specs: how the topics were declared before, if that is known.
+        reported_specs: the declarations that got a note from the previous `up`.
         unchanged_topics: receives each topic that stays unlike its `--topic`.
         unfilled_topics: receives each topic whose `--input` is left out.
     """
@@ -37,6 +38,7 @@ class StoredTopicNotes(Struct, frozen=True):
     edited_topics: Collection[str] | None = None
     edited_inputs: Collection[str] | None = None
     earlier_specs: Sequence[TopicSpec] = ()
+    reported_specs: Sequence[TopicSpec] = ()
     unchanged_topics: set[str] = set()
     unfilled_topics: set[str] = set()
 
@@ -69,15 +71,18 @@ class StoredTopicNotes(Struct, frozen=True):
     def _required_partitions(self, spec: TopicSpec) -> int | None:
         """Return None if the declaration leaves the number open, so that `topics alter` may raise it."""
         is_open = any(parse_topic(text) == spec and not has_partition_count(text) for text in self.declared_topics)
-        was_higher = any(each.name == spec.name and each.partitions > 1 for each in self.earlier_specs)
+        earlier = [each for each in self.earlier_specs if each.name == spec.name]
+        was_higher = any(each.partitions > 1 for each in earlier)
         # Scripts replace a cluster in memory if an edit would give a new cluster other topics.
-        needs_replacement = was_higher and brokers_of(self.cluster).files is None
-        return None if is_open and not needs_replacement else spec.partitions
+        needs_replacement = earlier and brokers_of(self.cluster).files is None
+        return None if is_open and not (was_higher or needs_replacement) else spec.partitions
 
     def _report_removed_configs(self, spec: TopicSpec, stored: Mapping[str, str]) -> None:
-        """`topics alter` cannot remove a config, so any value but the one declared before settles this note."""
+        """`topics alter` cannot remove a config, so after the first note, any value but the declared one settles it."""
         earlier = (item for each in self.earlier_specs if each.name == spec.name for item in each.config.items())
-        if kept := [key for key, value in earlier if key not in spec.config and stored.get(key) == value]:
+        removed = {key: value for key, value in earlier if key not in spec.config and key in stored}
+        is_news = spec not in self.reported_specs
+        if kept := [key for key, value in removed.items() if is_news or stored[key] == value]:
             options = " ".join(f"--config {key}=VALUE" for key in kept)
             self._print(
                 f"the stored topic {spec.name!r} keeps its {', '.join(kept)}; "

@@ -30,11 +30,13 @@ class Edits(Struct, frozen=True):
 
     Args:
         earlier_topics: the values of `--topic` that it has applied last.
+        refused_topics: those that it has refused last.
     """
 
     topics: Sequence[str]
     inputs: Sequence[str]
     earlier_topics: Sequence[str]
+    refused_topics: Sequence[str] = ()
 
 
 def read_declared_input(cluster: AsyncCluster, options: UpOptions, specs: Sequence[TopicSpec]) -> StartInput | None:
@@ -65,6 +67,7 @@ async def add_topics_to_running_cluster(
         edited_topics=[parse_topic(text).name for text in edits.topics],
         edited_inputs=set().union(*topics_of_inputs.values()),
         earlier_specs=list(map(parse_topic, edits.earlier_topics)),
+        reported_specs=list(map(parse_topic, edits.refused_topics)),
     )
     await create_topics(cluster, specs, given, notes, is_running=True)
     return replace(

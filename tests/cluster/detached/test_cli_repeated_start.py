@@ -316,3 +316,29 @@ def test_setting_another_value_settles_the_note_about_a_removed_config(shop: Pro
     shop.follow_advice(notes.replace("VALUE", "delete"))
     assert "run:" not in shop.run(f"{up}:2")[1]
     assert "has 2 partitions" in shop.run(up, code=1)[1]
+
+
+@pytest.mark.long
+@pytest.mark.parametrize(
+    ("declared", "alteration", "edited"),
+    [
+        ("orders:retention.ms=100000", "--config retention.ms=200000", "orders"),
+        ("orders", "--partitions 3 --config retention.ms=900000", "orders:retention.ms=900000"),
+    ],
+)
+def test_edit_fails_if_a_new_cluster_would_lack_an_earlier_alteration(declared, alteration, edited, shop) -> None:
+    up = "up -d --port 0 --brokers 1 --topic"
+    shop.run(f"{up} {declared}")
+    shop.run(f"topics alter orders {alteration}")
+    assert "the stored topic 'orders'" in shop.run(f"{up} {edited}", code=1)[1]
+
+
+@pytest.mark.long
+def test_removed_partition_count_and_reordered_input_get_their_notes(shop: Project) -> None:
+    up = f"{UP} --brokers 1 --input orders=@seed.txt --topic bills"
+    (shop.folder / "seed.txt").write_text("tea\ncake\n")
+    shop.run(f"{up}:3")
+    assert "has 3 partitions" in shop.run(up)[1]
+    (shop.folder / ".kafka" / ".inputs.json").unlink()
+    (shop.folder / "seed.txt").write_text("cake\ntea\n")
+    assert "'orders' has other records" in start_again(shop, up)
