@@ -113,7 +113,7 @@ def consume(
         await clients.admin.call_with_retries(partial(consumer.start, tail=None if from_beginning else tail or 0))
         if start is not None:
             await _seek(consumer, clients.admin, topic, start)
-        elif prints_nothing and sys.stderr.isatty() and any(consumer.positions.values()):
+        elif prints_nothing and sys.stderr and sys.stderr.isatty() and any(consumer.positions.values()):
             print_to_stderr(f"{COMMAND}: reading starts at the end; to print earlier records, add --from-beginning")
         await _print_fetched_records(consumer, format_records, max_messages, exit_at_end=exit_at_end)
 

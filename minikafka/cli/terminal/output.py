@@ -74,7 +74,8 @@ def show_data(text: str) -> None:
 
 def print_to_stderr(text: str) -> None:
     """Write text of any number of lines to stderr, wrapped on a terminal."""
-    write_text(sys.stderr, text)
+    if sys.stderr:  # None after `2>&-`
+        write_text(sys.stderr, text)
 
 
 def relay_text(stream: TextIO, text: str) -> None:
