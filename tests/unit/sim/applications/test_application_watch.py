@@ -174,8 +174,12 @@ def test_death_of_a_refused_record_is_a_doubt(max_request_size):
 
 @pytest.mark.parametrize("dies_at_start", [False, True])
 def test_death_in_a_server_is_a_doubt_only_after_a_connection(dies_at_start):
+    async def serve(reader, writer):
+        writer.close()
+        await die()
+
     async def program():
-        await asyncio.start_server(lambda reader, writer: die(), "shop", 7000)
+        await asyncio.start_server(serve, "shop", 7000)
         if dies_at_start:
             await die()
 
