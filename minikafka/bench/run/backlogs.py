@@ -63,21 +63,25 @@ def _backlog_from_rising_delays(rising_delays: Sequence[tuple[float, float]]) ->
         yield ProducerBacklog(from_s, *rising_delays[-1])
 
 
-def is_lag_growing(lags: Sequence[tuple[float, int]], rate: float, steady_since_s: float) -> bool:
+def is_lag_growing(
+    lags: Sequence[tuple[float, int]], rate: float, steady_since_s: float, strains: Sequence[tuple[float, float]] = ()
+) -> bool:
     """Return True if a group ends with a backlog that grows, unlike those that it has worked off.
 
     Args:
         lags: times and lags, in the order of time.
         rate: the records that the group gets in a second.
         steady_since_s: the last change of its conditions. A single earlier backlog says nothing about the last one.
+        strains: the start and the end of each burst or fault that is over, and would not return in a longer load.
     """
     usual = max(1.0, STALL_S * rate)
     if not lags or lags[-1][1] <= usual:
         return False
-    since = [lag for at_s, lag in lags if at_s >= steady_since_s]
-    if since and since[-1] < since[0] and all(after <= before + 1 for before, after in pairwise(since)):
-        return False  # the change has relieved the group, so the trend before it is over
     *earlier, last = (list(part) for is_behind, part in groupby(lags, lambda each: each[1] > usual) if is_behind)
+    for from_s, to_s in strains:
+        since = [lag for at_s, lag in last if at_s >= to_s] or [0]
+        if from_s <= last[0][0] <= to_s and max(since) <= since[0] + 1:
+            return False  # the backlog began under this strain, and has not grown since
     last = [each for each in last if each[0] >= min(steady_since_s, last[-1][0] - _TREND_MIN_S)]
     seconds = last[-1][0] - last[0][0]
     sizes = [lag for _, lag in last]

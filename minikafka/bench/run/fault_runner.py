@@ -128,6 +128,11 @@ class FaultRunner:
             first_s.setdefault(id(each.step if each.step.every else each), each.span.at_s)
         return max(first_s.values(), default=0.0)
 
+    def finished_faults(self) -> list[tuple[float, float]]:
+        """Return the start and the end of each fault that the file has repaired, except for periodic ones."""
+        spans = (each.span for each in self._injections if not each.step.every)
+        return [(span.at_s, span.ended_s) for span in spans if span.ended_s is not None]
+
     def repeating_since_s(self) -> float:
         """Return the time from which the run only repeated faults that it had seen whole; infinity if there is none."""
         others_s = max((each.span.at_s for each in self._injections if not each.step.every), default=0.0)

@@ -27,7 +27,7 @@ class LowerBounds:
 
     Args:
         repaired: the faults that the run has repaired after the load.
-        last_change_s, repeating_since_s: see `FaultRunner`.
+        last_change_s, repeating_since_s, finished_faults: see `FaultRunner`.
 
     Attributes:
         paused: the indexes of the producers, and the names of the groups, whose pause was cut short.
@@ -44,6 +44,7 @@ class LowerBounds:
         *,
         last_change_s: float = 0.0,
         repeating_since_s: float = math.inf,
+        finished_faults: Sequence[tuple[float, float]] = (),
     ) -> None:
         self._experiment = experiment
         self._ledger = ledger
@@ -53,6 +54,7 @@ class LowerBounds:
         clients = (*experiment.producers, *experiment.consumers)
         times = (at_s for plan in clients for at_s in (plan.start, plan.stop or 0.0) if at_s < end_s)
         self._last_change_s = max([last_change_s, *times])
+        self._finished_faults = finished_faults
         self._lagging: set[str] = set()
         self.paused: set[int | str] = set()
         self.behind: set[int | str] = set()
@@ -99,9 +101,11 @@ class LowerBounds:
             self.paused.add(name)
         rate = sum(plan.rate for plan in experiment.scheduled_producers_of(name).values())
         lags = self._ledger.series.lags(name, self._end_s)
+        bursts = [(plan.start, plan.stop) for plan in inputs.values() if plan.stop is not None]
+        strains = [(from_s, to_s) for from_s, to_s in (*bursts, *self._finished_faults) if to_s <= self._end_s]
         # The last sample is older than the end of the load, and a group can catch up at once.
         has_backlog = rate and account.lag_at_end > STALL_S * rate
-        is_growing = name in self.paused or (has_backlog and is_lag_growing(lags, rate, self._last_change_s))
+        is_growing = name in self.paused or (has_backlog and is_lag_growing(lags, rate, self._last_change_s, strains))
         if is_growing or self.behind & inputs.keys() or self._is_backlog_aging(name):
             self.behind.add(name)
             # Records that were held up can raise the lag after the load.

@@ -197,6 +197,7 @@ class _ExperimentRun:
             [each.span for each in repaired],
             last_change_s=self._faults.last_change_s(),
             repeating_since_s=repeating_since_s,
+            finished_faults=self._faults.finished_faults(),
         )
         row = build_result_row(experiment, ledger, states, end_s, roles, self._faults.spans, lower_bounds)
         row.repaired_s = min((each.repaired_s or end_s for each in repaired), default=None)

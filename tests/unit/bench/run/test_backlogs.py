@@ -28,8 +28,13 @@ def test_last_batch_is_no_growing_backlog_after_a_late_change():
     assert not is_lag_growing(lags(20, floor=0, period_s=3, growth=0), RATE, steady_since_s=16)
 
 
-@pytest.mark.parametrize(("later_growth", "is_growing"), [(-10, False), (10, True)])
+@pytest.mark.parametrize(("later_growth", "is_growing"), [(-10, False), (0, False), (10, True)])
 def test_backlog_grows_only_if_it_still_does_after_the_end_of_a_burst(later_growth, is_growing):
     times = [tenth / 10 for tenth in range(40)]
     sizes = [(at_s, round(60 * min(at_s, 3) + later_growth * max(0, at_s - 3))) for at_s in times]
-    assert is_lag_growing(sizes, RATE, steady_since_s=3) is is_growing
+    assert is_lag_growing(sizes, RATE, steady_since_s=3, strains=[(0, 3)]) is is_growing
+
+
+def test_late_burst_does_not_excuse_a_backlog_that_grew_before_it():
+    sizes = [(tenth / 10, 3 * tenth) for tenth in range(100)]
+    assert is_lag_growing(sizes, RATE, steady_since_s=8, strains=[(8, 10)])
