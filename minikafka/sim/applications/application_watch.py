@@ -44,12 +44,18 @@ class ApplicationWatch:
             self._tasks_dead_before_faults()
 
     def _tasks_dead_before_faults(self) -> list[DeadTask]:
-        """Return the tasks that were dead at the first call, which is at the first fault or at the end."""
+        """Return the dead tasks of ended programs at the first call, which is at the first fault or at the end."""
         if self._dead_before_faults is None:
             rules = () if self._traffic.rules is None else self._traffic.rules.active
             may_have_fired = sum(not rule.fired for rule in rules) < self._traffic.rules_added
-            self._dead_before_faults = [] if may_have_fired else self._finder.find()
+            dead = [] if may_have_fired else self._finder.find()
+            self._dead_before_faults = [task for task in dead if self._has_program_ended(task.host)]
         return self._dead_before_faults
+
+    def _has_program_ended(self, host: str) -> bool:
+        """A test may let another task die on purpose, but `Host.start` runs what it is meant to test."""
+        main = self._network.hosts[host].incarnation.main_task
+        return main is not None and main.done()
 
     def _has_been_exercised(self, task: DeadTask) -> bool:
         """Return True if the task's host has produced or fetched, or had accepted a connection when the task died."""
@@ -66,9 +72,7 @@ class ApplicationWatch:
         """
         dead = self._finder.find()
         for task in dead:
-            # A test may spawn a coroutine only to see it end, but `Host.start` runs what it is meant to test.
-            is_application = self._network.hosts[task.host].program is not None
-            if is_application and not self._has_been_exercised(task) and task in self._tasks_dead_before_faults():
+            if not self._has_been_exercised(task) and task in self._tasks_dead_before_faults():
                 raise ApplicationDied(
                     f"{task.describe()}. No fault came before, and {task.host} never wrote or received a record. "
                     "If the test expects this exception, await the task and catch it."

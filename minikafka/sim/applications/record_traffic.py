@@ -15,8 +15,9 @@ from minikafka.sim.simulation import Simulation
 if TYPE_CHECKING:
     from minikafka.broker.requests.fault_rules import ActiveFault
 
-_RECORD_APIS = frozenset({ApiKey.PRODUCE, ApiKey.FETCH, ApiKey.SHARE_FETCH})
-"""Their responses do not matter, because a test may be about a refused write or an idle consumer."""
+_RECORD_APIS = frozenset({ApiKey.PRODUCE, ApiKey.FETCH, ApiKey.SHARE_FETCH, ApiKey.LIST_OFFSETS, ApiKey.OFFSET_FETCH})
+"""Their responses do not matter, because a test may be about a refused write or an idle consumer.
+An empty fetch is answered late, so the requests for a position count too."""
 
 
 class RecordTraffic(RequestJournal):
