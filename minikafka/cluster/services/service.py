@@ -7,7 +7,7 @@ from contextlib import suppress
 from typing import Self
 
 from minikafka.cluster.open_services import before_kill, first_failure, is_open
-from minikafka.cluster.polling import ServiceFailed, hide_frames_of_failed_wait
+from minikafka.cluster.polling import ServiceFailed, hide_frames_of_failed_wait, is_failed_wait
 from minikafka.cluster.runtime.loop_thread import LoopThread
 from minikafka.cluster.runtime.seed_and_clock import monotonic_s
 from minikafka.cluster.runtime.system_threads import Latch, is_own_thread
@@ -71,7 +71,7 @@ class AsyncService:
         if error is not None:
             if failure is not None and not (isinstance(error, ServiceFailed) and error.args == failure.args):
                 error.add_note(str(failure))
-            if isinstance(error, TimeoutError | ServiceFailed):  # a test may match its own error's text
+            if is_failed_wait(error):  # a test may match its own error's text
                 _add_notes(error, supervisor.causes)
 
     async def _wait_if_dying(self) -> None:

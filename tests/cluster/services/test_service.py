@@ -363,7 +363,7 @@ def test_error_names_a_service_whose_only_address_is_down(kafka, crashed, word, 
     def fail_after_the_crash():
         with kafka.service(python(WORKER, word)):
             kafka.crash(crashed)
-            raise TimeoutError("of the test")
+            kafka.wait_until(lambda: False, 0.01)
 
     with pytest.raises(TimeoutError) as caught:
         fail_after_the_crash()
