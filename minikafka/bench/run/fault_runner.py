@@ -129,9 +129,12 @@ class FaultRunner:
         return max(first_s.values(), default=0.0)
 
     def finished_faults(self) -> list[tuple[float, float]]:
-        """Return the start and the end of each fault that the file has repaired, except for periodic ones."""
+        """Return the start and the end of each fault of a client that the file has repaired, unless it is periodic.
+
+        The cluster's own faults are left out, because their effects can outlast their repair by a timeout.
+        """
         spans = (each.span for each in self._injections if not each.step.every)
-        return [(span.at_s, span.ended_s) for span in spans if span.ended_s is not None]
+        return [(span.at_s, span.ended_s) for span in spans if span.client and span.ended_s is not None]
 
     def repeating_since_s(self) -> float:
         """Return the time from which the run only repeated faults that it had seen whole; infinity if there is none."""
