@@ -34,7 +34,7 @@ async def check_async_conditions(cluster):
     assert not caller.cancelling()
 
 
-async def test_async_cluster_awaits_the_condition(async_kafka):
+async def test_wait_until_awaits_an_async_condition(async_kafka):
     await check_async_conditions(async_kafka)
 
 

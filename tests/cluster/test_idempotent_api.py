@@ -50,7 +50,7 @@ def test_error_for_a_producer_id_without_a_sequence_names_the_field(kafka):
         kafka.client().produce("orders", 0, "tea", producer_id=7, producer_epoch=0)
 
 
-def test_http_api_gives_the_same_guidance(kafka, caplog):
+def test_http_api_explains_mistakes_with_sequence_numbers(kafka, caplog):
     with HttpServer(kafka) as server, httpx.Client(base_url=server.url, trust_env=False, timeout=60) as http:
 
         def write(**numbers):

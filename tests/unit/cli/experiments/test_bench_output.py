@@ -90,7 +90,7 @@ def show(monkeypatch):
 
 @pytest.mark.wide
 @pytest.mark.parametrize("seed", range(40))
-def test_short_form_has_every_harm_bound_expectation_missing_fault_column_and_note(show, seed):
+def test_terminal_summary_hides_no_harm_warning_or_chosen_column(show, seed):
     drawing = Drawing(seed)
     screen = show(drawing.results)
     words = " ".join(screen.split())
@@ -121,5 +121,5 @@ def test_labels_select_exactly_their_rows():
         assert rows == [row for row, setting in enumerate(settings) if any(selects(each, setting) for each in labels)]
 
 
-def test_json_file_lacks_the_forms_for_terminals():
+def test_json_results_omit_the_fields_that_only_a_terminal_uses():
     assert not {"explanations", "sentence_parts"} & set(Drawing(0).results.as_dict()["rows"][0])
