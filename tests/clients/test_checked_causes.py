@@ -13,6 +13,7 @@ from minikafka.check.check_impossible import CheckImpossible
 from minikafka.check.check_options import read_options
 from minikafka.check.checking import run_check_and_write_reports
 from minikafka.check.judging.verdict import Verdict
+from minikafka.check.process import calm_feed
 from minikafka.system import join_shell_command
 from tests.house.tree import ROOT
 
@@ -43,6 +44,20 @@ def check(design: str, folder: Path, **options: Any) -> Verdict:
 )
 def test_mistakes_that_look_alike_up_to_the_kill_get_their_own_causes(design, episode, cause, tmp_path):
     assert [finding.cause for finding in check(design, tmp_path, episode=episode).findings] == [cause]
+
+
+def test_timer_is_found_although_the_first_run_leaves_it_unclear(tmp_path, monkeypatch):
+    """On a busy machine, the reading that finds a result can last until the timer's commit."""
+    runs = []
+
+    def is_later_run(run, commit_s):
+        runs.append(run)
+        return run is not runs[0]
+
+    monkeypatch.setattr(calm_feed, "_is_timer_driven_commit", is_later_run)
+    monkeypatch.setattr(calm_feed, "_is_commit_part_of_work", lambda run, commit_s: False)
+    findings = check("timer", tmp_path, episode="kill-before-result").findings
+    assert [finding.cause for finding in findings] == [AnomalyCause.COMMITTED_BY_TIMER]
 
 
 @pytest.mark.parametrize("skipped", [[], ["kill"]])

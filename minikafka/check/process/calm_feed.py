@@ -36,7 +36,7 @@ async def write_input_without_faults(run: ProgramRun) -> None:
         probes = PROBES if count > 2 * PROBES and run.view.located and run.view.subscribed else 0
         await write_input_gradually(run, count - probes, FEED_S)
         if probes:
-            run.recorder.usage.commit_s = await _measure_commit_interval_s(run)
+            await _measure_commit_interval(run)
     elif run.plan.feed == "single" and count <= SINGLE_RECORDS_MAX:
         await _write_input_record_by_record(run)
     await run.feed.write_next_records(len(run.feed.left) - further)
@@ -108,15 +108,14 @@ def _are_results_complete(run: ProgramRun) -> bool:
     return run.is_idle or not run.progress.records_lacking_results() or run.progress.program_idle_s > run.results.step_s
 
 
-async def _measure_commit_interval_s(run: ProgramRun) -> float | None:
-    """Return the interval of the timer that commits, or None if no timer shows.
+async def _measure_commit_interval(run: ProgramRun) -> None:
+    """Note the interval of the timer that commits, if one shows.
 
     A single record is written directly after a commit. A timer then commits that record a whole
     interval later, at a time that has nothing to do with the work on the record.
     """
     progress = run.progress
     results = run.results
-    clock = run.clock
     patience_s = max(LONG_S, run.context.options.late or 0)
 
     def should_stop_waiting() -> bool:
@@ -127,13 +126,7 @@ async def _measure_commit_interval_s(run: ProgramRun) -> float | None:
         commits = [step.at_s for step in run.recorder.steps if step.kind == "committed"]
         return commits[-1] if commits and progress.is_all_input_committed else None
 
-    def is_timer_driven_commit(commit_s: float) -> bool:
-        work = [(results.delivered_s, results.delivered_s), *results.changes]
-        return is_commit_outside_processing_times(
-            clock.reading_at_real_time(commit_s),
-            ((clock.reading_at_real_time(a), clock.reading_at_real_time(b)) for a, b in work),
-        )
-
+    usage = run.recorder.usage
     interval_s = None
     previous_s = await next_commit_s()
     for _ in range(PROBES):
@@ -149,14 +142,30 @@ async def _measure_commit_interval_s(run: ProgramRun) -> float | None:
             await run.sleep(0.02)
         if (commit_s := await next_commit_s()) is None:
             break
-        if is_timer_driven_commit(commit_s) and results.version == version:
+        if _is_timer_driven_commit(run, commit_s) and results.version == version:
             await run.wait_until(lambda: False, UNRELATED_S)  # the result may follow directly
         await results.refresh_from_sources()
-        interval_s = commit_s - previous_s if is_timer_driven_commit(commit_s) else None
+        usage.may_have_commit_timer = interval_s is not None or not _is_commit_part_of_work(run, commit_s)
+        interval_s = commit_s - previous_s if _is_timer_driven_commit(run, commit_s) else None
         if interval_s is not None and is_in_phase:
             break
         previous_s = commit_s
-    return interval_s
+    usage.commit_s = interval_s
+
+
+def _is_timer_driven_commit(run: ProgramRun, commit_s: float) -> bool:
+    """Return True if the commit was far from all work, without the time in which the machine was too busy."""
+    reading_at = run.clock.reading_at_real_time
+    work = [(run.results.delivered_s, run.results.delivered_s), *run.results.changes]
+    return is_commit_outside_processing_times(
+        reading_at(commit_s), ((reading_at(first_s), reading_at(last_s)) for first_s, last_s in work)
+    )
+
+
+def _is_commit_part_of_work(run: ProgramRun, commit_s: float) -> bool:
+    """Return True if the commit was close to the work, however late the check has seen the result."""
+    earliest_s = [run.results.delivered_s, *(first_s for first_s, _ in run.results.changes)]
+    return commit_s < max(earliest_s) + UNRELATED_S
 
 
 def is_commit_outside_processing_times(commit_s: float, processing_intervals: Iterable[tuple[float, float]]) -> bool:
