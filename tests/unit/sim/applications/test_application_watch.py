@@ -49,7 +49,7 @@ async def fetch_nothing(s):
 
 
 @pytest.mark.wide
-@pytest.mark.parametrize("program", [die, die_in_freed_task, die_in_task_group])
+@pytest.mark.parametrize("program", [die, die_in_task_group])
 def test_death_before_any_record_and_fault_fails_the_run(program):
     async def scenario(s):
         await s.cluster.produce("orders", [b"from the test"])
@@ -111,8 +111,12 @@ def test_death_after_a_record_or_a_fault_is_a_doubt(first):
 
 @pytest.mark.parametrize(
     "launch",
-    [lambda host: host.spawn(die()), lambda host: host.start(die_in_kept_task)],
-    ids=["spawned", "beside a running program"],
+    [
+        lambda host: host.spawn(die()),
+        lambda host: host.start(die_in_kept_task),
+        lambda host: host.start(die_in_freed_task),
+    ],
+    ids=["spawned", "beside a running program", "beside a finished program"],
 )
 def test_death_of_another_task_than_the_program_is_a_doubt(launch):
     async def scenario(s):
