@@ -102,6 +102,12 @@ class ConnectedClients:
             answer = self._waiting_fetches.get(connection_id)
             yield from reader.last_fetches(image.topic_names, is_waiting=answer is not None and not answer.done)
 
+    def readers_of_deleted_topics(self, image: MetadataImage) -> Iterator[int]:
+        """Yield the id, as in `cluster.connections`, of each open connection that has fetched a topic that is gone."""
+        for reader in self._readers.values():
+            if any(image.topic_names.get(label, label) not in image.topics for label, _ in reader.fetch_times):
+                yield reader.connection
+
     def on_disconnect(self, connection_id: int) -> None:
         """Forget the client of a closed connection."""
         for table in (self.software, self.transactional_ids, self._readers, self._waiting_fetches):

@@ -41,8 +41,10 @@ PROCESSOR_S_MAX = 2.0
 RECONNECT_S = 40.0
 """How long a cluster waits without a connection. By default, kafka-python tries again after up to 36 s."""
 
-_AUTO_COMMIT_S = 5.5
-"""The default of auto.commit.interval.ms, and the time for a commit."""
+_AUTO_COMMIT_S = 6.5
+"""By default, a consumer commits within 5 s. If a reset has removed its group, it stops committing after
+two heartbeats, which take 6 s: the first one may go to the former coordinator.
+"""
 
 _CHECK_S = 1.0
 _RECOVERY_S = 10.0
@@ -98,9 +100,15 @@ class LingeringCluster:
 
     def _note_clients(self) -> None:
         self.client_ids = _ids_of_open_clients(_connections_of(self._cluster))
-        connections = brokers_of(self._cluster).connections.open_connections()
+        brokers = brokers_of(self._cluster)
+        # A consumer has no waiting fetch after a reset has deleted its topic.
+        readers: set[int] = set()
+        for node in brokers.nodes.values():
+            readers.update(node.broker.clients.readers_of_deleted_topics(node.broker.metadata.image))
         self._has_consumer = any(
-            each.awaited_api_key in _LONG_POLLS and not each.client_has_left for each in connections
+            connection.record_id in readers or connection.awaited_api_key in _LONG_POLLS
+            for connection in brokers.connections.open_connections()
+            if not connection.client_has_left
         )
 
     async def _serve_remaining_clients(self) -> None:

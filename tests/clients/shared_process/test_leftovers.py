@@ -79,6 +79,22 @@ def test_consumer_closes_without_a_timeout_whatever_fault_its_test_has_left(faul
 
 
 @pytest.mark.long
+def test_exit_waits_for_the_automatic_commit_of_a_consumer_whose_topic_is_gone():
+    with Cluster(topics=["orders"]) as cluster:
+        consumer = reading_consumer(cluster)
+        cluster.delete_topic("orders")
+        consumer.pause(consumer.assignment())
+        time.sleep(1)  # for the response to its last fetch
+        began = time.monotonic()
+        lingering.linger_if_clients_remain(cluster, "a test")
+    (left,) = lingering.lingering_clusters()
+    left.wait_for_automatic_commits()
+    waited_s = time.monotonic() - began
+    consumer.close()
+    assert waited_s > 5  # auto.commit.interval.ms
+
+
+@pytest.mark.long
 @pytest.mark.parametrize("options", [{"security": "sasl_ssl"}, {"defaults": "kafka"}, {"transport": "tcp"}], ids=str)
 def test_consumer_closes_without_a_timeout_on_other_kinds_of_clusters(options):
     assert seconds_to_close_after_the_test(options) < SESSION_TIMEOUT_S / 2
