@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-from typing import Any
-
 from minikafka.cluster.internals import brokers_of
 from minikafka.faults import CreateTopic, Fault, Heal, Mend, Reconnect, Resume
 from minikafka.sim.applications.dead_tasks import DeadTask, DeadTaskFinder, distinct_tasks
@@ -46,19 +44,14 @@ class ApplicationWatch:
             self._tasks_dead_before_faults()
 
     def _tasks_dead_before_faults(self) -> list[DeadTask]:
-        """Return the dead tasks of dead programs at the first call, which is at the first fault or at the end."""
+        """Return the programs that were dead at the first call, which is at the first fault or at the end."""
         if self._dead_before_faults is None:
             rules = () if self._traffic.rules is None else self._traffic.rules.active
             may_have_fired = sum(not rule.fired for rule in rules) < self._traffic.rules_added
             dead = [] if may_have_fired else self._finder.find()
-            self._dead_before_faults = [task for task in dead if self._has_program_died(task.host)]
+            # A test may let another task die on purpose, but `Host.start` runs what it is meant to test.
+            self._dead_before_faults = [task for task in dead if task.is_program]
         return self._dead_before_faults
-
-    def _has_program_died(self, host: str) -> bool:
-        """A test may let another task die on purpose, but `Host.start` runs what it is meant to test."""
-        main: Any = self._network.hosts[host].incarnation.main_task
-        # `exception()` would mark the exception as retrieved.
-        return main is not None and (main.cancelled() or main._exception is not None)  # noqa: SLF001
 
     def _has_been_exercised(self, task: DeadTask) -> bool:
         """Return True if the task's host has produced or fetched, or had accepted a connection when the task died."""

@@ -15,10 +15,15 @@ _CLIENT_CLASSES = ("AIOKafkaProducer", "AIOKafkaConsumer", "AIOKafkaAdminClient"
 
 
 class DeadTask(NamedTuple):
-    """A task or a callback that has raised an exception, and the name of its host."""
+    """A task or a callback that has raised an exception, and the name of its host.
+
+    Attributes:
+        is_program: True for the task that `Host.start` has started.
+    """
 
     host: str
     error: BaseException
+    is_program: bool = False
 
     def describe(self) -> str:
         """Return the host and the exception in one line."""
@@ -64,22 +69,23 @@ class DeadTaskFinder:
         ]
         for process in network.incarnations():
             if isinstance(process.host.endpoint, str):
-                dead += [DeadTask(process.host.name, error) for error in self._exceptions_of(process)]
+                dead += self._dead_tasks_of(process)
         return [task for task in dead if _comes_from_application(task.error)]
 
-    def _exceptions_of(self, process: Incarnation) -> Iterator[BaseException]:
+    def _dead_tasks_of(self, process: Incarnation) -> Iterator[DeadTask]:
+        host = process.host.name
+        main = process.main_task
         tasks: list[Any] = [*process.failed_tasks.values(), *process.tasks.values()]
         # `exception()` would mark the exception as retrieved.
-        yield from (task._exception for task in tasks if task._log_traceback)  # noqa: SLF001
+        yield from (DeadTask(host, task._exception, task is main) for task in tasks if task._log_traceback)  # noqa: SLF001
         # A program that ends as cancelled, although no code has cancelled it, has let a CancelledError escape.
-        main = process.main_task
         if main is not None and main.cancelled() and not main.cancelling():
             try:
                 main.result()
             except asyncio.CancelledError as error:
                 self._cancellations.setdefault(process, error)  # only the first one has the traceback
             if self._cancellations[process] not in process.server_closings:
-                yield self._cancellations[process]
+                yield DeadTask(host, self._cancellations[process], is_program=True)
 
 
 def _comes_from_application(error: BaseException) -> bool:

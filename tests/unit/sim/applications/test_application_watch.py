@@ -109,6 +109,32 @@ def test_death_after_a_record_or_a_fault_is_a_doubt(first):
     assert (result.error, doubts) == (None, [DIED])
 
 
+def test_death_of_a_task_beside_a_program_that_the_test_cancels_is_a_doubt():
+    async def scenario(s):
+        program = s.host("shop").start(die_in_kept_task)
+        await s.sleep(1)
+        program.cancel()
+        await asyncio.wait([program])
+
+    result, doubts = run(scenario)
+    assert (result.error, doubts) == (None, [DIED])
+
+
+def test_exception_that_the_test_catches_from_the_program_is_a_doubt_in_another_task():
+    async def scenario(s):
+        startup = s.host("shop").spawn(die())
+
+        async def work():
+            await startup
+
+        s.host("shop").spawn(work())
+        with pytest.raises(LookupError):
+            await s.host("shop").start(work)
+
+    result, doubts = run(scenario)
+    assert (result.error, doubts) == (None, [DIED])
+
+
 @pytest.mark.parametrize(
     "launch",
     [
