@@ -356,7 +356,7 @@ def test_console_prompts_for_the_token_of_a_protected_cluster(page: Any, complai
         page.reload()
         page.fill("#token", "wrong")
         page.keyboard.press("Enter")
-        page.wait_for_function("document.getElementById('token').value === ''")
+        page.wait_for_function("() => document.getElementById('token').value === ''")
         page.fill("#token", "s3cret-token")
         page.keyboard.press("Enter")
         page.wait_for_selector("#live[data-tone=good]")
