@@ -120,7 +120,8 @@ def test_html_in_the_experiment_title_and_source_is_escaped_in_the_report(page: 
     assert page.locator("img, script").count() == 0
     assert (page.title(), page.inner_text("h1")) == (results.title, results.title)
     assert page.text_content("pre code") == results.source
-    assert f"aiokafka{text}" in page.inner_text("table.results")
+    assert f"aiokafka{text}" in page.inner_text("body")
+    assert f"pause (s){text}" in page.inner_text("table.results")
 
 
 def test_report_highlights_the_variant_that_lost_records_and_shows_chart_values_on_hover(page: Any, show: Show) -> None:
