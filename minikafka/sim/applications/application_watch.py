@@ -50,7 +50,7 @@ class ApplicationWatch:
             may_have_fired = sum(not rule.fired for rule in rules) < self._traffic.rules_added
             dead = [] if may_have_fired else self._finder.find()
             # A test may let another task die on purpose, but `Host.start` runs what it is meant to test.
-            self._dead_before_faults = [task for task in dead if task.is_program]
+            self._dead_before_faults = [task for task in dead if task.is_unnoticed_program]
         return self._dead_before_faults
 
     def _has_been_exercised(self, task: DeadTask) -> bool:

@@ -7,6 +7,7 @@ import traceback
 from collections.abc import Iterator
 from typing import Any, NamedTuple
 
+from minikafka.sim.engine.futures import is_end_noticed
 from minikafka.sim.engine.hosts import Incarnation
 from minikafka.sim.engine.loop import SimLoop
 
@@ -18,12 +19,12 @@ class DeadTask(NamedTuple):
     """A task or a callback that has raised an exception, and the name of its host.
 
     Attributes:
-        is_program: True for the task that `Host.start` has started.
+        is_unnoticed_program: True for the task of `Host.start`, unless the test may know that it has ended.
     """
 
     host: str
     error: BaseException
-    is_program: bool = False
+    is_unnoticed_program: bool = False
 
     def describe(self) -> str:
         """Return the host and the exception in one line."""
@@ -77,15 +78,18 @@ class DeadTaskFinder:
         main = process.main_task
         tasks: list[Any] = [*process.failed_tasks.values(), *process.tasks.values()]
         # `exception()` would mark the exception as retrieved.
-        yield from (DeadTask(host, task._exception, task is main) for task in tasks if task._log_traceback)  # noqa: SLF001
+        for task in tasks:
+            if task._log_traceback:  # noqa: SLF001
+                yield DeadTask(host, task._exception, not is_end_noticed(task) and task is main)  # noqa: SLF001
         # A program that ends as cancelled, although no code has cancelled it, has let a CancelledError escape.
+        # That is only a doubt, because a test may stop its program by cancelling the task that it awaits.
         if main is not None and main.cancelled() and not main.cancelling():
             try:
                 main.result()
             except asyncio.CancelledError as error:
                 self._cancellations.setdefault(process, error)  # only the first one has the traceback
             if self._cancellations[process] not in process.server_closings:
-                yield DeadTask(host, self._cancellations[process], is_program=True)
+                yield DeadTask(host, self._cancellations[process])
 
 
 def _comes_from_application(error: BaseException) -> bool:

@@ -135,6 +135,33 @@ def test_exception_that_the_test_catches_from_the_program_is_a_doubt_in_another_
     assert (result.error, doubts) == (None, [DIED])
 
 
+async def await_cancelled_worker():
+    worker = asyncio.create_task(asyncio.sleep(10))
+    worker.cancel()
+    await worker
+
+
+@pytest.mark.parametrize(
+    ("program", "look"),
+    [
+        (die, lambda task: task.done()),
+        (die, lambda task: task.add_done_callback(id)),
+        (await_cancelled_worker, lambda task: task.cancelled()),
+        (await_cancelled_worker, lambda task: asyncio.gather(task, return_exceptions=True)),
+    ],
+    ids=["done", "callback", "cancelled", "gather"],
+)
+def test_death_of_a_program_does_not_fail_a_test_that_has_seen_its_end(program, look):
+    async def scenario(s):
+        task = s.host("shop").start(program)
+        await s.sleep(1)
+        s.broker(1).crash()
+        look(task)
+
+    result, _ = run(scenario)
+    assert result.error is None
+
+
 @pytest.mark.parametrize(
     "launch",
     [
@@ -166,17 +193,13 @@ def test_retrieved_exception_and_wanted_cancellation_are_no_problem():
     assert (result.error, doubts) == (None, [])
 
 
-def test_escaped_cancelled_error_counts_as_a_death():
-    async def program():
-        probe = asyncio.create_task(asyncio.sleep(5))
-        probe.cancel()
-        await probe
-
+def test_escaped_cancelled_error_is_a_doubt():
     async def scenario(s):
-        s.host("shop").start(program)
+        s.host("shop").start(await_cancelled_worker)
         await s.sleep(1)
 
-    assert "died of CancelledError" in run(scenario)[0].sentence
+    result, doubts = run(scenario)
+    assert (result.error, doubts) == (None, ["a task on shop died of CancelledError"])
 
 
 def test_report_of_a_timeout_shows_the_exception_and_the_way_to_a_database():
