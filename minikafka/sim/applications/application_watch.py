@@ -26,6 +26,8 @@ class ApplicationWatch:
 
     def __init__(self, simulation: Simulation, *, races: bool) -> None:
         brokers = brokers_of(simulation.cluster)
+        self._simulation = simulation
+        self._has_fault = False
         self._network = simulation.network
         self._traffic = brokers.traffic
         self._records = brokers.traffic.journal = RecordTraffic(simulation)
@@ -41,6 +43,7 @@ class ApplicationWatch:
 
     def _on_fault(self, fault: Fault) -> None:
         if not isinstance(fault, _HARMLESS):
+            self._has_fault = True
             self._tasks_dead_before_faults()
 
     def _tasks_dead_before_faults(self) -> list[DeadTask]:
@@ -67,8 +70,10 @@ class ApplicationWatch:
             ApplicationDied: the scenario cannot have tested an application.
         """
         dead = self._finder.find()
+        # Without a fault or a check, the test may be about the failed start itself.
+        tests_delivery = self._has_fault or self._traffic.rules_added or self._simulation._has_run_checks  # noqa: SLF001
         for task in dead:
-            if not self._has_been_exercised(task) and task in self._tasks_dead_before_faults():
+            if tests_delivery and not self._has_been_exercised(task) and task in self._tasks_dead_before_faults():
                 raise ApplicationDied(
                     f"{task.describe()}. No fault came before, and {task.host} never wrote or received a record. "
                     "If the test expects this exception, await the task and catch it."

@@ -63,6 +63,26 @@ def test_death_before_any_record_and_fault_fails_the_run(program):
     assert 'raise LookupError("no price")' in result.text()
 
 
+@pytest.mark.parametrize(
+    ("go_on", "fails"),
+    [
+        (lambda s: s.broker(1).crash(), True),
+        (lambda s: s.cluster.fail_next("Produce", "NOT_ENOUGH_REPLICAS"), True),
+        (lambda s: s.check(sim.no_acked_lost), True),
+        (lambda s: s.records("orders"), False),
+    ],
+    ids=["crash", "request fault", "check", "own assertions"],
+)
+def test_failed_start_fails_only_a_test_with_a_fault_or_a_check(go_on, fails):
+    async def scenario(s):
+        s.host("shop").start(die)
+        await s.sleep(1)
+        go_on(s)
+
+    result, doubts = run(scenario)
+    assert (result.error is not None, DIED in doubts) == (fails, not fails)
+
+
 async def write(s, acks=1):
     async with AIOKafkaProducer(acks=acks) as producer:
         await producer.send_and_wait("orders", b"coffee")
@@ -104,6 +124,7 @@ def test_death_after_a_record_or_a_fault_is_a_doubt(first):
         await s.cluster.produce("orders", [b"from the test"])
         s.host("shop").start(lambda: program(s))
         await s.sleep(5)
+        s.broker(2).crash()
 
     result, doubts = run(scenario)
     assert (result.error, doubts) == (None, [DIED])
@@ -115,6 +136,7 @@ def test_death_of_a_task_beside_a_program_that_the_test_cancels_is_a_doubt():
         await s.sleep(1)
         program.cancel()
         await asyncio.wait([program])
+        s.broker(1).crash()
 
     result, doubts = run(scenario)
     assert (result.error, doubts) == (None, [DIED])
@@ -130,6 +152,7 @@ def test_exception_that_the_test_catches_from_the_program_is_a_doubt_in_another_
         s.host("shop").spawn(work())
         with pytest.raises(LookupError):
             await s.host("shop").start(work)
+        s.broker(1).crash()
 
     result, doubts = run(scenario)
     assert (result.error, doubts) == (None, [DIED])
@@ -175,6 +198,7 @@ def test_death_of_another_task_than_the_program_is_a_doubt(launch):
     async def scenario(s):
         launch(s.host("shop"))
         await s.sleep(1)
+        s.broker(1).crash()
 
     result, doubts = run(scenario)
     assert (result.error, doubts) == (None, [DIED])
@@ -197,6 +221,7 @@ def test_escaped_cancelled_error_is_a_doubt():
     async def scenario(s):
         s.host("shop").start(await_cancelled_worker)
         await s.sleep(1)
+        s.broker(1).crash()
 
     result, doubts = run(scenario)
     assert (result.error, doubts) == (None, ["a task on shop died of CancelledError"])
@@ -225,6 +250,7 @@ def test_death_of_a_refused_record_is_a_doubt(max_request_size):
     async def scenario(s):
         s.host("shop").start(program)
         await s.sleep(5)
+        s.check(sim.no_acked_lost)
 
     result, (doubt,) = run(scenario)
     assert (result.error, "MessageSizeTooLargeError" in doubt) == (None, True)
@@ -247,6 +273,7 @@ def test_death_in_a_server_is_a_doubt_only_after_a_connection(dies_at_start):
         _, writer = await asyncio.open_connection("shop", 7000)
         writer.close()
         await s.sleep(1)
+        s.check(sim.no_acked_lost)
 
     result, doubts = run(scenario)
     assert (DIED in result.sentence, doubts) == ((True, []) if dies_at_start else (False, [DIED]))
