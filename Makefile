@@ -73,7 +73,7 @@ nightly: $(VENV)/.installed-test
 	$(PY) -m pytest $(or $(T),-n 4) -m nightly -o faulthandler_timeout=0 $(ARGS)
 
 line-coverage: $(VENV)/.installed-dev build/node/.installed
-	$(PY) -m tools.line_coverage $(PY) -m pytest $(or $(T),-n 6 --tier check,quick,test,long) $(ARGS)
+	$(PY) -m tools.line_coverage $(PY) -m pytest -p tools.line_recorder $(or $(T),-n 6 --tier check,quick,test,long) $(ARGS)
 
 conformance: $(VENV)/.installed-test
 	$(PY) -m pytest $(or $(T),tests/conformance) -m conformance -o faulthandler_timeout=0 $(ARGS)

@@ -2,6 +2,7 @@
 
 The gate forks about twenty thousand processes. coverage.py writes a database for each of them,
 which takes longer than the tests. This module appends only the lines that are new in a process.
+Python imports it before pytest does, hence PYTEST_DONT_REWRITE.
 """
 
 from __future__ import annotations
@@ -9,9 +10,18 @@ from __future__ import annotations
 import atexit
 import os
 import sys
+from collections.abc import Callable
 from contextlib import suppress
 from types import CodeType
 from typing import NoReturn
+
+_SAVERS: list[Callable[[], None]] = []
+
+
+def pytest_sessionfinish() -> None:
+    """Save the lines early, because xdist kills a worker whose exit takes long."""
+    for save in _SAVERS:
+        save()
 
 
 def start(package: str, file: str) -> None:
@@ -49,4 +59,5 @@ def start(package: str, file: str) -> None:
     monitoring.set_events(tool, events.PY_START)
     os.register_at_fork(after_in_child=executed.clear)  # the parent saves those itself
     atexit.register(save)
+    _SAVERS.append(save)
     os._exit = save_and_exit  # type: ignore[assignment]
