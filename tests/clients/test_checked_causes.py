@@ -46,7 +46,7 @@ def test_mistakes_that_look_alike_up_to_the_kill_get_their_own_causes(design, ep
     assert [finding.cause for finding in check(design, tmp_path, episode=episode).findings] == [cause]
 
 
-def test_timer_is_found_although_the_first_run_leaves_it_unclear(tmp_path, monkeypatch):
+def test_check_detects_auto_commit_although_its_first_measurement_is_unclear(tmp_path, monkeypatch):
     """On a busy machine, the reading that finds a result can last until the timer's commit."""
     runs = []
 
