@@ -15,7 +15,7 @@ import pytest
 
 from minikafka import AsyncCluster
 from minikafka.cluster.client.cluster_connections import CLIENT_ID, RemoteCluster
-from minikafka.cluster.internals import admin_of
+from minikafka.cluster.internals import admin_of, brokers_of
 from minikafka.cluster.polling import cancel_and_wait
 from minikafka.cluster.views.fetched_records import fetch_request
 from minikafka.core.base.errors import ErrorCode, KafkaError
@@ -119,6 +119,8 @@ async def use_methods(api, costs):
     await use("log_bytes", 1, TOPIC, 0)
     await use("wait_in_sync", TOPIC)
     await use("wait_for_leader", TOPIC)
+    # `compact` would poll until the follower's next fetch, and the number of polls depends on the machine's load.
+    await cluster.wait_until(brokers_of(cluster).view.isr_caught_up_predicate(TOPIC), timeout=PATIENCE_S)
     await use("compact", TOPIC)
     await commit(cluster, "billing", TOPIC, 1)
     await heartbeat(cluster, "billing", TOPIC, 0)
