@@ -254,7 +254,7 @@ def run(
             check_invariants=check_invariants,
         )
         simulation.random_faults = random_faults
-        applications = ApplicationWatch(simulation, races=races)
+        applications = ApplicationWatch(simulation)
         runs.append(FailedRun(simulation, _create_recorder(simulation) if keep_trace else None, applications))
         await _start_cluster(simulation, topics or {}, replication_factor)
         return await _run_and_shut_down(scenario, simulation, applications)
@@ -278,7 +278,7 @@ def _simulate_to_result(main: Callable[[list[FailedRun]], Coroutine[Any, Any, An
 async def _run_and_shut_down(scenario: Scenario, simulation: Simulation, applications: ApplicationWatch) -> Any:
     """Return the value of the scenario, after the simulation has ended."""
     value = await _call_scenario(scenario, simulation)
-    applications.judge()  # before the end of the cluster, which any application may die of
+    applications.announce_doubts()  # before the end of the cluster, which any application may die of
     await simulation.end()
     return value
 

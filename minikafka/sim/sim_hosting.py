@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import uuid
 from collections.abc import Callable
-from contextvars import Context
 from itertools import count
 from typing import Protocol
 
@@ -94,7 +93,6 @@ class SimHosting:
         ports: the ports on which brokers listen; empty before the first broker starts.
         machines: the machines by broker id; the simulation adds them.
         halts: the disk error that halted a broker's latest process, by broker id.
-        direct_callers: the hosts that have called a broker without the network, as the cluster's own client does.
     """
 
     def __init__(
@@ -115,7 +113,6 @@ class SimHosting:
         self._directories = DirectoryIds(self._seeds)
         self.ports: list[int] = []
         self.halts: dict[int, str] = {}
-        self.direct_callers: set[str] = set()
 
     def directory_id(self, broker: int) -> uuid.UUID:
         """Return the id of the broker's disk."""
@@ -234,10 +231,6 @@ class SimHosting:
             if host.incarnation is incarnation:
                 loop.schedule_at_ns(loop.now_ns, host.exit, str(error))
 
-        def context_for_call() -> Context:
-            self.direct_callers.add(loop.running_incarnation.host.name)
-            return host.context()
-
         if not self.ports:
             self.ports += _assign_ports([listener.port for listener in listeners.first])
         *ports, broker_port = self.ports[: len(listeners.first) + 1]
@@ -257,7 +250,7 @@ class SimHosting:
             storage=FailStopStorage(self.disk(broker), halt_on_disk_error),
             clock=self.clock,
             timers=self._timers,
-            context=context_for_call,
+            context=host.context,
             observer=self._observer(broker),
             directory_id=self.directory_id(broker),
             log_memory_max_bytes=self._log_memory_max_bytes,

@@ -301,21 +301,17 @@ class Simulation:
         )
         loop.network.default_route = partial(route_to_cluster, self.cluster)
         if check_invariants:
-            self._check_order_of_responses()
+            order = ResponseOrderChecker(self.violated, ports=self.hosting.ports)
+            loop.network.taps.append(order.on_write)
+            loop.network.connection_taps.append(order.on_connect)
         self._brokers = {broker: BrokerHost(self, broker) for broker in brokers_of(self.cluster).node_ids}
         for broker in self._brokers.values():
             self._register_broker(broker)
         self._acked = AckedRecords()
         self._chaos: list[asyncio.Task[None]] = []
         self._called: list[asyncio.Task[None]] = []
-        self._has_run_checks = False
         self._found: dict[object, list[Record]] | None = None
         self.on_fault.append(self._permit_requested_election)
-
-    def _check_order_of_responses(self) -> None:
-        order = ResponseOrderChecker(self.violated, ports=self.hosting.ports)
-        self.network.taps.append(order.on_write)
-        self.network.connection_taps.append(order.on_connect)
 
     def _permit_requested_election(self, fault: Fault) -> None:
         if isinstance(fault, ElectLeader) and fault.unclean:
@@ -495,7 +491,6 @@ class Simulation:
         Raises:
             Violation: a check found a problem.
         """
-        self._has_run_checks = True
         self._found = {}
         try:
             for function in checks:

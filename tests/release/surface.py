@@ -37,7 +37,6 @@ INTERNAL = frozenset(
         "hosts",
         "loop",
         "noted",
-        "on_accept",
         "on_crash",
         "powered",
         "program",

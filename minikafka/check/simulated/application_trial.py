@@ -49,7 +49,6 @@ from minikafka.core.base.errors import ErrorCode
 from minikafka.core.base.placeholders import address_placeholder_values, expand_placeholders
 from minikafka.core.wire.versions import ApiKey
 from minikafka.harness.registry_client import RegistryClient
-from minikafka.sim.applications.application_watch import ApplicationDied
 from minikafka.sim.applications.dead_tasks import DeadTaskFinder, distinct_tasks
 from minikafka.sim.engine.hosts import Host
 from minikafka.sim.engine.sim_errors import RUN_AS_PROGRAM, SimError
@@ -168,8 +167,8 @@ def report_input_topics(seed: int, trace_file: str | None = None, *, setup: Mapp
 
 
 def _failure_report(seed: int, result: Result) -> Report | None:
-    """Return the report of a run that has not reached its end. The check judges dead tasks itself."""
-    if result.error is None or isinstance(result.error, ApplicationDied):
+    """Return the report of a run that has not reached its end."""
+    if result.error is None:
         return None
     return Report(seed, result.hash, result.violations, text=result.text(), sentence=result.sentence)
 

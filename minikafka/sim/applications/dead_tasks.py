@@ -7,7 +7,6 @@ import traceback
 from collections.abc import Iterator
 from typing import Any, NamedTuple
 
-from minikafka.sim.engine.futures import is_end_noticed
 from minikafka.sim.engine.hosts import Incarnation
 from minikafka.sim.engine.loop import SimLoop
 
@@ -16,15 +15,10 @@ _CLIENT_CLASSES = ("AIOKafkaProducer", "AIOKafkaConsumer", "AIOKafkaAdminClient"
 
 
 class DeadTask(NamedTuple):
-    """A task or a callback that has raised an exception, and the name of its host.
-
-    Attributes:
-        is_unnoticed_program: True for the task of `Host.start`, unless the test may know that it has ended.
-    """
+    """A task or a callback that has raised an exception, and the name of its host."""
 
     host: str
     error: BaseException
-    is_unnoticed_program: bool = False
 
     def describe(self) -> str:
         """Return the host and the exception in one line."""
@@ -78,11 +72,8 @@ class DeadTaskFinder:
         main = process.main_task
         tasks: list[Any] = [*process.failed_tasks.values(), *process.tasks.values()]
         # `exception()` would mark the exception as retrieved.
-        for task in tasks:
-            if task._log_traceback:  # noqa: SLF001
-                yield DeadTask(host, task._exception, not is_end_noticed(task) and task is main)  # noqa: SLF001
+        yield from (DeadTask(host, task._exception) for task in tasks if task._log_traceback)  # noqa: SLF001
         # A program that ends as cancelled, although no code has cancelled it, has let a CancelledError escape.
-        # That is only a doubt, because a test may stop its program by cancelling the task that it awaits.
         if main is not None and main.cancelled() and not main.cancelling():
             try:
                 main.result()

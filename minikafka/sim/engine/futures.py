@@ -8,7 +8,6 @@ is first needed, because most futures are never in a set.
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Callable
 from typing import Any
 
 
@@ -33,27 +32,4 @@ class SimFuture(_Numbered, asyncio.Future[Any]):
 
 
 class SimTask(_Numbered, asyncio.Task[Any]):
-    """A task numbered by its loop, which remembers whether any code has learned of its end."""
-
-    _is_end_noticed = False
-
-    def done(self) -> bool:
-        """Return True if the task has ended."""
-        is_done = super().done()
-        self._is_end_noticed |= is_done
-        return is_done
-
-    def add_done_callback(self, callback: Callable[[Any], object], /, **options: Any) -> None:
-        """Call `callback` when the task ends."""
-        self._is_end_noticed = True
-        super().add_done_callback(callback, **options)
-
-
-def has_ended(task: asyncio.Task[Any]) -> bool:
-    """Return `task.done()` for the simulator's own bookkeeping, which `is_end_noticed` ignores."""
-    return asyncio.Task.done(task)
-
-
-def is_end_noticed(task: asyncio.Task[Any]) -> bool:
-    """Return True if any code has seen that the task has ended, or has asked to be told."""
-    return isinstance(task, SimTask) and task._is_end_noticed
+    """A task numbered by its loop."""

@@ -17,7 +17,6 @@ from weakref import WeakValueDictionary
 
 from minikafka.faults import Busy, ClockSkew, Crash, CrashMode, Endpoint, Exit, Pause, Restart, Resume, Signal
 from minikafka.renamed_members import with_old_names
-from minikafka.sim.engine.futures import has_ended
 from minikafka.sim.engine.sim_errors import SimError
 
 if TYPE_CHECKING:
@@ -154,12 +153,12 @@ class Incarnation:
         self.tasks[number] = task
         if len(self.tasks) > self.forget_at:
             self.failed_tasks.update({n: known for n, known in self.tasks.items() if known._log_traceback})
-            self.tasks = {n: known for n, known in self.tasks.items() if not has_ended(known)}
+            self.tasks = {n: known for n, known in self.tasks.items() if not known.done()}
             self.forget_at = 64 + 2 * len(self.tasks)
 
     def pending_tasks(self) -> list[asyncio.Task[Any]]:
         """Return the unfinished tasks, oldest first."""
-        return [task for task in self.tasks.values() if not has_ended(task)]
+        return [task for task in self.tasks.values() if not task.done()]
 
 
 def _to_nanoseconds(seconds: Any) -> int:

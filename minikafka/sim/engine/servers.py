@@ -85,8 +85,6 @@ class SimServer(events.AbstractServer):
 
     def accept(self, transport: SimTransport) -> None:
         """Create a protocol for an incoming connection."""
-        for callback in self._loop.network.on_accept:
-            callback(self._incarnation.host.name)
         self._connections += 1
         transport.on_end = self._on_connection_closed
         transport.attach_protocol(self._factory(), None)

@@ -74,7 +74,6 @@ class SimNetwork:
         forwarded: maps an address to the address to which its connections are redirected.
         balanced: by address, a function that picks each connection's target, or None to refuse it.
         default_route: gets a host and a port without a server; returns another target, or None.
-        on_accept: functions that get the name of each host that accepts a connection.
         unreached: the addresses that code has tried although the simulation has no such server.
         noted: addresses that unconnected sockets will connect to.
         on_fault: functions that get each fault. They must not change the run.
@@ -92,7 +91,6 @@ class SimNetwork:
         self.forwarded: dict[tuple[str, int], tuple[str, int]] = {}
         self.balanced: dict[Address, Callable[[], Address | None]] = {}
         self.default_route: Callable[[Host, int], Address | None] = lambda host, port: None
-        self.on_accept: list[Callable[[str], None]] = []
         self.unreached: dict[str, None] = {}
         self._served: set[Address] = set()
         self.noted: dict[socket.socket, Any] = {}

@@ -1,11 +1,10 @@
-"""The exception of an application fails a run, or becomes a doubt, but is never lost."""
+"""The exception of an application becomes a doubt or a part of the failure report, and is never lost."""
 
 import asyncio
 import gc
-from contextlib import suppress
 
 import pytest
-from aiokafka import AIOKafkaConsumer, AIOKafkaProducer
+from aiokafka import AIOKafkaProducer
 
 from minikafka import sim
 from minikafka.sim.doubts import take_doubts
@@ -43,88 +42,32 @@ async def die_in_task_group():
         group.create_task(die())
 
 
-async def fetch_nothing(s):
-    async with AIOKafkaConsumer("orders") as consumer:
-        await consumer.getmany(timeout_ms=2000)
-
-
-@pytest.mark.wide
-@pytest.mark.parametrize("program", [die, die_in_task_group])
-def test_death_before_any_record_and_fault_fails_the_run(program):
-    async def scenario(s):
-        await s.cluster.produce("orders", [b"from the test"])
-        s.cluster.fail_next("Produce", "NOT_ENOUGH_REPLICAS")  # it never fires
-        s.host("shop").start(program)
-        await s.sleep(5)
-        s.broker(1).crash()
-
-    result, _ = run(scenario)
-    assert DIED in result.sentence
-    assert 'raise LookupError("no price")' in result.text()
-
-
-@pytest.mark.parametrize(
-    ("go_on", "fails"),
-    [
-        (lambda s: s.broker(1).crash(), True),
-        (lambda s: s.cluster.fail_next("Produce", "NOT_ENOUGH_REPLICAS"), True),
-        (lambda s: s.check(sim.no_acked_lost), True),
-        (lambda s: s.records("orders"), False),
-    ],
-    ids=["crash", "request fault", "check", "own assertions"],
-)
-def test_failed_start_fails_only_a_test_with_a_fault_or_a_check(go_on, fails):
-    async def scenario(s):
-        s.host("shop").start(die)
-        await s.sleep(1)
-        go_on(s)
-
-    result, doubts = run(scenario)
-    assert (result.error is not None, DIED in doubts) == (fails, not fails)
-
-
-async def write(s, acks=1):
-    async with AIOKafkaProducer(acks=acks) as producer:
-        await producer.send_and_wait("orders", b"coffee")
-
-
-async def write_without_ack(s):
-    await write(s, acks=0)
-
-
-async def write_with_own_client(s):
-    await s.cluster.produce("orders", [b"coffee"])
-
-
-async def read(s):
-    async with AIOKafkaConsumer("orders", auto_offset_reset="earliest") as consumer:
-        await consumer.getone()
-
-
-async def meet_crash(s):
-    s.broker(1).crash()
-
-
-async def meet_refusal(s):
-    s.cluster.fail_next("Produce", "TOPIC_AUTHORIZATION_FAILED")
-    with suppress(Exception):
-        await write(s)
-
-
-@pytest.mark.wide
-@pytest.mark.parametrize(
-    "first", [write, write_without_ack, write_with_own_client, read, fetch_nothing, meet_crash, meet_refusal]
-)
-def test_death_after_a_record_or_a_fault_is_a_doubt(first):
-    async def program(s):
-        await first(s)
+async def die_after_connecting():
+    async with AIOKafkaProducer(enable_idempotence=True):
         await die()
 
+
+@pytest.mark.wide
+@pytest.mark.parametrize("program", [die, die_in_task_group, die_after_connecting])
+def test_failed_start_is_a_doubt(program):
     async def scenario(s):
-        await s.cluster.produce("orders", [b"from the test"])
-        s.host("shop").start(lambda: program(s))
-        await s.sleep(5)
-        s.broker(2).crash()
+        s.host("shop").start(program)
+        await s.sleep(1)
+        s.check(sim.no_acked_lost)
+
+    result, doubts = run(scenario)
+    assert (result.error, doubts) == (None, [DIED])
+
+
+def test_failed_start_is_a_doubt_after_a_restart():
+    async def scenario(s):
+        shop = s.host("shop")
+        shop.start(die)
+        await s.sleep(1)
+        shop.crash()
+        shop.restart()
+        await s.sleep(1)
+        s.check(sim.no_acked_lost)
 
     result, doubts = run(scenario)
     assert (result.error, doubts) == (None, [DIED])
@@ -136,7 +79,6 @@ def test_death_of_a_task_beside_a_program_that_the_test_cancels_is_a_doubt():
         await s.sleep(1)
         program.cancel()
         await asyncio.wait([program])
-        s.broker(1).crash()
 
     result, doubts = run(scenario)
     assert (result.error, doubts) == (None, [DIED])
@@ -152,7 +94,6 @@ def test_exception_that_the_test_catches_from_the_program_is_a_doubt_in_another_
         s.host("shop").spawn(work())
         with pytest.raises(LookupError):
             await s.host("shop").start(work)
-        s.broker(1).crash()
 
     result, doubts = run(scenario)
     assert (result.error, doubts) == (None, [DIED])
@@ -162,27 +103,6 @@ async def await_cancelled_worker():
     worker = asyncio.create_task(asyncio.sleep(10))
     worker.cancel()
     await worker
-
-
-@pytest.mark.parametrize(
-    ("program", "look"),
-    [
-        (die, lambda task: task.done()),
-        (die, lambda task: task.add_done_callback(id)),
-        (await_cancelled_worker, lambda task: task.cancelled()),
-        (await_cancelled_worker, lambda task: asyncio.gather(task, return_exceptions=True)),
-    ],
-    ids=["done", "callback", "cancelled", "gather"],
-)
-def test_death_of_a_program_does_not_fail_a_test_that_has_seen_its_end(program, look):
-    async def scenario(s):
-        task = s.host("shop").start(program)
-        await s.sleep(1)
-        s.broker(1).crash()
-        look(task)
-
-    result, _ = run(scenario)
-    assert result.error is None
 
 
 @pytest.mark.parametrize(
@@ -198,7 +118,6 @@ def test_death_of_another_task_than_the_program_is_a_doubt(launch):
     async def scenario(s):
         launch(s.host("shop"))
         await s.sleep(1)
-        s.broker(1).crash()
 
     result, doubts = run(scenario)
     assert (result.error, doubts) == (None, [DIED])
@@ -210,7 +129,6 @@ def test_retrieved_exception_and_wanted_cancellation_are_no_problem():
         waiting = s.host("billing").start(lambda: asyncio.sleep(100))
         await s.sleep(1)
         waiting.cancel()
-        s.broker(1).crash()
         await asyncio.gather(dying, s.sleep(1), return_exceptions=True)
 
     result, doubts = run(scenario)
@@ -221,7 +139,6 @@ def test_escaped_cancelled_error_is_a_doubt():
     async def scenario(s):
         s.host("shop").start(await_cancelled_worker)
         await s.sleep(1)
-        s.broker(1).crash()
 
     result, doubts = run(scenario)
     assert (result.error, doubts) == (None, ["a task on shop died of CancelledError"])
@@ -237,7 +154,12 @@ def test_report_of_a_timeout_shows_the_exception_and_the_way_to_a_database():
 
     result, _ = run(scenario)
     assert isinstance(result.error, TimeoutError)
-    for words in ("LookupError: no price", "localhost:5432", "minikafka check -- COMMAND"):
+    for words in (
+        'raise LookupError("no price")',
+        "LookupError: no price",
+        "localhost:5432",
+        "minikafka check -- COMMAND",
+    ):
         assert words in result.story()
 
 
@@ -257,7 +179,7 @@ def test_death_of_a_refused_record_is_a_doubt(max_request_size):
 
 
 @pytest.mark.parametrize("dies_at_start", [False, True])
-def test_death_in_a_server_is_a_doubt_only_after_a_connection(dies_at_start):
+def test_death_in_a_server_is_a_doubt(dies_at_start):
     async def serve(reader, writer):
         writer.close()
         await die()
@@ -276,7 +198,7 @@ def test_death_in_a_server_is_a_doubt_only_after_a_connection(dies_at_start):
         s.check(sim.no_acked_lost)
 
     result, doubts = run(scenario)
-    assert (DIED in result.sentence, doubts) == ((True, []) if dies_at_start else (False, [DIED]))
+    assert (result.error, doubts) == (None, [DIED])
 
 
 def test_program_that_ends_because_its_server_was_closed_has_not_died():
