@@ -33,3 +33,12 @@ class SimFuture(_Numbered, asyncio.Future[Any]):
 
 class SimTask(_Numbered, asyncio.Task[Any]):
     """A task numbered by its loop."""
+
+    _is_program = False
+
+    def cancel(self, msg: Any = None) -> bool:
+        """Cancel the task, unless it has ended."""
+        # asyncio would mark the exception as retrieved, so a test's clean-up would hide its dead program.
+        if self._is_program and self.done():
+            return False
+        return super().cancel(msg)

@@ -59,6 +59,16 @@ def test_failed_start_is_a_doubt(program):
     assert (result.error, doubts) == (None, [DIED])
 
 
+def test_cancelling_a_dead_program_does_not_hide_its_exception():
+    async def scenario(s):
+        program = s.host("shop").start(die)
+        await s.sleep(1)
+        assert not program.cancel()
+
+    result, doubts = run(scenario)
+    assert (result.error, doubts) == (None, [DIED])
+
+
 def test_failed_start_is_a_doubt_after_a_restart():
     async def scenario(s):
         shop = s.host("shop")
