@@ -66,7 +66,7 @@ release-check: $(VENV)/.installed-dev $(VENV)/.installed-uv build/node/.installe
 	@exec $(PY) -m tools.release_check $(ARGS)
 
 previous-release: $(VENV)/.installed-test
-	$(PY) -m pytest -n 3 -m nightly -o faulthandler_timeout=0 $(or $(T),--ignore=tests/release/test_installed.py tests/release \
+	$(PY) -m pytest -n 5 -m nightly -o faulthandler_timeout=0 $(or $(T),--ignore=tests/release/test_installed.py tests/release \
 		tests/cluster/discovery/test_cli_lookup_model.py tests/clients/shared_process/test_bystanders.py) $(ARGS)
 
 nightly: $(VENV)/.installed-test

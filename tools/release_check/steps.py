@@ -25,7 +25,7 @@ class Step(NamedTuple):
         needs: programs, and environment variables such as `$NAME`. `a|b` is either of two programs.
         figures: matches the parts of the output that go into the record. A command without a match has failed.
         exit_codes: the exit codes with which a command passes.
-        group: every release needs the `required` steps, which take over two hours on two cores. The
+        group: every release needs the `required` steps, which take at most two hours on two cores. The
             README quotes the results of the `readme` steps beside the version number.
     """
 
@@ -62,9 +62,10 @@ def _required_steps() -> list[Step]:
         Step("image", ["make image"], ("docker|podman|buildah",)),
         Step("schemathesis", ["SCHEMATHESIS_DIVISOR=10 make schemathesis"]),
         Step("versions", ["make versions"]),
-        Step("windows", ["make windows"], ("wine", "micromamba")),
+        Step("windows", ["make windows ARGS='-n 2'"], ("wine", "micromamba")),
         Step("incidents", ["make incidents"], figures=None),
-        Step("conformance", [f"make conformance ARGS='{without_slow}'"], _JAVA),
+        # One process must run a whole file, because a test counts what the others in its file have compared.
+        Step("conformance", [f"make conformance ARGS='-n 3 --dist loadfile {without_slow}'"], _JAVA),
         Step("judge", [f"make judge ARGS='{judge}'"], ("node", "redis-server", "sqlite3"), verdicts),
     ]
 
