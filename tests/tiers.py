@@ -104,7 +104,7 @@ def pytest_cmdline_main(config: pytest.Config) -> Generator[None, object, object
         needs_one_process = option.usepdb or option.trace or option.capture == "no" or hasattr(config, "workerinput")
         if option.numprocesses is None and not needs_one_process:
             # Tests that wait leave cores idle. But each worker collects all tests, which a small machine feels.
-            option.numprocesses = 6 if (os.cpu_count() or 1) > 2 else 4
+            option.numprocesses = 6 if (os.cpu_count() or 1) > 2 else 3
     return (yield)
 
 
