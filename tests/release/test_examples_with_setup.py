@@ -17,12 +17,13 @@ from tests.release.test_installed import new_venv, run
 
 
 def examples_that_need_a_command() -> list[Example]:
-    """Return each such example since 0.6.0 once. A program that a passing example starts needs none."""
+    """Return each such example since 0.6.0 once. A program that a passing example uses needs none."""
     first: dict[str, Example] = {}
     for version, manual in MANUALS.items():
         passing_code = "".join(each.code for each in manual if each.outcome == "passes")
         for each in manual if version_key(version) >= (0, 6) else ():
-            if each.outcome == "not run" and f'"{each.file}"' not in passing_code:
+            is_used = f'"{each.file}"' in passing_code or f"import {Path(each.file).stem}\n" in passing_code
+            if each.outcome == "not run" and not is_used:
                 first.setdefault(each.key, each)
     return list(first.values())
 
