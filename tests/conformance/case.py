@@ -267,7 +267,8 @@ def all_cases() -> Sequence[tuple[Case, int]]:
     """Return every case at every version it can be asked at, in a fixed order."""
     for module in pkgutil.iter_modules(cases_package.__path__):
         importlib.import_module(f"{cases_package.__name__}.{module.name}")
-    return list(_expanded(_CASES.values()))
+    # The order of imports differs between the workers of xdist, which must collect the same list.
+    return list(_expanded(_CASES[key] for key in sorted(_CASES)))
 
 
 def _expanded(cases: Iterable[Case]) -> Iterable[tuple[Case, int]]:
