@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import struct
+from contextlib import suppress
 
 import pytest
 
@@ -43,6 +44,8 @@ async def only_the_named_connection_ends(cluster, how, disconnect):
     assert (await outcome(named), await outcome(other, "shop")) == (how, "works")
     for _, writer in (named, other, await connected(cluster, "shop")):
         writer.close()
+        with suppress(ConnectionResetError):
+            await writer.wait_closed()
 
 
 @pytest.mark.parametrize("how", ["close", "reset"])
