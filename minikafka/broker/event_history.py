@@ -14,6 +14,7 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from msgspec.structs import replace
 
+from minikafka.broker.leader_watch import LeaderWatch
 from minikafka.core.base.event_reasons import ControllerReason
 from minikafka.core.base.events import ControllerChanged, Event
 from minikafka.core.base.ids import BrokerId, LeaderEpoch, Offset, TopicPartition
@@ -59,6 +60,7 @@ class EventHistory:
         start_ms: the time from which text counts its seconds; None until there is an event.
         controller: the latest change of the controller.
         listeners: each gets the events of one cause as soon as they are recorded.
+        leaders: follows the leaders of partitions, and adds the events of lost records.
         expects_failures: if True, everything but routine events is logged at INFO.
         is_quiet: if True, everything is logged at DEBUG: the cluster is starting, closing or
             being restored.
@@ -73,6 +75,7 @@ class EventHistory:
         self.expects_failures = False
         self.is_quiet = False
         self.knowledge = knowledge or ReplicaKnowledge()
+        self.leaders = LeaderWatch()
         self._wall_ms = wall_ms
         self._proposals: dict[TopicPartition, list[_Proposal]] = {}
 

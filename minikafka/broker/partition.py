@@ -26,8 +26,6 @@ class Partition:
             serves no consumer.
         is_last_resort: True while the partition has no leader, and the controller waits for
             `IncompleteLogRecovery` to compare this log with the other replicas.
-        records_lost: how many offsets below the high watermark this replica has truncated to
-            follow a leader without them, which only an unclean election can cause.
         high_watermark_moved: wakes the fetches of consumers and produce requests with acks=all;
             also on every change of the role, the ISR or a log start offset.
     """
@@ -44,7 +42,6 @@ class Partition:
         "log",
         "log_end_moved",
         "moved",
-        "records_lost",
         "topic_id",
         "topic_partition",
     )
@@ -61,7 +58,6 @@ class Partition:
         self.moved = self.is_doubtful = self.is_last_resort = False
         self.internal = internal
         self.is_held = bool(log.holes)
-        self.records_lost = 0
         self.log_end_moved = Condition(self)
         self.high_watermark_moved = Condition(self)
 

@@ -325,6 +325,7 @@ class Cluster(Blocking):
     isr = as_blocking_method(AsyncCluster.isr)
     describe = as_blocking_method(AsyncCluster.describe)
     records = as_blocking_method(AsyncCluster.records)
+    lost_records = as_blocking_method(AsyncCluster.lost_records)
     log_bytes = as_blocking_method(AsyncCluster.log_bytes)
     overview = as_blocking_method(AsyncCluster.overview)
     status = as_blocking_method(AsyncCluster.status)

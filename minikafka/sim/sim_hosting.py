@@ -110,6 +110,7 @@ class SimHosting:
         self._seeds = Seeds(loop.seed)
         self._addresses: dict[int, tuple[str, int]] = {}
         self._disks: dict[int, SimDisk] = {}
+        self._stores: dict[int, MemoryStorage] = {}
         self._directories = DirectoryIds(self._seeds)
         self.ports: list[int] = []
         self.halts: dict[int, str] = {}
@@ -187,9 +188,14 @@ class SimHosting:
         if disk is None:
             host = self.host(broker)
             draws = self._seeds.new_generator(f"disk-{broker}")
-            disk = self._disks[broker] = SimDisk(host, MemoryStorage(), draws)
+            store = self._stores[broker] = MemoryStorage()
+            disk = self._disks[broker] = SimDisk(host, store, draws)
             host.disk = disk
         return disk
+
+    def readable_disk(self, broker: int) -> MemoryStorage:
+        """Return the files of a broker, without the faults of its disk."""
+        return self._stores[broker]
 
     def assign_listener_ports(self, listeners: tuple[ClientListener, ...]) -> tuple[ClientListener, ...]:
         """Return the listeners with an unused port for port 0, and add their ports to `ports`."""

@@ -63,6 +63,7 @@ class LogRepair:
         """Start to verify and to repair a log, if it needs that."""
         if partition.deleted:
             return
+        self._replicas.events.leaders.on_repair(partition)
         if partition.log.unverified_below and partition not in self._unverified:
             self._unverified[partition] = None
             if len(self._unverified) == 1:
@@ -140,6 +141,7 @@ class LogRepair:
                 continue
             # The records count as lost only after every other replica has responded.
             log.awaits_copy = any(unresponsive_brokers)
+            self._replicas.events.leaders.on_repair(partition)
             if partition.is_held and self._has_leader_responded(partition, unresponsive_brokers):
                 self._replicas.on_damaged_records_copied(partition)
             has_leader = self._leader_id_of(partition) != NO_LEADER
@@ -223,6 +225,7 @@ class LogRepair:
                 offset,
                 log.log_start_offset,
             )
+            self._replicas.events.leaders.on_hole_skipped(partition, offset)
             log.advance_log_start_into_hole(offset)
             partition.wake_waiting_requests()
 

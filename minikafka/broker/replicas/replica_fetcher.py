@@ -415,9 +415,7 @@ class ReplicaFetcher:
     ) -> None:
         """Truncate and fetch again if the logs differ; back off after any other error."""
         if not fetched.error_code and fetched.diverging_epoch is not None:
-            committed = follower.log.high_watermark
             self._truncations.truncate_diverging_log(follower, *fetched.diverging_epoch)
-            followed.partition.records_lost += max(0, committed - follower.log.high_watermark)
             self._refetch_from_log_end(followed)
             return
         if fetched.error_code == ErrorCode.OFFSET_OUT_OF_RANGE and follower.maybe_restart_at_leader_log_start(

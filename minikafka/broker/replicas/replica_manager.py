@@ -114,7 +114,6 @@ class ReplicaManager:
         self.on_moved_away: Callable[[PartitionLog], None] | None = None
         self.has_hosted_compacted_log = False
         self._image: MetadataImage | None = None
-        self._lost_and_deleted = 0
 
     # lookup
 
@@ -135,12 +134,6 @@ class ReplicaManager:
 
     def _partitions_of(self, topic: str) -> list[Partition]:
         return list(self._by_topic.get(topic, {}).values())
-
-    @property
-    def records_lost(self) -> int:
-        """How many offsets below a high watermark were truncated since this broker started."""
-        lost = sum(partition.records_lost for partition in self._partitions.values())
-        return lost + self._lost_and_deleted
 
     def get_leader_partition(
         self,
@@ -225,6 +218,7 @@ class ReplicaManager:
         may_advance = len(leader.isr) == 1 or not self._config.shortcuts_enable
         if may_advance and leader.maybe_advance_high_watermark(self.clock.unadvanced_monotonic_ms()):
             partition.high_watermark_moved.notify_watchers()
+        self.events.leaders.on_appended(partition, acks)
 
     def on_follower_fetch(
         self,
@@ -272,6 +266,7 @@ class ReplicaManager:
 
     def free_log_memory(self) -> None:
         """Free the records in memory, after the broker has ended."""
+        self.events.leaders.on_closing(self)
         for partition in self:
             partition.log.free_batches_in_memory()
 
@@ -292,6 +287,7 @@ class ReplicaManager:
         """Continue the work that has waited for a copy of damaged records."""
         state = self._partition_state(*partition.topic_partition)
         partition.is_held = False
+        self.events.leaders.on_repair(partition)
         if state is not None and partition.leader is None:
             self._apply_role(partition, state)
         self._on_role(partition)
@@ -345,6 +341,7 @@ class ReplicaManager:
         for name, topic_id in topics:
             for partition in self._partitions_of(name):
                 if partition.topic_id == topic_id:
+                    self.events.leaders.on_deleted(partition)
                     self._delete_replica(partition)
 
     def _delete_stray_logs(self) -> None:
@@ -392,6 +389,7 @@ class ReplicaManager:
         if self.node_id not in state.replicas:
             if partition is not None:
                 partition.moved = True
+                self.events.leaders.on_closing([partition])
                 if self.on_moved_away is not None:
                     self.on_moved_away(partition.log)
                 self._delete_replica(partition)
@@ -469,6 +467,7 @@ class ReplicaManager:
         now_ms = self.clock.unadvanced_monotonic_ms()
         leader = partition.leader
         if leader is not None and leader.leader_epoch == state.leader_epoch:
+            self.events.leaders.on_isr_changed(partition, state.isr)
             leader.on_partition_changed(state.isr, state.partition_epoch, now_ms, state.replicas)
             if len(leader.isr) < len(leader.replicas):
                 # A follower may have caught up while the last request was pending. Its session
@@ -494,11 +493,13 @@ class ReplicaManager:
         # DIVERGENCE(followers-reset-each-epoch): with shortcuts, each epoch starts without their offsets.
         if leader is not None and not self._config.shortcuts_enable:
             partition.leader.adopt_follower_offsets(leader)
+        self.events.leaders.on_led(partition)
         self._on_led(partition)
         partition.leader.maybe_advance_high_watermark(now_ms)
 
     def _become_follower(self, partition: Partition, state: PartitionImage) -> None:
         partition.leader = None
+        self.events.leaders.on_resigned(partition)
         if state.leader == NO_LEADER or partition.is_held:
             partition.follower = None
             return
@@ -515,7 +516,6 @@ class ReplicaManager:
         del self._by_topic[topic][index]
         if not self._by_topic[topic]:
             del self._by_topic[topic]
-        self._lost_and_deleted += partition.records_lost
         partition.leader = partition.follower = None
         partition.deleted = True
         self._on_role(partition)

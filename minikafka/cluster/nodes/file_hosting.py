@@ -30,6 +30,7 @@ from minikafka.core.base.logs import BrokerLogger
 from minikafka.core.base.seeds import Seeds
 from minikafka.core.log.checkpoint import DamagedFile
 from minikafka.core.log.fail_stop import is_storage_error
+from minikafka.core.log.storage import MemoryStorage
 from minikafka.faults import Restart, named
 from minikafka.system import close_locked, expand_home, fsync_directory, open_locked
 from minikafka.unpatched import asyncio
@@ -275,10 +276,13 @@ class FileHosting(LocalHosting):
             self._from_files.add(broker)
         await super().restart(broker, fault)
 
-    def replace_disk(self, broker: int) -> None:
-        """Delete the files of a stopped broker."""
+    def readable_disk(self, broker: int) -> MemoryStorage | FileStorage:
+        """Return the files of a broker for an observer; none if its directory could not be opened."""
+        return self.storage(broker) if broker in self._open else MemoryStorage()
+
+    def _erase_disk(self, broker: int) -> None:
         self._erase_directory(broker)
-        super().replace_disk(broker)
+        super()._erase_disk(broker)
         self._open_directory(broker)
 
     def restore_disks(self, disks: Disks) -> None:

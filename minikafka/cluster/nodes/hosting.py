@@ -112,6 +112,9 @@ class Hosting(Protocol):
     def directory_id(self, broker: int) -> uuid.UUID:
         """Return the id of the broker's disk."""
 
+    def readable_disk(self, broker: int) -> Storage:
+        """Return the files of a broker for an observer. Reading them triggers no injected fault."""
+
     def prepare_broker_environment(self, broker: int, listeners: ClusterListeners) -> BrokerEnvironment:
         """Return where the broker runs next, with the storage of its last run."""
 

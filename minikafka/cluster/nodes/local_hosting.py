@@ -178,6 +178,9 @@ class LocalHosting:
     def replace_disk(self, broker: int) -> None:
         """Replace the disk of a stopped broker with an empty one."""
         self.notify_fault_callbacks(ReplaceDisk(broker))
+        self._erase_disk(broker)
+
+    def _erase_disk(self, broker: int) -> None:
         if broker in self._storages:
             self._storages.pop(broker).clear()
         self._directories.assign_new_directory_id(broker)
@@ -269,6 +272,10 @@ class LocalHosting:
     def storage(self, broker: int) -> MemoryStorage | FileStorage:
         """Return the storage of a broker; an empty one if the broker is new."""
         return self.memory_storage(broker)
+
+    def readable_disk(self, broker: int) -> MemoryStorage | FileStorage:
+        """Return the files of a broker for an observer."""
+        return self.storage(broker)
 
     def memory_storage(self, broker: int) -> SavedStorage:
         """Return the storage of a broker that has no files."""

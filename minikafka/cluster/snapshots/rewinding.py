@@ -109,6 +109,7 @@ async def rewind_logs_to_snapshot(
     kept = continued_logs.image.topics
     partitions = sorted(partition for partition in changed if partition.topic in kept)
     image = brokers.view.image()
+    brokers.losses.restore(saved.losses, set(partitions))
     dropped = []
     for partition in partitions:
         name = str(partition)

@@ -9,6 +9,7 @@ from msgspec import Struct
 from msgspec.structs import asdict, replace
 
 from minikafka.broker.connected_clients import ConnectedClients
+from minikafka.cluster.losses.cluster_losses import SavedLosses
 from minikafka.cluster.nodes.local_hosting import Disks, LocalHosting
 from minikafka.cluster.nodes.node import Node
 from minikafka.cluster.views.known_commits import CommitPoints
@@ -36,6 +37,7 @@ class SavedCluster(Struct, frozen=True, eq=False):
         members: each with the partition of its coordinator.
         clients: not copied, because they outlive a broker that crashes.
         commit_points: the high watermarks of replicas that were no longer open.
+        losses: the lost records, and the promises of leaders that the disks do not show.
     """
 
     number: int
@@ -53,6 +55,7 @@ class SavedCluster(Struct, frozen=True, eq=False):
     members: Mapping[Member, int]
     clients: Collection[ConnectedClients]
     commit_points: CommitPoints
+    losses: SavedLosses
 
 
 class ClusterSnapshot(Struct, frozen=True, eq=False):
@@ -77,6 +80,7 @@ class ClusterSnapshot(Struct, frozen=True, eq=False):
     _fault_count: int = -1
     _marks: LogOffsetsByBroker = {}
     _commit_points: CommitPoints = {}
+    _losses: SavedLosses = {}
 
     __repr__ = object.__repr__
 
@@ -128,12 +132,14 @@ def apply_snapshot_difference(base: SavedCluster, before: SavedCluster, after: S
         for name in map(str, partitions):
             base.disks.storages[broker].replace_log(name, source, source.logs.get(name))
     members = _changed_keys(before.members, after.members)
+    with_losses = [partition for partition in {**base.losses, **after.losses} if partition.topic in topics]
     configured = base if before.given == after.given else after
     return replace(
         base,
         marks=marks,
         image=_apply_image_difference(base.image, before.image, after.image, topics),
         members=_copy_with_keys_from(base.members, after.members, members),
+        losses=_copy_with_keys_from(base.losses, after.losses, with_losses),
         given=configured.given,
         configs=configured.configs,
     )

@@ -47,15 +47,16 @@ class CommitPoint(NamedTuple):
 
         Two logs are equal up to the earlier end of the last epoch that both have (KIP-101).
         """
-        ends_in_log = _epoch_ends(log.epochs.entries, log.log_end_offset)
-        own_ends = _epoch_ends(self.epoch_starts, self.high_watermark)
+        ends_in_log = epoch_ends(log.epochs.entries, log.log_end_offset)
+        own_ends = epoch_ends(self.epoch_starts, self.high_watermark)
         shared = (min(end, ends_in_log[epoch]) for epoch, end in own_ends.items() if epoch in ends_in_log)
         return min(self.high_watermark, max(shared, default=0))
 
 
-def _epoch_ends(
+def epoch_ends(
     starts: tuple[tuple[LeaderEpoch, Offset], ...] | list[tuple[LeaderEpoch, Offset]], end: Offset
 ) -> dict[LeaderEpoch, Offset]:
+    """Return the exclusive end of each epoch of a log."""
     ends = [*(start for _, start in starts[1:]), end]
     return {epoch: epoch_end for (epoch, _), epoch_end in zip(starts, ends, strict=False)}
 

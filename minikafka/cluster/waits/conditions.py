@@ -11,6 +11,7 @@ from inspect import isawaitable
 from typing import TYPE_CHECKING, NamedTuple, Protocol
 
 from minikafka.cluster.polling import AsyncCondition, Condition, is_true
+from minikafka.cluster.waits.doubts import announce_doubt, hold_doubts_about_views
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.base.words import format_count
 
@@ -60,24 +61,36 @@ def predicate_condition(predicate: Callable[[], object]) -> Condition:
     Raises:
         TypeError: from the `Condition`, if the predicate is a coroutine function.
     """
-    return lambda: _reason_false(predicate())
+
+    def reason_unmet() -> str | None:
+        with hold_doubts_about_views() as doubts:
+            result = predicate()
+        return _reason_false(result, doubts)
+
+    return reason_unmet
 
 
 def async_predicate_condition(predicate: Callable[[], object]) -> AsyncCondition:
     """Return a condition that checks a plain or an async predicate of the caller."""
 
     async def await_reason(result: Awaitable[object]) -> str | None:
-        return _reason_false(await result)
+        with hold_doubts_about_views() as doubts:
+            value = await result
+        return _reason_false(value, doubts)
 
     def reason_unmet() -> str | Awaitable[str | None] | None:
-        result = predicate()
-        return await_reason(result) if isawaitable(result) else _reason_false(result)
+        with hold_doubts_about_views() as doubts:
+            result = predicate()
+        return await_reason(result) if isawaitable(result) else _reason_false(result, doubts)
 
     return reason_unmet
 
 
-def _reason_false(result: object) -> str | None:
-    return None if is_true(result) else "the condition is still false"
+def _reason_false(result: object, doubts: list[str]) -> str | None:
+    if not is_true(result):
+        return "the condition is still false"
+    announce_doubt("wait_until", next(iter(doubts), None))
+    return None
 
 
 class LeadersCondition:

@@ -3,6 +3,9 @@
 from __future__ import annotations
 
 from collections import deque
+from collections.abc import Iterator
+from contextlib import contextmanager
+from contextvars import ContextVar
 
 from minikafka.core.base.logs import BrokerLogger
 
@@ -10,6 +13,7 @@ logger = BrokerLogger("minikafka.cluster.waits.waits")  # users filter by this r
 
 _DOUBTS_MAX = 100
 _doubts: deque[str] = deque(maxlen=_DOUBTS_MAX)
+_held: ContextVar[list[str] | None] = ContextVar("held_doubts", default=None)
 
 
 def announce_doubt(wait: str, doubt: str | None) -> None:
@@ -18,6 +22,26 @@ def announce_doubt(wait: str, doubt: str | None) -> None:
         warning = f"{wait} returned, but {doubt}"
         logger.warning("%s", warning)
         _doubts.append(warning)
+
+
+def announce_doubt_about_view(view: str, doubt: str | None) -> None:
+    """Announce that the result of a method is not final, unless `wait_until` is going to call it again."""
+    held = _held.get()
+    if held is None:
+        announce_doubt(view, doubt)
+    elif doubt is not None:
+        held.append(f"its last call of {view} was not final: {doubt}")
+
+
+@contextmanager
+def hold_doubts_about_views() -> Iterator[list[str]]:
+    """Collect the doubts of one call of a predicate, which matter only if that call ends the wait."""
+    held: list[str] = []
+    token = _held.set(held)
+    try:
+        yield held
+    finally:
+        _held.reset(token)
 
 
 def take_doubts() -> list[str]:

@@ -28,6 +28,7 @@ IsrReason: TypeAlias = Literal[
 ]
 LeaderReason: TypeAlias = Literal["clean", "eligible", "unclean", "preferred", "restore", "offline", "epoch"]
 TruncationReason: TypeAlias = Literal["divergence", "disk"]
+LossReason: TypeAlias = Literal["failover", "stale_leader", "unflushed", "wiped", "damaged", "returned"]
 ProducerReason: TypeAlias = Literal["duplicate", "out_of_order", "fenced"]
 RebalanceReason: TypeAlias = Literal[
     "join", "leave", "session_timeout", "rebalance_timeout", "subscription", "topics", "rejoin", "coordinator"
@@ -44,6 +45,7 @@ REASONS: dict[str, tuple[str, ...]] = {
     "isr": get_args(IsrReason),
     "leader": get_args(LeaderReason),
     "truncation": get_args(TruncationReason),
+    "loss": get_args(LossReason),
     "producer": get_args(ProducerReason),
     "rebalance": get_args(RebalanceReason),
     "transaction": get_args(TransactionReason),
@@ -143,6 +145,25 @@ def describe_truncation(reason: TruncationReason) -> str:
             return "discarded"
         case "disk":
             return "restarted without"
+
+
+def describe_loss_cause(reason: LossReason, leader: int | None, previous: int, count: int) -> str:
+    """Return why a leader lacks `count` records that the leader `previous` had."""
+    them = "it" if count == 1 else "them"
+    match reason:
+        case "failover":
+            successor = "leads again" if leader == previous else f"broker {leader} became the leader"
+            return f"broker {previous} accepted {them} with acks=1, and {successor} without {them}"
+        case "stale_leader":
+            return f"broker {leader} was out of sync, and its election was unclean"
+        case "unflushed":
+            return f"broker {leader} lost power before it had flushed {them}, and then became the leader"
+        case "wiped":
+            return f"broker {leader} became the leader after its disk was replaced"
+        case "damaged":
+            return f"the files of the leader, broker {leader}, are damaged"
+        case "returned":
+            return f"broker {leader} leads now, and has {them}"
 
 
 def describe_unstored_write(reason: ProducerReason, sequence: int, producer_epoch: int) -> str:

@@ -350,6 +350,52 @@ class LogTruncated(PartitionEvent, frozen=True, kw_only=True):
         return f"broker {self.broker} {reasons.describe_truncation(self.reason)} {records}"
 
 
+class RecordsLost(PartitionEvent, frozen=True, kw_only=True):
+    """The leader `broker` lacks acknowledged records. With the reason "returned", it has lost ones after all.
+
+    Attributes:
+        start_offset: the first offset of these records.
+        end_offset: the end of their offsets, exclusive.
+        count: the number of records. Markers and aborted records between them do not count.
+        leader_epoch: the epoch in which `broker` leads.
+        previous: the leader that had the records.
+        setting: what would have prevented the loss, for example "acks=all"; None if nothing is known to.
+    """
+
+    _kind = "loss"
+    reason: reasons.LossReason
+    start_offset: Offset
+    end_offset: Offset
+    count: int
+    leader_epoch: LeaderEpoch
+    previous: BrokerId
+    setting: str | None
+
+    @property
+    def reveals_failure(self) -> bool:
+        """True: no record is lost while nothing is wrong."""
+        return True
+
+    def detail(self) -> str:
+        """Return the number of records, their offsets, the cause and the setting."""
+        offsets = _offsets(self.start_offset, self.end_offset)
+        return self._describe_loss(f"{format_count(self.count, 'record')} at {offsets}", self.count)
+
+    def summary(self) -> str:
+        """Return the cause and the setting."""
+        return self._describe_loss("records", 2)
+
+    def cause(self) -> str:
+        """Return the words for the reason."""
+        return reasons.describe_loss_cause(self.reason, self.broker, self.previous, self.count)
+
+    def _describe_loss(self, records: str, count: int) -> str:
+        cause = reasons.describe_loss_cause(self.reason, self.broker, self.previous, count)
+        if self.reason == "returned":
+            return f"got {records} back: {cause}"
+        return f"lost {records}: {cause}" + (f"; prevent this with {self.setting}" if self.setting else "")
+
+
 class WriteNotStored(PartitionEvent, frozen=True, kw_only=True):
     """The leader `broker` did not append a batch, because of its sequence number or its epoch."""
 

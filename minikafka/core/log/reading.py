@@ -48,6 +48,11 @@ class ReadableLog:
         return self.epochs.latest_epoch
 
     @property
+    def last_appended_batch(self) -> Batch:
+        """The batch of an append that has just returned."""
+        return self._segments.active.batches[-1]
+
+    @property
     def size_bytes(self) -> int:
         """Bytes in the files of the log."""
         return self._segments.size_bytes

@@ -11,12 +11,15 @@ from array import array
 from bisect import bisect_left, bisect_right
 from collections.abc import Iterable, Iterator
 from copy import copy
-from typing import NamedTuple
+from typing import TYPE_CHECKING, NamedTuple
 
 from msgspec import Struct
 
 from minikafka.core.base.ids import NO_TIMESTAMP, Offset
 from minikafka.core.records.batch import Batch
+
+if TYPE_CHECKING:
+    from minikafka.core.log.segment_index import IndexEntry
 
 _SUFFIX = ".log"
 REPLACEMENT_SUFFIX = ".cleaned"
@@ -138,6 +141,15 @@ class Segment:
     def is_in_memory(self) -> bool:
         """True if no batch has to be read from the file."""
         return True
+
+    @property
+    def memory_start_offset(self) -> Offset:
+        """The offset from which all batches are in memory."""
+        return self._start_offset
+
+    def index_entry_before(self, offset: Offset) -> IndexEntry | None:
+        """Return where in the file a search for `offset` can begin; None for its start. Reads no file."""
+        return None
 
     def append(self, batch: Batch) -> None:
         """Add a batch whose offsets follow those of all others."""

@@ -96,6 +96,10 @@ class StoredSegment(Segment):
         """True if no batch has to be read from the file."""
         return not self._start
 
+    def index_entry_before(self, offset: Offset) -> IndexEntry | None:
+        """Return where in the file a search for `offset` can begin; None for its start. Reads no file."""
+        return self._index.floor_entry(offset)
+
     def append(self, batch: Batch) -> None:
         """Add a batch that is in the file; its offsets follow those of all others."""
         position = self.size

@@ -1,0 +1,22 @@
+"""Knows which acknowledged records a cluster has lost, and why.
+
+A leader *promises* a record when it accepts it with acks=1, or commits it. The record is *lost* if
+a later leader starts without it. The partition, the leader epoch and the offset identify a record
+(KIP-101).
+
+The log of a partition's latest leader has every promised record that is not lost yet. It is
+therefore enough to compare each new leader with the leaders before it. The new leader inherits the
+promises that it can keep, and the other ones are losses. No follower is involved.
+
+The brokers report their leaders through `LeaderWatch`, and never read anything back, so this folder
+cannot change what they do. Design note 0040 has the reasons and the special cases.
+
+    cluster_losses.py      receives the reports, and answers users; start here
+    partition_losses.py    compares the leaders of one partition
+    ledger.py              the lost batches of one partition
+    term.py                the promises of one leader
+    leader_log.py          the batches of a leader, also after its process has ended
+    lost_batches.py        turns missing offsets into records, within a memory limit
+    causes.py              why a leader lacks records, and which setting prevents that
+    offset_ranges.py       sets of offsets
+"""

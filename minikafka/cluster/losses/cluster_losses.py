@@ -1,0 +1,303 @@
+"""Receives what the brokers report about their leaders, and answers which records are lost."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Collection, Iterable, Mapping
+from functools import partial
+from typing import TYPE_CHECKING, NamedTuple, TypeAlias
+
+from minikafka import faults
+from minikafka.broker.leader_watch import LeaderWatch
+from minikafka.cluster.waits.doubts import announce_doubt_about_view
+from minikafka.core.base.ids import TopicPartition
+from minikafka.core.base.words import format_count
+from minikafka.core.metadata.names import is_internal_topic
+
+if TYPE_CHECKING:
+    from minikafka.broker.event_history import EventHistory
+    from minikafka.broker.partition import Partition
+    from minikafka.cluster.losses.causes import Harm, Harms
+    from minikafka.cluster.losses.lost_batches import Loss
+    from minikafka.cluster.losses.partition_losses import PartitionLosses, SavedPartition
+    from minikafka.cluster.losses.term import Term
+    from minikafka.cluster.views.observe import ClusterView
+    from minikafka.cluster.views.partition_state import Record
+    from minikafka.core.base.events import Event
+    from minikafka.core.base.ids import Offset, TopicId
+    from minikafka.core.log.storage import Storage
+    from minikafka.core.metadata.image import MetadataImage, PartitionImage
+
+KEPT_BYTES_MAX = 64 << 20
+"""The memory for the lost batches of a cluster. As much is read from the files of a disk that is about to fail."""
+
+SavedLosses: TypeAlias = Mapping[TopicPartition, "SavedPartition"]
+
+
+class LossReport(NamedTuple):
+    """The losses of some topics.
+
+    Args:
+        doubts: for each partition that may lose more without a further fault, the reason.
+    """
+
+    losses: list[Loss]
+    doubts: dict[TopicPartition, str]
+
+
+class ClusterLosses(LeaderWatch):
+    """The part of `AsyncCluster` that knows which records are lost.
+
+    Args:
+        open_disk: returns the files of a broker, without injected faults.
+    """
+
+    def __init__(self, view: ClusterView, history: EventHistory, open_disk: Callable[[int], Storage]) -> None:
+        self.harms: Harms = {}
+        self.fault_count = 0
+        self._view = view
+        self._history = history
+        self._open_disk = open_disk
+        self._partitions: dict[tuple[TopicId, int], PartitionLosses] = {}
+        self._terms: dict[Partition, tuple[PartitionLosses, Term]] = {}  # the last term of each open replica
+        self._kept_bytes = 0
+
+    # --- what users ask ---
+
+    def lost_records(self, topic: str) -> list[Record]:
+        """Return the records that a topic has lost since the cluster started, each with its former offset.
+
+        A record is lost if a leader accepted it with acks=1, or it was committed, and a later leader
+        started without it. The list is ordered by partition, and then in the order of the writes, so an
+        offset can occur twice. `events.filter(kind="loss")` gives the causes.
+
+        While a partition has no leader, its next leader may add to the list. The call then returns with
+        a doubt: a warning in the log and in pytest's closing summary. Call `wait_for_leader` first.
+
+        Args:
+            topic: name of the topic.
+
+        Raises:
+            KafkaError: UNKNOWN_TOPIC_OR_PARTITION.
+            RuntimeError: the cluster has not kept all lost records, for example because they exceed
+                64 MiB. The message has their number.
+        """
+        report = self.report(topic)
+        if problem := describe_records_not_kept(topic, report.losses):
+            raise RuntimeError(f'{problem}. For their offsets, call events.filter(kind="loss")')
+        announce_doubt_about_view("lost_records", describe_doubts(report.doubts))
+        return [record for loss in report.losses for record in loss.records()]
+
+    def report(self, topic: str | None = None) -> LossReport:
+        """Return the losses of a topic, or of all but the internal ones, ordered by topic and partition.
+
+        Raises:
+            KafkaError: UNKNOWN_TOPIC_OR_PARTITION.
+        """
+        # The answer does not depend on a running broker.
+        image = self._view.commits.newest_image()
+        if topic is not None and (image is None or topic not in image.topics):
+            self._view.partitions(topic)  # raises the usual error
+        report = LossReport([], {})
+        if image is None:
+            return report
+        names = [topic] if topic is not None else sorted(name for name in image.topics if not is_internal_topic(name))
+        for name in names:
+            for number, state in enumerate(image.topics[name].partitions):
+                losses = self._partitions.get((image.topics[name].topic_id, number))
+                if losses is not None:
+                    report.losses.extend(losses.losses())
+                if doubt := self._doubt(losses, state):
+                    report.doubts[TopicPartition(name, number)] = doubt
+        return report
+
+    def _doubt(self, losses: PartitionLosses | None, state: PartitionImage) -> str | None:
+        leaderless = "has no leader, and its next leader may lack records"
+        node = self._view.nodes.get(state.leader)
+        if node is None:
+            return leaderless
+        if losses is None or losses.latest is None:
+            return None
+        latest = losses.latest
+        if losses.awaits_copy:
+            return "has damaged records, and waits for a copy from another replica"
+        if latest.epoch >= state.leader_epoch:
+            return leaderless if latest.has_ended else None
+        # The elected broker begins to lead in a moment.
+        replica = node.broker.replicas.partition(losses.partition)
+        promised_end = max((end for _, end in latest.promises()), default=0)
+        is_complete = replica is not None and not replica.log.holes and latest.shared_end(replica.log) >= promised_end
+        return None if is_complete or not promised_end else leaderless
+
+    # --- what the brokers report ---
+
+    def on_led(self, partition: Partition) -> None:
+        """Begin a term, and compare it with the former ones."""
+        from minikafka.cluster.losses.leader_log import LeaderLog  # a cluster without topics has no leaders
+        from minikafka.cluster.losses.term import Term
+
+        self.on_resigned(partition)
+        leader = partition.leader
+        assert leader is not None
+        batches = LeaderLog(partition.log, partial(self._open_disk, leader.broker_id))
+        term = Term(leader.broker_id, leader.leader_epoch, batches)
+        losses = self._losses_of(partition.topic_id, partition.topic_partition)
+        self._terms[partition] = losses, term
+        losses.on_led(term, leader)
+
+    def on_isr_changed(self, partition: Partition, isr: tuple[int, ...]) -> None:
+        """Note which replicas are in sync."""
+        if partition in self._terms and partition.leader is not None:
+            losses, term = self._terms[partition]
+            losses.on_isr_changed(term, isr, len(partition.leader.replicas))
+
+    def on_appended(self, partition: Partition, acks: int) -> None:
+        """Note a promise. This is on the path of every Produce request."""
+        known = self._terms.get(partition)
+        if known is not None:
+            losses, term = known
+            if acks == 1:
+                term.promise(partition.log.last_appended_batch)
+            if losses.follows_writes:
+                losses.on_appended(term, partition.log.last_appended_batch)
+
+    def on_resigned(self, partition: Partition) -> None:
+        """End the replica's term, if it has one."""
+        if partition in self._terms:
+            losses, term = self._terms[partition]
+            losses.on_ended(term)
+
+    def on_repair(self, partition: Partition) -> None:
+        """Follow the holes of a replica."""
+        self._losses_of(partition.topic_id, partition.topic_partition).on_repair(partition.log)
+
+    def on_hole_skipped(self, partition: Partition, end: Offset) -> None:
+        """Count the records that a leader gives up."""
+        self._losses_of(partition.topic_id, partition.topic_partition).on_hole_skipped(partition.log, end)
+
+    def on_closing(self, partitions: Iterable[Partition]) -> None:
+        """Keep the batches of each latest leader until its successor starts."""
+        for partition in partitions:
+            self.on_resigned(partition)
+            losses, term = self._terms.pop(partition, (None, None))
+            if losses is not None and term is not None and term is losses.latest:
+                term.batches.keep_batches_in_memory()
+
+    def on_deleted(self, partition: Partition) -> None:
+        """Forget a partition."""
+        self._terms.pop(partition, None)
+        self._forget((partition.topic_id, partition.topic_partition.partition))
+
+    def on_fault(self, fault: faults.Fault) -> None:
+        """Note what happens to a broker. Call this before the fault changes a file."""
+        harm = _harm_of(fault)
+        broker = getattr(fault, "broker", None)
+        if harm is None or not isinstance(broker, int):
+            return
+        self.fault_count += 1
+        # A `Succession` keeps the former mapping.
+        self.harms = {**self.harms, broker: {**self.harms.get(broker, {}), harm: self.fault_count}}
+        self._forget_deleted_topics(self._view.commits.newest_image())
+        room = KEPT_BYTES_MAX
+        for losses in () if harm == "killed" else self._partitions.values():
+            term = losses.latest
+            if term is not None and term.broker == broker:
+                start = term.log.durable_end_offset if harm == "unflushed" else term.log.log_start_offset
+                room -= term.batches.back_up_files(start, room)
+
+    def _losses_of(self, topic_id: TopicId, partition: TopicPartition) -> PartitionLosses:
+        key = topic_id, partition.partition
+        if key not in self._partitions:
+            from minikafka.cluster.losses.partition_losses import PartitionLosses
+
+            self._partitions[key] = PartitionLosses(partition, topic_id, self)
+        return self._partitions[key]
+
+    def _forget(self, key: tuple[TopicId, int]) -> None:
+        if (losses := self._partitions.pop(key, None)) is not None:
+            losses.close()
+
+    def _forget_deleted_topics(self, image: MetadataImage | None) -> None:
+        """Forget the topics that were deleted while all their replicas were down."""
+        running = {losses for losses, _ in self._terms.values()}
+        for key, losses in list(self._partitions.items()):
+            if image is not None and key[0] not in image.topic_names and losses not in running:
+                self._forget(key)
+
+    # --- what the partitions share; see `Surroundings` ---
+
+    def has_elr(self) -> bool:
+        """Return True if the cluster has eligible leader replicas."""
+        image = self._view.commits.newest_image()
+        return image is not None and image.is_elr_enabled
+
+    def reserve_kept_bytes(self, size: int) -> bool:
+        """Count the bytes of a lost batch against the limit; return False if they do not fit."""
+        fits = self._kept_bytes + size <= KEPT_BYTES_MAX
+        if fits:
+            self._kept_bytes += size
+        return fits
+
+    def count_kept_bytes(self, size: int) -> None:
+        """Count bytes against the limit even if they exceed it; a negative size frees them."""
+        self._kept_bytes += size
+
+    def record(self, *events: Event) -> None:
+        """Add events to the history."""
+        self._history.record(*events)
+
+    # --- snapshots ---
+
+    def save(self) -> SavedLosses:
+        """Return what a copy of the logs does not show."""
+        self._forget_deleted_topics(image := self._view.commits.newest_image())
+        current = (losses for losses in self._partitions.values() if image and losses.topic_id in image.topic_names)
+        return {losses.partition: saved for losses in current if (saved := losses.save()) is not None}
+
+    def restore(self, saved: SavedLosses, partitions: Collection[TopicPartition] | None = None) -> None:
+        """Go back to saved losses, because the logs of some or all partitions are being replaced."""
+        for key, losses in list(self._partitions.items()):
+            if partitions is None or losses.partition in partitions:
+                self._forget(key)
+        self._terms = {
+            replica: known
+            for replica, known in self._terms.items()
+            if partitions is not None and replica.topic_partition not in partitions
+        }
+        for partition, state in saved.items():
+            if partitions is None or partition in partitions:
+                self._losses_of(state.topic_id, partition).load(state)
+
+
+def describe_doubts(doubts: Mapping[TopicPartition, str]) -> str | None:
+    """Return a sentence about the partitions whose losses are not final; None if there are none."""
+    if not doubts:
+        return None
+    partition, reason = next(iter(doubts.items()))
+    others = f" The losses of {format_count(len(doubts) - 1, 'more partition')} are not final either."
+    return f"{partition} {reason}.{others if len(doubts) > 1 else ''}"
+
+
+def describe_records_not_kept(topic: str, losses: Collection[Loss]) -> str | None:
+    """Return why some lost records of a topic cannot be shown; None if all can."""
+    missing = sum(loss.not_kept for loss in losses)
+    if not missing:
+        return None
+    total = format_count(sum(loss.event.count for loss in losses), "record")
+    return (
+        f"{topic} has lost {total}, and the content of {missing:,} of them is unknown: the cluster keeps "
+        f"{KEPT_BYTES_MAX >> 20} MiB of lost records, and cannot read those that were only in a damaged file"
+    )
+
+
+def _harm_of(fault: faults.Fault) -> Harm | None:
+    match fault:
+        case faults.ReplaceDisk():
+            return "wiped"
+        case faults.Rot() | faults.CutFile() | faults.LoseFile() | faults.PutFile():
+            return "damaged"
+        case faults.Crash(mode="power"):
+            return "unflushed"
+        case faults.Crash() | faults.Exit():
+            return "killed"
+        case _:
+            return None

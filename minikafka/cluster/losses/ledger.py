@@ -1,0 +1,97 @@
+"""The lost batches of one partition, and the ways in which a batch leaves that list."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Mapping
+from typing import TYPE_CHECKING, TypeAlias
+
+from minikafka.cluster.losses.offset_ranges import Range, Ranges, difference, union
+from minikafka.core.records.batch import HEADER_BYTES, Batch
+from minikafka.core.records.transaction_markers import decode_marker
+
+if TYPE_CHECKING:
+    from minikafka.cluster.losses.lost_batches import LostBatch
+    from minikafka.cluster.losses.partition_losses import Surroundings
+    from minikafka.core.base.ids import LeaderEpoch, ProducerId
+
+RangesByEpoch: TypeAlias = Mapping["LeaderEpoch", Ranges]
+
+
+class Ledger:
+    """Lost batches, with indexes for the writes that can undo a loss.
+
+    Attributes:
+        batches: in the order in which they were added. Do not change the list.
+        offsets: the offsets of these batches.
+    """
+
+    def __init__(self, cluster: Surroundings) -> None:
+        self.batches: list[LostBatch] = []
+        self.offsets: dict[LeaderEpoch, list[Range]] = {}
+        self._cluster = cluster
+        self._open_producers: set[ProducerId] = set()
+        self._idempotent: dict[tuple[ProducerId, int, int], Batch] = {}
+
+    def add(self, batches: list[LostBatch]) -> None:
+        """Add batches whose bytes are already counted against the cluster's limit."""
+        self.batches += batches
+        for epoch, ranges in offsets_by_epoch(batches).items():
+            self.offsets[epoch] = union(self.offsets.get(epoch, ()), ranges)
+        for lost in batches:
+            if lost.open_producer is not None:
+                self._open_producers.add(lost.open_producer)
+            if lost.batch is not None and lost.batch.producer_id >= 0:
+                self._idempotent[_identity(lost.batch)] = lost.batch
+
+    def remove(self, ranges: RangesByEpoch) -> list[LostBatch]:
+        """Remove and return the records at these offsets."""
+        if not any(ranges.values()):
+            return []
+        removed = [part for lost in self.batches for part in lost.parts_in(ranges.get(lost.epoch, ()))]
+        self._replace_each(lambda lost: lost.parts_in(difference([(lost.start, lost.end)], ranges.get(lost.epoch, ()))))
+        return removed
+
+    def on_appended(self, batch: Batch) -> None:
+        """Remove a batch that its idempotent producer has sent again, or whose transaction is aborted."""
+        producer = batch.producer_id
+        if not batch.is_control:
+            original = self._idempotent.get(_identity(batch))
+            if original is not None and original.view[HEADER_BYTES:] == batch.view[HEADER_BYTES:]:
+                self._replace_each(lambda lost: () if lost.batch is original else (lost,))
+        elif producer in self._open_producers and (marker := decode_marker(batch)) is not None:
+            self._end_transaction(producer, is_committed=marker.committed)
+
+    def _end_transaction(self, producer: ProducerId, *, is_committed: bool) -> None:
+        def decide(lost: LostBatch) -> Iterable[LostBatch]:
+            if lost.open_producer != producer:
+                return (lost,)
+            return (lost._replace(open_producer=None),) if is_committed else ()
+
+        self._replace_each(decide)
+
+    def _replace_each(self, replace: Callable[[LostBatch], Iterable[LostBatch]]) -> None:
+        former = self.batches
+        batches = [part for lost in former for part in replace(lost)]
+        self._cluster.count_kept_bytes(kept_bytes(batches) - kept_bytes(former))
+        self.batches = []
+        self.offsets = {}
+        self._open_producers.clear()
+        self._idempotent.clear()
+        self.add(batches)
+
+
+def offsets_by_epoch(batches: Iterable[LostBatch]) -> dict[LeaderEpoch, list[Range]]:
+    """Return the offsets of some batches."""
+    ranges: dict[LeaderEpoch, list[Range]] = {}
+    for lost in batches:
+        ranges.setdefault(lost.epoch, []).append((lost.start, lost.end))
+    return {epoch: union(each) for epoch, each in ranges.items()}
+
+
+def kept_bytes(batches: Iterable[LostBatch]) -> int:
+    """Return the memory that some batches take."""
+    return sum(lost.kept_bytes for lost in batches)
+
+
+def _identity(batch: Batch) -> tuple[ProducerId, int, int]:
+    return batch.producer_id, batch.producer_epoch, batch.base_sequence
