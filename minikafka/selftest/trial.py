@@ -50,7 +50,7 @@ from minikafka.selftest.workloads.upkeep_workload import (
     check_retention_and_expiry_periodically,
     describe_unexpired_data,
 )
-from minikafka.sim.checks import no_acked_lost, offsets_monotonic
+from minikafka.sim.checks import find_forbidden_loss, offsets_monotonic
 from minikafka.sim.engine.sim_network import Link
 from minikafka.sim.model.log_chains import BatchHashChain, Entry
 from minikafka.sim.model.partition_model import ClusterModel
@@ -535,6 +535,11 @@ class Trial:
 
     async def _run_final_checks(self, upkeep: UpkeepWorkload | None) -> None:
         """Check the logs, then the history of the clients, then the expiry of old data."""
+
+        def no_acked_lost(simulation: Simulation) -> str | None:
+            """Have no doubt about the losses that a profile permits. A violation gets this function's name."""
+            return find_forbidden_loss(simulation)
+
         self._simulation.check(no_acked_lost, offsets_monotonic)
         self._check_client_history_for_anomalies()
         if upkeep is not None:

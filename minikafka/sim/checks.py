@@ -13,6 +13,7 @@ from minikafka.cluster.internals import metadata_image_of
 from minikafka.cluster.views.partition_state import PartitionState
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.records.batch import split_batches
+from minikafka.sim.acked_losses import first_acked_loss
 from minikafka.sim.doubts import announce_doubt
 from minikafka.sim.rules.subjects import Problem
 
@@ -25,6 +26,21 @@ UserCheck: TypeAlias = "Callable[[Simulation], str | None]"
 
 def no_acked_lost(simulation: Simulation) -> str | None:
     """Check that each record acknowledged with acks=all is readable at its offset.
+
+    A loss that the settings permit, such as one with acks=1 or by an unclean election, does not fail
+    the check. It causes a doubt that names the setting. To fail for every loss, assert that
+    `s.lost_records(topic)` is empty. Records that compaction has removed are not lost.
+    """
+    problem = find_forbidden_loss(simulation)
+    if problem is None and (loss := first_acked_loss(simulation)) is not None:
+        announce_doubt(
+            f"no_acked_lost passed, although records acknowledged with acks={loss.acks} are gone. {loss.event}"
+        )
+    return problem
+
+
+def find_forbidden_loss(simulation: Simulation) -> str | None:
+    """Return the first record acknowledged with acks=all that is gone, although the settings forbid that.
 
     Compacted topics are skipped, because compaction removes records.
     """

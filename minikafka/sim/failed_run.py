@@ -6,10 +6,12 @@ import traceback
 from collections.abc import Iterator
 from types import TracebackType
 
+from minikafka.cluster.internals import brokers_of
 from minikafka.core.base.errors import KafkaError
 from minikafka.core.base.ids import BrokerId, Offset, TopicPartition
 from minikafka.core.log.partition_log import PartitionLog
 from minikafka.core.records.record_parser import decode_records
+from minikafka.sim.acked_losses import AckedLoss, first_acked_loss
 from minikafka.sim.applications.application_watch import ApplicationWatch
 from minikafka.sim.engine.sim_errors import SimError
 from minikafka.sim.engine.trace import escape_unprintable
@@ -18,7 +20,7 @@ from minikafka.sim.rules.subjects import Subject
 from minikafka.sim.simulation import Simulation
 from minikafka.sim.stories.cluster_recorder import ClusterRecorder
 from minikafka.sim.stories.standstill import NONE_WORKS, WORKS
-from minikafka.sim.stories.story import describe_relevant_steps, find_ack_of_lost_record
+from minikafka.sim.stories.story import describe_relevant_steps
 from minikafka.sim.stories.verdict_sentences import summarize_violation
 
 _STANDSTILLS = ("L1", "L2", "L3", "L4", "L5", "L6", "L7", "L8", "L10")
@@ -37,6 +39,7 @@ class FailedRun:
 
     Attributes:
         details: all brokers, partitions and waiting tasks at the end.
+        loss: an acknowledged record that is lost at the end.
     """
 
     def __init__(
@@ -47,13 +50,21 @@ class FailedRun:
         self.simulation = simulation
         self.recorder = recorder
         self.details = ""
+        self.loss: AckedLoss | None = None
         self._standstill: list[str] = []
         self._down: list[BrokerId] = []
+
+    def capture_loss(self) -> None:
+        """Store the first acknowledged record that is lost. Call this before the cluster closes."""
+        if self.recorder is not None:
+            self.loss = first_acked_loss(self.simulation)
 
     def capture_cluster_state(self) -> None:
         """Store the state of the cluster. Call this before the simulated machines stop."""
         simulation = self.simulation
         self._application_problems = self._applications.describe_problems()
+        if not brokers_of(simulation.cluster).is_closed:
+            self.capture_loss()
         self._standstill = simulation.standstill()
         self._down = [broker.id for broker in simulation.brokers if broker.trouble is not None]
         try:
@@ -95,11 +106,11 @@ class FailedRun:
 
     def _describe_events_before_scenario_error(self, error: BaseException) -> list[str]:
         """Return the story of a lost record, or of the cluster if no record was lost."""
-        steps = () if self.recorder is None else self.recorder.steps
-        lost = None if isinstance(error, (SimError, TimeoutError)) else find_ack_of_lost_record(steps)
-        if lost is not None:
-            text = f"{lost.partition}@{lost.start} was acknowledged (acks={lost.text}), and is gone"
-            return self._describe_events_about(Subject(lost.partition, lost.start), [text])
+        loss = None if isinstance(error, (SimError, TimeoutError)) else self.loss
+        if loss is not None:
+            offset = loss.record.offset
+            text = f"{loss.partition}@{offset} was acknowledged (acks={loss.acks}), and is gone"
+            return self._describe_events_about(Subject(loss.partition, offset), [str(loss.event), text])
         is_explained = any(line in str(error) for line in self._standstill)
         return self._describe_events_about(Subject(), [] if is_explained else self._reasons_for_no_progress())
 
@@ -134,7 +145,9 @@ class FailedRun:
                 return
 
     def _record_values_at(self, partition: TopicPartition, offset: Offset) -> Iterator[bytes]:
-        """Yield the values at an offset: first acknowledged ones, then those in broker logs."""
+        """Yield the values at an offset: a lost one, acknowledged ones, and then those in broker logs."""
+        if self.loss is not None and (self.loss.partition, self.loss.record.offset) == (partition, offset):
+            yield self.loss.record.value or b""
         for record in self.simulation.acked(partition.topic, acks=1):
             if (record.partition, record.offset) == (partition.partition, offset):
                 yield record.value or b""

@@ -136,6 +136,8 @@ class Result:
         if isinstance(self.error, Violation) and self.error.subject.offset >= 0:
             subject = self.error.subject
             record = None if subject.partition is None else (subject.partition, subject.offset)
+        elif self._run is not None and (loss := self._run.loss) is not None:
+            record = loss.partition, loss.record.offset
         return render_run_as_html(self.recorder.steps, heading, text=self.sentence, record=record)
 
     @property
@@ -257,7 +259,7 @@ def run(
         applications = ApplicationWatch(simulation)
         runs.append(FailedRun(simulation, _create_recorder(simulation) if keep_trace else None, applications))
         await _start_cluster(simulation, topics or {}, replication_factor)
-        return await _run_and_shut_down(scenario, simulation, applications)
+        return await _run_and_shut_down(scenario, runs[0], applications)
 
     with _planted_bug_context(mutate):
         return _simulate_to_result(main, seed=seed, keep_trace=keep_trace, time_limit_s=time_limit_s)
@@ -275,10 +277,12 @@ def _simulate_to_result(main: Callable[[list[FailedRun]], Coroutine[Any, Any, An
     return Result(outcome, made[0].simulation, made[0]) if made else Result(outcome, None)
 
 
-async def _run_and_shut_down(scenario: Scenario, simulation: Simulation, applications: ApplicationWatch) -> Any:
+async def _run_and_shut_down(scenario: Scenario, run: FailedRun, applications: ApplicationWatch) -> Any:
     """Return the value of the scenario, after the simulation has ended."""
+    simulation = run.simulation
     value = await _call_scenario(scenario, simulation)
     applications.announce_doubts()  # before the end of the cluster, which any application may die of
+    run.capture_loss()  # for the picture
     await simulation.end()
     return value
 

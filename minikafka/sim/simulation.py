@@ -474,6 +474,14 @@ class Simulation:
         """
         return self._read_cached((topic, isolation), lambda: self.cluster.records(topic, isolation=isolation))
 
+    def lost_records(self, topic: str) -> list[Record]:
+        """Return the acknowledged records that a topic has lost; see `AsyncCluster.lost_records`.
+
+        Args:
+            topic: name of the topic.
+        """
+        return self.cluster.lost_records(topic)
+
     def _read_cached(self, key: object, read: Callable[[], list[Record]]) -> list[Record]:
         """Return the result of `read`. It is cached for the duration of one call of `check`."""
         if self._found is None:

@@ -46,6 +46,7 @@ from minikafka.check.simulated.result_topics import CONTROLLED_CLUSTER, create_t
 from minikafka.check.simulated.vanished_results import find_loss_causes, merge_broker_steps
 from minikafka.cluster.internals import brokers_of
 from minikafka.core.base.errors import ErrorCode
+from minikafka.core.base.events import RecordsLost
 from minikafka.core.base.placeholders import address_placeholder_values, expand_placeholders
 from minikafka.core.wire.versions import ApiKey
 from minikafka.harness.registry_client import RegistryClient
@@ -279,6 +280,7 @@ class _SimulatedApplicationRun:
         self._decoder = ResultDecoder()
         self._recorder = StepRecorder(lambda: 0.0, setup.input.topics, usage=KafkaUsage(client="aiokafka"))
         self._brokers: ClusterRecorder | None = None
+        self._losses: list[RecordsLost] = []
         self._faults: ApplicationFaults | None = None
         self._calls: ClientCallInterceptor
         self._feed: ApplicationFeed
@@ -338,6 +340,7 @@ class _SimulatedApplicationRun:
         await simulation.wait_until(lambda: self._are_results_readable(simulation), QUIET_S)
         results = await self._read_results() if calm is None else calm
         run = await self._observe(simulation, host, results)
+        self._losses = [loss.event for loss in brokers_of(simulation.cluster).losses.report().losses]
         run.before = before
         run.owners = owners
         run.unseen = self._calls.sends_with_unchecked_errors()
@@ -599,7 +602,7 @@ class _SimulatedApplicationRun:
             in_sync_min = {
                 name: int(settings.get("min.insync.replicas", 2)) for name, settings in self._topic_settings.items()
             }
-            vanished = find_loss_causes(run, self._brokers.steps, in_sync_min)
+            vanished = find_loss_causes(run, self._brokers.steps, self._losses, in_sync_min)
             steps = merge_broker_steps(run, self._brokers.steps)
             run = replace(run, steps=steps, vanished=vanished)
         faults = [] if self._faults is None else self._faults.caused

@@ -6,6 +6,7 @@ from collections.abc import Iterator, Mapping, Sequence
 
 from minikafka.check.anomaly_cause import AnomalyCause
 from minikafka.check.observation.application_run import ApplicationRun, Position, RunStep
+from minikafka.core.base.events import RecordsLost
 from minikafka.core.base.ids import TopicPartition
 from minikafka.sim.stories.cluster_recorder import ClusterStep
 
@@ -21,15 +22,19 @@ def merge_broker_steps(run: ApplicationRun, cluster_steps: Sequence[ClusterStep]
 
 
 def find_loss_causes(
-    run: ApplicationRun, cluster_steps: Sequence[ClusterStep], in_sync_min: Mapping[str, int]
+    run: ApplicationRun,
+    cluster_steps: Sequence[ClusterStep],
+    losses: Sequence[RecordsLost],
+    in_sync_min: Mapping[str, int],
 ) -> dict[str, AnomalyCause]:
     """Return why brokers lost the acknowledged results of records, by the records' names.
 
     Args:
+        losses: what the cluster has lost.
         in_sync_min: `min.insync.replicas` by topic, if it is not 2.
     """
     return {
-        record: _classify_loss(position, step.at_s, cluster_steps, in_sync_min.get(position.topic, 2))
+        record: _classify_loss(position, step.at_s, cluster_steps, losses, in_sync_min.get(position.topic, 2))
         for step, position in _find_lost_acknowledged_results(run)
         for record in step.records
     }
@@ -47,9 +52,13 @@ def _find_lost_acknowledged_results(run: ApplicationRun) -> Iterator[tuple[RunSt
 
 
 def _classify_loss(
-    position: Position, at_s: float, cluster_steps: Sequence[ClusterStep], in_sync_min: int
+    position: Position,
+    at_s: float,
+    cluster_steps: Sequence[ClusterStep],
+    losses: Sequence[RecordsLost],
+    in_sync_min: int,
 ) -> AnomalyCause:
-    """Return why brokers lost a result that was acknowledged at a time."""
+    """Return the check's name for the loss of a result that was acknowledged at a time."""
     partition = TopicPartition(position.topic, position.partition)
     steps = [step for step in cluster_steps if step.partition == partition]
     acknowledged = (
@@ -57,20 +66,18 @@ def _classify_loss(
         for step in steps
         if step.kind == "acknowledged" and step.at_s <= at_s and step.concerns_offset(position.offset)
     )
-    if next(acknowledged, "") != "all":
+    reasons = {
+        loss.reason
+        for loss in losses
+        if (loss.topic, loss.partition) == partition and loss.start_offset <= position.offset < loss.end_offset
+    }
+    if next(acknowledged, "") != "all" or reasons <= {"failover"}:
         return AnomalyCause.RESULT_VANISHED
-    elections = [step for step in steps if step.kind == "elected" and step.broker >= 0]
     if max(len(step.isr) for step in steps) == 1:
         return AnomalyCause.ONE_REPLICA
-    leader = next((step.broker for step in reversed(elections) if step.at_s <= at_s), -1)
-    follower = next((step for step in elections if step.at_s > at_s), None)
-    # With `min.insync.replicas=1`, no better leader is left than the broker that lost the
-    # result.
-    if follower is None or not follower.unclean:
-        return AnomalyCause.ONE_IN_SYNC
-    if follower.broker == leader and in_sync_min == 1:
-        return AnomalyCause.ONE_IN_SYNC
-    return AnomalyCause.UNCLEAN_ELECTION
+    # With `min.insync.replicas=1`, no better leader is left than the broker that lost the result.
+    is_only_choice = "stale_leader" not in reasons and in_sync_min == 1
+    return AnomalyCause.ONE_IN_SYNC if is_only_choice else AnomalyCause.UNCLEAN_ELECTION
 
 
 def _describe_leader_failover(

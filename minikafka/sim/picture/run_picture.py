@@ -12,7 +12,7 @@ from typing import Any
 from minikafka.core.base.ids import CLUSTER_METADATA_TOPIC, TopicPartition
 from minikafka.sim.engine.trace import escape_unprintable
 from minikafka.sim.stories.cluster_recorder import ClusterStep
-from minikafka.sim.stories.story import describe_step, find_ack_of_lost_record
+from minikafka.sim.stories.story import describe_step
 
 STEPS_MAX = 200_000
 """The most steps on a page; older steps are left out. Browsers open larger pages slowly."""
@@ -27,7 +27,7 @@ def render_run_as_html(
         steps: the steps from a `ClusterRecorder`.
         title: the heading.
         text: a description of the run, e.g. the violation.
-        record: the record to show first; by default one that was lost, or the last one.
+        record: the record to show first; by default one that was replaced, or the last one.
     """
     shown = [step for step in steps if not _is_redundant_leader_step(step)][-STEPS_MAX:]
     kinds = sorted({step.kind for step in shown})
@@ -85,10 +85,10 @@ def _is_redundant_leader_step(step: ClusterStep) -> bool:
 
 
 def _pick_record_to_show(steps: Sequence[ClusterStep]) -> tuple[TopicPartition, int] | None:
-    """Return an acknowledged record that was lost, or else the last one that a client wrote."""
-    chosen_step = find_ack_of_lost_record(steps)
+    """Return the first offset that was used again, or else the last record that a client wrote."""
+    chosen_step = None
     acknowledged: dict[TopicPartition | None, int] = {}
-    for step in () if chosen_step is not None else steps:
+    for step in steps:
         if step.partition is None or step.partition.topic.startswith("__"):
             continue
         if step.kind == "acknowledged":

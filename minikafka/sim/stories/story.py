@@ -53,22 +53,6 @@ def describe_relevant_steps(
     return format_timestamped_lines(_describe_steps(chosen, record, one_record=subject.offset >= 0), last)
 
 
-def find_ack_of_lost_record(steps: Sequence[ClusterStep]) -> ClusterStep | None:
-    """Return the acknowledgement of the first record that was lost later, or None.
-
-    Its `start` is the offset of the record. With acks=1 such a loss is permitted.
-    """
-    acknowledged: dict[TopicPartition | None, list[ClusterStep]] = {}
-    for step in steps:
-        if step.kind == "acknowledged":
-            acknowledged.setdefault(step.partition, []).append(step)
-        elif step.kind == "truncated" and step.text:
-            for known in acknowledged.get(step.partition, ()):
-                if known.end > step.start:
-                    return known._replace(start=max(known.start, step.start))
-    return None
-
-
 # --- which steps matter ------------------------------------------------------------------------
 
 
