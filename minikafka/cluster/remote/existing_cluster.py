@@ -429,6 +429,7 @@ class ExistingCluster:
         with suppress(KafkaError, ConnectionLost):  # the wait retries or reports it
             self._catch_up(topics or sorted({partition.topic for partition in self.group(name).offsets}))
         self._wait(condition, timeout)
+        announce_doubt("wait_consumed", condition.doubt_about_commits())
 
     def wait_for_records(
         self, topic: str, count: int, timeout: float | None = None, *, where: Callable[[Record], object] | None = None

@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, NamedTuple
 from minikafka.cluster.polling import Unfinished
 from minikafka.cluster.waits.conditions import format_truncated_list
 from minikafka.core.base.ids import Offset, TopicPartition
+from minikafka.core.base.words import format_count
 
 if TYPE_CHECKING:
     from minikafka.cluster.waits.group_view import Group, GroupOffset
@@ -57,6 +58,7 @@ class Consumption:
             raise ValueError(f"topics must name at least one topic, or be None for all of the group, not {topics!r}")
         self.doubt: str | None = None
         self._left_out: dict[TopicPartition, bool] = {}
+        self._offsets: Mapping[TopicPartition, GroupOffset] = {}
         self._read_work = read_work
         # A finder continues one search in each partition.
         self._finder = new_finder()
@@ -68,6 +70,7 @@ class Consumption:
         """Return None if the wait is over, or else what is missing."""
         work = self._read_work(self._name, self._topics)
         group, name = work.group, self._name
+        self._offsets = group.offsets
         if group.kind == "share":
             raise ValueError(f"{name!r} is a share group, which commits no offsets")
         if group.state == "Dead" and not group.committed:
@@ -92,6 +95,21 @@ class Consumption:
         return (
             f"it left out {format_truncated_list(names)}, which a consumer of the group {self._name!r} has read "
             "without ever committing. Pass the service's topics, or give your test's consumer another group.id."
+        )
+
+    def doubt_about_commits(self) -> str | None:
+        """Return a warning if the last check has found a committed offset beyond the end of its log."""
+        beyond = [
+            f"offset {offset.committed} in {partition}, which ends at offset {offset.high_watermark}"
+            for partition, offset in self._offsets.items()
+            if offset.high_watermark is not None and (offset.committed or 0) > offset.high_watermark
+        ]
+        if not beyond:
+            return None
+        others = f" (and likewise in {format_count(len(beyond) - 1, 'more partition')})" if len(beyond) > 1 else ""
+        return (
+            f"the group {self._name!r} has committed {beyond[0]}{others}, so it may not have read the last records "
+            "there. If the log has lost its end, new records have reused offsets that the group had committed."
         )
 
     def _look_for_skipped_records(self, work: GroupWork) -> Unfinished | None:

@@ -11,8 +11,14 @@ from minikafka.cluster.polling import lines_or_error
 from minikafka.cluster.waits.client_report import ClientReport
 from minikafka.cluster.waits.group_starts import describe_group_starts, describe_unjoined_groups, find_group_starts
 from minikafka.cluster.waits.known_clients import KnownClients
+from minikafka.cluster.waits.likely_causes import (
+    describe_expiries,
+    describe_failed_logins,
+    describe_losses,
+    describe_short_isrs,
+)
 from minikafka.cluster.waits.summary import EVENTS_HEADING, Cause, truncate_lines
-from minikafka.core.base.events import Event, LeaderChanged, PartitionAdded, RaceLost, RebalanceStarted
+from minikafka.core.base.events import Event, LeaderChanged, PartitionAdded, RaceLost, RebalanceStarted, RecordsLost
 from minikafka.core.base.words import escape_control_characters, format_count
 from minikafka.core.metadata.names import is_internal_topic
 
@@ -20,16 +26,21 @@ LINES_MAX = 20
 
 _CLIENTS_MAX = 9
 _GROUP_STARTS_MAX = 4
+_EVENTS_MIN = 3
 _EVENTS_MAX = 13
 _START_REASONS = ("start", "registered", "unfenced")
 
 
 def explain_activity(brokers: Brokers, clients: KnownClients) -> list[str]:
-    """Return at most `LINES_MAX` lines about clients, groups and events."""
-    if brokers.view.commits.newest_image() is None:
+    """Return at most `LINES_MAX` lines about likely causes, clients, groups and events."""
+    image = brokers.view.commits.newest_image()
+    if image is None:
         return []
-    lines = lines_or_error("clients", lambda: _describe_clients(brokers, clients))
+    lines = lines_or_error("lost records", lambda: describe_losses(brokers.losses))
+    lines += describe_short_isrs(image) if brokers.nodes else []
+    lines += lines_or_error("clients", lambda: _describe_clients(brokers, clients))
     lines += _describe_races(brokers.events)
+    lines = truncate_lines(lines, LINES_MAX - _EVENTS_MIN)
     lines += lines_or_error(
         EVENTS_HEADING, lambda: _format_latest_events(brokers.events, min(_EVENTS_MAX, LINES_MAX - len(lines)))
     )
@@ -56,7 +67,13 @@ def _describe_clients(brokers: Brokers, clients: KnownClients) -> list[str]:
     if brokers.traffic.journal.is_complete:
         about_groups += describe_unjoined_groups(connections, {group for group, _ in members})
     about_clients = ClientReport(clients.clients, starts, members, removals).lines(_CLIENTS_MAX)
-    return [*about_clients, *truncate_lines(about_groups, _GROUP_STARTS_MAX)]
+    expiries = describe_expiries(tuple(brokers.events.events), starts, connections)
+    return [
+        *describe_failed_logins(connections),
+        *expiries,
+        *about_clients,
+        *truncate_lines(about_groups, _GROUP_STARTS_MAX),
+    ]
 
 
 def _describe_races(history: EventHistory) -> list[str]:
@@ -80,5 +97,6 @@ def _format_latest_events(history: EventHistory, lines_max: int) -> list[str]:
 def _may_explain_failure(event: Event) -> bool:
     if event.topic is not None and is_internal_topic(event.topic):
         is_offline = isinstance(event, LeaderChanged) and None in (event.leader, event.previous)
-        return is_offline or event.kind == "truncation"
-    return not isinstance(event, PartitionAdded | RaceLost)
+        return is_offline or event.kind in ("truncation", "loss")
+    # Races and the current losses have lines of their own.
+    return event.reason == "returned" or not isinstance(event, PartitionAdded | RaceLost | RecordsLost)

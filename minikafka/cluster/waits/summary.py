@@ -1,6 +1,6 @@
 """The topics and groups of a test as a few lines of text, for messages about failures.
 
-Internal topics appear only if one of their partitions has no leader or too few replicas in sync.
+Internal topics appear only if one of their partitions has no leader.
 """
 
 from __future__ import annotations
@@ -160,18 +160,9 @@ def describe_assignment(member: GroupMember) -> str:
 
 
 def _format_internal_topic(topic: TopicState) -> list[str]:
-    """Return one line for an internal topic whose requests may fail."""
+    """Return one line for an internal topic with partitions that have no leader."""
     leaderless = sum(state.leader is None for state in topic.partitions)
-    needed = int(topic.config.get("min.insync.replicas", 1))
-    short = sum(len(state.isr) < needed for state in topic.partitions if state.leader is not None)
-    problems = []
-    if leaderless:
-        problems.append(f"{leaderless} without a leader")
-    if short:
-        problems.append(f"{short} with fewer than {needed} replicas in sync")
-    if not problems:
-        return []
-    return [f"{topic.name}: {len(topic.partitions)} partitions, {', '.join(problems)}"]
+    return [f"{topic.name}: {len(topic.partitions)} partitions, {leaderless} without a leader"] if leaderless else []
 
 
 class SummarySource(Protocol):

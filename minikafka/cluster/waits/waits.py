@@ -92,7 +92,8 @@ class Waits:
         """Return the topics, groups, clients and latest events as text, in a few lines.
 
         Lines that name a likely cause of a failure come first: a call that has blocked the brokers'
-        event loop, a member that holds up its group, a failed request, or skipped records. Internal
+        event loop, a member that holds up its group, lost records, an ISR below `min.insync.replicas`,
+        a failed login or request, expired offsets, or skipped records. Internal
         topics are included if they have a problem. Failed waits show this text.
 
         Each line about a client says whether it is still connected. Clients with the same
@@ -212,7 +213,8 @@ class Waits:
         If the group seems to have skipped the remaining records, by `auto.offset.reset` or a seek, the wait
         returns with a doubt that names them: a warning in the log and in pytest's closing summary. That
         happens when the consumer has closed or has kept its position for a second, unless the partition's
-        offset has been committed or reset since the consumer began to read.
+        offset has been committed or reset since the consumer began to read. It also returns with a doubt if
+        a committed offset lies beyond the end of its log, as it can after a loss of records.
 
         A group reads the topics in which it has an offset, and those that its members subscribe to. The
         topics of a member that has left or died still count, unless a later member subscribes to at least
@@ -245,6 +247,7 @@ class Waits:
             condition, lambda _: condition.doubt_about_other_readers(only_connected=True), timeout, doubt_s=math.inf
         )
         announce_doubt("wait_consumed", condition.doubt)
+        announce_doubt("wait_consumed", condition.doubt_about_commits())
         announce_doubt("wait_consumed", condition.doubt_about_other_readers())
         await self.catch_up.wait_for_leaders(OFFSETS_TOPIC)
 

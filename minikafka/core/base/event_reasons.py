@@ -34,6 +34,7 @@ RebalanceReason: TypeAlias = Literal[
     "join", "leave", "session_timeout", "rebalance_timeout", "subscription", "topics", "rejoin", "coordinator"
 ]
 TransactionReason: TypeAlias = Literal["timeout", "fenced"]
+ExpiryReason: TypeAlias = Literal["offsets", "transactional_id"]
 RaceReason: TypeAlias = Literal["metadata", "replication", "transaction", "coordinator"]
 
 REASONS: dict[str, tuple[str, ...]] = {
@@ -49,6 +50,7 @@ REASONS: dict[str, tuple[str, ...]] = {
     "producer": get_args(ProducerReason),
     "rebalance": get_args(RebalanceReason),
     "transaction": get_args(TransactionReason),
+    "expiry": get_args(ExpiryReason),
     "race": get_args(RaceReason),
 }
 """The reasons of each kind, without the kinds of injected faults."""
@@ -205,6 +207,15 @@ def describe_abort_cause(reason: TransactionReason, timeout_ms: int) -> str:
             return f"it was open for more than {_seconds(timeout_ms)}"
         case "fenced":
             return "a producer initialized its transactional id again"
+
+
+def describe_expiry(reason: ExpiryReason) -> str:
+    """Return that something has expired, with the config that sets its lifetime."""
+    match reason:
+        case "offsets":
+            return "expired after offsets.retention.minutes"
+        case "transactional_id":
+            return "expired after transactional.id.expiration.ms"
 
 
 def describe_cure(reason: RaceReason) -> str:

@@ -13,8 +13,14 @@ from typing import ClassVar
 from msgspec import Struct
 
 from minikafka.core.base import event_reasons as reasons
-from minikafka.core.base.ids import BrokerId, LeaderEpoch, Offset, ProducerId
-from minikafka.core.base.words import escape_control_characters, format_count, format_list, format_member
+from minikafka.core.base.ids import BrokerId, LeaderEpoch, Offset, ProducerId, TopicPartition
+from minikafka.core.base.words import (
+    escape_control_characters,
+    format_count,
+    format_list,
+    format_member,
+    format_offsets,
+)
 
 
 class Event(Struct, frozen=True, kw_only=True):
@@ -334,12 +340,12 @@ class LogTruncated(PartitionEvent, frozen=True, kw_only=True):
 
     def detail(self) -> str:
         """Return the lost offsets, and which of them were committed."""
-        text = self._describe_loss(_offsets(self.start_offset, self.end_offset))
+        text = self._describe_loss(format_offsets(self.start_offset, self.end_offset))
         committed_end = self.start_offset + self.committed_count
         if committed_end == self.end_offset:
             return f"{text}, which had been committed"
         if self.committed_count:
-            return f"{text}; {_offsets(self.start_offset, committed_end)} had been committed"
+            return f"{text}; {format_offsets(self.start_offset, committed_end)} had been committed"
         return text if self.reason == "disk" else f"{text}, which the leader does not have"
 
     def summary(self) -> str:
@@ -378,7 +384,7 @@ class RecordsLost(PartitionEvent, frozen=True, kw_only=True):
 
     def detail(self) -> str:
         """Return the number of records, their offsets, the cause and the setting."""
-        offsets = _offsets(self.start_offset, self.end_offset)
+        offsets = format_offsets(self.start_offset, self.end_offset)
         return self._describe_loss(f"{format_count(self.count, 'record')} at {offsets}", self.count)
 
     def summary(self) -> str:
@@ -416,6 +422,7 @@ class WriteNotStored(PartitionEvent, frozen=True, kw_only=True):
 
 # --- coordinators ----------------------------------------------------------------------------
 
+_NAMED_MAX = 3
 _REBALANCES_AFTER_FAILURES = ("session_timeout", "rebalance_timeout", "coordinator")
 
 
@@ -460,6 +467,36 @@ class TransactionAborted(Event, frozen=True, kw_only=True):
         return f"transaction {self.transactional_id} of producer {self.producer_id} was aborted: {cause}"
 
 
+class OffsetsExpired(Event, frozen=True, kw_only=True):
+    """The coordinator `broker` deleted committed offsets that `group` had not used for too long.
+
+    Attributes:
+        partitions: the partitions in which the group has no committed offset any more.
+    """
+
+    _kind = "expiry"
+    reason: reasons.ExpiryReason
+    partitions: tuple[TopicPartition, ...]
+
+    def _describe(self) -> str:
+        count = len(self.partitions)
+        places = format_list(self.partitions) if count <= _NAMED_MAX else format_count(count, "partition")
+        return f"the committed offsets of group {self.group} in {places} {reasons.describe_expiry(self.reason)}"
+
+
+class TransactionalIdExpired(Event, frozen=True, kw_only=True):
+    """The coordinator `broker` deleted a transactional id that had no transaction for too long."""
+
+    _kind = "expiry"
+    reason: reasons.ExpiryReason
+    transactional_id: str
+    producer_id: ProducerId
+
+    def _describe(self) -> str:
+        owner = f"the transactional id {self.transactional_id} of producer {self.producer_id}"
+        return f"{owner} {reasons.describe_expiry(self.reason)}"
+
+
 class RaceLost(Event, frozen=True, kw_only=True):
     """A client saw a former state, as it can on Kafka without any fault. `broker` sent the response.
 
@@ -490,7 +527,3 @@ def _ids(brokers: Iterable[BrokerId]) -> str:
 def _brokers(ids: tuple[BrokerId, ...], conjunction: str = "and") -> str:
     noun = "brokers" if len(ids) > 1 and conjunction == "and" else "broker"
     return f"{noun} {format_list(ids, conjunction)}"
-
-
-def _offsets(start: Offset, end: Offset) -> str:
-    return f"offset {start}" if end - start == 1 else f"offsets {start} to {end - 1}"

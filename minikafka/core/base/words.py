@@ -22,6 +22,11 @@ def format_list(items: Iterable[object], conjunction: str = "and") -> str:
     return f"{', '.join(others)} {conjunction} {last}" if others else last
 
 
+def format_offsets(start: int, end: int) -> str:
+    """Return a range whose end is exclusive: `offset 4`, `offsets 4 to 6`."""
+    return f"offset {start}" if end - start == 1 else f"offsets {start} to {end - 1}"
+
+
 def short_member_id(member_id: str) -> str:
     """Return the start of the random part of a member id.
 

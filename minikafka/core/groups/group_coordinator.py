@@ -22,6 +22,7 @@ from msgspec.structs import replace
 from minikafka.core.base.decisions import NOTHING, Decision, Moment
 from minikafka.core.base.deferred import Deferred
 from minikafka.core.base.errors import BrokerBug, ErrorCode
+from minikafka.core.base.events import OffsetsExpired
 from minikafka.core.base.ids import ProducerId, TopicId, TopicPartition
 from minikafka.core.base.seeds import Seeds
 from minikafka.core.groups import committed_offsets
@@ -511,6 +512,7 @@ class GroupCoordinator:
         self._schedule_cleanup(now)
         table = self._table
         records: list[GroupRecord] = []
+        events: list[OffsetsExpired] = []
         groups: tuple[ClassicGroup | ConsumerGroup | StreamsGroup, ...] = (
             *table.groups.values(),
             *table.consumers.values(),
@@ -519,9 +521,12 @@ class GroupCoordinator:
         for group in groups:
             gone, empty = committed_offsets.expired_offset_tombstones(table, self._written, group, now)
             records += gone
+            if gone:
+                partitions = tuple(TopicPartition(offset.topic, offset.partition) for offset in gone)
+                events.append(OffsetsExpired(reason="offsets", group=group.group_id, partitions=partitions))
             if empty and _is_group_empty(table, group.group_id):
                 records += _group_tombstones(table, group.group_id)
-        return Decision(tuple(records), None)
+        return Decision(tuple(records), None, events=tuple(events))
 
     def check_invariants(self) -> None:
         """Assert the invariants that hold between two commands."""

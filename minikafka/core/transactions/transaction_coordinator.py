@@ -26,7 +26,7 @@ from msgspec.structs import replace
 from minikafka.core.base.decisions import Decision, Moment
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.event_reasons import TransactionReason
-from minikafka.core.base.events import TransactionAborted
+from minikafka.core.base.events import TransactionAborted, TransactionalIdExpired
 from minikafka.core.base.ids import ProducerId, TopicPartition
 from minikafka.core.transactions.ending import end_transaction
 from minikafka.core.transactions.initializing import check_init_request, init_producer_id
@@ -390,7 +390,13 @@ class TransactionCoordinator:
         batch = tuple(expired[:_EXPIRED_MAX])
         self._pending.update(dict.fromkeys(batch))
         records = tuple(TransactionRecord(transactional_id, None) for transactional_id in batch)
-        return Decision(records, None, partial(self._clear_pending_transitions, batch), replays=True)
+        events = tuple(
+            TransactionalIdExpired(
+                reason="transactional_id", transactional_id=name, producer_id=self._known[name].producer_id
+            )
+            for name in batch
+        )
+        return Decision(records, None, partial(self._clear_pending_transitions, batch), replays=True, events=events)
 
 
 def _check_transactional_id(transactional_id: str) -> None:
