@@ -175,7 +175,7 @@ Mutate = Annotated[
 COMMANDS_BY_JOB = {
     "Commands for daily work": (
         "up", "down", "ps", "logs", "run", "status", "top", "wait",
-        "topics", "groups", "produce", "consume",
+        "topics", "groups", "produce", "consume", "lost",
     ),
     "Test an application or a setting": ("check", "matrix", "bench"),
     "Work with a single broker and its files": ("broker", "recover"),
@@ -332,6 +332,40 @@ def show_cluster_status(http: HttpUrl = None, timeout: TimeoutSeconds = HTTP_SEC
     from minikafka.cli.control import running_cluster
 
     return running_cluster.print_cluster_status(http, timeout)
+
+
+@app.command("lost")
+def show_lost_records(
+    topic: Annotated[str | None, typer.Argument(metavar="[TOPIC]", help="The default is all topics.")] = None,
+    form: Annotated[
+        str,
+        typer.Option(
+            "--format",
+            "-f",
+            metavar="text|json",
+            help="'json' prints the records as `produce` reads them, and exits with 0.",
+        ),
+    ] = "text",
+    http: HttpUrl = None,
+    servers: Annotated[
+        str | None,
+        typer.Option(
+            "--bootstrap-servers",
+            "--bootstrap-server",
+            "-b",
+            metavar="HOST:PORT,...",
+            help="Find the cluster by its brokers.",
+        ),
+    ] = None,
+    timeout: TimeoutSeconds = HTTP_SECONDS,
+) -> int:
+    """Show which acknowledged records are lost, and why.
+
+    The exit code is 1 if there are any.
+    """
+    from minikafka.cli.control.lost_command import print_losses
+
+    return print_losses(topic, form, http, servers, timeout)
 
 
 @app.command("top")

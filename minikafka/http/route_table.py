@@ -9,6 +9,7 @@ from minikafka.core.base.errors import ErrorCode
 from minikafka.http import actions, admin_routes, fault_routes, partition_records, settings_routes, structs, views
 from minikafka.http.broker_fault_routes import FAULT_ROUTES, list_injectable_broker_faults
 from minikafka.http.feed import EventListener
+from minikafka.http.loss_routes import LossesBody, LossesQuery, get_losses
 from minikafka.http.openapi import describe_api
 from minikafka.http.record_search import search_records
 from minikafka.http.replica_routes import get_replica_record, get_replicas
@@ -49,6 +50,8 @@ _READING = (
     Route("GET", f"{_REPLICAS}/{{broker}}/record", "replica_record",
           "Show a record of one replica, even if it is not committed.",
           get_replica_record, ReplicaRecordBody, query=ReplicaRecordQuery, errors=(404,)),
+    Route("GET", "/v1/losses", "losses", "List the acknowledged records that are lost, and why.",
+          get_losses, LossesBody, query=LossesQuery, errors=(404,)),
     Route("GET", "/v1/groups", "groups", "List all groups with members, offsets and lag.",
           views.get_groups, structs.GroupsBody),
     Route("GET", "/v1/transactions", "transactions", "List transactional ids with their state.",
@@ -60,7 +63,7 @@ _READING = (
     Route("GET", "/v1/events", "events", "Receive changes as server-sent events. The first is "
           "hello, with the current state; then leader, isr, replicas, watermark or offsets, "
           "broker, controller, quorum, topic_created, topic_deleted, partition, heal, fault, "
-          "injection, truncation, producer, rebalance, transaction and race.",
+          "injection, truncation, loss, producer, rebalance, transaction, expiry and race.",
           get_events, kind="events", query=structs.EventsQuery),
     Route("GET", "/v1/openapi.json", "openapi", "Get this OpenAPI document.", get_openapi),
     Route("GET", "/metrics", "metrics", "Get metrics for Prometheus.", views.get_metrics,

@@ -9,7 +9,7 @@ from dataclasses import dataclass
 from typing import Any
 from urllib.parse import quote
 
-from minikafka.cli.discovery.api_client import ApiClient
+from minikafka.cli.discovery.api_client import ApiClient, RouteUnknown
 from minikafka.cli.discovery.cluster_lookup import find_cluster_http_api
 from minikafka.cli.discovery.known_clusters import Effect
 from minikafka.cli.terminal.failures import ClusterUnreachable
@@ -110,6 +110,7 @@ def print_cluster_status(url: str | None, timeout_s: float) -> int:
     """Show the cluster, its brokers, partitions and groups."""
     with closing(find_cluster_http_api("minikafka status", url, timeout_s)) as api:
         now = fetch_cluster_snapshot(api, internal=True)
+        losses = _fetch_losses(api)
     cluster = now.cluster
     controller = "none" if cluster["controller"] is None else str(cluster["controller"])
     servers = cluster["bootstrap_servers"]
@@ -130,6 +131,7 @@ def print_cluster_status(url: str | None, timeout_s: float) -> int:
         _BROKER_COLUMNS: list(map(_broker_row, now.brokers)),
         ("controller", "state"): [(str(node["id"]), _mark_state(node)) for node in cluster.get("controllers", ())],
         ("partition", "leader", "epoch", "replicas", "isr", "high_watermark"): shown,
+        ("lost", "records", "offsets", "reason"): list(map(_loss_row, losses)),
         ("group", "type", "state", "lag"): list(map(_group_row, now.groups)),
     }
     for columns, rows in tables.items():
@@ -140,11 +142,20 @@ def print_cluster_status(url: str | None, timeout_s: float) -> int:
         show_lines([f"console url={api.url}/"])
     elif hidden := len(partitions) - len(shown):
         show_text(f"\nTo see {format_count(hidden, 'internal partition')} too, run: minikafka top --once --internal")
+    if losses and is_stdout_terminal():
+        show_text("\nTo see the lost records and their causes, run: minikafka lost")
     if problem := cluster.get("quorum_problem"):
         print_to_stderr(Harm(f"minikafka status: {problem}"))
     if any(None in map(high_watermark, topic["partitions"]) for topic in now.topics if topic["name"] == _OFFSETS_TOPIC):
         print_to_stderr("minikafka status: a coordinator is down, so groups may be missing")
     return 0
+
+
+def _fetch_losses(api: ApiClient) -> Sequence[Mapping[str, Any]]:
+    try:
+        return list(api.get("/v1/losses?limit=0")["losses"])
+    except RouteUnknown:
+        return []
 
 
 def inject_fault_over_http(
@@ -247,6 +258,12 @@ def _partition_row(topic: Mapping[str, Any], partition: Mapping[str, Any]) -> Se
         harm_if(len(partition["isr"]) < len(partition["replicas"]), join_numbers(partition["isr"])),
         "-" if watermark is None else str(watermark),
     )
+
+
+def _loss_row(loss: Mapping[str, Any]) -> Sequence[str]:
+    first, last = loss["start_offset"], loss["end_offset"] - 1
+    offsets = str(first) if first == last else f"{first}-{last}"
+    return f"{loss['topic']}-{loss['partition']}", Harm(loss["count"]), offsets, loss["reason"]
 
 
 def _group_row(group: Mapping[str, Any]) -> Sequence[str]:

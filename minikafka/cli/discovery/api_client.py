@@ -15,6 +15,10 @@ from minikafka.cli.terminal.failures import ClusterUnreachable, CommandFailed, U
 _ANSWER_BYTES_MAX = 256 << 20
 
 
+class RouteUnknown(CommandFailed):
+    """The cluster runs an earlier release, which lacks the route."""
+
+
 class ApiClient:
     """One connection to the HTTP API.
 
@@ -96,4 +100,5 @@ def _error_from_response(command: str, status: int, value: Any) -> CommandFailed
     if error.get("name") == "DUPLICATE_BROKER_REGISTRATION":
         # The API has released this name for "the broker is running", where it explains nothing.
         return CommandFailed(command, f"{error.get('message')}; stop it first")
-    return CommandFailed(command, f"{error.get('name')}: {error.get('message')}")
+    failure = RouteUnknown if "there is no such path" in str(error.get("message")) else CommandFailed
+    return failure(command, f"{error.get('name')}: {error.get('message')}")

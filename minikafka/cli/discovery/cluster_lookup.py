@@ -126,13 +126,20 @@ def find_cluster_addresses(
 
 
 def find_cluster_http_api(
-    command: str, url: str | None, timeout_s: float, *, start_s: float | None = None, effect: Effect = "reads"
+    command: str,
+    url: str | None,
+    timeout_s: float,
+    *,
+    start_s: float | None = None,
+    effect: Effect = "reads",
+    servers: str | None = None,
 ) -> ApiClient:
     """Return a client of the cluster's HTTP API.
 
     Args:
         url: the URL from the option or its variable.
         start_s: how long to wait for a project's cluster that is starting; None is `timeout_s`.
+        servers: the brokers of the cluster, if an option names them.
 
     Raises:
         CommandFailed: the cluster does not run, or its API is off or unknown.
@@ -140,14 +147,17 @@ def find_cluster_http_api(
     if url is not None:
         tokens = (cluster.token for cluster in known_clusters() if cluster.http_url == url)
         return ApiClient(command, url, timeout_s, os.environ.get(TOKEN_VARIABLE) or next(tokens, None))
+    source = "--bootstrap-server" if servers else "the environment"
     with translate_errors(command):
         security = _load_client_security(os.environ.get(CONFIG_VARIABLE) or None)
         settings = {} if security is None else security.settings
-        servers = os.environ.get(BROKERS_VARIABLE) or settings.get("bootstrap.servers")
+        servers = servers or os.environ.get(BROKERS_VARIABLE) or settings.get("bootstrap.servers")
         if servers:
             recorded = find_recorded_cluster(servers)
             if recorded is None:
-                _check_default_http_api_serves_same_cluster(command, ClusterAddresses(servers, security), timeout_s)
+                _check_default_http_api_serves_same_cluster(
+                    command, ClusterAddresses(servers, security), source, timeout_s
+                )
         else:
             start_s = timeout_s if start_s is None else start_s
             recorded = _wait_for_project_cluster(command, start_s)
@@ -225,12 +235,14 @@ def _declared_address_in_use(command: str, option: AddressOption) -> str | None:
     return url if _describe_cluster_if_same(command, url, ClusterAddresses(declared.broker), _PROBE_S) else None
 
 
-def _check_default_http_api_serves_same_cluster(command: str, named: ClusterAddresses, timeout_s: float) -> None:
+def _check_default_http_api_serves_same_cluster(
+    command: str, named: ClusterAddresses, source: str, timeout_s: float
+) -> None:
     """Raise `ClusterUnreachable` unless the API at the default address has the named brokers."""
     if _describe_cluster_if_same(command, DEFAULT_HTTP, named, timeout_s) is None:
         raise ClusterUnreachable(
             command,
-            f"the environment names the brokers {named.bootstrap_servers}, whose HTTP API is not at {DEFAULT_HTTP}; "
+            f"{source} names the brokers {named.bootstrap_servers}, whose HTTP API is not at {DEFAULT_HTTP}; "
             f"name it with --http or {HTTP_VARIABLE}",
         )
 

@@ -6,6 +6,7 @@ import { addPartitions, askForToken, deleteTopic, emptyTopic, startDialogs } fro
 import { byId, count, h, syncChildren, rate, setAttribute, setText } from "./dom.js";
 import { Groups } from "./groups.js";
 import { ClusterHistory } from "./history.js";
+import { Losses } from "./losses.js";
 import { Model } from "./model.js";
 import { notice } from "./notices.js";
 import { Partitions } from "./partitions.js";
@@ -26,6 +27,7 @@ const SLICE_MS = 12;
 
 const model = new Model();
 const timeline = new Timeline();
+const losses = new Losses();
 const partitions = new Partitions(model, (act, topic, button) => {
   if (act === "grow") addPartitions(topic, model.partitions(topic).length, button);
   else if (act === "empty") emptyTopic(topic, button);
@@ -117,6 +119,7 @@ async function applyEvents(piece) {
     if (performance.now() - slice > SLICE_MS) await yieldToBrowser();
   }
   timeline.add(piece);
+  losses.add(piece);
   paintSoon();
 }
 

@@ -30,6 +30,11 @@ function plainText(value, decoded) {
   return decoded?.json ?? (typeof value === "string" ? value : `base64 ${value.base64}`);
 }
 
+/** Return the start of a key or a value. */
+export function previewText(value) {
+  return value === null ? "null" : plainText(value).slice(0, SHORT) || "(empty)";
+}
+
 function makePreview(value, decoded, text, name) {
   if (value === null) return h("span", { class: `none ${name}` }, "null");
   const all = plainText(value, decoded);

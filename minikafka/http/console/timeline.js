@@ -41,9 +41,11 @@ const SENTENCES = {
   injection: (e) => SENTENCES.fault(e),
   heal: () => ["All links healed", "", "good"],
   truncation: (e) => [e.text, "", e.committed_count > 0 ? "bad" : "warn"],
+  loss: (e) => [e.text, "", e.reason === "returned" ? "good" : "bad"],
   producer: (e) => [e.text, "", "warn"],
   rebalance: (e) => [capitalize(e.text), "", e.reason.endsWith("timeout") ? "warn" : "plain"],
   transaction: (e) => [capitalize(e.text), "", "warn"],
+  expiry: (e) => [capitalize(e.text), "", "warn"],
   race: (e) => [capitalize(e.text), "", "warn"],
 };
 

@@ -1,0 +1,135 @@
+"""`minikafka lost`: the acknowledged records that a running cluster has lost, and why."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Mapping, Sequence
+from contextlib import closing
+from typing import Any
+from urllib.parse import urlencode
+
+from minikafka.cli.arguments.parsing import parse_choice
+from minikafka.cli.discovery.api_client import ApiClient, RouteUnknown
+from minikafka.cli.discovery.cluster_lookup import find_cluster_http_api
+from minikafka.cli.terminal.failures import ClusterUnreachable, CommandFailed, UsageFailed, translate_errors
+from minikafka.cli.terminal.output import (
+    is_stdout_terminal,
+    print_to_stderr,
+    show_table,
+    show_text,
+    show_verdict,
+)
+from minikafka.cli.terminal.text import Harm
+from minikafka.core.base.words import escape_control_characters, format_count, format_offsets
+from minikafka.system import join_shell_command
+
+COMMAND = "minikafka lost"
+_SHOWN_RECORDS_MAX = 10
+_SHOWN_CHARACTERS_MAX = 32
+_ONLY_UP_KNOWS = (
+    "Only a cluster of `minikafka up` knows its lost records, because it compares the logs of all brokers in one "
+    "process. The brokers of `minikafka broker` and of Apache Kafka cannot do that."
+)
+
+
+def print_losses(topic: str | None, form: str, url: str | None, servers: str | None, timeout_s: float) -> int:
+    """Show each loss with its cause and return 1 if there is any, or print the records as JSON."""
+    with translate_errors(COMMAND):
+        is_json = parse_choice("--format", form, ("text", "json")) == "json"
+    if is_json and topic is None:
+        # `produce` would write the records of all topics to one.
+        raise UsageFailed(COMMAND, "--format json needs a topic, as in: minikafka lost orders --format json")
+    query = {} if topic is None else {"topic": topic}
+    try:
+        with closing(find_cluster_http_api(COMMAND, url, timeout_s, servers=servers)) as api:
+            api.describe_cluster()
+            return _print_records(api, query) if is_json else _show_losses(api, query)
+    except ClusterUnreachable as error:
+        raise ClusterUnreachable(COMMAND, f"cannot know what was lost. {_ONLY_UP_KNOWS} Here, {error}") from error
+    except RouteUnknown as error:
+        message = "this cluster runs an earlier release, which does not track lost records; start it again"
+        raise CommandFailed(COMMAND, message) from error
+
+
+def _get_losses(api: ApiClient, query: Mapping[str, object]) -> Any:
+    return api.get(f"/v1/losses?{urlencode(query, errors='surrogateescape')}")
+
+
+def _show_losses(api: ApiClient, query: Mapping[str, str]) -> int:
+    answer = _get_losses(api, {**query, "limit": _SHOWN_RECORDS_MAX if is_stdout_terminal() else 0})
+    losses = answer["losses"]
+    if not losses:
+        subject = f"record of {query['topic']}" if query else "record"
+        state = "has been lost so far" if answer["doubts"] else "has been lost since the cluster started"
+        (show_text if is_stdout_terminal() else print_to_stderr)(f"No acknowledged {subject} {state}.")
+    elif is_stdout_terminal():
+        _show_on_terminal(losses)
+    else:
+        show_verdict("\n".join(loss["text"] for loss in losses))
+    _announce_doubts(answer["doubts"])
+    return 1 if losses else 0
+
+
+def _show_on_terminal(losses: Sequence[Mapping[str, Any]]) -> None:
+    for loss in losses:
+        offsets = format_offsets(loss["start_offset"], loss["end_offset"])
+        show_text(
+            Harm(f"{loss['topic']}-{loss['partition']} lost {format_count(loss['count'], 'record')} at {offsets}")
+        )
+        show_text(f"Why: {loss['cause']}.")
+        if loss["setting"] is not None:
+            show_text(f"Fix: use {loss['setting']}.")
+        rows = [(str(each["offset"]), _preview(each["key"]), _preview(each["value"])) for each in loss["records"]]
+        show_table(None, ("offset", "key", "value"), rows)
+        if rows and (hidden := loss["count"] - loss["not_kept"] - len(rows)):
+            show_text(f"… and {hidden:,} more")
+        if loss["not_kept"]:
+            show_text(f"The content of {format_count(loss['not_kept'], 'record')} is unknown.")
+        show_text("")
+    if topic := next((loss["topic"] for loss in losses if loss["not_kept"] < loss["count"]), None):
+        name = join_shell_command([topic])
+        pipe = f"minikafka lost {name} --format json | minikafka produce {name} --format json"
+        show_text(f"To write the records of {topic} again, run: {pipe}")
+
+
+def _preview(data: str | Mapping[str, str] | None) -> str:
+    if data is None:
+        return "null"
+    text = data if isinstance(data, str) else f"base64 {data['base64']}"
+    text = escape_control_characters(text[: _SHOWN_CHARACTERS_MAX + 1])
+    return text if len(text) <= _SHOWN_CHARACTERS_MAX else f"{text[: _SHOWN_CHARACTERS_MAX - 1]}…"
+
+
+def _print_records(api: ApiClient, query: Mapping[str, str]) -> int:
+    """Print the records as `consume --format json` does, one page of the API at a time."""
+    from minikafka.cli.data.consume_command import print_lines  # loads the client
+
+    first = answer = _get_losses(api, query)
+    while True:
+        print_lines(_format_record(loss, record) for loss in answer["losses"] for record in loss["records"])
+        if answer["next_skip"] is None:
+            break
+        answer = _get_losses(api, {**query, "skip": answer["next_skip"]})
+        if [loss["text"] for loss in answer["losses"]] != [loss["text"] for loss in first["losses"]]:
+            raise CommandFailed(COMMAND, "the output is incomplete, because the losses have changed; try again")
+    _announce_doubts(answer["doubts"])
+    if not_kept := sum(loss["not_kept"] for loss in answer["losses"]):
+        missing = format_count(not_kept, "lost record")
+        raise CommandFailed(COMMAND, f"the output lacks {missing}, whose content the cluster has not kept")
+    return 0
+
+
+def _format_record(loss: Mapping[str, Any], record: Mapping[str, Any]) -> bytes:
+    shown = {
+        "topic": loss["topic"],
+        "partition": loss["partition"],
+        **{name: record[name] for name in ("offset", "timestamp_ms", "key", "value")},
+        "headers": [[header["key"], header["value"]] for header in record["headers"]],
+    }
+    return json.dumps(shown, ensure_ascii=False).encode()
+
+
+def _announce_doubts(doubts: Sequence[str]) -> None:
+    if doubts:
+        others = f"; so may {format_count(len(doubts) - 1, 'more partition')}" if len(doubts) > 1 else ""
+        print_to_stderr(f"{COMMAND}: this list may still grow: {doubts[0]}{others}")

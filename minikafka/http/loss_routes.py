@@ -1,0 +1,102 @@
+"""The route that lists the lost records with their causes."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Iterable, Iterator
+from typing import TYPE_CHECKING, Annotated, Any
+
+from msgspec import Meta
+
+from minikafka.cluster.internals import brokers_of
+from minikafka.core.base.event_reasons import LossReason
+from minikafka.http.partition_records import describe_record
+from minikafka.http.routes import ApiRequest
+from minikafka.http.structs import (
+    FETCH_BYTES_MAX,
+    RECORDS_MAX,
+    Count,
+    Fields,
+    Id,
+    Name,
+    RecordBody,
+    openapi_description,
+)
+
+if TYPE_CHECKING:
+    from minikafka.cluster.losses.lost_batches import Loss
+    from minikafka.cluster.views.partition_state import Record
+
+_RECORDS_AT_ONCE = 1_000
+"""The number of records in one step of a response, which takes a few milliseconds."""
+
+
+class LossesQuery(Fields):
+    """Selects losses, and a page of their records."""
+
+    topic: Annotated[Name | None, openapi_description("The default is all topics but the internal ones.")] = None
+    skip: Annotated[Count, openapi_description("Leave out so many of the first records.")] = 0
+    limit: Annotated[int, Meta(ge=0, le=RECORDS_MAX), openapi_description("The most records of all losses.")] = 10_000
+
+
+class LossBody(Fields):
+    """The records that one election has cost a partition, for one reason."""
+
+    topic: str
+    partition: Id
+    start_offset: Count
+    end_offset: Annotated[Count, openapi_description("Offset after the last lost record.")]
+    count: Annotated[Count, openapi_description("Number of lost records.")]
+    reason: LossReason
+    cause: Annotated[str, openapi_description("The reason in words.")]
+    setting: Annotated[str | None, openapi_description("What would have prevented the loss; null if nothing.")]
+    text: Annotated[str, openapi_description("All of the above as one sentence.")]
+    not_kept: Annotated[Count, openapi_description("Number of records whose content is unknown.")]
+    records: Annotated[list[RecordBody], openapi_description("Those on this page, with their former offsets.")]
+
+
+class LossesBody(Fields):
+    """What the cluster has lost since its start."""
+
+    losses: list[LossBody]
+    doubts: Annotated[list[str], openapi_description("The partitions whose losses are not final, and why.")]
+    next_skip: Annotated[Count | None, openapi_description("The `skip` of the next page; null after the last.")]
+
+
+async def get_losses(call: ApiRequest) -> dict[str, Any]:
+    """Return all losses of one topic or of all, with one page of their records."""
+    report = brokers_of(call.cluster).losses.report(call.given["topic"])
+    bodies = [_describe_loss(loss) for loss in report.losses]
+    skip, limit = call.given["skip"], call.given["limit"]
+    count = size = 0
+    for index, record in _records_after(report.losses, skip) if limit else ():
+        bodies[index]["records"].append(describe_record(record))
+        count += 1
+        size += sum(len(part or b"") for part in (record.key, record.value, *(value for _, value in record.headers)))
+        if count == limit or size >= FETCH_BYTES_MAX:
+            break
+        if count % _RECORDS_AT_ONCE == 0:
+            await asyncio.sleep(0)
+    kept = sum(body["count"] - body["not_kept"] for body in bodies)
+    return {
+        "losses": bodies,
+        "doubts": [f"{partition} {reason}" for partition, reason in report.doubts.items()],
+        "next_skip": skip + count if skip + count < kept else None,
+    }
+
+
+def _describe_loss(loss: Loss) -> dict[str, Any]:
+    event = loss.event
+    names = ("topic", "partition", "start_offset", "end_offset", "count", "reason", "setting")
+    fields = {name: getattr(event, name) for name in names}
+    return {**fields, "cause": event.cause(), "text": str(event), "not_kept": loss.not_kept, "records": []}
+
+
+def _records_after(losses: Iterable[Loss], skip: int) -> Iterator[tuple[int, Record]]:
+    """Yield the index of its loss with each kept record. Skipped batches are not decoded."""
+    for index, loss in enumerate(losses):
+        for batch in loss.batches:
+            count = 0 if batch.batch is None else batch.record_count
+            if skip < count:
+                yield from ((index, record) for record in batch.records(loss.partition)[skip:])
+            skip = max(0, skip - count)
