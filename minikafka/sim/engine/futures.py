@@ -32,13 +32,18 @@ class SimFuture(_Numbered, asyncio.Future[Any]):
 
 
 class SimTask(_Numbered, asyncio.Task[Any]):
-    """A task numbered by its loop."""
+    """A task numbered by its loop.
 
-    _is_program = False
+    Attributes:
+        keep_in: for a task that a test has started on an application's host, that host's `cancelled_dead_tasks`.
+    """
+
+    keep_in: dict[int, SimTask] | None = None
 
     def cancel(self, msg: Any = None) -> bool:
         """Cancel the task, unless it has ended."""
         # asyncio would mark the exception as retrieved, so a test's clean-up would hide its dead program.
-        if self._is_program and self.done():
+        if self.keep_in is not None and self._log_traceback:
+            self.keep_in[id(self)] = self
             return False
         return super().cancel(msg)

@@ -12,7 +12,7 @@ import contextvars
 from asyncio import events
 from collections import deque
 from collections.abc import Callable, Coroutine
-from typing import TYPE_CHECKING, Any, Protocol, cast
+from typing import TYPE_CHECKING, Any, Protocol
 from weakref import WeakValueDictionary
 
 from minikafka.faults import Busy, ClockSkew, Crash, CrashMode, Endpoint, Exit, Pause, Restart, Resume, Signal
@@ -100,12 +100,15 @@ class Incarnation:
         server_closings: the cancellations that `serve_forever` has raised because its server was closed.
         failed_tasks: tasks that have left `tasks` with an unretrieved exception. When one is freed,
             it reports the exception to the loop.
+        cancelled_dead_tasks: spawned tasks that were cancelled after they had failed. They are never freed
+            during the run, because a report to the loop could end it.
     """
 
     __slots__ = (
         "alive",
         "busy_ns",
         "busy_part",
+        "cancelled_dead_tasks",
         "drops_connects",
         "failed_tasks",
         "forget_at",
@@ -135,6 +138,7 @@ class Incarnation:
         self.queued = False
         self.tasks: dict[int, SimTask] = {}
         self.failed_tasks: WeakValueDictionary[int, SimTask] = WeakValueDictionary()
+        self.cancelled_dead_tasks: dict[int, SimTask] = {}
         self.server_closings: list[BaseException] = []
         self.main_task: asyncio.Task[Any] | None = None
         self.transports: dict[tuple[int, int], SimTransport] = {}
@@ -216,7 +220,9 @@ class Host:
 
     def spawn(self, coroutine: Coroutine[Any, Any, Any], name: str | None = None) -> asyncio.Task[Any]:
         """Run a coroutine once on this host, until it ends or the host crashes."""
-        task: asyncio.Task[Any] = self.network.loop.create_task(coroutine, name=name, context=self.context())
+        task: SimTask = self.network.loop.create_task(coroutine, name=name, context=self.context())
+        if isinstance(self.endpoint, str):
+            task.keep_in = self.incarnation.cancelled_dead_tasks
         return task
 
     def start(self, boot: Callable[[], Coroutine[Any, Any, Any]]) -> asyncio.Task[Any]:
@@ -229,7 +235,6 @@ class Host:
     def _set_main_task(self, task: asyncio.Task[Any]) -> asyncio.Task[Any]:
         if isinstance(self.endpoint, str):
             self.incarnation.main_task = task
-            cast("SimTask", task)._is_program = True
         return task
 
     def crash(self, mode: CrashMode = "kill") -> None:
@@ -289,7 +294,7 @@ class Host:
         if self.program is None:
             return None
         name = f"{self.name}:boot{self.incarnation.number}"
-        return self._set_main_task(self.network.loop.create_task(self.program(), name=name, context=self.context()))
+        return self._set_main_task(self.spawn(self.program(), name=name))
 
     def pause(self, seconds: float | None = None) -> None:
         """Freeze the process, as SIGSTOP or a long garbage collection does.

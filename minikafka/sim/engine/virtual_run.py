@@ -166,6 +166,7 @@ def _close_all_coroutines(incarnations: Sequence[Incarnation]) -> None:
                     task.get_coro().close()
         incarnation.tasks = {}
         incarnation.main_task = None
+        incarnation.cancelled_dead_tasks.clear()
         incarnation.server_closings.clear()
     # Clear the queues last: closing a coroutine may schedule callbacks on other hosts.
     for incarnation in incarnations:

@@ -59,14 +59,49 @@ def test_failed_start_is_a_doubt(program):
     assert (result.error, doubts) == (None, [DIED])
 
 
-def test_cancelling_a_dead_program_does_not_hide_its_exception():
+@pytest.mark.parametrize(
+    "launch", [lambda host: host.start(die), lambda host: host.spawn(die())], ids=["start", "spawn"]
+)
+def test_cancelling_a_dead_program_does_not_hide_its_exception(launch):
     async def scenario(s):
-        program = s.host("shop").start(die)
+        program = launch(s.host("shop"))
         await s.sleep(1)
         assert not program.cancel()
 
     result, doubts = run(scenario)
     assert (result.error, doubts) == (None, [DIED])
+
+
+def test_exception_of_a_cancelled_task_that_the_test_catches_is_no_doubt():
+    async def scenario(s):
+        task = s.host("shop").spawn(die())
+        await s.sleep(1)
+        task.cancel()
+        with pytest.raises(LookupError):
+            await task
+
+    result, doubts = run(scenario)
+    assert (result.error, doubts) == (None, [])
+
+
+def test_cancelled_task_that_died_of_an_unsupported_call_is_a_doubt_and_no_failure():
+    """If the task were freed, the loop would get its error and end the run."""
+
+    async def start_process():
+        await asyncio.create_subprocess_exec("true")
+
+    async def scenario(s):
+        task = s.host("shop").spawn(start_process())
+        await s.sleep(1)
+        task.cancel()
+        del task
+        for _ in range(200):  # the host forgets finished tasks
+            await s.host("shop").spawn(asyncio.sleep(0))
+        gc.collect()
+
+    result, (doubt,) = run(scenario)
+    assert result.error is None
+    assert doubt.startswith("a task on shop died of Unsupported")
 
 
 def test_failed_start_is_a_doubt_after_a_restart():
