@@ -9,6 +9,7 @@ import textwrap
 from collections.abc import Callable, Iterable, Mapping
 from typing import Any
 
+from minikafka.sim.engine.hosts import HOST
 from minikafka.sim.engine.loop import SimLoop
 
 
@@ -26,7 +27,10 @@ def sometimes(condition: object, situation: str) -> None:
     try:
         loop = asyncio.get_running_loop()
     except RuntimeError:
-        return
+        process = HOST.get(None)  # a function that anyio would run in a thread has a host, but sees no loop
+        if process is None:
+            return
+        loop = process.host.network.loop
     if isinstance(loop, SimLoop):
         loop.situations[situation] = loop.situations.get(situation, False) or bool(condition)
 

@@ -30,8 +30,8 @@ Patcher = Callable[["SimLoop", "Patches"], None]
 
 # A `Leak` skips frames of these modules, and names the line that called them.
 _PASSED_THROUGH = (
-    "asyncio", "concurrent", "contextlib", "datetime", "logging", "minikafka.sim.engine", "multiprocessing",
-    "random", "secrets", "selectors", "socket", "subprocess", "tempfile", "threading", "time", "uuid",
+    "anyio.", "asyncio", "concurrent", "contextlib", "datetime", "logging", "minikafka.sim.engine", "multiprocessing",
+    "queue.", "random", "secrets", "selectors", "socket", "subprocess", "tempfile", "threading", "time", "uuid",
 )  # fmt: skip
 
 
@@ -65,7 +65,8 @@ class Patches:
         """Replace an attribute if it exists."""
         if hasattr(owner, name):
             old = getattr(owner, name)
-            self._undo.append(lambda: setattr(owner, name, old))
+            stored = vars(owner).get(name, old) if isinstance(owner, type) else old  # a class method stays one
+            self._undo.append(lambda: setattr(owner, name, stored))
             if callable(value):
                 # A module with two names is patched twice; the first old value is the real one.
                 self._replaced.setdefault(id(value), (value, old))
@@ -200,7 +201,7 @@ def _first_user_frame(frame: FrameType) -> FrameType:
     caller: FrameType | None = frame
     while caller is not None:
         name = caller.f_globals.get("__name__", "")
-        if not name.startswith(_PASSED_THROUGH):
+        if not f"{name}.".startswith(_PASSED_THROUGH):
             return caller
         caller = caller.f_back
     return frame

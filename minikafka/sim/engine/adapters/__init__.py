@@ -1,13 +1,14 @@
 """Patches for single libraries, in addition to the general plugs.
 
-An adapter patches its library only if the library is imported before the run starts.
+The adapters for aiokafka and aiohttp patch their library only if it is imported before the run starts.
 """
 
 from __future__ import annotations
 
 from minikafka.sim.engine.adapters.aiohttp import clear_aiohttp_date_cache
 from minikafka.sim.engine.adapters.aiokafka import make_aiokafka_deterministic
+from minikafka.sim.engine.adapters.anyio import run_anyio_workers_inline
 
 __all__ = ["ADAPTERS"]
 
-ADAPTERS = (make_aiokafka_deterministic, clear_aiohttp_date_cache)
+ADAPTERS = (make_aiokafka_deterministic, clear_aiohttp_date_cache, run_anyio_workers_inline)
