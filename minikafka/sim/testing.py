@@ -20,6 +20,7 @@ from minikafka.core.base.arguments import with_argument_type_checks
 from minikafka.core.base.config_keys import ConfigInput
 from minikafka.sim.doubts import keep_doubt, take_doubts
 from minikafka.sim.engine.trace import escape_unprintable
+from minikafka.sim.runner.assert_rewriting import rules_of_running_pytest
 from minikafka.sim.runner.job import Job, Report
 from minikafka.sim.runner.replay import Replay, replay_failed_seed
 from minikafka.sim.runner.seed_runner import run_seeds
@@ -60,7 +61,9 @@ class SimTest:
         name = self.scenario.__qualname__
         if "<locals>" in name:
             raise ValueError(f"{name} is defined in a function: a worker cannot import it")
-        return Job(f"{self.scenario.__module__}:{name}.simulation", file=inspect.getsourcefile(self.scenario))
+        module = self.scenario.__module__
+        file = inspect.getsourcefile(self.scenario)
+        return Job(f"{module}:{name}.simulation", file=file, rewrite_rules=rules_of_running_pytest(module))
 
     def assert_seeds_pass(
         self,

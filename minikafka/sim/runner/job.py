@@ -15,6 +15,7 @@ from typing import Any
 from msgspec import msgpack
 
 from minikafka.sim.engine.trace import TraceEvent
+from minikafka.sim.runner.assert_rewriting import RewriteRules, apply_rules_to_spec, rewrite_asserts_of_later_imports
 
 
 class JobRefused(ValueError):
@@ -33,6 +34,7 @@ class Job:
         check: `module:name` of a callable that raises ValueError for invalid options. It gets
             the options that it has parameters for.
         imports: modules that a run imports late. The worker imports them once, before it forks.
+        rewrite_rules: the modules in which a failed `assert` shows its values; None for no module.
     """
 
     target: str
@@ -40,6 +42,7 @@ class Job:
     file: str | None = None
     check: str | None = None
     imports: Sequence[str] = ()
+    rewrite_rules: RewriteRules | None = None
 
     def import_modules_and_check_options(self) -> None:
         """Import the modules that a run needs, and check the options.
@@ -48,6 +51,8 @@ class Job:
             JobRefused: from `check`.
             ImportError: a module or a name in it does not exist.
         """
+        if self.rewrite_rules is not None:
+            rewrite_asserts_of_later_imports(self.rewrite_rules)
         for name in self.imports:
             importlib.import_module(name)
         self.import_target()
@@ -69,14 +74,14 @@ class Job:
 
     def import_target(self) -> Any:
         """Import the target."""
-        return _import_object(self.target, self.file)
+        return _import_object(self.target, self.file, self.rewrite_rules)
 
 
-def _import_object(import_path: str, file: str | None = None) -> Any:
+def _import_object(import_path: str, file: str | None = None, rules: RewriteRules | None = None) -> Any:
     name, _, attribute = import_path.partition(":")
     module = sys.modules.get(name)
     if module is None and file is not None:
-        module = _import_file(name, file)
+        module = _import_file(name, file, rules)
     if module is None:
         module = importlib.import_module(name)
     try:
@@ -85,10 +90,12 @@ def _import_object(import_path: str, file: str | None = None) -> Any:
         raise ImportError(f"no {attribute} in {name}: {error}") from error
 
 
-def _import_file(name: str, file: str) -> Any:
+def _import_file(name: str, file: str, rules: RewriteRules | None) -> Any:
     spec = importlib.util.spec_from_file_location(name, file)
     if spec is None or spec.loader is None:
         raise ImportError(f"cannot import {file}")
+    if rules is not None:
+        apply_rules_to_spec(rules, spec)
     module = importlib.util.module_from_spec(spec)
     sys.modules[name] = module
     spec.loader.exec_module(module)

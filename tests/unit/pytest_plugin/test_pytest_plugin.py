@@ -604,3 +604,36 @@ def test_failure_report_shows_the_tests_own_cluster_before_the_sessions(project:
     )
     result = project.runpytest_inprocess()
     result.stdout.fnmatch_lines(["*- Kafka cluster -*", "own-0: *", "*- Another Kafka cluster*"])
+
+
+WITH_HELPERS = """
+from conftest import check_in_conftest
+from minikafka import sim
+
+@sim.test(seeds=1, brokers=1)
+async def test_helpers(s):
+    import late_helpers
+
+    texts = []
+    for check in (check_in_conftest, late_helpers.check):
+        try:
+            check(6 * 7)
+        except AssertionError as error:
+            texts.append(str(error))
+    assert texts == []
+"""
+
+
+@pytest.mark.long
+@pytest.mark.parametrize(
+    ("mode", "error"),
+    [("rewrite", "AssertionError: assert ['assert 42 == 1', 'assert 42 == 2'] == []"), ("plain", "AssertionError")],
+    ids=["rewrite", "plain"],
+)
+def test_simulated_asserts_show_values_wherever_pytest_would(project: pytest.Pytester, mode: str, error: str) -> None:
+    register = "import pytest\npytest.register_assert_rewrite('late_helpers')\n"
+    project.makeconftest(f"{CONFTEST}{register}def check_in_conftest(count):\n    assert count == 1")
+    project.makepyfile(late_helpers="def check(count):\n    assert count == 2", test_helpers=WITH_HELPERS)
+    result = project.runpytest_subprocess(f"--assert={mode}")
+    result.assert_outcomes(failed=1)
+    assert error in result.outlines

@@ -1,0 +1,129 @@
+"""Makes a failed `assert` in a worker show its values, in the modules that pytest would rewrite.
+
+pytest has no public interface for this. If one of the private parts is missing, the modules are
+imported unchanged, and a warning says so. The verdict of a test is the same either way.
+"""
+
+from __future__ import annotations
+
+import ast
+import logging
+import sys
+import sysconfig
+from collections.abc import Sequence
+from functools import cache
+from importlib import import_module, metadata
+from importlib.machinery import ModuleSpec, PathFinder, SourceFileLoader
+from pathlib import PurePath
+from types import CodeType
+from typing import Any, TypedDict
+
+from minikafka.sim.runner.value_difference import describe_difference
+
+logger = logging.getLogger(__name__)
+
+_REWRITE = "_pytest.assertion.rewrite"
+
+
+class RewriteRules(TypedDict):
+    """The modules whose asserts are rewritten, in addition to each `conftest.py`.
+
+    Attributes:
+        file_patterns: pytest's setting `python_files`.
+        modules: the names of modules, and of packages with all their modules.
+    """
+
+    file_patterns: list[str]
+    modules: list[str]
+
+
+def rules_of_running_pytest(test_module: str) -> RewriteRules | None:
+    """Return pytest's rules; None without pytest, or with `--assert=plain`."""
+    hook: Any = next((finder for finder in sys.meta_path if type(finder).__module__ == _REWRITE), None)
+    if hook is None:
+        return None
+    try:
+        # Installed plugins include libraries such as anyio, and rewriting them would slow down each seed.
+        registered = set(hook._must_rewrite) - _packages_of_installed_plugins()  # noqa: SLF001
+        patterns = list(hook.config.getini("python_files"))
+    except Exception as error:  # noqa: BLE001 - a private part can change in any way
+        _warn_about_plain_asserts(error)
+        return None
+    return RewriteRules(file_patterns=patterns, modules=sorted({test_module, *registered}))
+
+
+@cache
+def _packages_of_installed_plugins() -> set[str]:
+    plugins = metadata.entry_points(group="pytest11")
+    return {file.parts[0].removesuffix(".py") for each in plugins if each.dist for file in each.dist.files or ()}
+
+
+def _warn_about_plain_asserts(error: Exception) -> None:
+    logger.warning("With this version of pytest, a failed assert in a simulation may show no values: %r", error)
+
+
+def rewrite_asserts_of_later_imports(rules: RewriteRules) -> None:
+    """Apply the rules in this process, which must be a worker. A run can import modules, too."""
+    sys.meta_path.insert(sys.meta_path.index(PathFinder), _RewritingFinder(rules))
+
+
+def apply_rules_to_spec(rules: RewriteRules, spec: ModuleSpec) -> bool:
+    """Give a module the loader that rewrites its asserts, and return True, if the rules select it."""
+    if spec.origin is None or not isinstance(spec.loader, SourceFileLoader):
+        return False
+    file = PurePath(spec.origin)
+    is_named = f"{spec.name}.".startswith(tuple(f"{name}." for name in rules["modules"]))
+    is_test_file = any(map(file.match, ["conftest.py", *rules["file_patterns"]]))
+    if is_named or (is_test_file and not any(map(file.is_relative_to, _library_folders()))):
+        spec.loader = _RewritingLoader(spec.name, spec.origin)
+        return True
+    return False
+
+
+@cache
+def _library_folders() -> list[str]:
+    """Return the folders that a pattern such as `*.py` is not meant for."""
+    return [sysconfig.get_path(name) for name in ("stdlib", "purelib", "platlib")]
+
+
+class _RewritingFinder:
+    def __init__(self, rules: RewriteRules) -> None:
+        self._rules = rules
+
+    def find_spec(self, name: str, path: Sequence[str] | None, target: object = None) -> ModuleSpec | None:
+        spec = PathFinder.find_spec(name, path)
+        return spec if spec is not None and apply_rules_to_spec(self._rules, spec) else None
+
+
+class _RewritingLoader(SourceFileLoader):
+    def get_code(self, fullname: str) -> CodeType | None:
+        """Return the rewritten code. It is not cached, because an ordinary import would then find it."""
+        source = self.get_data(self.path)
+        if b"assert" in source:
+            tree = ast.parse(source, self.path)
+            try:
+                rewrite: Any = import_module(_REWRITE)
+                rewrite.rewrite_asserts(tree, source, self.path)
+                rewrite.util._reprcompare = _explain_comparison  # noqa: SLF001
+                return compile(tree, self.path, "exec", dont_inherit=True)
+            except SyntaxError:
+                pass  # the ordinary import reports it
+            except Exception as error:  # noqa: BLE001 - a private part can change in any way
+                _warn_about_plain_asserts(error)
+        return super().get_code(fullname)
+
+
+def _explain_comparison(operator: str, left: object, right: object) -> str | None:
+    """Return the difference of two values that pytest abbreviates; None leaves the text to pytest.
+
+    pytest's own comparison needs the configuration of a running session, which a worker lacks.
+    """
+    try:
+        short_left, short_right = map(sys.modules[_REWRITE]._saferepr, (left, right))  # noqa: SLF001
+        if operator != "==" or (short_left, short_right) == (repr(left), repr(right)):
+            return None
+        lines = describe_difference(left, right)
+    except Exception:  # noqa: BLE001 - a broken `__repr__` must not replace the AssertionError
+        return None
+    # pytest indents a line that starts with a tilde, and uses the result as a format string.
+    return "\n~".join([f"{short_left} == {short_right}", *lines]).replace("%", "%%") if lines else None

@@ -1,0 +1,36 @@
+"""Shows where two long values differ. Pure."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Set
+from difflib import unified_diff
+from pprint import pformat
+
+_LINES_MAX = 20
+_LINE_CHARACTERS_MAX = 1_000
+
+
+def describe_difference(left: object, right: object) -> list[str]:
+    """Return the items that only one side has, with their neighbours; nothing if all items look the same.
+
+    >>> describe_difference([*range(50)], [*range(30), *range(31, 50)])
+    ['Difference (- only left, + only right):', '@@ -30,3 +30,2 @@', ' 29', '-30', ' 31']
+    """
+    lines = [*unified_diff(_split_into_lines(left), _split_into_lines(right), n=1, lineterm="")][2:]
+    if not lines:
+        return []
+    shown = [line[:_LINE_CHARACTERS_MAX] + "..." * (len(line) > _LINE_CHARACTERS_MAX) for line in lines[:_LINES_MAX]]
+    rest = [f"... and {len(lines) - _LINES_MAX} more"] if len(lines) > _LINES_MAX else []
+    return ["Difference (- only left, + only right):", *shown, *rest]
+
+
+def _split_into_lines(value: object) -> list[str]:
+    if isinstance(value, Mapping):
+        items = sorted(f"{key!r}: {item!r}" for key, item in value.items())
+    elif isinstance(value, Set):
+        items = sorted(map(repr, value))
+    elif isinstance(value, list | tuple):
+        items = [*map(repr, value)]
+    else:
+        items = [pformat(value)]
+    return [line for item in items for line in item.splitlines()]

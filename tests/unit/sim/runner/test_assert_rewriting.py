@@ -1,0 +1,84 @@
+"""A failed assert in a worker shows its values, in the modules that pytest would rewrite."""
+
+import sys
+from importlib.util import module_from_spec, spec_from_file_location
+
+import pytest
+from _pytest.assertion import rewrite, util
+
+from minikafka.sim.runner.assert_rewriting import apply_rules_to_spec, rules_of_running_pytest
+
+RULES = {"file_patterns": ["test_*.py"], "modules": ["helpers"]}
+
+
+@pytest.fixture
+def failure(tmp_path, monkeypatch):
+    """Return a function that imports a module as a worker does, and returns the text of its failed comparison."""
+    monkeypatch.setattr(util, "_reprcompare", None)
+    monkeypatch.setattr(util, "_config", None, raising=False)
+
+    def compare(left, right, name="test_shop"):
+        file = tmp_path / f"{name.rpartition('.')[2]}.py"
+        file.write_text("def compare(left, right):\n    assert left == right\n")
+        spec = spec_from_file_location(name, file)
+        apply_rules_to_spec(RULES, spec)
+        module = module_from_spec(spec)
+        spec.loader.exec_module(module)
+        with pytest.raises(AssertionError) as caught:
+            module.compare(left, right)
+        return str(caught.value)
+
+    return compare
+
+
+@pytest.mark.parametrize("name", ["test_shop", "conftest", "helpers", "helpers.orders"])
+def test_selected_module_shows_the_values(failure, name):
+    assert failure(1, 2, name) == "assert 1 == 2"
+
+
+@pytest.mark.parametrize("name", ["shop", "helpers_of_shop"])
+def test_other_module_stays_as_it_is(failure, name):
+    assert failure(1, 2, name) == ""
+
+
+@pytest.mark.parametrize("kind", [list, tuple, set, dict.fromkeys, "\n".join], ids=lambda kind: kind.__name__)
+def test_long_values_show_the_item_that_differs(failure, kind):
+    orders = [f"order-{number} 5%" for number in range(100, 200)]
+    text = failure(kind(orders), kind(orders[:50] + orders[51:]))
+    (removed,) = (line for line in text.splitlines() if line.startswith("  -"))
+    assert "order-150 5%" in removed
+
+
+def test_difference_of_long_values_is_limited(failure):
+    lines = failure([*range(1000)], []).splitlines()
+    assert (len(lines), lines[-1]) == (23, "  ... and 981 more")
+
+
+def test_broken_repr_does_not_replace_the_assertion_error(failure):
+    class Broken:
+        def __repr__(self):
+            raise LookupError
+
+    assert failure(Broken(), 2).endswith("== 2")
+
+
+def test_without_the_private_function_the_assert_still_fails_and_a_warning_says_why(failure, monkeypatch, caplog):
+    with monkeypatch.context() as patch:
+        patch.delattr(rewrite, "rewrite_asserts")
+        text = failure(1, 2)
+    assert text == ""
+    assert "may show no values" in caplog.text
+
+
+def test_without_the_private_attribute_there_are_no_rules_and_a_warning_says_why(monkeypatch, caplog):
+    (hook,) = (finder for finder in sys.meta_path if isinstance(finder, rewrite.AssertionRewritingHook))
+    assert "test_shop" in rules_of_running_pytest("test_shop")["modules"]
+    with monkeypatch.context() as patch:
+        patch.delattr(hook, "_must_rewrite")
+        rules = rules_of_running_pytest("test_shop")
+    assert rules is None
+    assert "may show no values" in caplog.text
+
+
+def test_installed_plugins_are_not_rewritten():
+    assert {"anyio", "hypothesis"}.isdisjoint(rules_of_running_pytest("test_shop")["modules"])
