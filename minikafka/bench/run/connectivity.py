@@ -26,6 +26,7 @@ class InjectedFault:
         rule: what the fault's method returned. For a fault of requests, that is its `ActiveFault`.
         repaired_s: the time of its repair, even if that came after the load.
         hits_s: the times at which a fault of requests was seen to have hit further requests.
+        has_random_time: a range in the file has decided when it began.
     """
 
     span: FaultSpan
@@ -33,6 +34,7 @@ class InjectedFault:
     rule: Any = None
     repaired_s: float | None = None
     hits_s: list[float] = field(default_factory=list)
+    has_random_time: bool = False
 
     @cached_property
     def effect(self) -> Effect:

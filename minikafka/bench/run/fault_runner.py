@@ -198,6 +198,16 @@ class FaultRunner:
             if step.every is None:
                 due_s += self._choose_duration_s(step.after)
 
+    def _has_random_time(self, step: FaultStep) -> bool:
+        """Return True if a range decides when a step begins: its own, or that of a step which it follows."""
+        is_random = False
+        for each in self._experiment.faults:
+            has_range = isinstance(each.after, list) or isinstance(each.every, list)
+            is_random = has_range or (is_random and each.at is None)
+            if each is step:
+                break
+        return is_random
+
     def _choose_duration_s(self, seconds: float | list[float] | None) -> float:
         return self._draws.uniform(*seconds) if isinstance(seconds, list) else seconds or 0.0
 
@@ -210,7 +220,11 @@ class FaultRunner:
             faults = await self._resolve_faults(step.do, arguments)
         elif targets_client(step):
             faults = [fault_of_client(step.do, *arguments["client"])]
-        injections = [_Injection(FaultSpan(step.do, step.do, watch.now_s()), fault, step=step) for fault in faults]
+        is_random = self._has_random_time(step)
+        injections = [
+            _Injection(FaultSpan(step.do, step.do, watch.now_s()), fault, step=step, has_random_time=is_random)
+            for fault in faults
+        ]
         first = injections[0]
         self._begun[id(step)] += 1
         if is_of_cluster:

@@ -14,9 +14,11 @@ from minikafka.core.base.seeds import Seeds
 PERIOD_MAX_S = 60.0
 """A longer period is drawn only if the load is as long. Otherwise a run would mostly wait."""
 FAULT_DELAY_MAX_S = 1.0
+REPLICA_LAG_TIME = "replica.lag.time.max.ms"
+HEARTBEAT_INTERVAL = "broker.heartbeat.interval.ms"
 _BROKER_PERIODS = {
-    "replica.lag.time.max.ms": (0.0005, 30_000),  # the leader checks its ISR twice in this time
-    "broker.heartbeat.interval.ms": (0.001, 2_000),
+    REPLICA_LAG_TIME: (0.0005, 30_000),  # the leader checks its ISR twice in this time
+    HEARTBEAT_INTERVAL: (0.001, 2_000),
     "replica.high.watermark.checkpoint.interval.ms": (0.001, 5_000),
     "transaction.abort.timed.out.transaction.cleanup.interval.ms": (0.001, 10_000),
     "log.retention.check.interval.ms": (0.001, 300_000),
@@ -37,6 +39,8 @@ class Phases:
     def __init__(self, experiment: Experiment) -> None:
         self._experiment = experiment
         self._is_drawn = experiment.runs is not None and bool(experiment.faults)
+        self._has_initial_records = any(topic.records for topic in experiment.topics.values())
+        self._period_max_s = max(PERIOD_MAX_S, experiment.seconds or 0.0)
 
     def wait_for_brokers_s(self, configs: Mapping[str, str]) -> float:
         """Return the time for which the brokers run before the topics are created.
@@ -44,13 +48,12 @@ class Phases:
         Args:
             configs: those of a broker; empty if the run may not read them.
         """
-        periods = (unit * float(configs.get(name) or default) for name, (unit, default) in _BROKER_PERIODS.items())
-        return self._draw_within_longest("brokers", periods)
+        return self._draw_within_longest("brokers", (broker_period_s(name, configs) for name in _BROKER_PERIODS))
 
     def wait_for_clients_s(self) -> float:
         """Return the time for which the connected clients are idle before the load."""
         experiment = self._experiment
-        if any(topic.records for topic in experiment.topics.values()):
+        if self._has_initial_records:
             return 0.0  # these records would be consumed, or expire, meanwhile
         plans = [plan for plan in (*experiment.producers, *experiment.consumers) if not plan.command]
         return self._draw_within_longest("clients", (period for plan in plans for period in _client_periods_s(plan)))
@@ -72,13 +75,24 @@ class Phases:
             count = CommitPolicy.parse(plan.commit).every
         return 1 + int(count * self._draw_fraction(f"batch of {name}")) if self._is_drawn and count else None
 
+    def shifts_commits_of(self, plan: ConsumerPlan) -> bool:
+        """Return True if `runs` shifts the commits of a consumer. A timer must have started before the load."""
+        commits = CommitPolicy.parse(plan.commit)
+        is_idle_first = not (self._has_initial_records or plan.start)
+        return bool(commits.every) or (is_idle_first and commits.interval_ms / 1000 <= self._period_max_s)
+
     def _draw_within_longest(self, name: str, periods_s: Iterable[float]) -> float:
-        limit_s = max(PERIOD_MAX_S, self._experiment.seconds or 0.0)
-        longest_s = max((period for period in periods_s if 0 < period <= limit_s), default=0.0)
+        longest_s = max((period for period in periods_s if 0 < period <= self._period_max_s), default=0.0)
         return longest_s * self._draw_fraction(name) if self._is_drawn else 0.0
 
     def _draw_fraction(self, name: str) -> float:
         return Seeds(self._experiment.seed).new_generator(f"phase of {name}").random()
+
+
+def broker_period_s(name: str, configs: Mapping[str, str]) -> float:
+    """Return the period of the event that a broker config controls; Kafka's default if the config is unknown."""
+    unit, default = _BROKER_PERIODS[name]
+    return unit * float(configs.get(name) or default)
 
 
 def _client_periods_s(plan: ClientPlan) -> list[float]:

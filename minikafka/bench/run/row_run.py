@@ -25,6 +25,7 @@ from minikafka.bench.run.clusters import BenchCluster, open_bench_cluster, wrap_
 from minikafka.bench.run.coordinator_watch import CoordinatorWatch
 from minikafka.bench.run.fault_runner import FaultRunner
 from minikafka.bench.run.fidelity import broker_configs, describe_differences
+from minikafka.bench.run.fixed_timing import describe_fixed_timing
 from minikafka.bench.run.ledger import Ledger
 from minikafka.bench.run.load import Load
 from minikafka.bench.run.log_reading import LogReader
@@ -205,6 +206,7 @@ class _ExperimentRun:
         row.controllers = self._monitor.dedicated_controllers
         row.not_covered = self._faults.skipped_fault_reasons()
         row.conditions = row.keep_explanations(self._conditions)
+        plans = {name: client.plan for name, client in self._load.clients.items()}
         notes: list[str | Explanation] = [
             *lower_bounds.describe(),
             *describe_risks(experiment, row, observations),
@@ -213,6 +215,7 @@ class _ExperimentRun:
             *self._load.notes.values(),
             *self._faults.notes,
             *self._notes,
+            *describe_fixed_timing(experiment, row, history.faults, plans, self._broker_configs),
             *describe_unused_settings(experiment),
             *describe_differences(experiment, row, history),
         ]
