@@ -64,7 +64,8 @@ def _warn_about_plain_asserts(error: Exception) -> None:
 
 def rewrite_asserts_of_later_imports(rules: RewriteRules) -> None:
     """Apply the rules in this process, which must be a worker. A run can import modules, too."""
-    sys.meta_path.insert(sys.meta_path.index(PathFinder), _RewritingFinder(rules))
+    finders = sys.meta_path
+    finders.insert(finders.index(PathFinder) if PathFinder in finders else len(finders), _RewritingFinder(rules))
 
 
 def apply_rules_to_spec(rules: RewriteRules, spec: ModuleSpec) -> bool:
