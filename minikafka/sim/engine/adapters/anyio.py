@@ -4,12 +4,13 @@ In a run, such a function is called inline, and takes no virtual time. As in a w
 copy of the context and sees no event loop. It cannot wait for the loop, so an attempt ends the run.
 
 The adapter replaces methods of anyio's backend, which every reference to `anyio.to_thread.run_sync`
-leads to. Tested with anyio 4.0 to 4.17. Without these methods, the run refuses the thread as usual.
+leads to. Tested with anyio 4.0 and 4.17. Without these methods, the run refuses the thread as usual.
 """
 
 from __future__ import annotations
 
 import asyncio
+import sys
 import threading
 import traceback
 from collections.abc import Callable, Iterator
@@ -24,15 +25,16 @@ if TYPE_CHECKING:
     from minikafka.sim.engine.plugs import Patches
 
 _BACKEND_MODULE = "anyio._backends._asyncio"
-_NEEDED_NAMES = ("AsyncIOBackend", "claim_worker_thread", "threadlocals")
+_THREADS_MODULE = "anyio._core._eventloop"
 
 
 def run_anyio_workers_inline(loop: SimLoop, patches: Patches) -> None:
     """Call the functions of `anyio.to_thread.run_sync` without a thread. anyio loads its backend on first use."""
 
     def adapt(module: Any) -> None:
-        if all(hasattr(module, name) for name in _NEEDED_NAMES):
-            _InlineWorker(module, loop, patches).install()
+        threads = sys.modules.get(_THREADS_MODULE)
+        if hasattr(module, "AsyncIOBackend") and {"claim_worker_thread", "threadlocals"} <= set(dir(threads)):
+            _InlineWorker(module.AsyncIOBackend, threads, loop, patches).install()
 
     adapt_module_once_loaded(_BACKEND_MODULE, adapt, patches)
 
@@ -40,9 +42,9 @@ def run_anyio_workers_inline(loop: SimLoop, patches: Patches) -> None:
 class _InlineWorker:
     """Takes the place of anyio's worker threads in the run's thread."""
 
-    def __init__(self, module: Any, loop: SimLoop, patches: Patches) -> None:
-        self._module = module
-        self._backend = module.AsyncIOBackend
+    def __init__(self, backend: Any, threads: Any, loop: SimLoop, patches: Patches) -> None:
+        self._backend = backend
+        self._threads = threads
         self._loop = loop
         self._patches = patches
         self._is_working = False
@@ -93,9 +95,9 @@ class _InlineWorker:
 
     @contextmanager
     def _as_worker_thread(self) -> Iterator[None]:
-        threadlocals = self._module.threadlocals
+        threadlocals = self._threads.threadlocals
         asyncio.set_event_loop(None)  # or `get_event_loop` would create a real one in the main thread
-        with self._module.claim_worker_thread(self._backend, self._loop), self._running_loop(None):
+        with self._threads.claim_worker_thread(self._backend, self._loop), self._running_loop(None):
             threadlocals.current_cancel_scope = None  # for `from_thread.check_cancelled`
             self._is_working = True
             try:
