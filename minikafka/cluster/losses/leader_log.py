@@ -44,6 +44,13 @@ class Piece(NamedTuple):
     batch: Batch | None
 
     @property
+    def batch_offsets(self) -> tuple[Offset, Offset]:
+        """The offsets without the gaps."""
+        if self.batch is None:
+            return self.start, self.end
+        return max(self.start, self.batch.base_offset), min(self.end, self.batch.next_offset)
+
+    @property
     def is_placeholder(self) -> bool:
         """True if an empty batch stands for damaged or undone records."""
         return self.batch is not None and is_placeholder(self.batch)

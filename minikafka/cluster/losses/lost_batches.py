@@ -123,7 +123,7 @@ class LostBatchReader:
             for start, end in offsets if batch is None else intersection(offsets, self._damaged):
                 yield LostBatch(epoch, start, end, end - start, cause, None, None)
             return
-        start, end = max(piece.start, batch.base_offset), min(piece.end, batch.next_offset)
+        start, end = piece.batch_offsets
         if batch.is_control or self._is_aborted(batch) or not (count := _count_records(batch, start, end)):
             return
         # The bytes of a large batch are a view of a whole request or file.

@@ -334,12 +334,18 @@ class PartitionLosses:
             self._damaged = union(self._damaged, _holes_of(log))
 
     def _find_blanks(self) -> None:
-        """Find the leader's holes, and the placeholders that have stayed after a user gave up a hole."""
+        """Find the leader's holes, and the placeholders and gaps that have stayed after a user gave up a hole."""
         latest = self.latest
-        if latest is not None and self._damaged:
-            pieces = (piece for offsets in self._damaged for piece in latest.batches.current_pieces(*offsets))
-            placeholders = union((piece.start, piece.end) for piece in pieces if piece.is_placeholder)
-            latest.blanks = union(intersection(placeholders, self._damaged), _holes_of(latest.log))
+        if latest is None or not self._damaged:
+            return
+        pieces = [piece for offsets in self._damaged for piece in latest.batches.current_pieces(*offsets)]
+        if latest.log.config.has_compact_policy:
+            blanks = union((piece.start, piece.end) for piece in pieces if piece.is_placeholder)
+        else:
+            stored = union(piece.batch_offsets for piece in pieces if not piece.is_placeholder)
+            blanks = difference(union((piece.start, piece.end) for piece in pieces), stored)
+        blanks = difference(intersection(blanks, self._damaged), [(0, latest.log.log_start_offset)])
+        latest.blanks = union(blanks, _holes_of(latest.log))
 
     def _review_holes(self) -> None:
         """Add the leader's new holes, and report the damaged records for which no copy can come."""
@@ -401,8 +407,8 @@ def _held_offsets(term: Term, epoch: LeaderEpoch, ranges: Ranges) -> list[Range]
     # In a compacted log, an epoch seems to last until the next batch that compaction has left.
     compacted = intersection(held, [(0, log.compaction_gaps_below)])
     pieces = (piece for offsets in compacted for piece in term.batches.current_pieces(*offsets))
-    ends = [piece.end for piece in pieces if piece.batch is not None and piece.batch.leader_epoch == epoch]
-    return difference(held, difference(compacted, [(0, max(ends, default=0))]))
+    stored = union(piece.batch_offsets for piece in pieces if piece.batch and piece.batch.leader_epoch == epoch)
+    return difference(held, difference(compacted, stored))
 
 
 def _merge(one: Mapping[LeaderEpoch, Ranges], other: Mapping[LeaderEpoch, Ranges]) -> dict[LeaderEpoch, Ranges]:

@@ -22,7 +22,7 @@ class Term:
 
     Attributes:
         has_ended: the leader has resigned, or its process has ended.
-        blanks: the offsets for which its log has placeholders instead of damaged records.
+        blanks: the offsets for which its log has placeholders or gaps instead of damaged records.
         succession: how it was replaced; None for the latest leader.
         compared: the promises that were passed on, or counted as lost.
         has_reported: an event has named some of its losses.
