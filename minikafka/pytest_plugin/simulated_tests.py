@@ -13,12 +13,15 @@ from minikafka.sim.doubts import take_doubts
 
 _HEADING = "Simulations with a doubt"
 _ADVICE = "These tests may have passed wrongly. If a task is meant to die, await it and catch its exception."
+_ADVICE_FOR_LOSSES = (
+    "These tests may have passed wrongly. If a loss is intended, assert on s.lost_records(topic) instead."
+)
 
 
 def note_doubtful_simulations(report: pytest.TestReport) -> None:
     """Add a note for each doubt of a simulation since the previous report."""
     for doubt in take_doubts():
-        add_note(report, Note(_HEADING, doubt, _ADVICE))
+        add_note(report, Note(_HEADING, doubt, _ADVICE_FOR_LOSSES if "no_acked_lost passed" in doubt else _ADVICE))
 
 
 def run_simulated_test(item: pytest.Function, simulation: Any) -> None:

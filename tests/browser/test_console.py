@@ -419,3 +419,18 @@ def test_timeline_shows_an_unclean_election_and_the_records_that_it_discards(
         told(page, "isr", f"broker {leader} joined the ISR.*caught up")
         shot("unclean-election")
         leave(page)
+
+
+def test_lost_records_appear_as_text_in_a_banner(page: Any, shot: Callable[[str], None]) -> None:
+    with running("--brokers", "1", "--controllers", "1", "--topic", "orders:1:1") as own:
+        opened(page, own)
+        own.ask("/v1/topics/orders/partitions/0/records", {"records": [{"key": EVIL, "value": f"{EVIL}\u202e"}]})
+        assert page.is_hidden("#losses")
+        for fault in ("crash", "replace-disk", "restart"):
+            own.ask(f"/v1/brokers/1/{fault}", {})
+        page.click("#losses-count")
+        assert page.inner_text("#losses-count") == "1 acknowledged record is lost"
+        assert "after its disk was replaced" in page.inner_text("#timeline [data-kind=loss]")
+        assert page.locator("#losses td").all_inner_texts() == ["orders-0", "0", EVIL, f"{EVIL}\\u202e"]
+        shot("losses")
+        leave(page)

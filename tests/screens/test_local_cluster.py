@@ -83,3 +83,22 @@ def test_warning_of_a_logger_wraps_but_keeps_a_path_with_spaces_whole(terminal: 
     screen = terminal.run(f'cd "{folder}" && minikafka run --input "orders=@$PWD/a.csv" -- true', columns=64)
     assert max(map(len, screen.written_lines)) <= 64
     assert f"/shop/{folder.name}/a.csv" in screen.text
+
+
+def test_lost_records_are_listed_as_text_and_can_be_written_again(terminal: Terminal) -> None:
+    project = terminal.project
+    project.run("up -d --seed 1 --brokers 2 --controllers 1 --topic orders")
+    terminal.run("minikafka lost").check("lost-nothing")
+    project.run("stop 2")
+    records = ['{"key": "\\u001b[2J[red]", "value": "one\\ncake"}', '{"key": "gone", "value": null}']
+    records.append(f'{{"value": "{"long " * 20}"}}')
+    (project.folder / "orders.jsonl").write_text("\n".join(records))
+    terminal.run("minikafka produce orders --format json < orders.jsonl")
+    for command in ("crash 1", "restart 2", "elect-leader orders 0 --unclean", f"wait for-leader orders {PATIENT}"):
+        project.run(command)
+    lost = terminal.run("minikafka lost", code=1)
+    lost.check("lost")
+    assert "\x1b[2J" not in lost.raw
+    terminal.run("minikafka status").check("status-lost")
+    terminal.run("minikafka lost orders --format json | minikafka produce orders --format json")
+    terminal.run("minikafka consume orders --from-beginning --exit-at-end --format key").check("lost-written-again")

@@ -213,6 +213,6 @@ def test_records_truncated_after_an_unclean_election_are_counted_as_lost() -> No
         assert (state(s).leader, counts(s).unclean) == (3, 1)
         s.network.heal()
         await s.converged()
-        assert (broker(s, 2).replicas.records_lost, model.permitted_losses) == (1, 1)
+        assert (sum(event.count for event in s.cluster.events.filter(kind="loss")), model.permitted_losses) == (1, 1)
 
     ran(scenario, min_isr=1)

@@ -195,11 +195,10 @@ def test_diverging_epoch_truncates_and_fetches_from_the_new_log_end() -> None:
     number = len(following.channel.asked) - 1
     following.answer(number, diverging_epoch=(1, 1))
     assert (log.log_end_offset, following.offsets()) == (1, [1])
-    assert following.partition.records_lost == 0, "nothing of it was committed"
     assert following.last.topics[0].partitions[0].last_fetched_epoch == 1
 
 
-def test_follower_truncating_below_its_high_watermark_increases_the_records_lost_counter() -> None:
+def test_follower_truncates_below_its_high_watermark_if_the_leader_lacks_the_records() -> None:
     """It was committed, and an unclean leader lacks it."""
     following = Following()
     log = following.partition.log
@@ -210,7 +209,7 @@ def test_follower_truncating_below_its_high_watermark_increases_the_records_lost
     following.answer(0)
     number = len(following.channel.asked) - 1
     following.answer(number, diverging_epoch=(1, 1))
-    assert (log.log_end_offset, following.partition.records_lost) == (1, 2)
+    assert (log.log_end_offset, log.high_watermark) == (1, 1)
 
 
 def test_offset_out_of_range_resets_to_the_leaders_log_start_offset() -> None:

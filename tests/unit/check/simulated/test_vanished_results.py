@@ -9,6 +9,7 @@ import pytest
 from minikafka.check.anomaly_cause import AnomalyCause
 from minikafka.check.observation.application_run import ApplicationRun, Position, RunStep
 from minikafka.check.simulated.vanished_results import find_loss_causes, merge_broker_steps
+from minikafka.core.base.events import RecordsLost
 from minikafka.core.base.ids import TopicPartition
 from minikafka.faults import Crash
 from minikafka.sim.stories.cluster_recorder import ClusterStep, build_fault_step
@@ -54,30 +55,23 @@ def acknowledged(acks: str) -> ClusterStep:
 
 
 @pytest.mark.parametrize(
-    ("acks", "elections", "in_sync_min", "cause"),
+    ("acks", "isr", "reason", "in_sync_min", "cause"),
     [
-        ("1", [led(0.5, 2, 2, 3, 4), led(9.0, 3, 3, 4)], 2, AnomalyCause.RESULT_VANISHED),
-        ("all", [led(0.5, 2, 2), led(9.0, 2, 2)], 1, AnomalyCause.ONE_REPLICA),
-        ("all", [led(0.5, 2, 2, 3, 4), led(9.0, 2, 2, unclean=True)], 1, AnomalyCause.ONE_IN_SYNC),
-        (
-            "all",
-            [led(0.5, 2, 2, 3, 4), led(9.0, 2, 2, unclean=True)],
-            2,
-            AnomalyCause.UNCLEAN_ELECTION,
-        ),
-        (
-            "all",
-            [led(0.5, 2, 2, 3, 4), led(9.0, 3, 3, unclean=True)],
-            1,
-            AnomalyCause.UNCLEAN_ELECTION,
-        ),
+        ("1", (2, 3, 4), "failover", 2, AnomalyCause.RESULT_VANISHED),
+        ("1", (2,), "unflushed", 1, AnomalyCause.RESULT_VANISHED),
+        ("all", (2,), "unflushed", 1, AnomalyCause.ONE_REPLICA),
+        ("all", (2, 3, 4), "unflushed", 1, AnomalyCause.ONE_IN_SYNC),
+        ("all", (2, 3, 4), "unflushed", 2, AnomalyCause.UNCLEAN_ELECTION),
+        ("all", (2, 3, 4), "stale_leader", 1, AnomalyCause.UNCLEAN_ELECTION),
     ],
-)  # fmt: skip
+)
 def test_cause_of_a_lost_acknowledged_result_depends_on_acks_and_replication(
-    acks: str, elections: list[ClusterStep], in_sync_min: int, cause: AnomalyCause
+    acks: str, isr: tuple[int, ...], reason: Any, in_sync_min: int, cause: AnomalyCause
 ) -> None:
-    steps = sorted([*elections, acknowledged(acks)])
-    found = find_loss_causes(ApplicationRun([ACKNOWLEDGED], {}, {}), steps, {"invoices": in_sync_min})
+    offsets = {"topic": "invoices", "partition": 0, "start_offset": 4, "end_offset": 5, "count": 1}
+    loss = RecordsLost(reason=reason, broker=3, previous=2, leader_epoch=1, setting=None, **offsets)
+    steps = [led(0.5, 2, *isr), acknowledged(acks)]
+    found = find_loss_causes(ApplicationRun([ACKNOWLEDGED], {}, {}), steps, [loss], {"invoices": in_sync_min})
     assert found == {"order-1": cause}
 
 

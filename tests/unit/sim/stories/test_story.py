@@ -9,7 +9,7 @@ from minikafka.faults import Crash, FailedStart, Pause, Restart
 from minikafka.harness.story import STORY_LINES_MAX
 from minikafka.sim.rules.subjects import Subject
 from minikafka.sim.stories.cluster_recorder import ClusterStep, StepKind, build_fault_step
-from minikafka.sim.stories.story import describe_relevant_steps, find_ack_of_lost_record
+from minikafka.sim.stories.story import describe_relevant_steps
 
 PLACE = TopicPartition("orders", 0)
 OTHER = TopicPartition("orders", 1)
@@ -71,15 +71,6 @@ def test_long_event_history_is_shortened_to_its_beginning_and_end() -> None:
     assert len(lines) == STORY_LINES_MAX
     assert lines[0].endswith("broker 1 stored a record as orders-0@7")
     assert lines[-2].startswith("104.000 s")
-
-
-def test_first_lost_record_is_identified_from_the_recorded_events() -> None:
-    """It was acknowledged, and its leader does not have it any more."""
-    lost = find_ack_of_lost_record(LIFE)
-    assert lost is not None
-    assert (lost.partition, lost.start, lost.text) == (PLACE, 5, "1")
-    assert find_ack_of_lost_record([each for each in LIFE if each.kind != "acknowledged"]) is None
-    assert find_ack_of_lost_record([each._replace(text="") for each in LIFE]) is None
 
 
 def test_event_history_of_a_down_broker_omits_crashes_that_it_recovered_from() -> None:
