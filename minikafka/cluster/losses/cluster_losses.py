@@ -297,7 +297,9 @@ def _harm_of(fault: faults.Fault) -> Harm | None:
             return "damaged"
         case faults.Crash(mode="power"):
             return "unflushed"
-        case faults.Crash() | faults.Exit():
+        case faults.Crash():
+            return "killed"
+        case faults.Exit(reason=reason) if reason:  # a clean shutdown has none
             return "killed"
         case _:
             return None
