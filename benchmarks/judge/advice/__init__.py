@@ -1,0 +1,1 @@
+"""Follows the first cure that `minikafka check` gives for a broken service, and checks the service again."""
