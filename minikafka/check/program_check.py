@@ -3,12 +3,9 @@
 from __future__ import annotations
 
 import dataclasses
-import re
 from collections.abc import Iterable, Sequence
 from contextlib import suppress
 from functools import cached_property, partial
-from itertools import pairwise
-from pathlib import PurePath
 from typing import Literal
 
 from msgspec.structs import replace
@@ -43,6 +40,7 @@ from minikafka.check.process.further_input import (
 )
 from minikafka.check.process.program_engines import ProgramEngine, gather_or_cancel_on_error, open_local_or_dask_engine
 from minikafka.check.process.program_input import capture_feed_command_input, discover_input_topics
+from minikafka.check.process.program_name import program_name
 from minikafka.check.process.run_plan import RunPlan
 from minikafka.check.process.sqlite_sink import SQLITE
 from minikafka.cluster.runtime.seed_and_clock import wall_ms
@@ -58,11 +56,6 @@ JOBS_MAX = 8
 EPISODES_PER_RUN_MAX = 16
 KEYED_RECORDS = 113
 """Each round of records with distinct keys costs a reading, so such a program gets fewer records."""
-
-_WRAPPERS = (
-    "python", "node", "java", "ruby", "php", "sh", "bash", "dotnet", "npm", "npx", "uv", "go",
-    "env", "timeout", "exec", "run", "start", "poetry", "setsid",
-)  # fmt: skip
 
 
 class ProgramCheck:
@@ -442,27 +435,3 @@ def _fill_missing_timestamps(check_input: CheckInput, now_ms: int) -> CheckInput
         replace(record, timestamp_ms=now_ms) if record.timestamp_ms < 0 else record for record in check_input.records
     ]
     return replace(check_input, records=records)
-
-
-def program_name(command: Sequence[str]) -> str:
-    """Return a short name for stories.
-
-    >>> program_name(["node", "src/worker.js", "--fast"])
-    'worker'
-    >>> program_name(["sh", "-c", "timeout 60 python3 billing.py | tee log"])
-    'billing'
-    >>> program_name(["python3", "-c", "from shop import main; main()"])
-    'the program'
-    """
-    words = [word for part in command for word in part.split()]
-    for previous, word in pairwise(["", *words]):
-        if word in ("-c", "-e") and re.search(r"(python|node|ruby)[\d.]*(\.exe)?$", previous):
-            break  # source code follows
-        if previous in ("-cp", "-classpath") or not re.fullmatch(r"[\w./][\w./-]*", word):
-            continue
-        # A module or a class.
-        is_dotted = previous == "-m" or re.fullmatch(r"(\w+\.){3,}\w+", word)
-        for name in reversed(word.split(".")) if is_dotted else [PurePath(word).stem]:
-            if name.rstrip("0123456789.") not in (*_WRAPPERS, ""):
-                return name
-    return "the program"
