@@ -104,7 +104,8 @@ class ProgramCheck:
             reasons = dict.fromkeys(outcome.report.not_covered for outcome in outcomes)
             more = "raise --runs, or " if self._options.runs else ""
             why = "; ".join(filter(None, reasons)) or f"{more}choose other faults"
-            raise CheckImpossible(f"no fault took place: {why}")
+            remarks = verdict.remarks if verdict else self._baseline.remarks
+            raise CheckImpossible(f"no fault took place: {why}", [f"Remark: {remark}" for remark in remarks])
         self._raise_if_losses_are_unverifiable(verdict)
         return verdict
 

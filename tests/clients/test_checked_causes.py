@@ -107,3 +107,11 @@ def test_default_input_shows_whether_a_partial_batch_is_written(flush):
     verdict = run_check_and_write_reports(read_options(None, options))
     assert not verdict.findings
     assert any("[stalled]" in remark for remark in verdict.remarks) == (flush == "never")
+
+
+def test_kill_at_a_commit_takes_place_although_the_backlog_does_not_fill_a_batch():
+    program = [sys.executable, "-c", BATCHES.replace("== 10", "== 20"), "never"]
+    options = {"program": program, "topic": "orders:1", "episode": "kill-after-commit", "timeout": 30}
+    verdict = run_check_and_write_reports(read_options(None, options))
+    assert "a kill after a commit" in verdict.covered
+    assert any("[stalled]" in remark for remark in verdict.remarks)

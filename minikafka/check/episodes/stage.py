@@ -181,7 +181,13 @@ class EpisodeContext:
             waits_s: the time for which the step may come after the program's work.
         """
         await self.run.feed.write_next_records(self.portions.backlog)
-        return await self.wait_until_idle(has_fired) or await self.wait_until(has_fired, waits_s + WORK_S)
+        if await self.wait_until_idle(has_fired) or await self.wait_until(has_fired, waits_s + WORK_S):
+            return True
+        # The program may be waiting for a full batch. In a shared run, the next episodes need the other records.
+        if self.is_ended or self.run.plan.is_shared or not self.records_available_for_fault:
+            return False
+        await self.run.feed.write_next_records(self.records_available_for_fault)
+        return await self.wait_until_idle(has_fired)
 
     async def write_input_and_wait_for_step(self, kind: StepKind) -> bool:
         """Write the backlog, wait for a step of this kind, and return True if one occurred."""

@@ -49,6 +49,14 @@ def test_fault_that_never_triggered_is_reported_as_not_covered() -> None:
         check._final_verdict()
 
 
+def test_check_without_any_fault_keeps_the_remarks_that_may_explain_it() -> None:
+    check = check_after(PlayedEpisode("lose-response", 0))
+    check._baseline.remarks.append("7 of 47 records stalled")
+    with pytest.raises(CheckImpossible, match="no fault took place") as caught:
+        check._final_verdict()
+    assert caught.value.output == ["Remark: 7 of 47 records stalled"]
+
+
 def test_missing_results_are_inconclusive_if_the_check_did_not_send_the_http_requests_itself() -> None:
     """The requests behind its missing results may never have been accepted."""
     run = PlayedEpisode("lose-response", 0, faults=["a kill"])
