@@ -194,16 +194,21 @@ class ApplicationCheck:
         return finding
 
     def _count_runs_without_finding(self, finding: Finding, settings: Mapping[str, object]) -> int:
-        """Run seeds with other settings; return their number, or 0 if the finding recurs."""
+        """Run seeds with other settings; return their number, or 0 if the finding recurs or is traded for a repeat."""
         runs = min(TRIED_RUNS, len(self._options.seeds))
         first = finding.seeds[: (runs + 1) // 2]  # up to half are seeds with the finding
         seeds = [*first, *(seed for seed in range(runs) if seed not in first)][:runs]
+        known = {other.merge_key for run in self._runs for other in run.findings}
+
+        def refutes_settings(other: Finding) -> bool:
+            is_same = other.anomaly == finding.anomaly and are_causes_related(other.cause, finding.cause)
+            return is_same or (other.is_repeat and other.is_avoidable and other.merge_key not in known)
+
         with closing(self._run_seeds_in_workers("run_application", seeds, settings=settings)) as reports:
             for report in reports:
-                if not report.ok or any(
-                    other.anomaly == finding.anomaly and are_causes_related(other.cause, finding.cause)
-                    for other in msgspec.json.decode(report.text, type=RunOutcome).findings
-                ):
+                if not report.ok:
+                    return 0
+                if any(map(refutes_settings, msgspec.json.decode(report.text, type=RunOutcome).findings)):
                     return 0
         return len(seeds)
 

@@ -102,6 +102,12 @@ def test_check_reports_a_client_setting_that_made_the_bug_disappear(capsys: pyte
 
 
 @pytest.mark.long
+def test_setting_that_trades_a_loss_for_an_avoidable_repeat_is_not_reported(capsys: pytest.CaptureFixture[str]) -> None:
+    assert main(["check", "shop:skipper", "--topic", "orders", "--runs", "2", "--json"]) == 1
+    assert [finding["tried"] for finding in json.loads(capsys.readouterr().out)["findings"]] == [None]
+
+
+@pytest.mark.long
 def test_at_least_once_option_accepts_duplicates(capsys: pytest.CaptureFixture[str]) -> None:
     arguments = ["check", "shop:repeater", "--topic", "orders", "--runs", "2"]
     assert main(arguments) == 1
