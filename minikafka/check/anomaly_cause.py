@@ -5,15 +5,24 @@ from __future__ import annotations
 import re
 from collections.abc import Mapping, Sequence
 from enum import StrEnum
+from typing import NamedTuple
 
 _TRANSACTION = "write the result and the offset in one transaction, and read with isolation.level=read_committed"
-_FLUSH = "flush the producer before the last commit, and close it before the program ends"
+_FLUSH = "before the program ends, flush the producer, and then commit only the records whose results are stored"
+_IDEMPOTENCE = "set enable.idempotence=true and acks=all"
 _PRODUCER_RETRIES = "leave retries to the producer, with enable.idempotence=true"
 _KEYS = "let readers of the result ignore repeated keys"
-_STORE_LATER = (
-    "set enable.auto.offset.store=false, and store each offset after its result: librdkafka stores it when poll returns"
+_OUTCOME = "the outcome of each write"
+_COMMIT_AFTER = (
+    "commit only after the result is stored: set enable.auto.commit=false, "
+    f"wait for {_OUTCOME}, and retry or exit if it failed"
 )
-_GROUP = "read as a group with a fixed group.id and auto.offset.reset=earliest, and commit after processing"
+"""Requests do not show who commits too early, or whether it has ignored an error. This cures each such mistake."""
+_WITHOUT_AUTO_COMMIT = ", with enable.auto.commit=false"
+_GROUP = (
+    "read as a group with a fixed group.id and auto.offset.reset=earliest, "
+    f"and commit only after the result is stored{_WITHOUT_AUTO_COMMIT}"
+)
 
 
 class AnomalyCause(StrEnum):
@@ -21,13 +30,11 @@ class AnomalyCause(StrEnum):
 
     COMMITTED_EARLY = (
         "the offset was committed before a result was written.",
-        "commit after the result is written: wait for its acknowledgement, or for the commit of the database",
-        "if the program leaves its commits to the client, set enable.auto.commit=false first",
+        _COMMIT_AFTER,
     )
     COMMITTED_BY_TIMER = (
-        "a timer committed the offset before a result was written, as auto-commit does.",
-        "if the timer is the client's auto-commit, set enable.auto.commit=false, and commit after the result is written",
-        "if the timer belongs to the program or its framework, let it commit only records whose results are written",
+        "the offset was committed automatically before a result was written: by a timer, in a rebalance or on close.",
+        _COMMIT_AFTER,
     )
     HIGHEST_OFFSET = (
         "the offset of a later record was committed while this one was still being processed.",
@@ -36,21 +43,17 @@ class AnomalyCause(StrEnum):
     NOT_FLUSHED = (
         "the program committed the offset, and ended before the result was written.",
         _FLUSH,
-        "when the program ends, commit only the offsets of processed records",
     )
     COMMITTED_ON_CLOSE = (
-        "a failed write ended the program, but it committed the offset as it exited, as auto-commit does on close.",
-        "set enable.auto.commit=false, and commit after the result is written",
-        "if the program commits before it closes the consumer, commit only the offsets of processed records",
+        "after a failed write, the program committed the offset and exited: it commits on close, or ignores the error.",
+        _COMMIT_AFTER,
     )
     UNDETERMINED = (
         (
             "the offset was committed while a write was failing or waiting. The runs do not show whether the program "
             "commits too early, gives up such a write, or commits when it closes its consumer."
         ),
-        "if the program or a timer commits too early, commit only after the result is written",
-        "if the program gives up the write, write again or exit without a commit",
-        "if closing the consumer commits the offset, set enable.auto.commit=false",
+        _COMMIT_AFTER,
     )
     SOUGHT_PAST = (
         "the consumer moved past the record without receiving it.",
@@ -62,13 +65,13 @@ class AnomalyCause(StrEnum):
     )
     ERROR_SWALLOWED = (
         "after a failed write, the program went on without storing this record's result.",
-        "check the outcome of each write; after an error, write again or let the program end",
+        f"check {_OUTCOME}; after an error, write again, or exit without a commit",
         "commit only up to the first record whose result is not stored",
     )
     SAVED_ONLY = (
         "the program saved the record in its database, but did not write its result in time.",
-        "if the program takes up unfinished records after a longer time, add --late SECONDS",
         "mark a record as processed only together with its result, or after it",
+        "if the program takes up unfinished records after a longer time, add --late SECONDS",
     )
     ANSWERED_EARLY = (
         "the program accepted the request, although its result was not stored.",
@@ -80,8 +83,7 @@ class AnomalyCause(StrEnum):
     )
     DROPPED = (
         "the program committed the offset and kept running, but did not store a result for the record.",
-        "if the program or its framework discards fetched records in a rebalance, read them again before you commit",
-        "if the program gives up a slow write, write again or let the program end",
+        "commit only records whose results are stored: write again after a timeout, and read discarded records again",
         "if the result only takes longer, add --late SECONDS",
     )
     CLIENT_COMMITTED = (
@@ -134,7 +136,6 @@ class AnomalyCause(StrEnum):
     )
     SKIPPED = (
         "the consumer had no committed offset, and started past the record.",
-        "set auto.offset.reset=earliest",
         _GROUP,
     )
     OFFSETS_UNREAD = (
@@ -147,7 +148,7 @@ class AnomalyCause(StrEnum):
     )
     RETRY = (
         "the producer sent the result again after a lost response, and the broker stored it twice.",
-        "set enable.idempotence=true",
+        _IDEMPOTENCE,
     )
     SENT_AGAIN = (
         "the application sent the result again, though the first one had been stored.",
@@ -156,7 +157,7 @@ class AnomalyCause(StrEnum):
     )
     REPEATED_ON_THE_WAY = (
         "the application passed the record on to a topic that it reads itself; the check cannot see which step repeated it.",
-        "write to that topic with enable.idempotence=true, and commit its offsets before a rebalance or an exit",
+        "commit the offsets of that topic before a rebalance or an exit, and write to it with enable.idempotence=true",
         _TRANSACTION,
         _KEYS,
     )
@@ -265,59 +266,134 @@ ALWAYS_AVOIDABLE = (
 )
 """The causes of repeats that no fault excuses."""
 
+
+class _Library(NamedTuple):
+    """How the cures change for a client library.
+
+    Args:
+        name: a pattern for the name that the client sends to the brokers.
+        wording: the replacements for settings, phrases and whole cures. An empty cure is left out.
+        has_keywords: True if settings are keyword arguments in Python.
+        keeps_auto_commit: another way to commit only after the result is stored.
+    """
+
+    name: str
+    wording: Mapping[str, str] = {}
+    has_keywords: bool = False
+    keeps_auto_commit: str = ""
+
+
+_AFTER_OUTCOME = f"wait for {_OUTCOME}, retry or exit if it failed, and then call"
+_UPGRADE = "upgrade to kafka-python 2.2 or later, and "
+_LIBRARIES = (
+    # Its names contain those of kafka-python and kafka-go, so it comes first.
+    _Library(
+        "confluent-kafka",
+        {_OUTCOME: f"{_OUTCOME} (its delivery report)"},
+        keeps_auto_commit=(
+            "to keep auto-commit, set enable.auto.offset.store=false, and store each offset after its result: "
+            "librdkafka stores it when poll returns"
+        ),
+    ),
+    _Library(
+        r"kafka-python-(1\.|2\.[01]\.)",
+        {
+            _IDEMPOTENCE: _UPGRADE + _IDEMPOTENCE,
+            _PRODUCER_RETRIES: _UPGRADE + _PRODUCER_RETRIES,
+            _TRANSACTION: _UPGRADE + _TRANSACTION,
+            "set isolation.level": f"{_UPGRADE}set isolation.level",
+            "with enable.idempotence=true": "with enable.idempotence=true, after an upgrade to kafka-python 2.2",
+        },
+        has_keywords=True,
+    ),
+    _Library("aiokafka|kafka-python", has_keywords=True),
+    _Library(
+        "kafkajs",
+        {
+            _COMMIT_AFTER: (
+                "await each write in the handler and let its errors propagate, because kafkajs commits when the "
+                "handler returns; call commitOffsets or resolveOffset only after the write"
+            ),
+            _WITHOUT_AUTO_COMMIT: "",
+            "enable.idempotence=true": "idempotent: true",
+            "auto.offset.reset=earliest": "fromBeginning: true",
+            "isolation.level=read_committed": "readUncommitted: false",
+            "group.id": "groupId",
+            "acks=all": "acks: -1",
+        },
+    ),
+    # It has neither an idempotent producer nor transactions.
+    _Library(
+        "kafka-go",
+        {
+            _COMMIT_AFTER: f"use FetchMessage, because ReadMessage commits first; {_AFTER_OUTCOME} CommitMessages",
+            _IDEMPOTENCE: _KEYS,
+            _PRODUCER_RETRIES: "",
+            _TRANSACTION: "",
+            ", and write to it with enable.idempotence=true": "",
+            "in order, with enable.idempotence=true": "one after the other",
+            "enable.auto.commit=false": "FetchMessage and CommitMessages",
+            "auto.offset.reset=earliest": "StartOffset: kafka.FirstOffset",
+            "isolation.level=read_committed": "IsolationLevel: kafka.ReadCommitted",
+            "group.id": "GroupID",
+            "acks=all": "RequiredAcks: kafka.RequireAll",
+        },
+    ),
+    _Library(
+        "sarama",
+        {
+            _COMMIT_AFTER: f"mark only processed records: {_AFTER_OUTCOME} MarkMessage",
+            _WITHOUT_AUTO_COMMIT: "",
+            "enable.idempotence=true": "Producer.Idempotent = true, Net.MaxOpenRequests = 1",
+            "auto.offset.reset=earliest": "Consumer.Offsets.Initial = sarama.OffsetOldest",
+            "isolation.level=read_committed": "Consumer.IsolationLevel = sarama.ReadCommitted",
+            "group.id": "name",
+            "acks=all": "Producer.RequiredAcks = sarama.WaitForAll",
+        },
+    ),
+    _Library(
+        r"\bkgo\b",  # franz-go
+        {
+            "enable.auto.commit=false": "kgo.DisableAutoCommit()",
+            "enable.idempotence=true": "idempotent writes (no kgo.DisableIdempotentWrite)",
+            "auto.offset.reset=earliest": "kgo.ConsumeResetOffset(kgo.NewOffset().AtStart())",
+            "isolation.level=read_committed": "kgo.FetchIsolationLevel(kgo.ReadCommitted())",
+            "group.id": "kgo.ConsumerGroup",
+            "acks=all": "kgo.RequiredAcks(kgo.AllISRAcks())",
+        },
+    ),
+)
 _OUTSIDE_KAFKA = {
     _TRANSACTION: "",
     _PRODUCER_RETRIES: "make the write idempotent, for example with the id of the record as a unique key",
-    _FLUSH: "finish the running writes before the last commit, and do not commit a cancelled one",
+    _FLUSH: "before the program ends, finish the running writes, and then commit only the records whose results are stored",
+    _OUTCOME: _OUTCOME,  # without the words for the library's producer
 }
-"""Replacements for the producer's cures if the results are not in Kafka. Empty means no cure."""
-_CLIENT_CURES = {
-    ("kafka-go", AnomalyCause.COMMITTED_EARLY): (
-        "use FetchMessage and CommitMessages: kafka-go's ReadMessage commits before it returns"
-    ),
-    ("kafkajs", AnomalyCause.COMMITTED_EARLY): (
-        "await every promise in eachMessage: kafkajs commits when the handler has returned"
-    ),
-    ("confluent-kafka", AnomalyCause.COMMITTED_BY_TIMER): _STORE_LATER,
-    ("confluent-kafka", AnomalyCause.COMMITTED_ON_CLOSE): _STORE_LATER,
-}
-"""Cures for a cause that lies in a client library, by a part of the name that the client sends."""
-_CLIENT_SETTING = re.compile(r"(?:enable|auto|isolation|group)\.[a-z.]+(?:=[a-z_]+)?|acks=all")
-_SPELLINGS = {
-    "kafkajs": {
-        "enable.auto.commit=false": "autoCommit: false",
-        "enable.idempotence=true": "idempotent: true",
-        "auto.offset.reset=earliest": "fromBeginning: true",
-        "isolation.level=read_committed": "readUncommitted: false",
-        "group.id": "groupId",
-        "acks=all": "acks: -1",
-    },
-    "sarama": {
-        "enable.auto.commit=false": "Consumer.Offsets.AutoCommit.Enable = false",
-        "enable.idempotence=true": "Producer.Idempotent = true",
-        "auto.offset.reset=earliest": "Consumer.Offsets.Initial = sarama.OffsetOldest",
-        "isolation.level=read_committed": "Consumer.IsolationLevel = sarama.ReadCommitted",
-        "acks=all": "Producer.RequiredAcks = sarama.WaitForAll",
-    },
-}
-"""The settings of clients that use neither Kafka's names nor Python's keyword arguments."""
-_WITH_KEYWORDS = re.compile(r"aiokafka|(?<!confluent-)kafka-python")
+"""The wording if the results are not in Kafka. It takes precedence over that of the library."""
+_CLIENT_SETTING = re.compile(r"(?:enable|auto|isolation|group)\.[a-z.]+(?:=[a-z_]+)?")
 
 
 def suggest_fixes_for_cause(cause: AnomalyCause, client: str, *, has_topics: bool) -> list[str]:
-    """Return the cures of a cause that fit an application.
+    """Return the cures of a cause that fit an application. The first is true for each mistake with that cause.
 
     Args:
-        client: the names of its clients. Settings get the spelling of their library.
+        client: the names of its clients. An unknown library gets Kafka's names of the settings.
         has_topics: False if the results are not in Kafka, so that no transaction covers them.
     """
-    cures = [cure if has_topics else _OUTSIDE_KAFKA.get(cure, cure) for cure in cause.cures]
-    cures = list(filter(None, cures))
-    cures += [cure for (name, cured), cure in _CLIENT_CURES.items() if cured is cause and name in client]
-    if _WITH_KEYWORDS.search(client):
-        return [_CLIENT_SETTING.sub(_config_as_python_keyword_argument, cure) for cure in cures]
-    spelling = next((table for name, table in _SPELLINGS.items() if name in client), {})
-    return [_CLIENT_SETTING.sub(lambda s: spelling.get(s[0], s[0]), cure) for cure in cures]
+    library = next((each for each in _LIBRARIES if re.search(each.name, client)), _Library(""))
+    wording = {**library.wording, **({} if has_topics else _OUTSIDE_KAFKA)}
+    cures = [_reword(cure, wording) for cure in cause.cures]
+    if _COMMIT_AFTER in cause.cures:
+        cures.append(library.keeps_auto_commit)
+    if library.has_keywords:
+        cures = [_CLIENT_SETTING.sub(_config_as_python_keyword_argument, cure) for cure in cures]
+    return list(filter(None, cures))
+
+
+def _reword(cure: str, wording: Mapping[str, str]) -> str:
+    """Replace the phrases of a cure, and prefer a long phrase to the settings in it."""
+    phrases = "|".join(map(re.escape, sorted(wording, key=len, reverse=True)))
+    return re.sub(phrases, lambda phrase: wording[phrase[0]], cure) if wording else cure
 
 
 def _config_as_python_keyword_argument(setting: re.Match[str]) -> str:

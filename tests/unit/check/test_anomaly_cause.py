@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from functools import partial
 
 import pytest
@@ -82,25 +83,56 @@ def test_transactions_are_suggested_only_if_results_go_to_topics() -> None:
     ]
 
 
-def test_suggested_fix_is_specific_to_the_client_library() -> None:
-    assert suggest_fixes_for_cause(AnomalyCause.RETRY, "aiokafka-0.12", has_topics=True) == [
-        "set enable_idempotence=True"
-    ]
-    assert "FetchMessage" in suggest_fixes_for_cause(AnomalyCause.COMMITTED_EARLY, "kafka-go", has_topics=True)[-1]
+KAFKA_GO = "worker@host (github.com/segmentio/kafka-go)"
 
 
 @pytest.mark.parametrize(
-    ("client", "setting"),
+    ("client", "words"),
     [
-        ("kafka-python-2.2", "set enable_auto_commit=False,"),
+        ("kafka-python-2.2.0", "set enable_auto_commit=False,"),
+        ("aiokafka-0.12", "set enable_auto_commit=False,"),
         ("confluent-kafka-python", "set enable.auto.commit=false,"),
-        ("kafkajs", "set autoCommit: false,"),
-        ("sarama", "set Consumer.Offsets.AutoCommit.Enable = false,"),
+        ("confluent-kafka-go", "set enable.auto.commit=false,"),
+        ("kafkajs", "await each write"),
+        (KAFKA_GO, "use FetchMessage"),
+        ("sarama", "MarkMessage"),
+        ("kgo", "kgo.DisableAutoCommit()"),
     ],
 )
-def test_suggested_fix_uses_the_setting_name_of_the_client_library(client: str, setting: str) -> None:
-    """The name of confluent-kafka contains that of kafka-python."""
-    assert setting in suggest_fixes_for_cause(AnomalyCause.COMMITTED_BY_TIMER, client, has_topics=True)[0]
+@pytest.mark.parametrize("name", ["COMMITTED_EARLY", "COMMITTED_ON_CLOSE", "UNDETERMINED"])
+def test_first_cure_of_an_early_commit_is_that_of_the_client_library(name: str, client: str, words: str) -> None:
+    """The names of confluent-kafka contain those of kafka-python and kafka-go."""
+    assert words in suggest_fixes_for_cause(AnomalyCause[name], client, has_topics=True)[0]
+
+
+@pytest.mark.parametrize(
+    ("client", "lacks"),
+    [
+        (KAFKA_GO, r"[a-z]=|group\.id|idempot.*true|transaction, and read"),
+        ("kafkajs", r"[a-z]=|group\.id"),
+        ("sarama", r"[a-z]=|group\.id"),
+        ("kgo", r"[a-z]=|group\.id"),
+        ("aiokafka-0.12", r"(enable|auto|isolation|group)\."),
+        ("kafka-python-2.0.2", r"^(?!.*upgrade).*(enable_idempotence|isolation_level)"),
+    ],
+)
+@pytest.mark.parametrize("has_topics", [False, True])
+def test_each_cause_has_a_cure_and_none_names_a_setting_that_the_client_lacks(client, lacks, has_topics) -> None:
+    for each in AnomalyCause:
+        cures = suggest_fixes_for_cause(each, client, has_topics=has_topics)
+        assert cures
+        assert not [cure for cure in cures if re.search(lacks, re.sub(r"(min|unclean)\.\S+", "", cure))]
+
+
+def test_delivery_reports_are_named_only_if_results_go_to_topics() -> None:
+    for has_topics in (False, True):
+        cure, _ = suggest_fixes_for_cause(AnomalyCause.ERROR_SWALLOWED, "confluent-kafka-python", has_topics=has_topics)
+        assert ("delivery report" in cure) == has_topics
+
+
+def test_consumer_that_skips_records_is_never_told_to_start_at_the_beginning_without_a_group() -> None:
+    """It would then repeat the whole topic at each restart."""
+    assert all("as a group" in cure for cure in suggest_fixes_for_cause(AnomalyCause.SKIPPED, "", has_topics=True))
 
 
 @pytest.mark.parametrize(
