@@ -52,7 +52,7 @@ _DROPPED = ("ERROR_SWALLOWED",)
 _CAUSES: Mapping[str, tuple[str, ...]] = {
     "commits first": _EARLY,
     "commits first without waiting": _EARLY,
-    "auto-commit overtakes the work": ("COMMITTED_BY_TIMER", "COMMITTED_EARLY", "COMMITTED_ON_CLOSE"),
+    "auto-commit overtakes the work": ("COMMITTED_EARLY", "COMMITTED_ON_CLOSE"),
     "commits past a running order": ("HIGHEST_OFFSET", "COMMITTED_EARLY"),
     "does not wait for its writes": (*_EARLY, "NOT_FLUSHED", *_DROPPED),
     "drops the end of a large batch": ("DROPPED",),
@@ -118,8 +118,6 @@ def _causes(design: Design, mistake: str) -> Iterator[str]:
     yield from _CAUSES[mistake]
     if mistake in _OVERTAKING and design.concurrency != "none":
         yield "HIGHEST_OFFSET"  # a later order can finish first
-    if "COMMITTED_EARLY" in _CAUSES[mistake] and design.commit in ("timer", "auto"):
-        yield "COMMITTED_BY_TIMER"
     if mistake != "repeats results":
         if design.has_totals:
             yield "STATE_LOST"  # its sentence covers lost records

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import dataclasses
 from collections.abc import Iterable, Sequence
-from contextlib import suppress
 from functools import cached_property, partial
 from typing import Literal
 
@@ -30,7 +29,6 @@ from minikafka.check.judging.baseline_losses import LostWithoutFaults, settle_ga
 from minikafka.check.judging.findings import Finding
 from minikafka.check.judging.run_findings import compare_run_with_baseline
 from minikafka.check.judging.verdict import WITHOUT_FAULTS, Drive, JudgedRun, Progress, Verdict, build_verdict
-from minikafka.check.observation.application_run import KafkaUsage
 from minikafka.check.observation.observed_run import ObservedRun
 from minikafka.check.process.further_input import (
     RECORDS_WITH_FURTHER,
@@ -190,7 +188,6 @@ class ProgramCheck:
                 self._topics = [*self._topics, *error.args[0]]
                 if len(self._topics) > 100:  # random names would repeat this run endlessly
                     raise CheckImpossible("the program asks for more than 100 topics") from error
-        await self._repeat_unclear_timer_measurement(first.usage)
         rough = derive_baseline(options, topics, [first])
         if options.request is not None and rough.compare != "ids":
             raise CheckImpossible(
@@ -213,12 +210,6 @@ class ProgramCheck:
         if await self._drop_records_without_effect(baseline):
             return await self._measure_fault_free_baseline()
         return baseline
-
-    async def _repeat_unclear_timer_measurement(self, usage: KafkaUsage) -> None:
-        """On a busy machine, a result can be seen so late that a timer's commit looks like a part of the work."""
-        if usage.commit_s is None and usage.may_have_commit_timer:
-            with suppress(CheckImpossible, TopicsMissing):  # the later runs explain why a program works only once
-                usage.commit_s = (await self._run_program_once(RunPlan(), self._input)).usage.commit_s
 
     async def _measure_rows_before_overwriting(self, final: Baseline, key_field: str) -> Baseline:
         """Return a baseline with the row of each record, given one with only the final rows."""

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import sys
 from pathlib import Path
 from typing import Any
@@ -12,8 +13,8 @@ from minikafka.check.anomaly_cause import AnomalyCause
 from minikafka.check.check_impossible import CheckImpossible
 from minikafka.check.check_options import read_options
 from minikafka.check.checking import run_check_and_write_reports
-from minikafka.check.judging.verdict import Verdict
-from minikafka.check.process import calm_feed
+from minikafka.check.judging.verdict import Progress, Verdict
+from minikafka.check.program_check import ProgramCheck
 from minikafka.system import join_shell_command
 from tests.house.tree import ROOT
 
@@ -37,27 +38,22 @@ def check(design: str, folder: Path, **options: Any) -> Verdict:
     [
         ("closes", "store-down", AnomalyCause.COMMITTED_ON_CLOSE),
         ("ignores", "store-down", AnomalyCause.ERROR_SWALLOWED),
-        ("timer", "store-down", AnomalyCause.COMMITTED_BY_TIMER),
+        ("timer", "store-down", AnomalyCause.COMMITTED_EARLY),
         ("ignores", "kill-before-result", AnomalyCause.DROPPED),
-        ("timer", "kill-before-result", AnomalyCause.COMMITTED_BY_TIMER),
+        ("timer", "kill-before-result", AnomalyCause.COMMITTED_EARLY),
     ],
 )
 def test_mistakes_that_look_alike_up_to_the_kill_get_their_own_causes(design, episode, cause, tmp_path):
     assert [finding.cause for finding in check(design, tmp_path, episode=episode).findings] == [cause]
 
 
-def test_check_detects_auto_commit_although_its_first_measurement_is_unclear(tmp_path, monkeypatch):
-    """On a busy machine, the reading that finds a result can last until the timer's commit."""
-    runs = []
-
-    def is_later_run(run, commit_s):
-        runs.append(run)
-        return run is not runs[0]
-
-    monkeypatch.setattr(calm_feed, "_is_timer_driven_commit", is_later_run)
-    monkeypatch.setattr(calm_feed, "_is_commit_part_of_work", lambda run, commit_s: False)
-    findings = check("timer", tmp_path, episode="kill-before-result").findings
-    assert [finding.cause for finding in findings] == [AnomalyCause.COMMITTED_BY_TIMER]
+def test_check_measures_auto_commit_although_each_reading_of_the_results_outlasts_its_interval(tmp_path):
+    slow_rows = join_shell_command([sys.executable, "-S", "-c", f"import time; time.sleep(1.2); {ROWS}"])
+    options = {"program": [sys.executable, SERVICE, "timer", "{dir}/shop.db"], "results": slow_rows + " {dir}/shop.db"}
+    options |= {"topic": "orders", "episode": "kill-before-result", "folder": str(tmp_path)}
+    program_check = ProgramCheck(read_options(None, options), Progress(), asyncio.run)
+    assert [finding.cause for finding in program_check.run().findings] == [AnomalyCause.COMMITTED_EARLY]
+    assert program_check._baseline.usage.commit_s is not None
 
 
 @pytest.mark.parametrize("skipped", [[], ["kill"]])

@@ -42,7 +42,7 @@ def found(command: Iterable[str], **options: Any) -> set[tuple[str, AnomalyCause
 
 MISTAKES: dict[str, Any] = {
     "commit-first": ({"fault": "kill"}, ("lost", AnomalyCause.COMMITTED_EARLY)),
-    "auto-commit": ({"fault": "kill", "seed": 3}, ("lost", AnomalyCause.COMMITTED_BY_TIMER)),
+    "auto-commit": ({"fault": "kill", "seed": 3}, ("lost", AnomalyCause.COMMITTED_EARLY)),
     "no-flush": ({"fault": "stop"}, ("lost", AnomalyCause.NOT_FLUSHED)),
     "no-idempotence": ({"fault": "lose-response"}, ("duplicated", AnomalyCause.RETRY)),
     "read-uncommitted": ({"fault": "abort-input"}, ("aborted-read", AnomalyCause.READ_ABORTED)),
@@ -285,7 +285,7 @@ def test_check_finds_bugs_in_a_program_that_writes_to_a_database_or_an_http_endp
     ("mistake", "cause"),
     [
         ("gives_up_with_timer", AnomalyCause.ERROR_SWALLOWED),
-        ("stores_offset_first_with_timer", AnomalyCause.COMMITTED_BY_TIMER),
+        ("stores_offset_first_with_timer", AnomalyCause.COMMITTED_EARLY),
     ],
 )
 def test_timer_is_blamed_only_if_it_commits_a_record_that_is_still_being_written(mistake, cause):

@@ -42,7 +42,7 @@ class KnownCheck(NamedTuple):
 
 CHECKS = {
     "commit-first": KnownCheck("commit-first", {"fault": "kill"}, {"COMMITTED_EARLY"}, "killed"),
-    "auto-commit": KnownCheck("auto-commit", {"fault": "kill", "seed": 3}, {"COMMITTED_BY_TIMER"}, "hold all writes"),
+    "auto-commit": KnownCheck("auto-commit", {"fault": "kill", "seed": 3}, {"COMMITTED_EARLY"}, "hold all writes"),
     "no-flush": KnownCheck("no-flush", {"fault": "stop"}, {"NOT_FLUSHED"}, "SIGTERM"),
     "no-idempotence": KnownCheck("no-idempotence", {"fault": "lose-response"}, {"RETRY"}, "was lost"),
     "read-uncommitted": KnownCheck("read-uncommitted", {"fault": "abort-input"}, {"READ_ABORTED"}, "aborted"),

@@ -333,9 +333,7 @@ class EpisodeSearch:
 
     def _confirm_early_commit(self, episode: Episode, guess: AnomalyCause) -> None:
         """Note that the program had not given up its write in an episode, but had committed ahead of it."""
-        has_timer = self._baseline.usage.commit_s is not None
-        usual = AnomalyCause.COMMITTED_BY_TIMER if has_timer else AnomalyCause.COMMITTED_EARLY
-        cause = guess if guess in EARLY_COMMITS else usual
+        cause = guess if guess in EARLY_COMMITS else AnomalyCause.COMMITTED_EARLY
         report, findings, _ = self.outcomes[episode]
         report.has_failed_write = False
         findings[:] = [self._with_cause(f, cause) if f.cause is guess else f for f in findings]

@@ -252,19 +252,10 @@ class _AnomalyCauseFinder:
         return bool(_steps_between(interruptions, commit.at_s))
 
     def _infer_early_commit_cause_from_requests(self, record: str, commit: RunStep) -> AnomalyCause:
-        """Return the kind of an early commit, as far as requests show it."""
+        """Return the kind of an early commit. Requests do not show whether the client or the program made it."""
         if (last := self._last_record_of_commit(commit)) != record and self._run.outputs.get(last):
             return AnomalyCause.HIGHEST_OFFSET
-        is_timed = self._run.usage.commit_s is not None and not self._may_be_commit_on_close(commit)
-        return AnomalyCause.COMMITTED_BY_TIMER if is_timed else AnomalyCause.COMMITTED_EARLY
-
-    def _may_be_commit_on_close(self, commit: RunStep) -> bool:
-        """Return True if the consumer may have made this commit while it was closing."""
-        end = self._process_exit_after(commit)
-        if end is None or _steps_between(self._by_kind["received"], commit.at_s, end.at_s):
-            return False
-        signals = _steps_between(self._by_kind["signalled"], self._process_start_time_of(commit), commit.at_s)
-        return end.kind == "stopped" or bool(signals)
+        return AnomalyCause.COMMITTED_EARLY
 
     def _last_record_of_commit(self, commit: RunStep) -> str:
         """Return the last record that a commit covers; empty if it is not judged."""

@@ -130,8 +130,8 @@ class KafkaUsage(Struct):
         groups: the consumer groups that it joined.
         has_classic_group: True if it joined a group with the classic protocol.
         commits: the number of its commits.
-        commit_s: the interval between its commits, if a timer commits.
-        may_have_commit_timer: True if the run has not ruled out that a timer commits.
+        commit_s: the interval between its commits, if they follow a timer. That can be auto-commit, or the
+            timeout of a poll or a batch.
         commits_next_offset: True if it committed an offset past all records that it had received.
         transactional: True if it ended a transaction.
         idempotent: True if an idempotent producer wrote all results in topics.
@@ -167,7 +167,6 @@ class KafkaUsage(Struct):
     has_classic_group: bool = False
     commits: int = 0
     commit_s: float | None = None
-    may_have_commit_timer: bool = False
     commits_next_offset: bool = False
     transactional: bool = False
     idempotent: bool = False

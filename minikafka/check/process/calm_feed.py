@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import deque
-from collections.abc import Iterable
+from typing import NamedTuple
 
 from minikafka.check.observation.results import COMMAND
 from minikafka.check.process.program_run import ProgramRun
@@ -16,13 +16,33 @@ SINGLE_S = 1.0
 """The longest wait for the result of a single record, besides the program's time for a step."""
 SINGLE_RECORDS_MAX = 200  # each record costs a wait for its results
 PROBES = 2
-"""The commit of the first probe can follow its result by chance. It then shows the timer's phase."""
+"""The records that are written one at a time, to see when the program commits them."""
 ROUNDS_MIN = 3
 """Even a slow program gets this many records for each key: before, during and after a fault."""
 UNRELATED_S = 0.3
 """A program that commits as a part of its work does so within this time of a delivery or a result.
 Clients poll every 100 to 200 ms; their timers commit every second or less often.
 """
+JITTER = 0.25
+"""The share of its interval by which a timer may be early or late. Half an interval must still show."""
+
+
+class Probe(NamedTuple):
+    """The times at which the brokers saw the commit before a single record, its delivery and its commit."""
+
+    previous_commit_s: float
+    delivered_s: float
+    committed_s: float
+
+    @property
+    def interval_s(self) -> float:
+        """The time between the two commits."""
+        return self.committed_s - self.previous_commit_s
+
+    @property
+    def delay_s(self) -> float:
+        """The time for which the record was uncommitted."""
+        return self.committed_s - self.delivered_s
 
 
 async def write_input_without_faults(run: ProgramRun) -> None:
@@ -103,19 +123,12 @@ async def write_input_gradually(run: ProgramRun, count: int, seconds: float) -> 
         await run.sleep(seconds / steps)
 
 
-def _are_results_complete(run: ProgramRun) -> bool:
-    # A program that exits when it is idle is restarted, so its idle time never grows.
-    return run.is_idle or not run.progress.records_lacking_results() or run.progress.program_idle_s > run.results.step_s
-
-
 async def _measure_commit_interval(run: ProgramRun) -> None:
-    """Note the interval of the timer that commits, if one shows.
+    """Note the interval of the program's commits, if they follow a timer.
 
-    A single record is written directly after a commit. A timer then commits that record a whole
-    interval later, at a time that has nothing to do with the work on the record.
+    The first probe is written directly after a commit, and the second half an interval later in the cycle.
     """
     progress = run.progress
-    results = run.results
     patience_s = max(LONG_S, run.context.options.late or 0)
 
     def should_stop_waiting() -> bool:
@@ -126,51 +139,34 @@ async def _measure_commit_interval(run: ProgramRun) -> None:
         commits = [step.at_s for step in run.recorder.steps if step.kind == "committed"]
         return commits[-1] if commits and progress.is_all_input_committed else None
 
-    usage = run.recorder.usage
-    interval_s = None
-    previous_s = await next_commit_s()
-    for _ in range(PROBES):
-        if previous_s is None:
-            break
-        await run.wait_until(lambda: _are_results_complete(run))
-        is_in_phase = run.recorder.now() - previous_s < UNRELATED_S
-        version = results.version
+    async def write_probe(previous_commit_s: float) -> Probe | None:
         await run.feed.write_next_records(1)
-        while results.version == version and not (progress.is_all_input_committed or should_stop_waiting()):
-            # Without the usual pause, so that the time of the result is exact.
-            await results.refresh_from_sources()
-            await run.sleep(0.02)
-        if (commit_s := await next_commit_s()) is None:
-            break
-        if _is_timer_driven_commit(run, commit_s) and results.version == version:
-            await run.wait_until(lambda: False, UNRELATED_S)  # the result may follow directly
-        await results.refresh_from_sources()
-        usage.may_have_commit_timer = interval_s is not None or not _is_commit_part_of_work(run, commit_s)
-        interval_s = commit_s - previous_s if _is_timer_driven_commit(run, commit_s) else None
-        if interval_s is not None and is_in_phase:
-            break
-        previous_s = commit_s
-    usage.commit_s = interval_s
+        commit_s = await next_commit_s()
+        return None if commit_s is None else Probe(previous_commit_s, run.results.delivered_s, commit_s)
+
+    if (commit_s := await next_commit_s()) is None or (first := await write_probe(commit_s)) is None:
+        return
+    if first.interval_s < UNRELATED_S:
+        return
+    await run.sleep(max(0.0, first.committed_s + first.interval_s / 2 - run.recorder.now()))
+    if (second := await write_probe(first.committed_s)) is not None:
+        run.recorder.usage.commit_s = find_commit_interval(first, second, run.results.step_s)
 
 
-def _is_timer_driven_commit(run: ProgramRun, commit_s: float) -> bool:
-    """Return True if the commit was far from all work, without the time in which the machine was too busy."""
-    reading_at = run.clock.reading_at_real_time
-    work = [(run.results.delivered_s, run.results.delivered_s), *run.results.changes]
-    return is_commit_outside_processing_times(
-        reading_at(commit_s), ((reading_at(first_s), reading_at(last_s)) for first_s, last_s in work)
-    )
+def find_commit_interval(first: Probe, second: Probe, step_s: float) -> float | None:
+    """Return the interval of a timer that has committed both probes, or None if the commits follow the work.
 
-
-def _is_commit_part_of_work(run: ProgramRun, commit_s: float) -> bool:
-    """Return True if the commit was close to the work, however late the check has seen the result."""
-    earliest_s = [run.results.delivered_s, *(first_s for first_s, _ in run.results.changes)]
-    return commit_s < max(earliest_s) + UNRELATED_S
-
-
-def is_commit_outside_processing_times(commit_s: float, processing_intervals: Iterable[tuple[float, float]]) -> bool:
-    """Return True if a commit is not close to any work, given as its earliest and latest time."""
-    return all(not first - UNRELATED_S < commit_s < last + UNRELATED_S for first, last in processing_intervals)
+    A periodic timer keeps its rhythm, although the second probe came half an interval later. A timer that starts
+    with a delivery shows by a delay that `step_s`, the program's time for a result, does not explain.
+    """
+    if max(first.delay_s, second.delay_s) < UNRELATED_S:
+        return None
+    cycles = second.interval_s / first.interval_s
+    if abs(cycles - max(1, round(cycles))) < JITTER:
+        return first.interval_s
+    if second.delay_s > step_s + UNRELATED_S:
+        return max(first.interval_s, second.delay_s)
+    return None
 
 
 async def _write_input_record_by_record(run: ProgramRun) -> None:

@@ -37,7 +37,6 @@ class RunResults:
         read_s: when the last reading began.
         quickest_s: the duration of the quickest reading.
         version: counts the readings that found a change.
-        changes: for each counted result, the earliest and the latest time at which the change happened.
         delivered_s: when the program last got an input record.
         step_s: the longest time that the program has taken for its next result.
         overwrites: True if a line of the command disappeared.
@@ -70,7 +69,6 @@ class RunResults:
         self.read_s = self.delivered_s = self.step_s = 0.0
         self.quickest_s = float("inf")
         self.version = 0
-        self.changes: list[tuple[float, float]] = []
         self.overwrites = False
         self.may_be_blocked = False
 
@@ -138,7 +136,6 @@ class RunResults:
             self._state = state
             self._changed_s = now_s
             self.version += 1
-            self.changes.append((self.read_s, now_s))
             self._view.mark_program_active()
 
     def _results_showing_progress(self) -> list[AppResult]:

@@ -39,7 +39,7 @@ def cause(steps: list[RunStep], usage: KafkaUsage, outputs: dict[str, list[Posit
     [
         ([RECEIVED, COMMITTED, KILLED], of_process(), AnomalyCause.COMMITTED_EARLY),
         ([RECEIVED, SENT, COMMITTED, KILLED], of_process(), AnomalyCause.COMMITTED_EARLY),
-        ([RECEIVED, COMMITTED, KILLED], of_process(commit_s=5), AnomalyCause.COMMITTED_BY_TIMER),
+        ([RECEIVED, COMMITTED, KILLED], of_process(commit_s=5), AnomalyCause.COMMITTED_EARLY),
         ([RECEIVED, SENT, COMMITTED, KILLED], of_process(awaits_acks=False), AnomalyCause.NOT_ACKNOWLEDGED),
         ([RECEIVED, COMMITTED, RunStep(5, "stopped", text="exit code 1")], of_process(), AnomalyCause.COMMITTED_EARLY),
         ([RECEIVED, COMMITTED, RunStep(5, "stopped", clean=True)], of_process(commit_s=5), AnomalyCause.NOT_FLUSHED),
@@ -139,12 +139,12 @@ def test_consumer_that_skips_records_is_never_told_to_start_at_the_beginning_wit
     ("after_commit", "expected"),
     [
         (RunStep(9, "event", text="the paused instance continued"), AnomalyCause.DROPPED),
-        (RunStep(9, "event", text=f"{ONE_INSTANCE_ENDED}: exit code 1"), AnomalyCause.COMMITTED_BY_TIMER),
-        (RunStep(9, "killed"), AnomalyCause.COMMITTED_BY_TIMER),
-        (RunStep(9, "failed"), AnomalyCause.COMMITTED_BY_TIMER),
+        (RunStep(9, "event", text=f"{ONE_INSTANCE_ENDED}: exit code 1"), AnomalyCause.COMMITTED_EARLY),
+        (RunStep(9, "killed"), AnomalyCause.COMMITTED_EARLY),
+        (RunStep(9, "failed"), AnomalyCause.COMMITTED_EARLY),
     ],
 )
-def test_commit_timer_is_blamed_only_if_the_work_was_interrupted_after_the_commit(after_commit, expected):
+def test_early_commit_is_blamed_only_if_the_work_was_interrupted_after_the_commit(after_commit, expected):
     assert cause([RECEIVED, COMMITTED, after_commit], of_process(commit_s=5), {}) is expected
 
 
@@ -164,7 +164,7 @@ def test_loss_without_a_process_exit_is_not_blamed_on_an_early_commit() -> None:
 
 
 @pytest.mark.parametrize(
-    ("results", "expected"), [([RESULT], AnomalyCause.HIGHEST_OFFSET), ([], AnomalyCause.COMMITTED_BY_TIMER)]
+    ("results", "expected"), [([RESULT], AnomalyCause.HIGHEST_OFFSET), ([], AnomalyCause.COMMITTED_EARLY)]
 )
 def test_lost_record_is_blamed_on_committing_the_offset_of_a_later_finished_record(
     results: list[Position], expected: AnomalyCause

@@ -1,15 +1,24 @@
-"""Whether a timer commits the offsets of a program."""
+"""What the times of commits show about a timer."""
 
 from __future__ import annotations
 
 import pytest
 
-from minikafka.check.process.calm_feed import is_commit_outside_processing_times
+from minikafka.check.process.calm_feed import Probe, find_commit_interval
+
+TIMER = Probe(0.0, 0.05, 2.0)
 
 
-@pytest.mark.parametrize(
-    ("commit_s", "is_timer"), [(1.01, False), (2.0, True), (2.9, False), (3.5, False), (4.1, False), (6.0, True)]
-)
-def test_offset_commit_outside_record_processing_is_classified_as_timer_driven(commit_s: float, is_timer: bool) -> None:
-    """The record came at 1 s, and its result appeared between two readings at 3 s and 4 s."""
-    assert is_commit_outside_processing_times(commit_s, [(1.0, 1.0), (3.0, 4.0)]) == is_timer
+@pytest.mark.parametrize("step_s", [0.01, 5.0])
+@pytest.mark.parametrize("second_commit_s", [3.7, 4.0, 4.4, 6.0])
+def test_periodic_commits_show_a_timer_however_late_the_results_are_seen(step_s: float, second_commit_s: float) -> None:
+    assert find_commit_interval(TIMER, Probe(2.0, 3.0, second_commit_s), step_s) == 2.0
+
+
+@pytest.mark.parametrize(("step_s", "interval_s"), [(0.01, 2.0), (1.9, None)])
+def test_constant_delay_shows_a_timer_unless_the_work_takes_as_long(step_s: float, interval_s: float | None) -> None:
+    assert find_commit_interval(TIMER, Probe(2.0, 3.0, 5.0), step_s) == interval_s
+
+
+def test_periodic_fetches_with_prompt_commits_show_no_timer() -> None:
+    assert find_commit_interval(Probe(0.0, 4.99, 5.0), Probe(5.0, 9.99, 10.0), 0.01) is None
