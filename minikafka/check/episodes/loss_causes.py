@@ -21,6 +21,8 @@ _LIKE_A_TIMEOUT = (
     AnomalyCause.NOT_FLUSHED,
     AnomalyCause.DROPPED,
 )
+_WITHOUT_EXIT = (AnomalyCause.ERROR_SWALLOWED, AnomalyCause.DROPPED)
+"""The other mistakes lose a record only if its process ends, so they cannot explain a loss without an exit."""
 
 
 class LossCauses:
@@ -86,7 +88,8 @@ class LossCauses:
         may_follow_timeout = cause in _LIKE_A_TIMEOUT and cause not in self._error_free
         if may_follow_timeout and AnomalyCause.ERROR_SWALLOWED in map(self._cause_with_fewest_faults, self._losses):
             return AnomalyCause.ERROR_SWALLOWED
-        return cause
+        is_other_mistake = loss.has_kept_running and loss.cause in _WITHOUT_EXIT and cause not in _WITHOUT_EXIT
+        return loss.cause if is_other_mistake else cause
 
     def _cause_with_fewest_faults(self, loss: Finding) -> AnomalyCause:
         """Return the cause of the loss that needed the smallest part of this loss's faults."""

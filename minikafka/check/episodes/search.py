@@ -78,6 +78,7 @@ class EpisodeSearch:
         await self._repeat_faults_survived_only_with_a_kill(jobs)
         await self._tell_early_commit_from_dropped_record()
         await self._find_cause_hidden_by_kill()
+        await self._tell_ignored_error_from_early_commit()
 
     async def _run_schedule(self, schedule: Sequence[Sequence[Episode]], jobs: int) -> None:
         waiting = deque(schedule)
@@ -316,6 +317,30 @@ class EpisodeSearch:
                 return
             if not harms and run.episodes[-1].has_suspicion:
                 self._confirm_early_commit(episode, guess)
+                return
+
+    async def _tell_ignored_error_from_early_commit(self) -> None:
+        """Repeat a failed write without the kill, if its loss counts towards an early commit.
+
+        A program that also ignores errors loses the record while it keeps running. That run then replaces the first one.
+        """
+        remaining = self._loss_causes().remaining
+        if AnomalyCause.ERROR_SWALLOWED in remaining or remaining.isdisjoint(EARLY_COMMITS):
+            return
+        suspects = [
+            episode
+            for episode, outcome in self._sorted_outcomes()
+            if episode.breaks_a_write and not episode.event and CONFIRMING_KILL in outcome.report.faults
+            if any(finding.cause is AnomalyCause.ERROR_SWALLOWED for finding in self._findings_that_fail_check(episode))
+        ]
+        for episode in suspects[:RERUNS_WITHOUT_KILL_MAX]:
+            try:
+                run, findings = await self._play_without_confirming_kill(episode)
+            except CheckImpossible:
+                continue  # the losses are known, so the check keeps its verdict
+            if any(finding.cause is AnomalyCause.ERROR_SWALLOWED and finding.has_kept_running for finding in findings):
+                findings = [replace(finding, seed=episode.seed) for finding in findings]
+                self.outcomes[episode] = _Outcome(run.episodes[-1], findings, is_unsure=False)
                 return
 
     def _replace_guesses_with(self, shown: AnomalyCause) -> None:

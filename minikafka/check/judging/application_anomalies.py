@@ -32,6 +32,7 @@ class ApplicationAnomaly(NamedTuple):
         commit: the commit after which the record was not delivered again.
         other: a step of another record that shows the cause.
         alternative_causes: other causes that the steps cannot rule out.
+        has_kept_running: True if the record was lost although no process ended after its delivery.
     """
 
     name: str
@@ -40,6 +41,7 @@ class ApplicationAnomaly(NamedTuple):
     commit: RunStep | None = None
     other: RunStep | None = None
     alternative_causes: tuple[AnomalyCause, ...] = ()
+    has_kept_running: bool = False
 
 
 def find_anomalies(run: ApplicationRun) -> list[ApplicationAnomaly]:
@@ -74,6 +76,10 @@ class _AnomalyCauseFinder:
             if step.position is not None:
                 self._by_partition[step.kind, *step.position[:2]].append(step)
         self._ended = [step for step in run.steps if step.kind in ("killed", "stopped")]
+        self._exits_of_any_instance = [
+            *self._ended,
+            *(step for step in self._by_kind["event"] if step.text.startswith(ONE_INSTANCE_ENDED)),
+        ]
         self._answers = {step.number: step for step in run.steps if step.kind in _ANSWERS}
         self._record_at = {position: record for record, position in run.inputs.items()}
 
@@ -110,7 +116,8 @@ class _AnomalyCauseFinder:
                         commit, same_partition=cause is AnomalyCause.HIGHEST_OFFSET
                     )
                 alternatives = tuple(self._alternative_causes_of_loss(record, commit, cause))
-                return ApplicationAnomaly("lost", record, cause, commit, other, alternatives)
+                has_kept_running = self._has_kept_running_since_delivery(record)
+                return ApplicationAnomaly("lost", record, cause, commit, other, alternatives, has_kept_running)
         if self._did_consumer_skip_record(record, position):
             cause = self._cause_of_skip(record, position, 0.0, inf)
             return ApplicationAnomaly("lost", record, cause)
@@ -120,6 +127,10 @@ class _AnomalyCauseFinder:
         work = [step for step in self._run.steps if step.kind in _WORK]
         last = next(reversed([step for step in work if step.kind == "refused"] or work), None)
         return ApplicationAnomaly("stuck", record, AnomalyCause.NOT_REACHED, other=last)
+
+    def _has_kept_running_since_delivery(self, record: str) -> bool:
+        received = self._steps_of_record(record, "received")
+        return bool(received) and not _steps_between(self._exits_of_any_instance, received[0].at_s)
 
     def _alternative_causes_of_loss(self, record: str, commit: RunStep, cause: AnomalyCause) -> Iterator[AnomalyCause]:
         """Yield the causes that remain possible, because a fetch does not prove that the program began the record."""
@@ -247,8 +258,7 @@ class _AnomalyCauseFinder:
 
     def _is_work_interrupted_after(self, commit: RunStep) -> bool:
         """Return True if a process ended or a write failed after a commit. Only then can an early commit do harm."""
-        exits = [step for step in self._by_kind["event"] if step.text.startswith(ONE_INSTANCE_ENDED)]
-        interruptions = [*self._ended, *exits, *self._by_kind["failed"], *self._by_kind["refused"]]
+        interruptions = [*self._exits_of_any_instance, *self._by_kind["failed"], *self._by_kind["refused"]]
         return bool(_steps_between(interruptions, commit.at_s))
 
     def _infer_early_commit_cause_from_requests(self, record: str, commit: RunStep) -> AnomalyCause:

@@ -65,6 +65,7 @@ class Finding(Struct, frozen=True):
         faults: the faults of the story's episode, which is the episode with the fewest faults.
         is_avoidable: False for a repeat that a fault forces on any at-least-once consumer.
         alternative_causes: other causes that the run cannot rule out.
+        has_kept_running: True if one of the records was lost without a kill or another exit.
     """
 
     anomaly: str
@@ -84,6 +85,7 @@ class Finding(Struct, frozen=True):
     faults: Sequence[str] = ()
     is_avoidable: bool = True
     alternative_causes: Sequence[AnomalyCause] = ()
+    has_kept_running: bool = False
 
     @property
     def merge_key(self) -> tuple[str, str, bool]:
@@ -124,7 +126,7 @@ class Finding(Struct, frozen=True):
         fields: dict[str, Any] = to_builtins(self)
         fields["kind"] = "repeated" if self.anomaly == "duplicated" else self.anomaly
         fields["rule"] = self.violated_rule
-        hidden = ["marks", "fatal_s", "output", "alternative_causes"]
+        hidden = ["marks", "fatal_s", "output", "alternative_causes", "has_kept_running"]
         if not self.episode:
             hidden += ["episode", "episodes", "faults", "is_avoidable", "rule"]
         return {key: value for key, value in fields.items() if key not in hidden}

@@ -98,7 +98,12 @@ def compare_run_with_baseline(
         key = finding.episode, finding.merge_key
         known = merged.setdefault(key, replace(finding, records=0))
         alternatives = tuple(cause for cause in known.alternative_causes if cause in finding.alternative_causes)
-        merged[key] = replace(known, records=known.records + finding.records, alternative_causes=alternatives)
+        merged[key] = replace(
+            known,
+            records=known.records + finding.records,
+            alternative_causes=alternatives,
+            has_kept_running=known.has_kept_running or finding.has_kept_running,
+        )
     return list(merged.values())
 
 
@@ -238,13 +243,15 @@ class _BaselineComparer:
 
     def _finding_for_record(self, anomaly: ApplicationAnomaly) -> Finding:
         finding = self._build_finding(anomaly.name, anomaly.record, anomaly.cause, [], 1)
-        finding = replace(finding, alternative_causes=anomaly.alternative_causes)
+        finding = replace(
+            finding, alternative_causes=anomaly.alternative_causes, has_kept_running=anomaly.has_kept_running
+        )
         if (finding.episode, finding.merge_key) in self._with_story:
             return finding
         self._with_story.add((finding.episode, finding.merge_key))
         story = format_record_history(self._assigned, anomaly, self._name)
-        finding = self._build_finding(anomaly.name, anomaly.record, anomaly.cause, story, 1)
-        return replace(finding, fatal_s=self._anomaly_time_s(anomaly), alternative_causes=anomaly.alternative_causes)
+        marks = self._build_finding(anomaly.name, anomaly.record, anomaly.cause, story, 1).marks
+        return replace(finding, story=story, marks=marks, fatal_s=self._anomaly_time_s(anomaly))
 
     def _anomaly_time_s(self, anomaly: ApplicationAnomaly) -> float | None:
         """Return the time of the commit or response that gave up a record, or of its last copy."""

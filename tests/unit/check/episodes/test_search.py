@@ -16,12 +16,15 @@ from minikafka.check.observation.application_run import CONFIRMING_KILL, KafkaUs
 from minikafka.check.observation.observed_run import ObservedRun
 
 
-async def search_with(names, *, loses=(), crashes="", loses_without_kill=(), kills=False, commits_ahead=True):
+async def search_with(
+    names, *, loses=(), crashes="", loses_without_kill=(), kills=False, commits_ahead=True, keeps_running=False
+):
     """Play one run's episodes; return the search, and its runs and announcements in order.
 
     Args:
         kills: True if the check kills the program at a commit without a result.
         commits_ahead: False if a run without that kill sees no such commit.
+        keeps_running: True if the program never exits by itself.
     """
     options = CheckOptions(program=("worker",))
     baseline = Baseline(["orders"], ["invoices"], usage=KafkaUsage(groups=["shop"], commits=9))
@@ -51,6 +54,8 @@ async def search_with(names, *, loses=(), crashes="", loses_without_kill=(), kil
                 anomaly = "stuck" if cause is AnomalyCause.NOT_REACHED else "lost"
                 alternatives = [AnomalyCause.DROPPED] if episode.event == "rebalance" and cause in EARLY_COMMITS else []
                 details = {"episode": episode.name, "alternative_causes": alternatives}
+                is_killed = episode.event in ("kill", "stop") or CONFIRMING_KILL in report.faults
+                details["has_kept_running"] = keeps_running and not is_killed
                 return run, [Finding(anomaly, "order-1", 0, [episode.name], cause, ["a cure"], **details)]
         return run, []
 
@@ -109,14 +114,14 @@ async def test_stall_is_left_out_only_if_the_same_faults_also_lose_a_record(stal
     assert {f.anomaly for run in search.finished_episodes_with_findings() for f in run.findings} == anomalies
 
 
-TIMER = {"kill-before-result": AnomalyCause.COMMITTED_BY_TIMER}
+TIMER = {"kill-before-result": AnomalyCause.COMMITTED_EARLY}
 IGNORED = {"refuse": AnomalyCause.ERROR_SWALLOWED}
 
 
 @pytest.mark.parametrize(
     ("loses", "without_kill", "cause"),
     [
-        (TIMER | IGNORED, None, "COMMITTED_BY_TIMER"),
+        (TIMER | IGNORED, None, "COMMITTED_EARLY"),
         (TIMER | IGNORED, "DROPPED", "ERROR_SWALLOWED"),
         (TIMER | IGNORED, "COMMITTED_ON_CLOSE", "COMMITTED_ON_CLOSE"),
         (TIMER | IGNORED, "NOT_REACHED", "UNDETERMINED"),  # a stall proves nothing
@@ -141,12 +146,36 @@ async def test_verdict_lists_the_remaining_causes_and_their_cures_if_the_reruns_
     assert log.count(["refuse"]) == 1 + RERUNS_WITHOUT_KILL_MAX
 
 
-async def test_early_commit_without_a_disturbed_write_needs_no_rerun():
-    loses = {"kill-after-commit": AnomalyCause.COMMITTED_BY_TIMER, **TIMER, **IGNORED}
+def causes_of(search):
+    runs = search.finished_episodes_with_findings()
+    return [finding.cause for finding in merge_findings(finding for run in runs for finding in run.findings)]
+
+
+async def test_early_commit_without_a_failed_write_needs_no_rerun():
+    loses = {"kill-after-commit": AnomalyCause.COMMITTED_EARLY, **TIMER}
     search, log = await search_with(list(loses), loses=loses, kills=True)
-    (finding,) = merge_findings(finding for run in search.finished_episodes_with_findings() for finding in run.findings)
-    assert finding.cause is AnomalyCause.COMMITTED_BY_TIMER
+    assert causes_of(search) == [AnomalyCause.COMMITTED_EARLY]
     assert [entry for entry in log if isinstance(entry, list)] == [[name] for name in loses]
+
+
+@pytest.mark.parametrize("cause", [AnomalyCause.ERROR_SWALLOWED, AnomalyCause.DROPPED])
+async def test_loss_without_an_exit_is_not_merged_into_an_early_commit(cause):
+    loses = {"refuse": cause, "kill-before-result": AnomalyCause.COMMITTED_EARLY}
+    search, _ = await search_with(list(loses), loses=loses, keeps_running=True)
+    assert set(causes_of(search)) == set(loses.values())
+
+
+@pytest.mark.parametrize(
+    ("without_kill", "keeps_running", "is_found"), [(IGNORED, True, True), (IGNORED, False, False), ({}, True, False)]
+)
+async def test_rerun_without_the_kill_finds_an_ignored_error_besides_an_early_commit(
+    without_kill, keeps_running, is_found
+):
+    loses = {"kill-after-commit": AnomalyCause.COMMITTED_EARLY, **IGNORED}
+    search, _ = await search_with(
+        list(loses), loses=loses, loses_without_kill=without_kill, kills=True, keeps_running=keeps_running
+    )
+    assert set(causes_of(search)) == {AnomalyCause.COMMITTED_EARLY, *[AnomalyCause.ERROR_SWALLOWED] * is_found}
 
 
 @pytest.mark.parametrize(

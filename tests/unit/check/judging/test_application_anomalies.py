@@ -231,24 +231,11 @@ def test_loss_is_blamed_on_an_ignored_write_error_unless_the_process_restarted_a
     assert causes(run) == [("lost", "order-1", cause)]
 
 
-@pytest.mark.parametrize(
-    ("given", "is_timed"),
-    [
-        ([COMMITTED, ("killed", None)], True),
-        ([COMMITTED, ("signalled", None), ("killed", None)], True),
-        ([COMMITTED, ("received", "order-2"), ("stopped", None)], True),
-        ([COMMITTED, ("stopped", None)], False),
-        ([("signalled", None), COMMITTED, ("killed", None)], False),
-    ],
-)
-def test_loss_is_not_blamed_on_the_auto_commit_timer_if_the_consumer_may_have_been_closing(
-    given: list[tuple[StepKind, object]], is_timed: bool
-) -> None:
-    """A consumer with auto-commit also commits when an error or SIGTERM closes it."""
-    usage = KafkaUsage(sees_calls=False, commits=1, commit_s=5.0)
-    run = ApplicationRun(steps(RECEIVED, *given), {"order-1": FIRST}, {}, usage=usage)
-    cause = AnomalyCause.COMMITTED_BY_TIMER if is_timed else AnomalyCause.COMMITTED_EARLY
-    assert causes(run) == [("lost", "order-1", cause)]
+@pytest.mark.parametrize("end", [None, "killed", "stopped"])
+def test_loss_notes_whether_the_program_has_kept_running(end: StepKind | None) -> None:
+    given = [RECEIVED, ("sent", "order-1"), ("refused", "order-1"), COMMITTED, *([(end, None)] if end else [])]
+    run = ApplicationRun(steps(*given), {"order-1": FIRST}, {}, usage=KafkaUsage(sees_calls=False, commits=1))
+    assert [anomaly.has_kept_running for anomaly in find_anomalies(run)] == [end is None]
 
 
 RESTART = [("stopped", None), ("started", None)]
