@@ -26,6 +26,20 @@ async def main(bootstrap, commits_early=False):
 async def hasty(bootstrap):
     await main(bootstrap, commits_early=True)
 """
+CARELESS = """
+from contextlib import suppress
+
+from aiokafka import AIOKafkaConsumer, AIOKafkaProducer
+
+
+async def main(bootstrap):
+    orders = AIOKafkaConsumer("orders", bootstrap_servers=bootstrap, group_id="billing", auto_offset_reset="earliest")
+    invoices = AIOKafkaProducer(bootstrap_servers=bootstrap)
+    async with orders, invoices:
+        async for order in orders:
+            with suppress(Exception):
+                await invoices.send_and_wait("invoices", order.value)
+"""
 OPTIONS = "--topic orders:3 --output invoices --seed 1"
 REAL_TIME = {r"(?<=run in )\d+(?= s)|(?<=wall_s=)[\d.]+": "…"}
 
@@ -40,17 +54,30 @@ def has_visible_bar(screen: Screen) -> bool:
     return bool(bars) and max(map(len, bars)) <= screen.columns
 
 
-def test_passing_check_ends_in_green(terminal: Terminal) -> None:
+def test_passing_check_begins_in_green(terminal: Terminal) -> None:
     screen = terminal.run(f"minikafka check billing:main {OPTIONS} --at-least-once")
     screen.check("check-passed", REAL_TIME)
     assert "\x1b[32mThe check passed." in screen.raw
     assert has_visible_bar(screen)
 
 
-def test_failing_check_ends_in_red(terminal: Terminal) -> None:
+def test_failing_check_begins_in_red(terminal: Terminal) -> None:
     screen = terminal.run(f"minikafka check billing:hasty {OPTIONS}", code=1)
     screen.check("check-failed", REAL_TIME)
     assert "\x1b[31mThe check failed." in screen.raw
+
+
+def test_explain_prints_what_a_pipe_gets(terminal: Terminal) -> None:
+    terminal.run(f"minikafka check billing:hasty {OPTIONS} --explain", code=1).check("check-explain", REAL_TIME)
+
+
+def test_four_findings_with_a_long_command_fit_on_one_screen(terminal: Terminal) -> None:
+    (terminal.project.folder / "careless_billing.py").write_text(CARELESS)
+    order = '{"order_id": "{id}", "customer": "customer-{n%7}", "currency": "EUR", "cents": {n}}'
+    options = f"--topic orders:3 --output invoices --input '{order}' --key 'customer-{{n%7}}' --runs 12"
+    screen = terminal.run(f"minikafka check careless_billing:main {options}", code=1)
+    screen.check("check-four-findings", {r"(?<=runs in )\d+(?= s)": "…"})
+    assert len(screen.text.splitlines()) < 24
 
 
 def test_matrix_shows_its_table_and_no_log_of_a_broker(terminal: Terminal) -> None:

@@ -120,8 +120,13 @@ class Verdict:
         return self._describe_coverage(is_brief=False)
 
     @property
+    def brief_coverage(self) -> str:
+        """Like `coverage`, but a long list of faults that took place is only counted."""
+        return self._describe_coverage(is_brief=True)
+
+    @property
     def conclusion(self) -> str:
-        """The last line, with the option that would accept the findings if there is one."""
+        """The result, with the option that would accept the findings if there is one."""
         if not self.findings:
             return "The check is incomplete." if self.interrupted else "The check passed."
         if not all(finding.is_repeat for finding in self.findings):
@@ -159,15 +164,15 @@ class Verdict:
         """Return the story of a finding, with its cures and the command that repeats its run."""
         return format_finding(finding, self.replay_command(finding))
 
-    def text(self) -> str:
-        """Return the verdict as the command prints it."""
-        is_single = self.options.seed is not None or self.options.episode is not None
-        stories = [self.story(f) for f in self.findings if f.is_avoidable or is_single]
-        if lines := [f"{f.title}: {f.cause}" for f in self.findings if not (f.is_avoidable or is_single)]:
+    def text(self, *, explain: bool = False) -> str:
+        """Return the verdict as the command prints it to a pipe. With `explain`, unavoidable repeats get stories too."""
+        tells_all = explain or self.options.seed is not None or self.options.episode is not None
+        stories = [self.story(f) for f in self.findings if f.is_avoidable or tells_all]
+        if lines := [f"{f.title}: {f.cause}" for f in self.findings if not (f.is_avoidable or tells_all)]:
             lines.append("Only idempotent writes or transactions prevent such repeats.")
             stories.append("\n".join(lines))
         ending = [f"Remark: {remark}" for remark in self.remarks]
-        ending += [self._describe_coverage(is_brief=True), *self.caveats, self.conclusion]
+        ending += [self.brief_coverage, *self.caveats, self.conclusion]
         return "\n\n".join([f"{self.basis}\n{self.summary}", *stories, "\n".join(ending)])
 
     def without_secrets(self, *, is_shared: bool = False) -> Verdict:

@@ -17,12 +17,13 @@ from minikafka.check.check_impossible import CheckImpossible
 from minikafka.check.check_options import PAIR_OPTIONS, PROJECT_FILE, CheckOptions, read_options
 from minikafka.check.checking import CheckInterrupted, run_check_and_write_reports
 from minikafka.check.judging.verdict import Progress, Verdict
+from minikafka.cli.experiments.check_screen import fit_verdict_to_screen
 from minikafka.cli.experiments.engines import resolve_dask_scheduler
 from minikafka.cli.terminal.failures import UsageFailed
 from minikafka.cli.terminal.log_output import format_default_warnings
-from minikafka.cli.terminal.output import print_to_stderr, progress_bar, show_data, show_verdict
+from minikafka.cli.terminal.output import is_stdout_terminal, print_to_stderr, progress_bar, show_data, show_verdict
 from minikafka.cli.terminal.running import interrupt_on_signals, run_until_signal
-from minikafka.cli.terminal.text import Harm, Health
+from minikafka.cli.terminal.text import Harm, Health, printable, terminal_width
 from minikafka.system import install_signal_handlers, interrupting_signals
 
 COMMAND = "minikafka check"
@@ -31,7 +32,7 @@ LOG_INTERVAL_S = 2.0
 
 
 def run_check_and_print_verdict(
-    name: str | None, extra: Sequence[str], option_values: Mapping[str, Any], *, as_json: bool
+    name: str | None, extra: Sequence[str], option_values: Mapping[str, Any], *, as_json: bool, explain: bool
 ) -> int:
     """Print the verdict. Return 1 if it has a finding, and 128 plus the signal if interrupted.
 
@@ -60,10 +61,10 @@ def run_check_and_print_verdict(
     except KeyboardInterrupt as interruption:
         with suppress(OSError):  # after SIGHUP, the terminal is gone
             if isinstance(interruption, CheckInterrupted) and interruption.verdict:
-                _print_verdict(interruption.verdict, as_json=as_json)
+                _print_verdict(interruption.verdict, as_json=as_json, explain=explain)
             print_to_stderr(f"{COMMAND}: interrupted, so there is no verdict")
         return 128 + next(iter(signals), signal.SIGINT)
-    _print_verdict(verdict, as_json=as_json)
+    _print_verdict(verdict, as_json=as_json, explain=explain)
     return 1 if verdict.findings else 0
 
 
@@ -79,7 +80,7 @@ def _warn_about_replaced_options(options: CheckOptions) -> None:
             )
 
 
-def _print_verdict(verdict: Verdict, *, as_json: bool) -> None:
+def _print_verdict(verdict: Verdict, *, as_json: bool, explain: bool) -> None:
     if as_json:
         show_data(json.dumps(verdict.as_dict()))
         return
@@ -87,7 +88,11 @@ def _print_verdict(verdict: Verdict, *, as_json: bool) -> None:
     if verdict.findings or not verdict.interrupted:
         mark = Harm if verdict.findings else Health
         marked |= {line: mark(line) for line in (verdict.summary, verdict.conclusion)}
-    for line in verdict.text().split("\n"):
+    if is_stdout_terminal() and not explain:
+        lines = fit_verdict_to_screen(verdict, terminal_width(sys.stdout))
+    else:
+        lines = verdict.text(explain=explain).split("\n")
+    for line in lines:
         show_verdict(marked.get(line, line))
 
 
@@ -153,14 +158,22 @@ class _LogProgress(Progress):
 
 
 class _BarProgress(_LogProgress):
-    """Shows the progress as a bar, with the findings above it."""
+    """Shows the progress as a bar, with the first finding. Both disappear before the verdict."""
 
     def __init__(self, runs: int, update: Callable[..., None]) -> None:
         super().__init__(runs)
         self._update = update
+        self._stage = "starting"
+        self._first_finding = ""
 
     def advance(self, stage: str, finished_count: int) -> None:
-        self._update(total=self._total, advance=finished_count, description=stage or None)
+        self._stage = stage or self._stage
+        description = "\n".join(filter(None, [self._stage, self._first_finding]))
+        self._update(total=self._total, advance=finished_count, description=description)
+
+    def announce_finding(self, finding: str) -> None:
+        self._first_finding = self._first_finding or printable(finding)
+        self.advance("", 0)
 
 
 @contextmanager

@@ -267,6 +267,9 @@ Jobs = Annotated[
     _panel_option(_RUNS, "N", "Number of parallel runs of a program. Default: 2 to 8, depending on the CPU."),
 ]
 Json = Annotated[bool, _panel_option(_RUNS, "", "Print the check's findings as JSON.", "--json")]
+Explain = Annotated[
+    bool, _panel_option(_RUNS, "", "Print every finding, story and remark, also on a terminal.", "--explain")
+]
 Junit = Annotated[Text, _panel_option(_RUNS, "FILE", "Write the check's findings as JUnit XML.")]
 Report = Annotated[Text, _panel_option(_RUNS, "FILE.html", "Write the check's findings as an HTML page with diagrams.")]
 
@@ -305,6 +308,7 @@ def check_application_under_faults(
     episode: Episode = None,
     jobs: Jobs = None,
     as_json: Json = False,
+    explain: Explain = False,
     junit: Junit = None,
     report: Report = None,
     engine: Engine = None,
@@ -324,6 +328,7 @@ def check_application_under_faults(
     given = {name: value for name, value in context.params.items() if value is not False and value != ()}
     del given["application"]
     given.pop("as_json", None)
+    given.pop("explain", None)
     return run_check_and_print_verdict(
-        application, context.args, {**given, "program": context.obj or None}, as_json=as_json
+        application, context.args, {**given, "program": context.obj or None}, as_json=as_json, explain=explain
     )
