@@ -161,9 +161,10 @@ def find_commit_interval(first: Probe, second: Probe, step_s: float) -> float | 
     """
     if max(first.delay_s, second.delay_s) < UNRELATED_S:
         return None
-    cycles = second.interval_s / first.interval_s
-    if abs(cycles - max(1, round(cycles))) < JITTER:
-        return first.interval_s
+    ratio = second.interval_s / first.interval_s
+    cycles = max(1, round(ratio))
+    if abs(ratio - cycles) < JITTER:
+        return second.interval_s / cycles  # the work on the other records can delay the commit before the first probe
     if second.delay_s > step_s + UNRELATED_S:
         return max(first.interval_s, second.delay_s)
     return None
