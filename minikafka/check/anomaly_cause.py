@@ -18,11 +18,8 @@ _COMMIT_AFTER = (
     f"wait for {_OUTCOME}, and retry or exit if it failed"
 )
 """Requests do not show who commits too early, or whether it has ignored an error. This cures each such mistake."""
-_WITHOUT_AUTO_COMMIT = ", with enable.auto.commit=false"
-_GROUP = (
-    "read as a group with a fixed group.id and auto.offset.reset=earliest, "
-    f"and commit only after the result is stored{_WITHOUT_AUTO_COMMIT}"
-)
+_GROUP = f"read as a group with a fixed group.id and auto.offset.reset=earliest; {_COMMIT_AFTER}"
+"""A group alone would trade the loss for another one, because most clients then commit by a timer."""
 
 
 class AnomalyCause(StrEnum):
@@ -314,7 +311,7 @@ _LIBRARIES = (
                 "await each write in the handler and let its errors propagate, because kafkajs commits when the "
                 "handler returns; call commitOffsets or resolveOffset only after the write"
             ),
-            _WITHOUT_AUTO_COMMIT: "",
+            "let the program end on an error": "let the program end on an error and on the consumer's CRASH event",
             "enable.idempotence=true": "idempotent: true",
             "auto.offset.reset=earliest": "fromBeginning: true",
             "isolation.level=read_committed": "readUncommitted: false",
@@ -332,7 +329,6 @@ _LIBRARIES = (
             _TRANSACTION: "",
             ", and write to it with enable.idempotence=true": "",
             "in order, with enable.idempotence=true": "one after the other",
-            "enable.auto.commit=false": "FetchMessage and CommitMessages",
             "auto.offset.reset=earliest": "StartOffset: kafka.FirstOffset",
             "isolation.level=read_committed": "IsolationLevel: kafka.ReadCommitted",
             "group.id": "GroupID",
@@ -343,7 +339,6 @@ _LIBRARIES = (
         "sarama",
         {
             _COMMIT_AFTER: f"mark only processed records: {_AFTER_OUTCOME} MarkMessage",
-            _WITHOUT_AUTO_COMMIT: "",
             "enable.idempotence=true": "Producer.Idempotent = true, Net.MaxOpenRequests = 1",
             "auto.offset.reset=earliest": "Consumer.Offsets.Initial = sarama.OffsetOldest",
             "isolation.level=read_committed": "Consumer.IsolationLevel = sarama.ReadCommitted",
