@@ -84,24 +84,42 @@ def run_kafka_python(service: Service) -> None:
 
 async def run_aiokafka(service: Service) -> None:
     """Copy orders with aiokafka."""
-    from aiokafka import AIOKafkaConsumer, AIOKafkaProducer, TopicPartition
+    from aiokafka import AIOKafkaConsumer, AIOKafkaProducer, ConsumerRebalanceListener, TopicPartition
 
-    consumer = AIOKafkaConsumer("orders", **consumer_arguments(service))
+    consumer = AIOKafkaConsumer(**consumer_arguments(service))
     producer = AIOKafkaProducer(bootstrap_servers=BOOTSTRAP, enable_idempotence=True)
+    working = asyncio.Lock()
+
+    class FinishesRunningOrder(ConsumerRebalanceListener):  # type: ignore[misc]
+        """aiokafka rebalances in the background, which would repeat the running order."""
+
+        async def on_partitions_revoked(self, revoked: object) -> None:
+            """Wait for the commit of the running order."""
+            async with working:
+                pass
+
+        def on_partitions_assigned(self, assigned: object) -> None:
+            """Start at the committed offsets."""
+
+    async def write(value: bytes) -> None:
+        if service.sink == "http":
+            await asyncio.to_thread(post, value)
+            return
+        written = await producer.send("invoices", value)
+        if service.waits:
+            await written
+
+    consumer.subscribe(["orders"], listener=FinishesRunningOrder())
     async with consumer, producer:
         async for order in consumer:
-            offsets = {TopicPartition(order.topic, order.partition): order.offset + service.offset_step}
-            if service.commit == "before":
-                await consumer.commit(offsets)
-            with error_handling(service):
-                if service.sink == "http":
-                    await asyncio.to_thread(post, order.value)
-                else:
-                    written = await producer.send("invoices", order.value)
-                    if service.waits:
-                        await written
-            if service.commit == "after":
-                await consumer.commit(offsets)
+            async with working:
+                offsets = {TopicPartition(order.topic, order.partition): order.offset + service.offset_step}
+                if service.commit == "before":
+                    await consumer.commit(offsets)
+                with error_handling(service):
+                    await write(order.value)
+                if service.commit == "after":
+                    await consumer.commit(offsets)
 
 
 def main() -> None:
