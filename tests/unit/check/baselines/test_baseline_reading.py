@@ -163,3 +163,9 @@ def test_custom_input_is_suggested_after_a_parse_error_but_not_after_a_database_
         baseline(run([], errors=errors, output=[line]), **options)
     assert ("--input" in str(raised.value)) == is_of_input
     assert raised.value.output == [line]
+
+
+def test_program_without_results_that_reports_an_unknown_topic_is_told_to_name_its_output() -> None:
+    failed = run([], output=["publish failed: [3] Unknown Topic Or Partition"])
+    with pytest.raises(CheckImpossible, match="name the topic of its results with --output"):
+        baseline(failed, failed)
