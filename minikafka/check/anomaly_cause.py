@@ -308,8 +308,8 @@ _LIBRARIES = (
         "kafkajs",
         {
             _COMMIT_AFTER: (
-                "await each write in the handler and let its errors propagate, because kafkajs commits when the "
-                "handler returns; call commitOffsets or resolveOffset only after the write"
+                "await each write in the handler, because kafkajs commits when it returns; let its errors propagate, "
+                "exit on the consumer's CRASH event, and call commitOffsets or resolveOffset only after the write"
             ),
             "let the program end on an error": "let the program end on an error and on the consumer's CRASH event",
             "enable.idempotence=true": "idempotent: true",
