@@ -303,7 +303,13 @@ _LIBRARIES = (
         },
         has_keywords=True,
     ),
-    _Library("aiokafka|kafka-python", has_keywords=True),
+    _Library("kafka-python", has_keywords=True),
+    # It rebalances in the background, so a commit after the work alone would repeat the running record.
+    _Library(
+        "aiokafka",
+        {_COMMIT_AFTER: f"{_COMMIT_AFTER}; let on_partitions_revoked wait for the running record's commit"},
+        has_keywords=True,
+    ),
     _Library(
         "kafkajs",
         {

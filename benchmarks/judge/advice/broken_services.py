@@ -16,6 +16,7 @@ class Service(NamedTuple):
         offset_step: what the service adds to the offset of a record when it commits.
         waits: the service waits for each write. With confluent-kafka, it calls `flush(5)`.
         checks: the service exits if a write that it waits for has failed.
+        delays_rebalance: with aiokafka, `on_partitions_revoked` waits for the running order.
     """
 
     client: str
@@ -29,6 +30,7 @@ class Service(NamedTuple):
     waits: bool = True
     checks: bool = True
     acks: str = "all"
+    delays_rebalance: bool = True
 
 
 SERVICES: Mapping[str, Service] = {
@@ -41,7 +43,7 @@ SERVICES: Mapping[str, Service] = {
     "kafka-python-commits-first": Service("kafka-python", "http", commit="before"),
     "kafka-python-drops-futures": Service("kafka-python", "topic", waits=False),
     "aiokafka-has-no-group": Service(
-        "aiokafka", "http", has_group=False, start="latest", auto_commit=True, commit="never"
+        "aiokafka", "http", has_group=False, start="latest", auto_commit=True, commit="never", delays_rebalance=False
     ),
     "aiokafka-swallows-errors": Service("aiokafka", "topic", checks=False),
     "aiokafka-commits-one-behind": Service("aiokafka", "http", offset_step=0),

@@ -109,7 +109,7 @@ async def run_aiokafka(service: Service) -> None:
         if service.waits:
             await written
 
-    consumer.subscribe(["orders"], listener=FinishesRunningOrder())
+    consumer.subscribe(["orders"], listener=FinishesRunningOrder() if service.delays_rebalance else None)
     async with consumer, producer:
         async for order in consumer:
             async with working:
