@@ -14,7 +14,7 @@ _INSTRUCTIONS: Mapping[str, Mapping[str, Any]] = {
     r"check the outcome of each write": {"waits": True, "checks": True},
     r"exit if it (has )?failed|let its errors propagate": {"checks": True},
     r"FetchMessage": {"auto_commit": False},
-    r"use FetchMessage and CommitMessages": {"commit": "after"},
+    r"(use FetchMessage and|then call) CommitMessages": {"commit": "after"},
     r"let on_partitions_revoked wait": {"delays_rebalance": True},
     r"read as a group": {"has_group": True},
     r"last processed record plus 1": {"offset_step": 1},
