@@ -57,8 +57,8 @@ class AnomalyCause(StrEnum):
         "wait for the committed offset, and do not seek after a restart or a rebalance",
     )
     NOT_ACKNOWLEDGED = (
-        "the result was sent with acks=0, so the application did not see that it was not written.",
-        "set acks=all, and commit after the result is acknowledged",
+        "the application sends with acks=0, so it committed without knowing whether the result was written.",
+        f"set acks=all; {_COMMIT_AFTER}",
     )
     ERROR_SWALLOWED = (
         "after a failed write, the program went on without storing this record's result.",

@@ -201,17 +201,9 @@ class _AnomalyCauseFinder:
             return cause
         if acknowledged and not usage.waits_for_replicas:
             return AnomalyCause.RESULT_VANISHED
-        if not usage.awaits_acks and self._may_have_sent_result(record, commit):
+        if not usage.awaits_acks:  # a result on a closed or held connection reaches no broker, so it leaves no step
             return AnomalyCause.NOT_ACKNOWLEDGED
         return self._cause_of_unwritten_result(record, commit)
-
-    def _may_have_sent_result(self, record: str, commit: RunStep) -> bool:
-        """Return True if a broker got the result, or had closed the connection on which it would have arrived."""
-        episode, _ = self._run.find_episode_causing_anomaly("lost", record)
-        failed_requests = _steps_between(
-            [*self._by_kind["fault"], *self._by_kind["refused"]], episode.began_s, commit.at_s
-        )
-        return bool(self._steps_of_record(record, "sent") or failed_requests)
 
     def _cause_of_unwritten_result(self, record: str, commit: RunStep) -> AnomalyCause:
         """Return why a committed record has no result, from what its process went through."""

@@ -42,7 +42,7 @@ def cause(steps: list[RunStep], usage: KafkaUsage, outputs: dict[str, list[Posit
         ([RECEIVED, COMMITTED, KILLED], of_process(commit_s=5), AnomalyCause.COMMITTED_EARLY),
         ([RECEIVED, SENT, COMMITTED, KILLED], of_process(awaits_acks=False), AnomalyCause.NOT_ACKNOWLEDGED),
         ([RECEIVED, RunStep(2, "fault"), COMMITTED], of_process(awaits_acks=False), AnomalyCause.NOT_ACKNOWLEDGED),
-        ([RECEIVED, COMMITTED], of_process(awaits_acks=False), AnomalyCause.DROPPED),
+        ([RECEIVED, COMMITTED, KILLED], of_process(awaits_acks=False), AnomalyCause.NOT_ACKNOWLEDGED),
         ([RECEIVED, COMMITTED, RunStep(5, "stopped", text="exit code 1")], of_process(), AnomalyCause.COMMITTED_EARLY),
         ([RECEIVED, COMMITTED, RunStep(5, "stopped", clean=True)], of_process(commit_s=5), AnomalyCause.NOT_FLUSHED),
         (
