@@ -24,6 +24,7 @@ from minikafka.core.wire.codec import preload_message_schemas
 from minikafka.core.wire.versions import ApiKey
 from minikafka.moved_modules import ABOVE_SIM
 from minikafka.sim.applications.application_watch import ApplicationWatch
+from minikafka.sim.assert_values import show_assert_values
 from minikafka.sim.engine.loop import SimLoop
 from minikafka.sim.engine.trace import TraceEvent
 from minikafka.sim.engine.virtual_run import Outcome, simulate
@@ -274,6 +275,7 @@ def _simulate_to_result(main: Callable[[list[FailedRun]], Coroutine[Any, Any, An
         on_error=lambda: made[0].capture_cluster_state() if made else None,
         **options,
     )
+    show_assert_values(outcome.error)
     return Result(outcome, made[0].simulation, made[0]) if made else Result(outcome, None)
 
 

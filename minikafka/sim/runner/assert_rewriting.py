@@ -18,11 +18,13 @@ from pathlib import PurePath
 from types import CodeType
 from typing import Any, TypedDict
 
+from minikafka.sim.assert_values import error_with_values
 from minikafka.sim.runner.value_difference import describe_difference
 
 logger = logging.getLogger(__name__)
 
 _REWRITE = "_pytest.assertion.rewrite"
+_ERROR_WITH_VALUES = f"__import__({error_with_values.__module__!r}, fromlist=['_']).{error_with_values.__name__}"
 
 
 class RewriteRules(TypedDict):
@@ -105,6 +107,7 @@ class _RewritingLoader(SourceFileLoader):
             try:
                 rewrite: Any = import_module(_REWRITE)
                 rewrite.rewrite_asserts(tree, source, self.path)
+                _keep_messages(tree)
                 rewrite.util._reprcompare = _explain_comparison  # noqa: SLF001
                 return compile(tree, self.path, "exec", dont_inherit=True)
             except SyntaxError:
@@ -112,6 +115,28 @@ class _RewritingLoader(SourceFileLoader):
             except Exception as error:  # noqa: BLE001 - a private part can change in any way
                 _warn_about_plain_asserts(error)
         return super().get_code(fullname)
+
+
+def _keep_messages(tree: ast.Module) -> None:
+    """Make each rewritten assert raise `error_with_values`, with its message apart from the values."""
+    for node in ast.walk(tree):
+        # pytest turns an assert into an `if`, whose body formats the text and then raises.
+        last = node.body[-1] if isinstance(node, ast.If) else None
+        if not isinstance(last, ast.Raise) or not isinstance(call := last.exc, ast.Call):
+            continue
+        if not any(_is_call_of(argument, "_format_explanation") for argument in call.args):
+            continue
+        for inner in list(ast.walk(node)):
+            if isinstance(inner, ast.Call) and _is_call_of(inner, "_format_assertmsg"):
+                call.args.insert(0, inner.args[0])
+                inner.args[0] = ast.copy_location(ast.Constant(""), node)
+        call.func = ast.parse(_ERROR_WITH_VALUES, mode="eval").body
+        for part in ast.walk(call.func):
+            ast.copy_location(part, node)
+
+
+def _is_call_of(node: ast.expr, helper: str) -> bool:
+    return isinstance(node, ast.Call) and isinstance(node.func, ast.Attribute) and node.func.attr == helper
 
 
 def _explain_comparison(operator: str, left: object, right: object) -> str | None:

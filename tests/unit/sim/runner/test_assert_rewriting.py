@@ -6,6 +6,7 @@ from importlib.util import module_from_spec, spec_from_file_location
 import pytest
 from _pytest.assertion import rewrite, util
 
+from minikafka.sim.assert_values import show_assert_values
 from minikafka.sim.runner.assert_rewriting import apply_rules_to_spec, rules_of_running_pytest
 
 RULES = {"file_patterns": ["test_*.py"], "modules": ["helpers"]}
@@ -26,6 +27,8 @@ def failure(tmp_path, monkeypatch):
         spec.loader.exec_module(module)
         with pytest.raises(AssertionError) as caught:
             module.compare(left, right)
+        assert caught.value.args == ()
+        show_assert_values(caught.value)
         return str(caught.value)
 
     return compare
@@ -47,6 +50,19 @@ def test_long_values_show_the_item_that_differs(failure, kind):
     text = failure(kind(orders), kind(orders[:50] + orders[51:]))
     (removed,) = (line for line in text.splitlines() if line.startswith("  -"))
     assert "order-150 5%" in removed
+
+
+def test_program_that_catches_the_error_sees_only_its_own_message(failure, tmp_path):
+    file = tmp_path / "test_shop.py"
+    file.write_text("def check(price):\n    assert price > 0, f'{price}% is too low'\n")
+    spec = spec_from_file_location("test_shop", file)
+    apply_rules_to_spec(RULES, spec)
+    module = module_from_spec(spec)
+    spec.loader.exec_module(module)
+    with pytest.raises(AssertionError, match=r"^0% is too low\Z") as caught:
+        module.check(0)
+    show_assert_values(ExceptionGroup("tasks", [caught.value]))
+    assert str(caught.value) == "0% is too low\nassert 0 > 0"
 
 
 def test_difference_of_long_values_is_limited(failure):
