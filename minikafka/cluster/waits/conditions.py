@@ -11,7 +11,7 @@ from inspect import isawaitable
 from typing import TYPE_CHECKING, NamedTuple, Protocol
 
 from minikafka.cluster.polling import AsyncCondition, Condition, is_true
-from minikafka.cluster.waits.doubts import announce_doubt, hold_doubts_about_views
+from minikafka.cluster.waits.doubts import HeldDoubts, announce_doubt
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.base.words import format_count
 
@@ -63,7 +63,7 @@ def predicate_condition(predicate: Callable[[], object]) -> Condition:
     """
 
     def reason_unmet() -> str | None:
-        with hold_doubts_about_views() as doubts:
+        with HeldDoubts() as doubts:
             result = predicate()
         return _reason_false(result, doubts)
 
@@ -74,12 +74,12 @@ def async_predicate_condition(predicate: Callable[[], object]) -> AsyncCondition
     """Return a condition that checks a plain or an async predicate of the caller."""
 
     async def await_reason(result: Awaitable[object]) -> str | None:
-        with hold_doubts_about_views() as doubts:
+        with HeldDoubts() as doubts:
             value = await result
         return _reason_false(value, doubts)
 
     def reason_unmet() -> str | Awaitable[str | None] | None:
-        with hold_doubts_about_views() as doubts:
+        with HeldDoubts() as doubts:
             result = predicate()
         return await_reason(result) if isawaitable(result) else _reason_false(result, doubts)
 

@@ -3,8 +3,6 @@
 from __future__ import annotations
 
 from collections import deque
-from collections.abc import Iterator
-from contextlib import contextmanager
 from contextvars import ContextVar
 
 from minikafka.core.base.logs import BrokerLogger
@@ -33,15 +31,19 @@ def announce_doubt_about_view(view: str, doubt: str | None) -> None:
         held.append(f"its last call of {view} was not final: {doubt}")
 
 
-@contextmanager
-def hold_doubts_about_views() -> Iterator[list[str]]:
-    """Collect the doubts of one call of a predicate, which matter only if that call ends the wait."""
-    held: list[str] = []
-    token = _held.set(held)
-    try:
-        yield held
-    finally:
-        _held.reset(token)
+class HeldDoubts(list[str]):
+    """A block that collects the doubts of one call of a predicate. They matter only if that call ends the wait.
+
+    `contextmanager` would replace a frozen exception of the predicate, because it assigns its traceback.
+    """
+
+    def __enter__(self) -> list[str]:
+        self._former = _held.get()
+        _held.set(self)
+        return self
+
+    def __exit__(self, *exc_info: object) -> None:
+        _held.set(self._former)
 
 
 def take_doubts() -> list[str]:

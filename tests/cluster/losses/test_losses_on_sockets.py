@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+from dataclasses import dataclass
 
 import pytest
 from aiokafka import AIOKafkaProducer
@@ -10,6 +11,7 @@ from aiokafka.errors import KafkaError
 
 from minikafka import AsyncCluster, Cluster
 from minikafka.cli import main
+from minikafka.cluster.waits.conditions import predicate_condition
 from minikafka.cluster.waits.doubts import take_doubts
 from tests.support.running_up import running
 
@@ -94,6 +96,18 @@ def test_polling_in_another_thread_has_no_doubt_about_earlier_answers():
         cluster.crash(leader)
         cluster.wait_until(lambda: cluster.lost_records("orders"))
     assert take_doubts() == []
+
+
+def test_wait_until_raises_a_frozen_exception_of_its_predicate():
+    @dataclass(frozen=True)
+    class Refused(Exception):
+        reason: str
+
+    def refuse():
+        raise Refused("no stock")
+
+    with pytest.raises(Refused):
+        predicate_condition(refuse)()
 
 
 async def test_failed_login_is_the_first_line_of_the_summary():
