@@ -32,7 +32,7 @@ def no_acked_lost(simulation: Simulation) -> str | None:
     `s.lost_records(topic)` is empty. Records that compaction has removed are not lost.
     """
     problem = find_forbidden_loss(simulation)
-    if problem is None and (loss := first_acked_loss(simulation)) is not None:
+    if problem is None and (loss := first_acked_loss(simulation.cluster, simulation.acked)) is not None:
         announce_doubt(
             f"no_acked_lost passed, although records acknowledged with acks={loss.acks} are gone. {loss.event}"
         )

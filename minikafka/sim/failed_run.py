@@ -57,7 +57,7 @@ class FailedRun:
     def capture_loss(self) -> None:
         """Store the first acknowledged record that is lost. Call this before the cluster closes."""
         if self.recorder is not None:
-            self.loss = first_acked_loss(self.simulation)
+            self.loss = first_acked_loss(self.simulation.cluster, self.simulation.acked)
 
     def capture_cluster_state(self) -> None:
         """Store the state of the cluster. Call this before the simulated machines stop."""

@@ -11,7 +11,7 @@ promises that it can keep, and the other ones are losses. No follower is involve
 The brokers report their leaders through `LeaderWatch`, and never read anything back, so this folder
 cannot change what they do. Design note 0040 has the reasons and the special cases.
 
-    cluster_losses.py      receives the reports, and answers users; start here
+    cluster_losses.py      receives the reports, and lists the losses; start here
     partition_losses.py    compares the leaders of one partition
     ledger.py              the lost batches of one partition
     term.py                the promises of one leader

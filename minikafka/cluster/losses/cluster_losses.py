@@ -1,4 +1,4 @@
-"""Receives what the brokers report about their leaders, and answers which records are lost."""
+"""Receives what the brokers report about their leaders, and knows which records are lost."""
 
 from __future__ import annotations
 
@@ -8,9 +8,7 @@ from typing import TYPE_CHECKING, NamedTuple, TypeAlias
 
 from minikafka import faults
 from minikafka.broker.leader_watch import LeaderWatch
-from minikafka.cluster.waits.doubts import announce_doubt_about_view
 from minikafka.core.base.ids import TopicPartition
-from minikafka.core.base.words import format_count
 from minikafka.core.metadata.names import is_internal_topic
 
 if TYPE_CHECKING:
@@ -21,7 +19,6 @@ if TYPE_CHECKING:
     from minikafka.cluster.losses.partition_losses import PartitionLosses, SavedPartition
     from minikafka.cluster.losses.term import Term
     from minikafka.cluster.views.observe import ClusterView
-    from minikafka.cluster.views.partition_state import Record
     from minikafka.core.base.events import Event
     from minikafka.core.base.ids import Offset, TopicId
     from minikafka.core.log.storage import Storage
@@ -45,7 +42,7 @@ class LossReport(NamedTuple):
 
 
 class ClusterLosses(LeaderWatch):
-    """The part of `AsyncCluster` that knows which records are lost.
+    """Knows which records the partitions of a cluster have lost.
 
     Args:
         open_disk: returns the files of a broker, without injected faults.
@@ -62,30 +59,6 @@ class ClusterLosses(LeaderWatch):
         self._kept_bytes = 0
 
     # --- what users ask ---
-
-    def lost_records(self, topic: str) -> list[Record]:
-        """Return the records that a topic has lost since the cluster started, each with its former offset.
-
-        A record is lost if a leader accepted it with acks=1, or it was committed, and a later leader
-        started without it. The list is ordered by partition, and then in the order of the writes, so an
-        offset can occur twice. `events.filter(kind="loss")` gives the causes.
-
-        While a partition has no leader, its next leader may add to the list. The call then returns with
-        a doubt: a warning in the log and in pytest's closing summary. Call `wait_for_leader` first.
-
-        Args:
-            topic: name of the topic.
-
-        Raises:
-            KafkaError: UNKNOWN_TOPIC_OR_PARTITION.
-            RuntimeError: the cluster has not kept all lost records, for example because they exceed
-                64 MiB. The message has their number.
-        """
-        report = self.report(topic)
-        if problem := describe_records_not_kept(topic, report.losses):
-            raise RuntimeError(f'{problem}. For their offsets, call events.filter(kind="loss")')
-        announce_doubt_about_view("lost_records", describe_doubts(report.doubts))
-        return [record for loss in report.losses for record in loss.records()]
 
     def report(self, topic: str | None = None) -> LossReport:
         """Return the losses of a topic, or of all but the internal ones, ordered by topic and partition.
@@ -266,27 +239,6 @@ class ClusterLosses(LeaderWatch):
         for partition, state in saved.items():
             if partitions is None or partition in partitions:
                 self._losses_of(state.topic_id, partition).load(state)
-
-
-def describe_doubts(doubts: Mapping[TopicPartition, str]) -> str | None:
-    """Return a sentence about the partitions whose losses are not final; None if there are none."""
-    if not doubts:
-        return None
-    partition, reason = next(iter(doubts.items()))
-    others = f" The losses of {format_count(len(doubts) - 1, 'more partition')} are not final either."
-    return f"{partition} {reason}.{others if len(doubts) > 1 else ''}"
-
-
-def describe_records_not_kept(topic: str, losses: Collection[Loss]) -> str | None:
-    """Return why some lost records of a topic cannot be shown; None if all can."""
-    missing = sum(loss.not_kept for loss in losses)
-    if not missing:
-        return None
-    total = format_count(sum(loss.event.count for loss in losses), "record")
-    return (
-        f"{topic} has lost {total}, and the content of {missing:,} of them is unknown: the cluster keeps "
-        f"{KEPT_BYTES_MAX >> 20} MiB of lost records, and cannot read those that were only in a damaged file"
-    )
 
 
 def _harm_of(fault: faults.Fault) -> Harm | None:
