@@ -8,7 +8,8 @@ from minikafka.cluster.losses.partition_losses import PartitionLosses
 from minikafka.cluster.losses.term import Term
 from tests.loss_judge.runs import run_on_sockets, simulate
 
-SEEDS = range(8)
+SEEDS = (*range(6), 76, 143, 221)
+"""The last three have a gap in place of a hole, a batch on two leaders, and a lost commit marker."""
 PLANTED_BUGS = {
     "acks=1 is no promise": (Term, "promise", lambda term, batch: None),
     "offsets are compared without epochs": (

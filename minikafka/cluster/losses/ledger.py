@@ -11,7 +11,6 @@ from minikafka.core.records.transaction_markers import decode_marker
 
 if TYPE_CHECKING:
     from minikafka.cluster.losses.lost_batches import LostBatch
-    from minikafka.cluster.losses.partition_losses import Surroundings
     from minikafka.core.base.ids import LeaderEpoch, ProducerId
 
 RangesByEpoch: TypeAlias = Mapping["LeaderEpoch", Ranges]
@@ -20,15 +19,18 @@ RangesByEpoch: TypeAlias = Mapping["LeaderEpoch", Ranges]
 class Ledger:
     """Lost batches, with indexes for the writes that can undo a loss.
 
+    Args:
+        count_kept_bytes: gets each change of the memory that the batches take.
+
     Attributes:
         batches: in the order in which they were added. Do not change the list.
         offsets: the offsets of these batches.
     """
 
-    def __init__(self, cluster: Surroundings) -> None:
+    def __init__(self, count_kept_bytes: Callable[[int], None]) -> None:
         self.batches: list[LostBatch] = []
         self.offsets: dict[LeaderEpoch, list[Range]] = {}
-        self._cluster = cluster
+        self._count_kept_bytes = count_kept_bytes
         self._open_producers: set[ProducerId] = set()
         self._idempotent: dict[tuple[ProducerId, int, int], Batch] = {}
 
@@ -72,7 +74,7 @@ class Ledger:
     def _replace_each(self, replace: Callable[[LostBatch], Iterable[LostBatch]]) -> None:
         former = self.batches
         batches = [part for lost in former for part in replace(lost)]
-        self._cluster.count_kept_bytes(kept_bytes(batches) - kept_bytes(former))
+        self._count_kept_bytes(kept_bytes(batches) - kept_bytes(former))
         self.batches = []
         self.offsets = {}
         self._open_producers.clear()

@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 from bisect import bisect_right
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from typing import NamedTuple
 
 from minikafka.cluster.losses.causes import Cause
 from minikafka.cluster.losses.leader_log import LeaderLog, Piece
 from minikafka.cluster.losses.offset_ranges import Range, Ranges, intersection
+from minikafka.cluster.losses.term import UnmarkedCommit
 from minikafka.cluster.views.fetched_records import consumer_records
 from minikafka.cluster.views.partition_state import Record
 from minikafka.core.base.events import RecordsLost
@@ -96,10 +97,14 @@ class LostBatchReader:
 
     Args:
         damaged: the offsets at which a placeholder stands for records.
+        commits: transactions that count as committed, whatever the markers of this log say.
         reserve: returns True if so many more bytes may be kept.
     """
 
-    def __init__(self, batches: LeaderLog, damaged: Ranges, reserve: Callable[[int], bool]) -> None:
+    def __init__(
+        self, batches: LeaderLog, damaged: Ranges, commits: Sequence[UnmarkedCommit], reserve: Callable[[int], bool]
+    ) -> None:
+        self._commits = commits
         self._batches = batches
         self._damaged = damaged
         self._reserve = reserve
@@ -124,19 +129,22 @@ class LostBatchReader:
                 yield LostBatch(epoch, start, end, end - start, cause, None, None)
             return
         start, end = piece.batch_offsets
-        if batch.is_control or self._is_aborted(batch) or not (count := _count_records(batch, start, end)):
+        may_abort = batch.is_transactional and not any(commit.includes(batch) for commit in self._commits)
+        if batch.is_control or (may_abort and self._is_aborted(batch)):
+            return
+        if not (count := _count_records(batch, start, end)):
             return
         # The bytes of a large batch are a view of a whole request or file.
         kept = Batch(memoryview(bytes(batch.view))) if self._reserve(batch.size + BATCH_BYTES) else None
-        yield LostBatch(epoch, start, end, count, cause, kept, self._open_producer(batch))
+        yield LostBatch(epoch, start, end, count, cause, kept, self._open_producer(batch) if may_abort else None)
 
     def _is_aborted(self, batch: Batch) -> bool:
-        aborted = self._aborted.get(batch.producer_id, ()) if batch.is_transactional else ()
+        aborted = self._aborted.get(batch.producer_id, ())
         index = bisect_right(aborted, batch.base_offset, key=lambda offsets: offsets[1])
         return index < len(aborted) and aborted[index][0] <= batch.last_offset
 
     def _open_producer(self, batch: Batch) -> ProducerId | None:
-        entry = self._batches.log.producers.entries.get(batch.producer_id) if batch.is_transactional else None
+        entry = self._batches.log.producers.entries.get(batch.producer_id)
         start = None if entry is None else entry.transaction_start
         return batch.producer_id if start is not None and start <= batch.last_offset else None
 

@@ -17,7 +17,7 @@ from minikafka.cluster.views.known_commits import epoch_ends
 if TYPE_CHECKING:
     from minikafka.cluster.losses.ledger import Ledger
     from minikafka.cluster.losses.lost_batches import Loss, LostBatch
-    from minikafka.cluster.losses.term import Term
+    from minikafka.cluster.losses.term import Term, UnmarkedCommit
     from minikafka.core.base.events import Event
     from minikafka.core.base.ids import BrokerId, LeaderEpoch, Offset, TopicId, TopicPartition
     from minikafka.core.log.partition_log import PartitionLog
@@ -73,6 +73,7 @@ class PartitionLosses:
         "_replaced",
         "_replica_count",
         "_standings",
+        "_unmarked_commits",
         "_unreported",
         "latest",
         "partition",
@@ -89,6 +90,7 @@ class PartitionLosses:
         self._unreported: list[LostBatch] = []  # those of replaced leaders that no event has named yet
         self._standings: Mapping[BrokerId, Standing] = {}
         self._replica_count = 0
+        self._unmarked_commits: tuple[UnmarkedCommit, ...] = ()
         self._damaged: Ranges = ()  # the offsets at which any replica has had a hole
         self._awaited: Mapping[LeaderEpoch, Ranges] = {}  # the part of the ledger that may still get a copy
         self._is_verifying = False
@@ -113,6 +115,7 @@ class PartitionLosses:
         if former is not None:
             self._replace(former, term)
             self._compare_replaced_leaders()
+            self._unmarked_commits += tuple(former.commits_unknown_to(term.log))
             self._back_up_unverified_files(former, term)
             term.compared = term.blanks
         self.on_isr_changed(term, leader.isr, len(leader.replicas))
@@ -234,12 +237,23 @@ class PartitionLosses:
         is_due = False
         for term in reversed(self._replaced):
             found = self._count_as_lost(term, term.pass_promises_to(latest))
+            found = self._without_copies(found, term)
             self._unreported += found
             is_due = is_due or term.has_ended or (bool(found) and not term.has_reported)
             term.has_reported = term.has_reported or bool(found)
         self._replaced = tuple(term for term in self._replaced if not term.has_ended)
         if is_due:
             self._report_unreported()
+
+    def _without_copies(self, found: list[LostBatch], term: Term) -> list[LostBatch]:
+        """Remove the new losses that an idempotent producer has sent to the latest leader, too."""
+        latest, ledger = self.latest, self._ledger
+        if latest is None or ledger is None or not any(lost.batch and lost.batch.producer_id >= 0 for lost in found):
+            return found
+        for piece in latest.batches.current_pieces(term.shared_end(latest.log), latest.log.log_end_offset):
+            if piece.batch is not None and not piece.batch.is_control:
+                ledger.on_appended(piece.batch)
+        return [part for lost in found for part in lost.parts_in(ledger.offsets.get(lost.epoch, ()))]
 
     def _count_as_lost(self, term: Term, missing: Ranges) -> list[LostBatch]:
         """Add the records at these offsets of a leader's log; return those that no copy can bring back."""
@@ -249,7 +263,7 @@ class PartitionLosses:
         from minikafka.cluster.losses.lost_batches import LostBatchReader
 
         assert self.latest is not None
-        reader = LostBatchReader(term.batches, self._damaged, self._cluster.reserve_kept_bytes)
+        reader = LostBatchReader(term.batches, self._damaged, self._unmarked_commits, self._cluster.reserve_kept_bytes)
         holes = _holes_of(self.latest.log)
         final: list[LostBatch] = []
         awaited: list[LostBatch] = []
@@ -291,7 +305,7 @@ class PartitionLosses:
         from minikafka.cluster.losses.ledger import Ledger
 
         if batches:
-            self._ledger = self._ledger or Ledger(self._cluster)
+            self._ledger = self._ledger or Ledger(self._cluster.count_kept_bytes)
             self._ledger.add(batches)
 
     def _take_back_returned_records(self, shared_end: Offset) -> None:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections import deque
 from copy import copy
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, NamedTuple
 
 from minikafka.cluster.losses.offset_ranges import Range, Ranges, difference, intersection, union
 from minikafka.cluster.views.known_commits import CommitPoint
@@ -12,9 +12,28 @@ from minikafka.cluster.views.known_commits import CommitPoint
 if TYPE_CHECKING:
     from minikafka.cluster.losses.causes import Succession
     from minikafka.cluster.losses.leader_log import LeaderLog
-    from minikafka.core.base.ids import BrokerId, LeaderEpoch, Offset
+    from minikafka.core.base.ids import BrokerId, LeaderEpoch, Offset, ProducerId
     from minikafka.core.log.partition_log import PartitionLog
     from minikafka.core.records.batch import Batch
+
+
+class UnmarkedCommit(NamedTuple):
+    """A committed transaction whose marker is lost. The producer's next abort then seems to include it.
+
+    Args:
+        end: exclusive end of the offsets that have survived.
+        epoch: that of the last of these offsets.
+    """
+
+    producer: ProducerId
+    start: Offset
+    end: Offset
+    epoch: LeaderEpoch
+
+    def includes(self, batch: Batch) -> bool:
+        """Return True if a transactional batch belongs to this transaction."""
+        is_inside = self.start <= batch.base_offset < self.end and batch.leader_epoch <= self.epoch
+        return is_inside and batch.producer_id == self.producer
 
 
 class Term:
@@ -115,6 +134,19 @@ class Term:
         first_epoch = later.epochs.epoch_of(later.log_start_offset)
         ends = [start for epoch, start in log.epochs.entries if epoch > first_epoch >= 0]
         return min(later.log_start_offset, log.log_end_offset if self.succession is None else self._replaced_at, *ends)
+
+    def commits_unknown_to(self, later: PartitionLog) -> list[UnmarkedCommit]:
+        """Return the transactions that this log has committed, and that are still open in a later log."""
+        producers = self.log.producers
+        commits = []
+        for producer, entry in later.producers.entries.items():
+            start, own = entry.transaction_start, producers.entries.get(producer)
+            if start is None or own is None or (own.transaction_start is not None and own.transaction_start <= start):
+                continue
+            end = self.shared_end(later)
+            if start < end and not producers.transactions.is_aborted(producer, start):
+                commits.append(UnmarkedCommit(producer, start, end, later.epochs.epoch_of(end - 1)))
+        return commits
 
     def pass_promises_to(self, latest: Term) -> list[Range]:
         """Give the latest leader the new promises that it can keep; return the other ones."""
