@@ -172,7 +172,8 @@ class SimulatedFiles:
 
 
 class RealFiles:
-    def __init__(self, folder):
+    def __init__(self, folder, verdict):
+        self.verdict = verdict
         self.folder = folder
 
     def names(self, broker):
@@ -184,6 +185,7 @@ class RealFiles:
     def damage(self, broker, name, how, position):
         path = self.folder / f"broker-{broker}" / name
         data = bytearray(path.read_bytes())
+        self.verdict.may_lack_content = True
         if how == "flip":
             data[position] ^= 8
             path.write_bytes(data)

@@ -106,7 +106,7 @@ async def _run_on_sockets(seed, folder):
             )
             writing = write(cluster.bootstrap_servers, name, verdict.account, Random(f"{name} {seed}"), 0.06)
             tasks.append(asyncio.ensure_future(writing))
-        files = RealFiles(folder) if plan.has_files else None
+        files = RealFiles(folder, verdict) if plan.has_files else None
         incidents = Incidents(cluster, Random(seed), REAL_SESSION_S, files, verdict.note_deletion)
         events = await _play(cluster, verdict, incidents, tasks, lambda: None)
     return Outcome(seed, verdict.problems, verdict.counts, events)

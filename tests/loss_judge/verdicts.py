@@ -16,6 +16,7 @@ class Verdict:
 
     Attributes:
         written: in a simulation, the values that any leader has written at each offset; None for a marker.
+        may_lack_content: a real file was damaged, of which the cluster gets no notice.
     """
 
     def __init__(self, cluster, plan, account):
@@ -27,6 +28,8 @@ class Verdict:
         self.written = defaultdict(set)
         self._was_readable = {}
         self._deletable = set()
+        self._hidden = set()
+        self.may_lack_content = False
 
     def leader_records(self):
         """Return the values in the leader's log by offset, committed or not; None if it cannot be read now."""
@@ -47,6 +50,12 @@ class Verdict:
             records = self.cluster.records(TOPIC)
         except KafkaError:
             return
+        # After its commit marker is lost, the producer's next abort hides a committed transaction.
+        last_offset = max((record.offset for record in records), default=-1)
+        unfiltered = self.cluster.records(TOPIC, isolation="read_uncommitted")
+        aborted = {record.value for record in unfiltered if record.offset < last_offset}
+        aborted -= {record.value for record in records}
+        self._hidden.update(value for value in aborted if self.account.sent[value].transaction == "committed")
         self._was_readable.update((record.value, record.offset) for record in records)
 
     def note_deletion(self):
@@ -75,9 +84,10 @@ class Verdict:
         }
         self.counts = Counter(comparisons=self.counts["comparisons"] + 1)
         self.counts["offsets without content"] = len(unknown)
+        self.counts["not listed: committed, but aborted after the loss of the marker"] = len(self._hidden)
         self._check_listed(listed, stored)
         self._check_missing({record.value for _, record in listed}, unknown, stored)
-        if unknown and not self.plan.has_files:
+        if unknown and not self.may_lack_content:
             self.problems.append(f"the content of the offsets {sorted(unknown)} was not kept")
         if not unknown and self.cluster.lost_records(TOPIC) != [record for _, record in listed]:
             self.problems.append("lost_records differs from the report")
@@ -121,7 +131,7 @@ class Verdict:
             sent = self.account.sent[value]
             is_excused = (
                 value in self._deletable
-                or (self.plan.is_compacted and sent.key == SHARED_KEY)
+                or (self.plan.is_compacted and (sent.key == SHARED_KEY or value in self._hidden))
                 or sent.transaction in ("open", "aborted")
                 # An idempotent retry has stored it again.
                 or (sent.producer in ("idempotent", "transactional") and value in present)
