@@ -220,6 +220,9 @@ class Host:
 
     def spawn(self, coroutine: Coroutine[Any, Any, Any], name: str | None = None) -> asyncio.Task[Any]:
         """Run a coroutine once on this host, until it ends or the host crashes."""
+        return self._create_program_task(coroutine, name)
+
+    def _create_program_task(self, coroutine: Coroutine[Any, Any, Any], name: str | None) -> asyncio.Task[Any]:
         task: SimTask = self.network.loop.create_task(coroutine, name=name, context=self.context())
         if isinstance(self.endpoint, str):
             task.keep_in = self.incarnation.cancelled_dead_tasks
@@ -294,7 +297,7 @@ class Host:
         if self.program is None:
             return None
         name = f"{self.name}:boot{self.incarnation.number}"
-        return self._set_main_task(self.spawn(self.program(), name=name))
+        return self._set_main_task(self._create_program_task(self.program(), name))
 
     def pause(self, seconds: float | None = None) -> None:
         """Freeze the process, as SIGSTOP or a long garbage collection does.
