@@ -145,7 +145,8 @@ class Verdict:
         for reason, record in listed:
             if reason not in ("failover", "damaged") and record.offset not in lost:
                 self.problems.append(f"the model has not lost offset {record.offset}: {record}, {reason}")
-        present = set(stored.values())
+        # An idempotent retry moves a record to another offset, where it may be lost again.
+        present = {*stored.values(), *(record.value for _, record in listed)}
         for offset in sorted(lost - unknown - {record.offset for _, record in listed}):
             if not any(self._may_be_unlisted(value, present) for value in self.written[offset]):
                 self.problems.append(f"the model has lost offset {offset}, which is not listed")

@@ -118,6 +118,8 @@ class PartitionLosses:
             self._unmarked_commits += tuple(former.commits_unknown_to(term.log))
             self._back_up_unverified_files(former, term)
             term.compared = term.blanks
+        # The comparison has covered all earlier faults of this broker's disk.
+        self._standings = {broker: standing for broker, standing in self._standings.items() if broker != term.broker}
         self.on_isr_changed(term, leader.isr, len(leader.replicas))
         self._review_holes()
 

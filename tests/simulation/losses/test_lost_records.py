@@ -74,6 +74,22 @@ def test_records_return_with_their_leader_and_those_of_its_successor_are_lost():
     play(scenario)
 
 
+def test_cause_is_the_latest_fault_of_a_disk_that_has_lost_records_before():
+    async def scenario(s):
+        await s.cluster.create_topic("orders")
+        for mode in ("kill", "power"):
+            for number in range(20):
+                await s.cluster.produce("orders", number)
+            await s.cluster.crash(1, mode)
+            if mode == "kill":
+                s.cluster.replace_disk(1)
+            await s.cluster.restart(1)
+            await s.cluster.wait_for_leader("orders")
+        assert reasons(s) == ["wiped", "unflushed"]
+
+    play(scenario, brokers=1)
+
+
 def test_deleted_records_and_uncommitted_ones_without_acks_1_are_not_lost():
     async def scenario(s):
         leader, follower = await leave_leader_alone(s, **{"min.insync.replicas": 1})
