@@ -614,26 +614,29 @@ from minikafka import sim
 async def test_helpers(s):
     import late_helpers
 
-    texts = []
+    errors = []
     for check in (check_in_conftest, late_helpers.check):
         try:
             check(6 * 7)
         except AssertionError as error:
-            texts.append(str(error))
-    assert texts == []
+            errors.append(error)
+    raise ExceptionGroup("both helpers", errors)
 """
 
 
 @pytest.mark.long
 @pytest.mark.parametrize(
-    ("mode", "error"),
-    [("rewrite", "AssertionError: assert ['assert 42 == 1', 'assert 42 == 2'] == []"), ("plain", "AssertionError")],
+    ("mode", "values"),
+    [("rewrite", [": assert 42 == 1", ": assert 42 == 2"]), ("plain", ["", ""])],
     ids=["rewrite", "plain"],
 )
-def test_simulated_asserts_show_values_wherever_pytest_would(project: pytest.Pytester, mode: str, error: str) -> None:
+def test_simulated_asserts_show_values_wherever_pytest_would(
+    project: pytest.Pytester, mode: str, values: list[str]
+) -> None:
     register = "import pytest\npytest.register_assert_rewrite('late_helpers')\n"
     project.makeconftest(f"{CONFTEST}{register}def check_in_conftest(count):\n    assert count == 1")
     project.makepyfile(late_helpers="def check(count):\n    assert count == 2", test_helpers=WITH_HELPERS)
     result = project.runpytest_subprocess(f"--assert={mode}")
     result.assert_outcomes(failed=1)
-    assert error in result.outlines
+    errors = [line.strip(" |") for line in result.outlines if "| AssertionError" in line]
+    assert errors == [f"AssertionError{text}" for text in values]
