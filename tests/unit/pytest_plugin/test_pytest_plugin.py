@@ -636,7 +636,8 @@ def test_simulated_asserts_show_values_wherever_pytest_would(
     register = "import pytest\npytest.register_assert_rewrite('late_helpers')\n"
     project.makeconftest(f"{CONFTEST}{register}def check_in_conftest(count):\n    assert count == 1")
     project.makepyfile(late_helpers="def check(count):\n    assert count == 2", test_helpers=WITH_HELPERS)
-    result = project.runpytest_subprocess(f"--assert={mode}")
+    # With CI set, pytest would print the errors again in its short summary.
+    result = project.runpytest_subprocess(f"--assert={mode}", "-rN")
     result.assert_outcomes(failed=1)
     errors = [line.strip(" |") for line in result.outlines if "| AssertionError" in line]
     assert errors == [f"AssertionError{text}" for text in values]
