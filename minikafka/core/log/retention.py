@@ -26,9 +26,7 @@ def apply_retention(
     segments = log.segments
     count = count_deletable_segments(segments, log.config, log.high_watermark, now_timestamp_ms, clock_advance_ms)
     if count == len(segments):
-        # The active segment can be deleted only after an empty one has taken its place.
         log.advance_log_start(log.log_end_offset)
-        log.roll()
     elif count:
         log.advance_log_start(segments[count].base_offset)
     return log.log_start_offset

@@ -1,4 +1,4 @@
-"""Rules that a cluster must meet after the faults have ended: L1 to L4, L8, L9, L12, R20, R21.
+"""Rules that a cluster must meet after the faults have ended: L1 to L4, L8, L9, L12, L13, R20, R21.
 
 `first_unmet_rule` checks once whether a cluster meets them, or only its healthy brokers, the core. The
 caller repeats the check until all rules are met or the time is over; then the first unmet rule
@@ -139,7 +139,22 @@ def _check_partition_recovered(
         return "L4", where
     if len(state.isr) > len(wanted):
         return "L4", f"{where}; not all of the ISR are healthy"
-    return _check_replica_end_offsets_equal(model, image, name, state, wanted, where, earlier_end)
+    unequal = _check_replica_end_offsets_equal(model, image, name, state, wanted, where, earlier_end)
+    return unequal or _check_deleted_segments_freed(model, name, wanted)
+
+
+def _check_deleted_segments_freed(
+    model: ClusterModel, name: TopicPartition, replicas: Sequence[int]
+) -> UnmetRule | None:
+    """No healthy replica has a segment that lies entirely below its log start offset (L13)."""
+    for broker in replicas:
+        log = _replica_log(model.brokers[broker], name)
+        assert log is not None
+        oldest, *later = log.segments
+        end = later[0].base_offset if later else log.log_end_offset
+        if oldest.size and end <= log.log_start_offset:
+            return "L13", f"broker {broker} keeps {oldest.name}, although the log starts at {log.log_start_offset}"
+    return None
 
 
 def _check_replica_end_offsets_equal(

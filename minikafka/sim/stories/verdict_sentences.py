@@ -126,6 +126,7 @@ SENTENCES: dict[str, str] = {
     "L10": "{group} does not deliver all records",
     "L11": "old data is not removed",
     "L12": "a damaged file is not repaired",
+    "L13": "deleted records are not freed",
     # Scenarios
     "A1": "a change that a broker has confirmed is undone",
     "A2": "a broker gives up before the timeout",

@@ -5,7 +5,8 @@ from __future__ import annotations
 import pytest
 
 from minikafka.core.base.errors import BrokerBug, ErrorCode, KafkaError
-from minikafka.core.log.partition_log import PartitionLog
+from minikafka.core.log.partition_log import EARLY_ROLL_BYTES_MIN, PartitionLog
+from minikafka.core.log.recovery import write_log_start
 from minikafka.core.log.segment import AppendInfo
 from minikafka.core.log.storage import MemoryStorage
 from minikafka.core.records.batch import Batch, check_crc
@@ -188,6 +189,50 @@ def test_advancing_the_log_start_deletes_only_whole_segments() -> None:
     assert log.read(6, ALL, 12, at_least_one=True).batches[0].base_offset == 4
     log.advance_log_start(5)
     assert log.log_start_offset == 6
+
+
+def test_deleting_all_records_frees_the_active_segment() -> None:
+    storage = MemoryStorage()
+    log = open_log(storage)
+    append(log, 4)
+    log.advance_high_watermark(4)
+    log.advance_log_start(4)
+    log.check_invariants()
+    assert [(name, storage.size(name)) for name in storage.list("") if name.endswith(".log")] == [
+        ("orders-0/00000000000000000004.log", 0)
+    ]
+
+
+def test_truncation_to_the_log_start_frees_the_deleted_records() -> None:
+    log = open_log()
+    append(log, 4)
+    append(log, 1)
+    log.advance_high_watermark(4)
+    log.advance_log_start(4)
+    assert len(log.segments) == 1
+    log.truncate_to(4)
+    assert (log.size_bytes, log.log_start_offset, log.log_end_offset) == (0, 4, 4)
+
+
+def test_log_that_was_stored_with_only_deleted_records_frees_them_when_it_opens() -> None:
+    storage = MemoryStorage()
+    append(open_log(storage), 4)
+    write_log_start(storage, "orders-0", 4)
+    log = open_log(storage)
+    assert (log.size_bytes, log.log_start_offset, log.log_end_offset) == (0, 4, 4)
+    assert "orders-0/00000000000000000000.log" not in storage.list("")
+
+
+def test_log_stays_small_if_every_deletion_leaves_its_newest_records() -> None:
+    log = open_log()
+    sizes = []
+    for _ in range(500):
+        append(log, 200)
+        log.advance_high_watermark(log.log_end_offset)
+        log.advance_log_start(log.log_end_offset - 1)
+        sizes.append(log.size_bytes)
+    assert log.segments[0].base_offset > 0
+    assert max(sizes) < 1.1 * EARLY_ROLL_BYTES_MIN
 
 
 def test_records_above_the_high_watermark_cannot_be_deleted() -> None:

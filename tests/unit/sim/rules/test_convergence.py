@@ -98,6 +98,15 @@ def test_restarted_broker_that_has_not_registered_again_is_reported_as_violation
     assert found(scenario) == ("L2", "L2")
 
 
+def test_replica_that_keeps_a_deleted_segment_is_reported_as_violation_l13() -> None:
+    async def scenario(s: Simulation) -> Any:
+        log = hosted(s, 2).log
+        log.log_start_offset = log.log_end_offset
+        return name(first_unmet_rule(s))
+
+    assert found(scenario) == "L13"
+
+
 def test_controller_that_is_not_yet_stable_after_faults_end_is_reported_as_violation_l1() -> None:
     """L1 requires a stable controller."""
 
