@@ -35,6 +35,7 @@ class BrokerFaults:
         self._brokers = brokers
         self._security = security
         self._pauses: dict[int, object] = {}  # identifies the latest pause of each broker
+        self._has_invalid_certificate: dict[int, bool] = {}
 
     async def crash(self, broker: int, mode: CrashMode = "kill") -> None:
         """Kill a broker. It stays down until `restart`.
@@ -231,9 +232,14 @@ class BrokerFaults:
         hosting = self._brokers.hosting
         keys = self._security.issue_tls_keys_by_listener(expired=expired, trusted=trusted)
         self._brokers.rotated_keys[broker] = keys
+        self._has_invalid_certificate[broker] = expired or not trusted
         if broker in self._brokers.nodes:
             self._brokers.nodes[broker].use_tls_keys(keys)
         hosting.notify_fault_callbacks(faults.RotateCertificate(broker, expired, trusted))
+
+    def has_invalid_certificate(self, broker: int) -> bool:
+        """Return True if `rotate_certificate` has given a broker an expired or untrusted certificate."""
+        return broker in self._brokers.rotated_keys and self._has_invalid_certificate[broker]
 
     def _require_down(self, broker: int, known_brokers: Container[int]) -> None:
         if broker in self._brokers.nodes:

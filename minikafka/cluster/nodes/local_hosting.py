@@ -87,6 +87,7 @@ class LocalHosting:
         self._timers = MovableTimers(network.time)
         self._storages: dict[int, SavedStorage] = {}
         self.fault_count = 0  # includes advances of the clock
+        self.has_link_faults = False  # until `Heal`
         self._directories = DirectoryIds(seeds)
         self._seeds = seeds
         self.reserved_ports = ReservedPorts()
@@ -205,6 +206,7 @@ class LocalHosting:
             case DropConnects(broker):
                 self._nodes[broker].drop_connects()
             case Heal():
+                self.has_link_faults = False
                 self._set_idle_drop_timeout(inf)
                 links.clear_link_faults()
                 for node in self._nodes.values():
@@ -212,6 +214,7 @@ class LocalHosting:
             case _:
                 missing = "packet loss" if isinstance(fault, SetLink) else fault.name
                 raise ValueError(f"links over sockets have no {missing}: use a simulation")
+        self.has_link_faults |= fault.repair is not None
         self.notify_fault_callbacks(fault)
 
     @cached_property
