@@ -37,7 +37,6 @@ from minikafka.core.base.seeds import Seeds, random_id
 from minikafka.core.log.checkpoint import DamagedFile
 from minikafka.core.log.storage import MemoryStorage, Storage
 from minikafka.core.quorum.voters import static_voters
-from minikafka.core.wire.releases import get_release
 from minikafka.faults import named
 from minikafka.unpatched import asyncio
 from minikafka.unpatched.files import Path
@@ -218,8 +217,7 @@ class StandaloneBroker:
         options = self.options
         security = self.security.cluster
         needed = {} if security is None else security.configs
-        given = {**get_release(options.release).config, **options.config, **needed}
-        config = BrokerConfig.parse(options.node_id, given, options.release)
+        config = BrokerConfig.parse(options.node_id, {**options.config, **needed}, options.release)
         # Each start needs a new incarnation id, so the seed cannot be chosen.
         seeds = Seeds(fresh_seed())
         cluster_id = options.cluster_id or derive_cluster_id(options.voters)

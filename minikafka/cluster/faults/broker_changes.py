@@ -13,7 +13,7 @@ from minikafka.cluster.cluster_config import config_for_all_brokers
 from minikafka.core.base.addresses import LISTENER_CONFIGS, ClientListener
 from minikafka.core.base.config import BrokerConfig, ConfigError, format_config_value
 from minikafka.core.base.config_keys import ConfigInput
-from minikafka.core.wire.releases import RELEASES, get_release, normalize_kafka_version
+from minikafka.core.wire.releases import RELEASES, normalize_kafka_version
 from minikafka.faults import Restart
 
 _PORT_MAX = 65_535
@@ -61,9 +61,7 @@ def _config_for_release(config: BrokerConfig, release: str, initial_release: str
             f'{initial_release}: create the cluster with version="{release}", '
             f"and restart other brokers as {initial_release}"
         )
-    defaults = get_release(config.release).config
-    kept = {name: text for name, text in config.explicit.items() if defaults.get(name) != text}
-    parsed = BrokerConfig.parse(config.node_id, {**get_release(release).config, **kept}, release)
+    parsed = BrokerConfig.parse(config.node_id, config.explicit, release)
     return replace(parsed, first_release=initial_release)
 
 

@@ -30,7 +30,7 @@ from minikafka.core.base.config_keys import (
 )
 from minikafka.core.base.config_own import OWN_KEYS
 from minikafka.core.base.config_topics import FORMER_TOPIC_KEYS, TOPIC_KEYS, TOPIC_SYNONYMS, Synonym, topic_config_keys
-from minikafka.core.base.release_rules import ReleaseRules, rules_of_release
+from minikafka.core.base.release_rules import ReleaseRules, config_defaults_of_release, rules_of_release
 
 _JITTER = "log.roll.jitter.ms"
 _CLEANERS = "log.cleaner.threads"
@@ -258,7 +258,7 @@ class BrokerConfig(Struct, frozen=True):
         overrides: Mapping[str, str | int | float | bool] | None = None,
         release: str = NEWEST_RELEASE,
     ) -> BrokerConfig:
-        """Return the config of broker `node_id`, with Kafka's defaults for what `overrides` lacks.
+        """Return the config of broker `node_id`, with the release's defaults for what `overrides` lacks.
 
         Names that are not Kafka configs have no effect; `config_names.unknown_configs_with_suggestions` finds
         them.
@@ -278,7 +278,7 @@ class BrokerConfig(Struct, frozen=True):
     @lru_cache(maxsize=_CACHED_COUNT)
     def _parse_cached(cls, explicit_configs: tuple[tuple[str, str], ...], release: str) -> BrokerConfig:
         values: dict[str, Any] = dict(_BROKER_DEFAULTS)
-        for name, text in explicit_configs:
+        for name, text in (*config_defaults_of_release(release).items(), *explicit_configs):
             key = BROKER_KEYS.get(name) or OWN_KEYS.get(name)
             if key is None:
                 continue
@@ -300,7 +300,11 @@ class BrokerConfig(Struct, frozen=True):
     def get_text(self, name: str) -> str | None:
         """Return the text of any config of Kafka 4.4, set or default; None if it is null."""
         given = self.explicit.get(name)
-        return BROKER_KEYS[name].default if given is None else given
+        return self.get_default_text(name) if given is None else given
+
+    def get_default_text(self, name: str) -> str | None:
+        """Return the default of a config in the emulated release; None if it is null."""
+        return config_defaults_of_release(self.release).get(name, BROKER_KEYS[name].default)
 
     def get_parsed(self, name: str) -> ConfigValue:
         """Return the typed value of any config of Kafka 4.4, by Kafka's name."""

@@ -1,14 +1,22 @@
 """The rules of replication, elections and producers that changed between releases of Kafka.
 
-tests/contract/test_release_rules.py compares them with the real brokers. A rule that a config or
-a feature level controls is in `core/wire/releases.py` instead.
+tests/contract/test_release_rules.py compares them with the real brokers. A rule that a feature
+level controls is in `core/wire/releases.py` instead.
 """
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from functools import cache
 
 from msgspec import Struct
+
+_OLDER_DEFAULTS = (
+    ("4.0", "log.message.timestamp.after.max.ms", str(2**63 - 1)),
+    ("3.6", "transaction.partition.verification.enable", "false"),
+    ("3.4", "producer.id.expiration.ms", str(7 * 24 * 3_600_000)),
+)
+"""A release, a config, and the value that gives the behaviour before that release."""
 
 
 class ReleaseRules(Struct, frozen=True):
@@ -55,3 +63,9 @@ def rules_of_release(release: str, *, has_zookeeper: bool) -> ReleaseRules:
         move_awaits_all=has_zookeeper or "3.8" <= release < "4.3",
         verifies_offset_commits=release >= "3.7",
     )
+
+
+@cache
+def config_defaults_of_release(release: str) -> Mapping[str, str]:
+    """Return the defaults of broker configs that differ from those of the newest release."""
+    return {config: value for since, config, value in _OLDER_DEFAULTS if release < since}

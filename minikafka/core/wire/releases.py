@@ -126,13 +126,6 @@ _METADATA_LEVELS = {"3.3": 7, "3.4": 8, "3.5": 11, "3.6": 14, "3.7": 19, "3.8": 
 RELEASES: tuple[str, ...] = tuple(_VERSIONS.split("\n", 2)[1].split()[1:])
 """The names of all releases, oldest first."""
 
-_OLDER_DEFAULTS = (
-    ("4.0", "log.message.timestamp.after.max.ms", str(2**63 - 1)),
-    ("3.6", "transaction.partition.verification.enable", "false"),
-    ("3.4", "producer.id.expiration.ms", str(7 * 24 * 3_600_000)),
-)
-"""A release, a config, and the value that gives the behaviour before that release."""
-
 _ONLY_LISTED = (4, 5, 6, 7, ApiKey.ALTER_PARTITION, ApiKey.ALLOCATE_PRODUCER_IDS)
 """APIs between brokers. A broker with ZooKeeper has one listener for everything, and lists them."""
 
@@ -163,7 +156,6 @@ class Release(Struct, frozen=True):
         with_telemetry: `listed` while there is a client metrics subscription. Kafka lists these
             APIs if the broker has a plugin for such metrics (KIP-714).
         served: the versions of each API that clients can use here.
-        config: the defaults of configs that differ from the newest release.
     """
 
     name: str
@@ -172,7 +164,6 @@ class Release(Struct, frozen=True):
     with_telemetry: tuple[tuple[int, int, int], ...]
     served: Mapping[int, range]
     features: Mapping[str, FeatureRange]
-    config: Mapping[str, str]
 
 
 def normalize_kafka_version(version: str | float) -> str:
@@ -213,7 +204,6 @@ def get_release(name: str = NEWEST_RELEASE) -> Release:
         tuple(sorted(listed + telemetry)),
         served,
         _feature_ranges(name),
-        {config: value for since, config, value in _OLDER_DEFAULTS if name < since},
     )
 
 

@@ -8,6 +8,13 @@ from minikafka.core.base.config import NEWEST_RELEASE, BrokerConfig, LogConfig
 from minikafka.core.base.config_topics import TOPIC_KEYS, topic_config_keys
 from minikafka.core.base.errors import KafkaError
 from minikafka.core.metadata.configs import check_topic_configs
+from minikafka.core.metadata.describe import (
+    DEFAULT_SOURCE,
+    STATIC_SOURCE,
+    describe_broker_configs,
+    effective_topic_configs,
+)
+from minikafka.core.metadata.image import MetadataImage
 from minikafka.core.wire.releases import RELEASES
 
 COUNTS = {
@@ -55,3 +62,19 @@ def test_topic_config_loads_with_keys_that_the_emulated_kafka_release_lacks() ->
     for release in ("3.9", "4.4"):
         broker = BrokerConfig.parse(1, release=release)
         assert LogConfig.resolve(broker, overrides).retention_ms == 604_800_000
+
+
+@pytest.mark.parametrize(
+    ("given", "source"), [({}, DEFAULT_SOURCE), ({"log.message.timestamp.after.max.ms": 2**63 - 1}, STATIC_SOURCE)]
+)
+def test_default_of_an_older_release_looks_set_only_if_a_user_sets_it(given: dict[str, int], source: int) -> None:
+    image = MetadataImage.empty(BrokerConfig.parse(1, given, "3.9"))
+    entries = {entry.name: entry for entry in (*effective_topic_configs(image, {}), *describe_broker_configs(image))}
+    for name in ("message.timestamp.after.max.ms", "log.message.timestamp.after.max.ms"):
+        assert (entries[name].value, entries[name].config_source) == (str(2**63 - 1), source)
+        assert entries[name].synonyms[-1].value == str(2**63 - 1)
+
+
+def test_default_of_an_older_release_takes_effect() -> None:
+    days = [BrokerConfig.parse(1, release=release).producer_id_expiration_ms / 86_400_000 for release in ("3.3", "3.4")]
+    assert days == [7, 1]
