@@ -11,7 +11,7 @@ from collections.abc import Iterable
 from difflib import get_close_matches
 
 from minikafka.core.base.config_authorizer import AUTHORIZER_KEYS
-from minikafka.core.base.config_brokers import BROKER_KEYS
+from minikafka.core.base.config_brokers import BROKER_KEYS, DYNAMIC_KEYS
 from minikafka.core.base.config_own import OWN_KEYS
 from minikafka.core.base.config_topics import TOPIC_KEYS, TOPIC_SYNONYMS
 
@@ -26,10 +26,15 @@ def unknown_configs_with_suggestions(names: Iterable[str]) -> list[str]:
 
     >>> unknown_configs_with_suggestions(["num.partitions", "log.retention.hour", "my.plugin"])
     ['log.retention.hour (did you mean log.retention.hours?)', 'my.plugin']
+    >>> unknown_configs_with_suggestions(["leader.replication.throttled.rate"])
+    ['leader.replication.throttled.rate (only a running broker accepts it)']
     """
     unknown = []
     for name in names:
         if is_broker_config(name) or name.startswith("config.providers."):
+            continue
+        if name in DYNAMIC_KEYS:
+            unknown.append(f"{name} (only a running broker accepts it)")
             continue
         near = nearest_broker_config(name)
         unknown.append(name if near is None else f"{name} (did you mean {near}?)")

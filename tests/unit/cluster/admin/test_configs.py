@@ -57,3 +57,12 @@ async def test_unknown_broker_config_gives_a_warning_because_kafka_accepts_it():
     async with AsyncCluster(1) as cluster:
         with pytest.warns(ConfigWarning, match="message.max.byte"):
             await cluster.set_config({"message.max.byte": 1})
+
+
+async def test_replication_throttle_gives_a_warning_only_as_a_static_config():
+    throttle = {"leader.replication.throttled.rate": 10_000}
+    with pytest.warns(ConfigWarning, match="only a running broker accepts it"):
+        cluster = AsyncCluster(1, config=throttle)
+    async with cluster:
+        await cluster.set_config(throttle, broker=1)  # warnings are errors
+        assert await values_on_brokers(cluster, *throttle) == ["10000"]
