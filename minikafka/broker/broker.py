@@ -498,6 +498,7 @@ class Broker:
 
     async def request_controlled_shutdown(self) -> None:
         """Ask for a controlled shutdown; then resign, if this broker is the active controller."""
+        self.replicas.is_in_controlled_shutdown = self.config.controlled_shutdown_enable
         await self.lifecycle.request_controlled_shutdown()
         await self.quorum.resign()
 

@@ -32,6 +32,7 @@ DIFFERENCES_OF_SUBSTITUTE = {
     "aiokafka's producer fails if a new leader lacks its batches": {
         seed: {"unacknowledged"} for seed in (104, 116, 215)
     },
+    "aiokafka skips records if a truncated log regrows before its next fetch, as with seed 0": {902: {"unread"}},
     "aiokafka gives up on one or two more batches behind a simulated cut": {216: {"unacknowledged"}},
 }
 """The same for virtual time, where aiokafka stands in for the other clients."""

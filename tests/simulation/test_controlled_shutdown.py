@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 from collections.abc import Callable, Coroutine
 from typing import Any
 
@@ -103,6 +104,24 @@ def test_controlled_shutdown_moves_leadership_before_the_broker_exits() -> None:
         s.broker(2).restart()
         await s.converged()
         assert (counts(s).unclean, counts(s).from_elr) == (0, 0)
+
+    ran(scenario, min_isr=1)
+
+
+def test_follower_in_controlled_shutdown_stops_fetching_when_it_leaves_the_isr() -> None:
+    """It waits for the next heartbeat before it exits. Kafka's follower copies nothing in that time."""
+
+    async def scenario(s: Simulation) -> None:
+        await s.cluster.create_topic("led", partitions=3)  # without a leadership, it would exit at once
+        s.network.set_link(1, 3, latency=0.1)
+        replica = broker(s, 3).replicas.partition(T)
+        stopping = asyncio.create_task(s.broker(3).shut_down())
+        await s.until(lambda: 3 not in broker(s, 3).image.partition(T).isr)
+        await s.cluster.client().produce("t", 0, [b"b"])
+        await s.sleep(0.05)
+        assert not stopping.done()
+        assert replica.log.log_end_offset == 1
+        await stopping
 
     ran(scenario, min_isr=1)
 

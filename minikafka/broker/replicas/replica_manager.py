@@ -69,6 +69,7 @@ class ReplicaManager:
             yet.
         on_moved_away: if set, it gets the log of a replica that a reassignment is about to delete.
         has_hosted_compacted_log: True once a log of this broker has had the policy `compact`.
+        is_in_controlled_shutdown: if True, a follower stops fetching when it has left the ISR.
     """
 
     def __init__(
@@ -113,6 +114,7 @@ class ReplicaManager:
         self._by_topic: dict[str, dict[int, Partition]] = {}  # without the metadata log
         self.on_moved_away: Callable[[PartitionLog], None] | None = None
         self.has_hosted_compacted_log = False
+        self.is_in_controlled_shutdown = False
         self._image: MetadataImage | None = None
 
     # lookup
@@ -500,7 +502,8 @@ class ReplicaManager:
     def _become_follower(self, partition: Partition, state: PartitionImage) -> None:
         partition.leader = None
         self.events.leaders.on_resigned(partition)
-        if state.leader == NO_LEADER or partition.is_held:
+        is_leaving = self.is_in_controlled_shutdown and self.node_id not in state.isr
+        if state.leader == NO_LEADER or partition.is_held or is_leaving:
             partition.follower = None
             return
         follower = partition.follower
