@@ -6,7 +6,8 @@ every start and after every truncation, and then replays the batches that follow
 
 So a restarted replica recognizes the retry of only one batch instead of five. It refuses the
 earlier retries with OUT_OF_ORDER_SEQUENCE_NUMBER, although it has their records. Loading also
-skips the producers that have expired, by the timestamps of their batches.
+skips the producers that have expired, by the timestamps of their batches. And a transaction that
+ended before the snapshot counts as stable, even if its marker is not committed.
 
 The files of this broker have all five batches (`recovery_point.py`), and a log in memory has no
 snapshots. So this module tracks the offsets at which Kafka would have one. Counterparts:

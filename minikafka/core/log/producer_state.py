@@ -436,6 +436,7 @@ class ProducerStates:
         log start offset, and then knows only the batches in the log.
         """
         self.snapshot_offset = snapshot_offset
+        self.transactions.on_snapshot_loaded(snapshot_offset)
         for producer_id, entry in tuple(self.entries.items()):
             if snapshot_offset > log_start_offset:
                 entry.drop_batches_before(snapshot_offset, keeps_last=True)

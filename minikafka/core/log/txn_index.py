@@ -4,7 +4,8 @@
 transactions; a restart finds the others in batches and markers.
 Counterparts: TransactionIndex, and the transactions of ProducerStateManager. KIP-98.
 
-Invariant: below `first_unstable` every transaction has ended, and its marker is committed.
+Invariant: below `first_unstable` every transaction has ended, and its marker is committed or precedes
+a producer snapshot that the log has loaded.
 """
 
 from __future__ import annotations
@@ -81,6 +82,10 @@ class TransactionIndex:
     def on_high_watermark_advanced(self, high_watermark: Offset) -> None:
         """Mark transactions as stable whose markers are below the high watermark."""
         self._retain_unreplicated_transactions_between(high_watermark, NEVER)
+
+    def on_snapshot_loaded(self, snapshot_offset: Offset) -> None:
+        """Mark transactions as stable that ended before a producer snapshot, which has only open ones."""
+        self._retain_unreplicated_transactions_between(snapshot_offset, NEVER)
 
     def on_log_start_advanced(self, log_start_offset: Offset) -> None:
         """Remove transactions that ended before the log start offset."""

@@ -28,8 +28,7 @@ class ScannedTransactions:
     """The transactions in one log.
 
     Attributes:
-        stable: exclusive end of the records whose transactions have a marker below the high
-            watermark.
+        stable: exclusive end of the records whose transactions have a settled marker.
         aborted: producer, first batch and marker of each aborted transaction.
         markers: producer and offset of each marker, and whether it commits.
     """
@@ -45,8 +44,8 @@ class ScannedTransactions:
         return None if is_committed else marker
 
 
-def scan_transactions(log: PartitionLog) -> ScannedTransactions:
-    """Read the transactions of a log."""
+def scan_transactions(log: PartitionLog, settled_end: Offset = 0) -> ScannedTransactions:
+    """Read the transactions of a log. A marker is settled below the high watermark or `settled_end`."""
     transactions = ScannedTransactions(log.high_watermark)
     started: dict[ProducerId, Offset] = {}
     for batch in log.batches():
@@ -61,7 +60,7 @@ def scan_transactions(log: PartitionLog) -> ScannedTransactions:
             transactions.markers.append((batch.producer_id, batch.base_offset, marker.committed))
         if marker is None or first is None:
             continue
-        if batch.base_offset >= log.high_watermark:
+        if batch.base_offset >= max(log.high_watermark, settled_end):
             transactions.stable = min(transactions.stable, first)
         if not marker.committed:
             transactions.aborted.append((batch.producer_id, first, batch.base_offset))
@@ -87,10 +86,14 @@ def _read_committed_results(answer: ResponseEvent) -> Iterator[tuple[Partition, 
 def _check_reads_stop_at_last_stable_offset(answer: ResponseEvent) -> str | None:
     """A read_committed consumer reads only below the last stable offset.
 
-    That is the first offset of a transaction that is open, or whose marker is not committed.
+    That is the first offset of a transaction that is open, or whose marker is not committed. A
+    producer snapshot has only the open transactions, so Kafka forgets the markers before one that it
+    loads (ProducerStateManager.truncateAndReload). A broker with shortcuts forgets only committed
+    markers, but it may start with an older high watermark.
     """
     for partition, result in _read_committed_results(answer):
-        stable = scan_transactions(partition.log).stable
+        chain = answer.model.get_or_create_partition(partition.log).chains[answer.broker.node_id]
+        stable = scan_transactions(partition.log, max(chain.loaded_snapshot, chain.earlier_watermark)).stable
         # The high watermark may have moved since the read, but that only raises `stable`.
         if result.last_stable_offset > stable:
             return Problem(
