@@ -12,8 +12,7 @@ from minikafka.core.base.config import BrokerConfig, LogConfig
 from minikafka.core.base.ids import NO_LEADER_EPOCH, ZERO_ID, LeaderEpoch, Offset, TopicPartition
 from minikafka.core.log.partition_log import PartitionLog
 from minikafka.core.log.storage import MemoryStorage, Storage
-from minikafka.core.quorum.epochs import Timing
-from minikafka.core.quorum.machine import QuorumMachine
+from minikafka.core.quorum.machine import QuorumMachine, Timing
 from minikafka.core.quorum.snapshots import SnapshotStore
 from minikafka.core.quorum.state_store import QuorumStateStore
 from minikafka.core.quorum.voters import VoterSet, static_voters

@@ -15,8 +15,7 @@ from minikafka.core.log.partition_log import PartitionLog
 from minikafka.core.log.storage import MemoryStorage
 from minikafka.core.quorum.control import voter_sets, voters_record
 from minikafka.core.quorum.effects import Effect, LeaderElected, SendBeginEpoch, SendEndEpoch, SendVote
-from minikafka.core.quorum.epochs import Timing
-from minikafka.core.quorum.machine import QuorumMachine
+from minikafka.core.quorum.machine import QuorumMachine, Timing
 from minikafka.core.quorum.roles import Role
 from minikafka.core.quorum.snapshots import SnapshotId, encode_snapshot
 from minikafka.core.quorum.voter_changes import add_voter, remove_voter

@@ -45,8 +45,7 @@ from minikafka.core.quorum.effects import (
     SnapshotInstalled,
 )
 from minikafka.core.quorum.election import VoteAnswer, VoteRequest
-from minikafka.core.quorum.epochs import Timing
-from minikafka.core.quorum.machine import QuorumMachine
+from minikafka.core.quorum.machine import QuorumMachine, Timing
 from minikafka.core.quorum.snapshots import SnapshotId, SnapshotStore
 from minikafka.core.quorum.state_store import QuorumStateStore
 from minikafka.core.quorum.voters import VoterSet

@@ -12,8 +12,8 @@ from typing import TYPE_CHECKING, Any, TypeAlias
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import CLUSTER_METADATA_TOPIC, NO_LEADER, ZERO_ID, BrokerId
 from minikafka.core.quorum.election import LogEnd, VoteAnswer, VoteRequest
-from minikafka.core.quorum.epochs import QuorumEpochState
 from minikafka.core.quorum.leading import ReplicaKey
+from minikafka.core.quorum.machine import QuorumMachine
 from minikafka.core.quorum.snapshots import SnapshotId
 from minikafka.core.quorum.voters import Voter
 from minikafka.core.wire.shapes import Shape, build_request, field_or_default
@@ -184,7 +184,7 @@ def check_cluster_id(request: _ClusterRequest, cluster_id: str) -> None:
 def is_addressed_to_voter(
     request: wire.VoteRequest | wire.BeginQuorumEpochRequest,
     partition: wire.VoteRequest.PartitionData | wire.BeginQuorumEpochRequest.PartitionData,
-    machine: QuorumEpochState,
+    machine: QuorumMachine,
 ) -> bool:
     """Return True if a request names this voter and its disk, or no voter (KIP-853)."""
     voter_id = field_or_default(request, "voter_id", NO_LEADER)

@@ -119,11 +119,10 @@ Where to find the code
 `core/metadata/`.
 
     roles.py                       the roles and their transitions, as a table; start here
-    machine.py                     elections, and following a leader
+    machine.py                     one node: elections, following, leading, and its log
     election.py, commit.py         when a vote is granted; when a record is committed
-    duties.py, leading.py          the leader's work, and its view of the other nodes
-    epochs.py, state_store.py      the current epoch and vote, and their file
-    log_writer.py, snapshots.py    appends, truncations and snapshots
+    leading.py                     the leader's view of the other nodes
+    state_store.py, snapshots.py   the file with the epoch and the vote; the snapshots
     voters.py, voter_changes.py    the voters, and the checks of a change
 
 The scripts in `tests/scripts/quorum/` show two elections message by message: an ordinary one,

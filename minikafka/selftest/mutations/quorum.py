@@ -11,11 +11,9 @@ from msgspec.structs import replace
 from minikafka.broker.quorum.applied_metadata import AppliedMetadata, SnapshotKeeper
 from minikafka.core.base.config_keys import ConfigInput
 from minikafka.core.metadata import snapshot
-from minikafka.core.quorum import commit, duties, election, log_writer, machine
+from minikafka.core.quorum import commit, election, machine
 from minikafka.core.quorum.commit import CommitTracker, majority_end_offset
-from minikafka.core.quorum.epochs import QuorumEpochState
 from minikafka.core.quorum.leading import Leadership
-from minikafka.core.quorum.log_writer import QuorumLogWriter
 from minikafka.core.quorum.machine import QuorumMachine
 from minikafka.core.quorum.roles import Role
 from minikafka.core.quorum.voters import Voter
@@ -38,7 +36,7 @@ SNAPSHOTS: Mapping[str, ConfigInput] = {
 """Configs that cause frequent snapshots, and delete the log below them early."""
 
 
-@patch_by_wrapping(QuorumEpochState, "_save_election_state")
+@patch_by_wrapping(QuorumMachine, "_save_election_state")
 def _bug_that_does_not_persist_votes(original: Any, self: Any, state: Any) -> None:
     if state.voted_id >= 0 > state.leader_id and state.voted_id != self.node_id:
         self.state = state
@@ -110,7 +108,7 @@ def _bug_that_truncates_committed_records() -> list[Patch]:
     return [
         # Only a voter that has lost its log can lead without all committed records.
         *_bug_that_matches_voters_without_directory_id(),
-        (log_writer, "follower_truncation_offset", truncation_offset_ignoring_watermark),
+        (machine, "follower_truncation_offset", truncation_offset_ignoring_watermark),
     ]
 
 
@@ -119,8 +117,8 @@ def _bug_that_changes_voters_too_early() -> list[Patch]:
         """Accept every change of the voters."""
 
     return [
-        (duties, "check_ready_for_voter_change", accept_any_change),
-        (duties, "check_voter_change_allowed", accept_any_change),
+        (machine, "check_ready_for_voter_change", accept_any_change),
+        (machine, "check_voter_change_allowed", accept_any_change),
     ]
 
 
@@ -129,7 +127,7 @@ def _write_that_overstates_snapshot_offset(original: Any, self: Any, image: Any,
     original(self, replace(image, offset=image.offset + 1), timestamp_ms)
 
 
-@patch_by_wrapping(QuorumLogWriter, "apply_retention")
+@patch_by_wrapping(QuorumMachine, "apply_retention")
 def _clean_that_deletes_snapshot_at_log_start(
     original: Any, self: Any, max_bytes: int, max_age_ms: int, now_timestamp_ms: int
 ) -> None:

@@ -15,9 +15,8 @@ from minikafka.broker.replicas import isr_changes
 from minikafka.core.log.epoch_cache import EpochCache
 from minikafka.core.metadata import image_builder, leadership
 from minikafka.core.metadata.metadata_records import PartitionChanged
-from minikafka.core.quorum import log_writer, machine
+from minikafka.core.quorum import machine
 from minikafka.core.quorum.commit import CommitTracker, majority_count
-from minikafka.core.quorum.epochs import QuorumEpochState
 from minikafka.core.quorum.leading import Leadership
 from minikafka.core.quorum.machine import QuorumMachine
 from minikafka.core.quorum.roles import Role
@@ -125,7 +124,7 @@ def _bug_that_counts_observers_toward_majority() -> list[Patch]:
     ]
 
 
-@patch_by_wrapping(QuorumEpochState, "_save_election_state")
+@patch_by_wrapping(QuorumMachine, "_save_election_state")
 def _bug_that_does_not_persist_quorum_epoch(original: Any, self: Any, state: Any) -> None:
     if state.voted_id < 0:
         self.state = state
@@ -133,7 +132,7 @@ def _bug_that_does_not_persist_quorum_epoch(original: Any, self: Any, state: Any
         original(self, state)
 
 
-@patch_by_wrapping(QuorumEpochState, "_update_leader_and_epoch")
+@patch_by_wrapping(QuorumMachine, "_update_leader_and_epoch")
 def _on_leader_that_goes_back_to_an_older_epoch(
     original: Any, self: Any, leader_id: int, epoch: int, now_ms: int
 ) -> None:
@@ -179,7 +178,7 @@ def _bug_that_counts_unflushed_leader_records() -> list[Patch]:
     ]
 
 
-@patch_by_replacing(log_writer, "follower_truncation_offset")
+@patch_by_replacing(machine, "follower_truncation_offset")
 def _truncation_target_that_truncates_whole_log_on_divergence(log: Any, epoch: int, end_offset: int) -> int:
     return int(log.log_start_offset)
 

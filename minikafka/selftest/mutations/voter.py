@@ -10,11 +10,9 @@ from functools import partial
 from typing import Any
 
 from minikafka.broker.apis import k81_remove_raft_voter
-from minikafka.core.quorum import duties
-from minikafka.core.quorum.duties import QuorumLeader
+from minikafka.core.quorum import machine
 from minikafka.core.quorum.effects import HighWatermarkAdvanced
-from minikafka.core.quorum.epochs import QuorumEpochState
-from minikafka.core.quorum.log_writer import QuorumLogWriter
+from minikafka.core.quorum.machine import QuorumMachine
 from minikafka.core.quorum.snapshots import SnapshotStore
 from minikafka.core.quorum.voter_changes import check_ready_for_voter_change
 from minikafka.core.quorum.voters import VoterHistory
@@ -22,7 +20,7 @@ from minikafka.selftest.mutations.mutation import Mutation, Patch, hasty, patch_
 from minikafka.selftest.mutations.quorum import SNAPSHOTS
 
 
-@patch_by_replacing(QuorumLeader, "_maybe_advance_high_watermark")
+@patch_by_replacing(QuorumMachine, "_maybe_advance_high_watermark")
 def _commit_that_keeps_leading_after_removal(self: Any, now_ms: int) -> None:
     tracker = self.leadership.tracker
     tracker.record_end_offset(self.node_id, self.log.durable_end_offset)
@@ -31,7 +29,7 @@ def _commit_that_keeps_leading_after_removal(self: Any, now_ms: int) -> None:
         self._effects.append(HighWatermarkAdvanced(watermark))
 
 
-@patch_by_replacing(QuorumLogWriter, "_append_as_follower")
+@patch_by_replacing(QuorumMachine, "_append_as_follower")
 def _append_as_follower_that_ignores_fetched_voter_records(self: Any, batches: Any) -> None:
     self.log.append_as_follower(batches)
     self.log.flush()
@@ -58,7 +56,7 @@ def _bug_that_removes_two_voters_at_once() -> list[Patch]:
         return left.without_voter(left.ids[-1]) if len(left) > 1 else left
 
     return [
-        (duties, "check_voter_change_allowed", check_only_readiness_for_voter_change),
+        (machine, "check_voter_change_allowed", check_only_readiness_for_voter_change),
         (k81_remove_raft_voter, "remove_voter", remove_two_voters),
     ]
 
@@ -68,10 +66,10 @@ def _bug_that_uses_only_committed_voter_set() -> list[Patch]:
         return self.history.voters_before(max(0, self.log.high_watermark))
 
     return [
-        (QuorumEpochState, "voter_set", property(committed_voter_set)),
-        (QuorumEpochState, "voters", property(lambda self: self.voter_set.ids)),
+        (QuorumMachine, "voter_set", property(committed_voter_set)),
+        (QuorumMachine, "voters", property(lambda self: self.voter_set.ids)),
         (
-            QuorumEpochState,
+            QuorumMachine,
             "is_voter",
             property(lambda self: self.voter_set.has_voter(self.node_id, self.directory_id)),
         ),

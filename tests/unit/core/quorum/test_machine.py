@@ -10,8 +10,7 @@ from minikafka.core.log.partition_log import PartitionLog
 from minikafka.core.log.storage import MemoryStorage
 from minikafka.core.quorum.batches import build_payload_batch, committed_payloads
 from minikafka.core.quorum.effects import Effect, HighWatermarkAdvanced, LeaderElected, LeaderFound, LeaderLost
-from minikafka.core.quorum.epochs import Timing
-from minikafka.core.quorum.machine import QuorumMachine
+from minikafka.core.quorum.machine import QuorumMachine, Timing
 from minikafka.core.quorum.roles import Role
 from minikafka.core.quorum.state_store import ElectionState, QuorumStateStore
 from minikafka.core.records.batch import Batch

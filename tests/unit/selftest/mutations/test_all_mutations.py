@@ -12,8 +12,6 @@ import pytest
 
 from minikafka.core.base.config import BrokerConfig
 from minikafka.core.quorum import election
-from minikafka.core.quorum.duties import QuorumLeader
-from minikafka.core.quorum.machine import QuorumMachine
 from minikafka.core.replication.follower import PartitionFollower
 from minikafka.selftest.faults.all_kinds import KINDS
 from minikafka.selftest.mutations.all_mutations import MUTATIONS, mutated
@@ -24,15 +22,6 @@ def test_mutation_is_undone_when_its_context_exits() -> None:
     with mutated("follower-skips-batch"):
         assert PartitionFollower.append_fetched_batches is not before
     assert PartitionFollower.append_fetched_batches is before
-
-
-def test_mutation_of_an_inherited_method_leaves_no_override() -> None:
-    """An undone patch leaves no override that would hide a later patch of the base class."""
-    with mutated("leader-unflushed"):
-        assert "_maybe_advance_high_watermark" in vars(QuorumMachine)
-    assert "_maybe_advance_high_watermark" not in vars(QuorumMachine)
-    with mutated("removed-leader"):
-        assert QuorumMachine._maybe_advance_high_watermark is QuorumLeader._maybe_advance_high_watermark
 
 
 def test_unknown_planted_bug_is_refused() -> None:
