@@ -20,4 +20,16 @@ is why the simulator can run the same code. Rules that need no I/O belong in `mi
 
 Start with `broker.py`, which connects the parts, and then read `apis/dispatch.py`,
 `apis/k00_produce.py` and `purgatory.py`. docs/maintainers/tour.md follows a request through.
+
+Where to find the code
+----------------------
+
+    the broker              broker.py, services.py, lifecycle.py, background_work.py, own_tasks.py,
+                            loggers.py
+    requests                net/, apis/, requests/, context.py, purgatory.py, shared_rounds.py
+    to the controller       quorum/, forwarding.py, envelope.py, forwarded_client.py
+    partitions              partition.py, replicas/, fetch/, memory_limit.py
+    groups, transactions    coordinators/, shares/
+    clients                 connected_clients.py, client_telemetry.py, races/
+    events                  event_history.py, event_text.py, leader_watch.py
 """

@@ -20,4 +20,20 @@ to detect the failure themselves. `standalone.py` runs one broker in a process o
 
 Start with `cluster.py`, which assembles the parts. Then read `nodes/node.py`, which is one broker
 with its listeners, and `nodes/hosting.py` together with `nodes/local_hosting.py`.
+
+Where to find the code
+----------------------
+
+    the classes           cluster.py, sync.py, sync_client.py, forwarding.py, internals.py,
+                          exposed_methods.py, short_repr.py
+    their arguments       cluster_config.py, initial_topics.py, security_plan.py, security/,
+                          listeners/
+    the brokers           brokers.py, nodes/, standalone.py, runtime/, timing/
+    stored data           stored_start.py, stored_notes.py, importing/, snapshots/
+    changes               admin/, faults/, client/, local_requests.py
+    views and waits       overview.py, views/, replica_logs.py, lost_records.py, losses/, waits/,
+                          polling.py
+    beside the brokers    embedded_registry.py, load_balancer.py, services/, open_services.py,
+                          lingering.py
+    another Kafka         remote/
 """

@@ -18,4 +18,17 @@ framework and no build step, works without internet access, and uses only the pu
 
 Start with `routes.py`, which defines a route, and `route_table.py`, which lists all of them.
 Then read `app.py`, which takes a request to its handler, and `feed.py`.
+
+Where to find the code
+----------------------
+
+    the server                server.py, app.py, media.py, fields.py, openapi.py
+    routes and their types    routes.py, route_table.py, structs.py, replica_structs.py
+    state                     views.py, coordinator_queries.py, replica_routes.py, loss_routes.py,
+                              metrics.py
+    records                   partition_records.py, partition_reader.py, record_search.py,
+                              record_schemas.py
+    changes                   actions.py, admin_routes.py, settings_routes.py
+    faults and waits          broker_fault_routes.py, fault_routes.py
+    the event feed            feed.py, changes.py, history_events.py, lag_history.py
 """

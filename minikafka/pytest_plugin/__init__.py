@@ -6,6 +6,16 @@ needs a cluster imports the rest, beginning with `cluster_per_test.py` or `share
 
 The plugin uses only what pytest 6.2 and pluggy 0.12 have: no `StashKey`, and no hook with
 `wrapper=True`.
+
+Where to find the code
+----------------------
+
+    what pytest sees          fixtures.py, options.py, names.py, marker.py
+    a cluster for one test    cluster_per_test.py, cluster_setup.py, cluster_lifetime.py, seeds.py
+    the shared cluster        shared_cluster.py, resets.py, wider_fixtures.py, environment.py
+    in place of a cluster     bootstrap_option.py, container_hook.py, simulated_tests.py
+    after a test              failure_report.py, services.py, doubtful_waits.py, stray_writes.py
+    the closing summary       summary_notes.py, closing_summary.py
 """
 
 from __future__ import annotations
