@@ -18,6 +18,8 @@ from importlib.machinery import PathFinder
 from importlib.util import find_spec, module_from_spec
 from typing import cast
 
+from msgspec import Struct
+
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import LeaderEpoch, Offset, ProducerId
 
@@ -75,48 +77,32 @@ def _load_crc32c() -> Callable[[memoryview | bytes], int]:
 crc32c = _load_crc32c()
 
 
-class Batch:
+class Batch(Struct, eq=False, gc=False):
     """One record batch: its bytes, and the fields of its header.
 
     Only `detach_from_request_if_small` copies the bytes: the storage, the other replicas in this
     process and the sockets share them. They must not change after `assign_offset_and_epoch`.
+    A batch is in no reference cycle, so the garbage collector does not track it.
 
     Args:
         view: exactly one batch, format `B`; not validated here, but in `split_batches`.
     """
 
-    __slots__ = (
-        "attributes",
-        "base_offset",
-        "base_sequence",
-        "base_timestamp_ms",
-        "crc",
-        "last_offset",
-        "leader_epoch",
-        "max_timestamp_ms",
-        "producer_epoch",
-        "producer_id",
-        "record_count",
-        "size",
-        "view",
-    )
-
     view: memoryview | bytes
-    base_offset: Offset
-    last_offset: Offset  # inclusive
-    leader_epoch: LeaderEpoch
-    crc: int
-    attributes: int
-    base_timestamp_ms: int
-    max_timestamp_ms: int
-    producer_id: ProducerId
-    producer_epoch: int
-    base_sequence: int
-    record_count: int
-    size: int  # bytes of view
+    base_offset: Offset = 0
+    last_offset: Offset = 0  # inclusive
+    leader_epoch: LeaderEpoch = 0
+    crc: int = 0
+    attributes: int = 0
+    base_timestamp_ms: int = 0
+    max_timestamp_ms: int = 0
+    producer_id: ProducerId = 0
+    producer_epoch: int = 0
+    base_sequence: int = 0
+    record_count: int = 0
+    size: int = 0  # bytes of view
 
-    def __init__(self, view: memoryview) -> None:
-        self.view = view
+    def __post_init__(self) -> None:
         (
             base_offset,
             length,
@@ -131,7 +117,7 @@ class Batch:
             self.producer_epoch,
             self.base_sequence,
             self.record_count,
-        ) = _unpack_header(view)
+        ) = _unpack_header(self.view)
         self.base_offset = base_offset
         self.last_offset = base_offset + last_offset_delta
         self.size = length + PREFIX_BYTES

@@ -97,7 +97,7 @@ def _cached_writer(schema: EntityClass) -> Callable[[bytearray, Any], None]:
     return struct_writer(schema)
 
 
-class RequestHeader(msgspec.Struct, frozen=True):
+class RequestHeader(msgspec.Struct, frozen=True, gc=False):
     """The header of a request."""
 
     api_key: int

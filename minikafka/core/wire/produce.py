@@ -1,6 +1,7 @@
 """Produce requests and responses as values, the same for all versions.
 
 Times are milliseconds and codes are plain numbers. Records are views of the frame, not copies.
+The values are in no reference cycle, so the garbage collector does not track them.
 `produce_codec` encodes and decodes them. Counterpart: ProduceRequestData, ProduceResponseData.
 KIP-98, KIP-467, KIP-951, KIP-890, KIP-516.
 """
@@ -15,7 +16,7 @@ from msgspec import Struct
 from minikafka.core.wire.endpoints import NodeEndpoint
 
 
-class ProducePartition(Struct):
+class ProducePartition(Struct, gc=False):
     """The records for one partition.
 
     `records` is a view of the request's frame, writable if the frame is; None is null.
@@ -25,7 +26,7 @@ class ProducePartition(Struct):
     records: memoryview | None
 
 
-class ProduceTopic(Struct):
+class ProduceTopic(Struct, gc=False):
     """One topic: by name up to version 12, by id from version 13 on; the other field is None."""
 
     name: str | None
@@ -33,7 +34,7 @@ class ProduceTopic(Struct):
     partitions: list[ProducePartition]
 
 
-class ProduceRequest(Struct):
+class ProduceRequest(Struct, gc=False):
     """A request; valid values of `acks` are -1, 0 and 1."""
 
     transactional_id: str | None
@@ -42,7 +43,7 @@ class ProduceRequest(Struct):
     topics: list[ProduceTopic]
 
 
-class ProducePartitionResult(Struct):
+class ProducePartitionResult(Struct, gc=False):
     """The result for one partition."""
 
     index: int
@@ -58,7 +59,7 @@ class ProducePartitionResult(Struct):
     current_leader: tuple[int, int] | None = None
 
 
-class ProduceTopicResult(Struct):
+class ProduceTopicResult(Struct, gc=False):
     """The results of one topic; name and id as in the request."""
 
     name: str | None
@@ -66,7 +67,7 @@ class ProduceTopicResult(Struct):
     partitions: list[ProducePartitionResult]
 
 
-class ProduceResponse(Struct):
+class ProduceResponse(Struct, gc=False):
     """A response; `node_endpoints` has the addresses of the leaders in it (version 10 on)."""
 
     topics: list[ProduceTopicResult] = []
