@@ -39,6 +39,11 @@ LENGTH = Struct(">i")
 # read has filled it.
 SCRATCH_BYTES_MIN = 8 * 1024
 SCRATCH_BYTES = 128 * 1024
+# A shared round of replication takes only the requests in the buffer, and has a fixed cost for each
+# partition. So the buffer grows to the first size if a round with at least that many requests has
+# filled it. A round blocks the event loop, so a larger one would delay other clients for longer.
+ROUND_BYTES = 1024 * 1024
+ROUND_REQUESTS_MIN = 16
 # The number of pending requests at which a connection stops reading.
 PENDING_MAX = 1_000
 # Approximate limit of one write; the next one waits if the client does not read.
@@ -307,9 +312,9 @@ class Connection(asyncio.BufferedProtocol):
                     self._dispatch_frame(frame)
             else:
                 self._filled += nbytes
-                grow = self._filled == len(self._scratch) < SCRATCH_BYTES
+                was_full = self._filled == len(self._scratch)
                 self._split_frames()
-                if grow:
+                if was_full:
                     self._grow_read_buffer()
                 if self._filled or self._reading_paused:
                     self._pause_or_resume_reading()
@@ -677,7 +682,7 @@ class Connection(asyncio.BufferedProtocol):
             start = position + 4
             end = position + 4 + length
             if end > filled:
-                if length + 4 > len(scratch) // 4:
+                if length + 4 > min(len(scratch), SCRATCH_BYTES) // 4:
                     self._begin_large_frame(length, start, filled)
                     return
                 break
@@ -698,7 +703,11 @@ class Connection(asyncio.BufferedProtocol):
 
     def _grow_read_buffer(self) -> None:
         """Enlarge the read buffer after a read has filled it."""
-        scratch = memoryview(bytearray(SCRATCH_BYTES))
+        is_round = self._mutes and len(self._slots) >= ROUND_REQUESTS_MIN
+        size = ROUND_BYTES if is_round else SCRATCH_BYTES
+        if size <= len(self._scratch):
+            return
+        scratch = memoryview(bytearray(size))
         scratch[: self._filled] = self._scratch[: self._filled]
         self._scratch = scratch
 
@@ -707,6 +716,8 @@ class Connection(asyncio.BufferedProtocol):
         self._large = allocate_frame_buffer(length)
         self._large_filled = filled - start
         self._large[: self._large_filled] = self._scratch[start:filled]
+        if len(self._scratch) > SCRATCH_BYTES:  # otherwise most of each large frame would be copied
+            self._scratch = memoryview(bytearray(SCRATCH_BYTES))
         self._consumed = self._filled = 0
 
     def _dispatch_frame(self, frame: memoryview) -> None:

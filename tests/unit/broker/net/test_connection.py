@@ -10,7 +10,14 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from minikafka.broker.net.connection import PENDING_MAX, SCRATCH_BYTES, WRITE_BYTES, Connection, ResponseSlot
+from minikafka.broker.net.connection import (
+    PENDING_MAX,
+    ROUND_BYTES,
+    SCRATCH_BYTES,
+    WRITE_BYTES,
+    Connection,
+    ResponseSlot,
+)
 from tests.support.manual_loop import ManualLoop
 
 FRAME_BYTES_MAX = 1 << 20
@@ -322,6 +329,43 @@ def test_muted_connection_stops_reading_when_its_buffer_is_full() -> None:
     peer.loop.run()
     assert peer.got() == requests
     assert peer.transport.calls == ["pause", "resume"]
+
+
+class RoundPeer(Peer):
+    """Takes all buffered requests at once, as a shared round of replication does."""
+
+    def on_frame(self, frame: memoryview, connection: Connection, slot: ResponseSlot) -> None:
+        super().on_frame(frame, connection, slot)
+        while (following := connection.peek_frame()) is not None:
+            super().on_frame(following, connection, connection.take_frame(following))
+        connection.mute()
+
+    def fill_buffer(self, body_bytes: int) -> None:
+        """Send a buffer full of requests, and respond to them."""
+        count = len(self.connection.get_buffer(-1)) // (body_bytes + 4)
+        self.send(framed(*[bytes(body_bytes)] * count))
+        for slot in self.slots[-count:]:
+            slot.set_response([b""])
+        self.connection.unmute()
+        self.loop.run()
+
+
+def test_read_buffer_grows_for_rounds_of_small_requests_and_shrinks_for_a_large_frame() -> None:
+    peer = RoundPeer()
+    peer.fill_buffer(252)
+    assert len(peer.connection.get_buffer(-1)) == ROUND_BYTES
+    large = framed(b"x" * SCRATCH_BYTES)
+    peer.send(large[:100])
+    peer.send(large[100:])
+    assert peer.got()[-1] == b"x" * SCRATCH_BYTES
+    assert len(peer.connection.get_buffer(-1)) == SCRATCH_BYTES
+
+
+def test_read_buffer_stays_small_for_rounds_of_few_requests() -> None:
+    peer = RoundPeer()
+    peer.fill_buffer(2044)
+    peer.fill_buffer(16_380)
+    assert len(peer.connection.get_buffer(-1)) == SCRATCH_BYTES
 
 
 def test_call_when_unmuted_defers_callbacks_while_muted_and_keeps_their_order() -> None:
