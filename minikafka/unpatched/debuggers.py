@@ -1,8 +1,12 @@
-"""Keeps our threads running while a debugger has suspended the application."""
+"""Keeps our threads and helper processes out of the reach of a debugger."""
 
 from __future__ import annotations
 
+import sys
 import threading
+from contextlib import AbstractContextManager, nullcontext
+
+from minikafka.unpatched.files import os
 
 
 def keep_running_at_breakpoints() -> None:
@@ -15,3 +19,21 @@ def keep_running_at_breakpoints() -> None:
     thread = vars(threading)["_active"].get(threading.get_ident())
     if thread is not None:
         thread.pydev_do_not_trace = True
+
+
+def debugger_follows_children() -> bool:
+    """Return True if pydevd attaches itself to each Python program that this process starts.
+
+    It is not enough that pydevd is loaded, as it is in every Jupyter kernel. If the editor has turned
+    off the debugging of subprocesses, pydevd's replacement of `os.execv` only warns.
+    """
+    module, name = (str(getattr(os.execv, attribute, "")) for attribute in ("__module__", "__name__"))
+    return module.endswith("pydev_monkey") and "warn" not in name
+
+
+def hide_new_processes_from_debugger() -> AbstractContextManager[object]:
+    """Return a context in which pydevd does not attach itself to the programs that this thread starts."""
+    context: AbstractContextManager[object] = getattr(
+        sys.modules.get("pydevd"), "skip_subprocess_arg_patch", nullcontext
+    )()
+    return context

@@ -26,14 +26,21 @@ class DebugSession:
         self._unread = []
         self._thread = self._frame = None
 
-    def attach(self, breakpoints):
+    def attach(self, breakpoints, settings):
         self._ask("initialize", adapterID="test")
         # Without `justMyCode`, the result does not depend on whether minikafka is installed as a library.
-        self._send("attach", justMyCode=False, subProcess=False)
+        self._send("attach", **{**settings, "justMyCode": False})
         self._receive("initialized")
         for path, lines in breakpoints.items():
             self._ask("setBreakpoints", source={"path": str(path)}, breakpoints=[{"line": line} for line in lines])
         self._ask("configurationDone")
+
+    @contextmanager
+    def next_child(self, breakpoints):
+        """Wait until the process starts a Python program, and yield the session of that program."""
+        settings = self._receive("debugpyAttach")
+        with _attached(self._process, settings["connect"]["port"], breakpoints, settings) as session:
+            yield session
 
     def wait_for_breakpoint(self):
         """Return the name of the function in which the process has stopped."""
@@ -47,6 +54,11 @@ class DebugSession:
 
     def resume(self, command="continue"):
         self._ask(command, threadId=self._thread)
+
+    def resume_until_exit(self):
+        """Resume without waiting for the response, because the process may be killed before it is sent."""
+        self._send("continue", threadId=self._thread)
+        self._receive("terminated")
 
     def output(self):
         """Wait until the process has succeeded, and return both of its streams."""
@@ -79,11 +91,12 @@ class DebugSession:
 
 
 @contextmanager
-def debugging(*arguments, folder=None, breakpoints=None, listens_itself=False):
+def debugging(*arguments, folder=None, breakpoints=None, listens_itself=False, follows_children=False):
     """Run Python under debugpy, and yield the session.
 
     Args:
         listens_itself: the program starts the debugger, on the port in the variable DEBUG_PORT.
+        follows_children: each Python program that it starts waits for `next_child`.
     """
     (port,) = free_ports(1)
     debugger = [
@@ -92,7 +105,7 @@ def debugging(*arguments, folder=None, breakpoints=None, listens_itself=False):
         "--listen",
         f"127.0.0.1:{port}",
         "--configure-subProcess",
-        "false",
+        str(follows_children),
         "--wait-for-client",
     ]
     command = [sys.executable, "-Xfrozen_modules=off", *([] if listens_itself else debugger), *arguments]
@@ -100,12 +113,18 @@ def debugging(*arguments, folder=None, breakpoints=None, listens_itself=False):
     pipe = subprocess.PIPE
     with subprocess.Popen(command, cwd=folder, env=variables, stdout=pipe, stderr=pipe, text=True) as process:
         try:
-            with _connect(process, port) as link, link.makefile("rwb") as stream:
-                session = DebugSession(process, stream)
-                session.attach(breakpoints or {})
+            with _attached(process, port, breakpoints or {}, {"subProcess": follows_children}) as session:
                 yield session
         finally:
             process.kill()
+
+
+@contextmanager
+def _attached(process, port, breakpoints, settings):
+    with _connect(process, port) as link, link.makefile("rwb") as stream:
+        session = DebugSession(process, stream)
+        session.attach(breakpoints, settings)
+        yield session
 
 
 def _connect(process, port):

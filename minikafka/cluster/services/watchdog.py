@@ -19,6 +19,7 @@ from minikafka.system import (
     is_alive,
     register_after_fork_in_child,
 )
+from minikafka.unpatched.debuggers import hide_new_processes_from_debugger
 from minikafka.unpatched.files import os
 
 _POLL_S = 0.25
@@ -72,22 +73,24 @@ class Watchdog:
             os.close(pipe)
 
     def _start(self) -> None:
-        # Without `site`, no coverage tool or debugger attaches itself to the process.
+        # Without `site`, no coverage tool attaches itself to the process.
         python = [sys.executable, "-S", "-P"]
         packages = [sys.modules[name].__path__[0] for name in ("minikafka", "psutil")]
         folders = [os.path.dirname(os.path.abspath(package)) for package in packages]
         program = f"import sys; sys.path += {folders!r}; from {__name__} import outlive; outlive({os.getpid()})"
         readable, self._pipe = os.pipe()
         try:
-            Popen(
-                [*python, "-c", _LAUNCHER, *python, "-c", program],
-                stdin=readable,
-                stdout=DEVNULL,
-                stderr=DEVNULL,
-                cwd=os.sep,  # Windows could not delete a test's folder
-                env={**os.environ, "PYTHONPATH": ""},
-                **background_popen_options(),
-            ).wait()
+            # An editor would list the watchdog, and its stop button would kill it together with the owner.
+            with hide_new_processes_from_debugger():
+                Popen(
+                    [*python, "-c", _LAUNCHER, *python, "-c", program],
+                    stdin=readable,
+                    stdout=DEVNULL,
+                    stderr=DEVNULL,
+                    cwd=os.sep,  # Windows could not delete a test's folder
+                    env={**os.environ, "PYTHONPATH": ""},
+                    **background_popen_options(),
+                ).wait()
         finally:
             os.close(readable)
 
