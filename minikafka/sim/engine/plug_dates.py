@@ -10,18 +10,21 @@ import datetime
 import sys
 import time
 from collections.abc import Iterator
-from contextlib import contextmanager, suppress
+from contextlib import contextmanager
 from importlib import import_module, reload
 from types import BuiltinFunctionType
 from typing import TYPE_CHECKING, Any
 
-from minikafka.unpatched.modules import new_instance_of_c_module, refuse_import_in_this_thread
+from minikafka.unpatched.clocks import wall_ns as machine_wall_ns
+from minikafka.unpatched.modules import keep_modules, new_instance_of_c_module, refuse_import_in_this_thread
 
 if TYPE_CHECKING:
     from minikafka.sim.engine.loop import SimLoop
     from minikafka.sim.engine.plugs import Patches
 
 _TIME = new_instance_of_c_module("time")
+_TIMING_REAL_WAITS = ("threading", "queue")
+"""With time-machine 2, their `time.monotonic` reads the wall clock. A virtual one would never end their waits."""
 
 
 def patch_dates(loop: SimLoop, patches: Patches) -> None:
@@ -31,13 +34,21 @@ def patch_dates(loop: SimLoop, patches: Patches) -> None:
         outer = _current_traveller(time_machine)
         travel = time_machine.travel(_TIME.time())
         traveller = travel.start()
+    if hasattr(sys.modules.get("_time_machine"), "patch_if_needed"):
+        # Before 2.18, each clock imports time-machine even after the travel, and a second copy crashes the process.
+        keep_modules("time_machine", "_time_machine")
+
+    def read_former_clock_ns() -> int:
+        return machine_wall_ns() if outer is None else int(outer.time_ns())
 
     def read_wall_clock_ns() -> int:
         if not patches.is_in_run():
-            return _real_time_ns(time_machine.escape_hatch) if outer is None else int(outer.time_ns())
+            return read_former_clock_ns()
         caller = sys._getframe(1)
         while caller.f_globals is vars(time_machine) and caller.f_back is not None:
             caller = caller.f_back
+        if caller.f_globals.get("__name__") in _TIMING_REAL_WAITS:
+            return read_former_clock_ns()
         patches.raise_if_frame_forbidden("the wall clock", caller)
         return loop.wall_ns()
 
@@ -78,14 +89,6 @@ def _import_time_machine() -> Any:
         names["__dir__"] = list_names_with_plugin
     module.__doc__ = "PYTEST_DONT_REWRITE"  # otherwise pytest warns that its plugin is already imported
     return module
-
-
-def _real_time_ns(escape_hatch: Any) -> int:
-    # The run may end at any moment, because it has another thread.
-    with suppress(ValueError):
-        if escape_hatch.is_travelling():
-            return int(escape_hatch.time.time_ns())
-    return int(_TIME.time_ns())
 
 
 @contextmanager

@@ -88,6 +88,23 @@ def test_hash_is_the_same_alone_and_beside_a_real_cluster(surroundings, caplog):
     assert [record for record in caplog.records if record.levelno >= logging.ERROR] == []
 
 
+def test_real_cluster_fails_over_during_and_after_a_run():
+    """With time-machine 2, a run makes `time.monotonic` jump ahead and back."""
+
+    def fail_over():
+        first = cluster.leader("orders", 0)
+        cluster.crash(first)
+        assert cluster.wait_for_leader("orders", 0) != first
+        cluster.restart(first)
+        cluster.wait_in_sync()
+
+    with Cluster(topics=["orders"]) as cluster:
+        with call_in_waiting_thread(fail_over) as (meanwhile, during):
+            run_simulation(meanwhile)
+        during.result()
+        fail_over()
+
+
 def test_other_thread_keeps_its_clocks_processes_threads_and_sockets():
     def observe():
         time.sleep(0.001)

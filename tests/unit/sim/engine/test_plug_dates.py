@@ -2,6 +2,7 @@
 
 import asyncio
 import pickle
+import queue
 import subprocess
 import sys
 import time
@@ -13,6 +14,7 @@ import pytest
 import time_machine
 import yaml
 
+from minikafka.cluster.runtime.seed_and_clock import wall_ms
 from minikafka.sim.engine.virtual_run import simulate
 
 NOON = datetime(2025, 1, 1, 12, tzinfo=UTC)
@@ -65,6 +67,46 @@ def test_other_threads_keep_the_time_to_which_the_test_has_travelled():
 def test_travel_around_a_run_continues_after_it():
     with time_machine.travel(datetime(1999, 6, 1, tzinfo=UTC)):
         assert (at_noon(datetime.now).year, datetime.now(UTC).year) == (2025, 1999)
+
+
+def test_wall_clock_and_monotonic_clock_stay_apart_in_a_run_during_a_travel():
+    """time-machine 2 gives both the same C function."""
+    with time_machine.travel(datetime(1999, 6, 1, tzinfo=UTC)):
+        clocks = at_noon(lambda: [time.time(), time.time_ns() / 1e9, time.monotonic(), time.monotonic_ns() / 1e9])
+    assert list(map(int, clocks)) == [NOON.timestamp(), NOON.timestamp(), 12 * 3600, 12 * 3600]
+
+
+def test_real_brokers_keep_the_machines_time_beside_a_run_during_a_travel():
+    before_ms = wall_ms()
+    with time_machine.travel(datetime(1999, 6, 1, tzinfo=UTC)), ThreadPoolExecutor(1) as pool:
+        pool.submit(int).result()  # a run cannot start the thread
+        simulated_ms, real_ms = at_noon(lambda: (wall_ms(), pool.submit(wall_ms).result()))
+    assert simulated_ms // 1000 == NOON.timestamp()
+    assert before_ms <= real_ms <= wall_ms()
+
+
+def test_timeout_of_a_queue_expires_in_a_run():
+    def wait():
+        with pytest.raises(queue.Empty):
+            queue.Queue().get(timeout=0.001)
+
+    at_noon(wait)
+
+
+@pytest.mark.long
+def test_clocks_work_after_a_test_has_forgotten_the_modules_of_the_first_run():
+    program = """
+import asyncio, sys, time
+from unittest.mock import patch
+from minikafka.sim import simulate
+
+before = time.time()
+with patch.dict(sys.modules):
+    assert simulate(lambda: asyncio.sleep(1), seed=1).error is None
+assert before <= time.time()
+"""
+    done = subprocess.run([sys.executable, "-c", program], capture_output=True, text=True, check=False)
+    assert done.returncode == 0, done.stderr
 
 
 @pytest.mark.long
