@@ -23,7 +23,8 @@ from minikafka.schema_registry.record_decoding import (
     build_payload_decoder,
     split_schema_id,
 )
-from minikafka.schema_registry.record_encoding import NoJson, SchemaMismatch, build_payload_encoder
+from minikafka.schema_registry.record_encoding import NoJson, build_payload_encoder
+from minikafka.schema_registry.record_values import SchemaMismatch
 from minikafka.schema_registry.records import StoredSchema
 from minikafka.schema_registry.registry_server import PausingThread
 from minikafka.schema_registry.schema_limits import enforce_work_limit

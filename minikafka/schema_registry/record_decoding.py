@@ -18,6 +18,7 @@ from uuid import UUID
 import msgspec
 
 from minikafka.schema_registry.parsed_schema import InvalidSchema
+from minikafka.schema_registry.record_values import check_json_nesting, check_nesting, check_stack, decode_json_bytes
 from minikafka.schema_registry.schema_limits import count_toward_work_limit
 from minikafka.schema_registry.whole_schema import SchemaWithReferences, decimal_scale, import_optional
 
@@ -85,14 +86,20 @@ def build_payload_decoder(schema: SchemaWithReferences) -> Decoder:
 
 def _build_value_reader(schema: SchemaWithReferences) -> Callable[[_ByteReader], Any]:
     if schema.schema_type == "JSON":
-        # JSON has no NaN or Infinity, so they are shown as strings, as for Avro and Protobuf.
-        return lambda data: json.loads(data.read(), parse_float=_number_as_raw_json, parse_constant=str)
+        return _read_json_value
     if schema.schema_type == "PROTOBUF":
         return _protobuf_reader(schema)
     root = schema.avro_type()
     if root.kind == "bytes":  # Confluent's serializers write such a value without its length
         return lambda data: _decode_bytes_or_decimal(root, data.read())
-    return lambda data: _read_avro_value(root, data)
+    return lambda data: _read_avro_value(root, data, 0)
+
+
+def _read_json_value(data: _ByteReader) -> Any:
+    text = decode_json_bytes(data.read())
+    check_json_nesting(text)
+    # JSON has no NaN or Infinity, so they are shown as strings, as for Avro and Protobuf.
+    return json.loads(text, parse_float=_number_as_raw_json, parse_constant=str)
 
 
 def _number_as_raw_json(number: str) -> msgspec.Raw:
@@ -125,22 +132,23 @@ class _ByteReader(BytesIO):
         return choices[index]
 
 
-def _read_avro_value(avro_type: AvroType, data: _ByteReader) -> Any:
-    """Read a value. fastavro could neither count its work nor limit its recursion."""
+def _read_avro_value(avro_type: AvroType, data: _ByteReader, levels: int) -> Any:
+    """Read a value inside of `levels` others. fastavro could neither count its work nor limit its recursion."""
     count_toward_work_limit(2)
-    if avro_type.kind in ("record", "error"):
-        return {field.name: _read_avro_value(field.type, data) for field in avro_type.fields}
     if avro_type.kind == "union":
-        return _read_avro_value(data.read_index_and_select(avro_type.parts), data)
-    if avro_type.kind not in ("array", "map"):
+        return _read_avro_value(data.read_index_and_select(avro_type.parts), data, levels)
+    if avro_type.kind in _AVRO_SCALARS:
         return _AVRO_SCALARS[avro_type.kind](avro_type, data)
+    check_nesting(levels + 1)
+    if avro_type.kind in ("record", "error"):
+        return {field.name: _read_avro_value(field.type, data, levels + 1) for field in avro_type.fields}
     entries = []
     while count := data.read_varint():
         if count < 0:
             data.read_varint()  # the size of the block
         for _ in range(abs(count)):
             key = data.read_exactly(data.read_varint()).decode() if avro_type.kind == "map" else None
-            entries.append((key, _read_avro_value(avro_type.parts[0], data)))
+            entries.append((key, _read_avro_value(avro_type.parts[0], data, levels + 1)))
     return dict(entries) if avro_type.kind == "map" else [value for _, value in entries]
 
 
@@ -176,6 +184,17 @@ _AVRO_SCALARS: dict[str, Callable[[AvroType, _ByteReader], Any]] = {
 }
 
 
+class _AnyTypes(NamedTuple):
+    """Finds the type in an `Any`. The package limits the nesting of messages, but starts again in each `Any`."""
+
+    pool: Any
+
+    def FindMessageTypeByName(self, name: str) -> Any:  # noqa: N802 - the method of `DescriptorPool`
+        """Return the descriptor of a message."""
+        check_stack(percent_max=30)
+        return self.pool.FindMessageTypeByName(name)
+
+
 def _protobuf_reader(schema: SchemaWithReferences) -> Callable[[_ByteReader], Any]:
     root, pool = schema.protobuf_file()
     class_of = import_optional("google.protobuf.message_factory").GetMessageClass
@@ -197,7 +216,7 @@ def _protobuf_reader(schema: SchemaWithReferences) -> Callable[[_ByteReader], An
             name += f".{descriptor.name}"
         try:
             value = class_of(pool.FindMessageTypeByName(name)).FromString(data.read())
-            return json_format.MessageToDict(value, preserving_proto_field_name=True, descriptor_pool=pool)
+            return json_format.MessageToDict(value, preserving_proto_field_name=True, descriptor_pool=_AnyTypes(pool))
         except errors as error:
             raise ValueError(error) from None
 

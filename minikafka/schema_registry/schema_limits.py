@@ -23,7 +23,7 @@ SCHEMA_BYTES_MAX = 1 << 20
 REFERENCED_BYTES_MAX = 2 << 20
 """The limit of all texts that one schema refers to."""
 LEVELS_MAX = 200
-"""The limit of types inside types, and of references that lead to references."""
+"""The limit of types inside types, of references that lead to references, and of the nesting of a record."""
 _JSON_LEVELS_MAX = 3 * LEVELS_MAX + 10  # a record of Avro has three levels
 STEPS_MAX = 4_000_000
 """The limit of work to parse one schema, or to compare two. A step takes about a microsecond."""

@@ -1,6 +1,5 @@
 """The HTTP API decodes the records of Confluent's serializers."""
 
-import gc
 import json
 from urllib.error import HTTPError
 
@@ -82,12 +81,7 @@ def test_protobuf_records_with_imported_or_nested_message_types_are_decoded(serv
 
 
 @pytest.mark.long
-def test_data_that_does_not_match_its_schema_gets_a_decoding_error(served, request):
-    # The nested record reaches the recursion limit, where a collection cannot call the cluster's guard.
-    # docs/test-environments.md states this limit.
-    gc.disable()
-    request.addfinalizer(gc.enable)
-
+def test_data_that_does_not_match_its_schema_gets_a_decoding_error(served):
     def framed(subject, schema, data):
         number = served[1].register_schema(subject, registry.Schema(json.dumps(schema), "AVRO"))
         return b"\0" + number.to_bytes(4) + data

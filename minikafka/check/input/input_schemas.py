@@ -15,7 +15,8 @@ from minikafka.harness.input_sources import split_topic_prefix
 from minikafka.harness.record_reader import InputRecord
 from minikafka.harness.registry_client import HEADER_BYTES, InputSchema, RegistryClient, schema_id
 from minikafka.harness.schema_files import SchemaFiles
-from minikafka.schema_registry.record_encoding import Encoder, NoJson, SchemaMismatch, add_schema_id
+from minikafka.schema_registry.record_encoding import Encoder, NoJson, add_schema_id
+from minikafka.schema_registry.record_values import SchemaMismatch
 
 _MESSAGE = re.compile(r"(.+\.proto):([\w.]+)", re.IGNORECASE)
 _SHOWN_MAX = 80

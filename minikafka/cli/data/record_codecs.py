@@ -15,7 +15,8 @@ from minikafka.harness.registry_client import RegistryClient
 from minikafka.harness.schema_files import SchemaFiles
 from minikafka.harness.user_files import InvalidInput
 from minikafka.schema_registry.record_decoding import split_schema_id
-from minikafka.schema_registry.record_encoding import Encoder, NoJson, SchemaMismatch, build_payload_encoder
+from minikafka.schema_registry.record_encoding import Encoder, NoJson, build_payload_encoder
+from minikafka.schema_registry.record_values import SchemaMismatch
 
 _MESSAGE = re.compile(r"([^:].*):([A-Za-z_][\w.]*)")
 _SUFFIXES = (".avsc", ".proto", ".json")

@@ -7,6 +7,7 @@ steps, and patterns are searched without backtracking, so no value holds up the 
 from __future__ import annotations
 
 import json
+import math
 import re
 from collections.abc import Callable, Iterable, Iterator
 from fractions import Fraction
@@ -16,6 +17,7 @@ from typing import Any
 
 from minikafka.schema_registry.json.java_regex import JavaPattern, UnsupportedPattern
 from minikafka.schema_registry.json.json_keywords import MODERN, detect_draft_version
+from minikafka.schema_registry.record_values import check_stack
 from minikafka.schema_registry.schema_limits import count_toward_work_limit
 from minikafka.schema_registry.whole_schema import SchemaWithReferences, import_optional
 
@@ -87,6 +89,7 @@ def _implies_modern_draft(text: str) -> bool:
 def _with_work_step_counting(keyword: _Keyword) -> _Keyword:
     def count_and_validate(validator: Any, keyword_value: Any, value: Any, schema: Any) -> Iterable[Any] | None:
         count_toward_work_limit(10)
+        check_stack(percent_max=60)
         return keyword(validator, keyword_value, value, schema)
 
     return count_and_validate
@@ -132,7 +135,9 @@ class _KeywordValidators:
         return self._usual["additionalProperties"](validator, keyword_value, value, known)
 
     def _validate_multiple_of(self, _: Any, keyword_value: float, value: Any, __: Any) -> Iterator[Any]:
-        if type(value) in (int, float) and Fraction(repr(value)) % Fraction(repr(keyword_value)):
+        if isinstance(value, float) and math.isinf(value):
+            yield self._error("the number is too large to check multipleOf; write it without a point or an exponent")
+        elif type(value) in (int, float) and Fraction(repr(value)) % Fraction(repr(keyword_value)):
             yield self._error(f"{value!r} is not a multiple of {keyword_value}")
 
     def _validate_unique_items(self, validator: Any, keyword_value: bool, value: Any, schema: Any) -> Any:

@@ -12,7 +12,8 @@ import fastavro
 import pytest
 
 from minikafka.schema_registry.record_decoding import build_payload_decoder
-from minikafka.schema_registry.record_encoding import NoJson, SchemaMismatch, build_payload_encoder
+from minikafka.schema_registry.record_encoding import NoJson, build_payload_encoder
+from minikafka.schema_registry.record_values import SchemaMismatch
 from minikafka.schema_registry.whole_schema import SchemaWithReferences
 
 MONEY = {"type": "bytes", "logicalType": "decimal", "precision": 30, "scale": 2}
@@ -105,7 +106,7 @@ def test_value_that_violates_the_schema_is_rejected_with_the_reason(kind: Any, t
         build_payload_encoder(avro(kind))(f'{{"f": {text}}}')
 
 
-@pytest.mark.parametrize("text", ["", "{'f': 1}", "[" * 100_000, b"\xff"], ids=range(4))
+@pytest.mark.parametrize("text", ["", "{'f': 1}", "[" * 100, b"\xff", "1e99999999999999999999"], ids=range(5))
 def test_invalid_json_input_is_rejected(text: str | bytes) -> None:
     with pytest.raises(NoJson):
         build_payload_encoder(avro("int"))(text)

@@ -7,7 +7,8 @@ from typing import Any
 
 import pytest
 
-from minikafka.schema_registry.record_encoding import SchemaMismatch, build_payload_encoder
+from minikafka.schema_registry.record_encoding import build_payload_encoder
+from minikafka.schema_registry.record_values import SchemaMismatch
 from minikafka.schema_registry.whole_schema import SchemaWithReferences
 
 DRAFT_7 = "http://json-schema.org/draft-07/schema#"

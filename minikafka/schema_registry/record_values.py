@@ -1,0 +1,112 @@
+"""The rules for the JSON of a record that hold for all types of schemas: its nesting and its numbers.
+
+A record is refused before it reaches Python's recursion limit, because a garbage collection at that
+depth could not call the guard that keeps an application's finalizers out of the brokers' thread.
+"""
+
+from __future__ import annotations
+
+import json
+import math
+import re
+import sys
+from decimal import Decimal
+from itertools import accumulate
+from struct import pack, unpack
+from typing import Any
+
+from minikafka.schema_registry.schema_limits import LEVELS_MAX
+
+EXPONENT_MAX = 1_000
+"""The limit of a number's exponent. Expanding 1e999999999 would take minutes."""
+
+_ALL_BUT_BRACKETS = re.compile(r'"(?:[^"\\]++|\\.)*+"?|[^"\[\]{}]++', re.DOTALL)
+
+
+class SchemaMismatch(ValueError):
+    """A value does not fit its schema."""
+
+
+class NestedTooDeeply(ValueError):
+    """A value has too many levels. Unlike after a `SchemaMismatch`, no other branch of a union is tried."""
+
+
+def mismatch_error(path: str, expected: str, value: Any, fix: str = "") -> SchemaMismatch:
+    """Return the error for a field whose value is not what its schema expects."""
+    shown = str(value) if isinstance(value, Decimal) else json.dumps(value, ensure_ascii=False, default=float)
+    shown = shown[:60].encode(errors="backslashreplace").decode()  # it may contain half of a surrogate pair
+    return SchemaMismatch(f"{path} must be {expected}, not {shown}" + (fix and f"; {fix}"))
+
+
+def check_nesting(levels: int) -> None:
+    """Raise `NestedTooDeeply` if a value has more levels of objects and arrays than the limit."""
+    if levels > LEVELS_MAX:
+        raise NestedTooDeeply(f"it is nested too deeply: the limit is {LEVELS_MAX} levels")
+
+
+def check_json_nesting(text: str, brackets_per_level: int = 1) -> None:
+    """Apply `check_nesting` to a JSON text before it is parsed, because the parser is recursive too."""
+    if text.count("[") + text.count("{") > LEVELS_MAX:
+        steps = (1 if bracket in "[{" else -1 for bracket in _ALL_BUT_BRACKETS.sub("", text))
+        check_nesting(max(accumulate(steps), default=0) // brackets_per_level)
+
+
+def check_stack(percent_max: int) -> None:
+    """Raise `NestedTooDeeply` if a library, whose calls per level are unknown, has used too much of the stack.
+
+    Args:
+        percent_max: the share of the recursion limit. On Python 3.11, calls of built-in functions
+            count toward that limit too, but cannot be seen here.
+    """
+    calls_max = sys.getrecursionlimit() * percent_max // 100
+    try:
+        sys._getframe(calls_max)  # noqa: SLF001 - no other call measures the stack without walking it in Python
+    except ValueError:
+        return
+    raise NestedTooDeeply(f"it is nested too deeply for its schema: the limit is {calls_max} nested calls of Python")
+
+
+def decode_json_bytes(text: str | bytes) -> str:
+    """Return the characters of a JSON text, as `json.loads` reads them."""
+    return text if isinstance(text, str) else text.decode(json.detect_encoding(text), "surrogatepass")
+
+
+def is_number(value: Any) -> bool:
+    """Return True for the numbers of JSON, which do not include true and false."""
+    return isinstance(value, int | float | Decimal) and not isinstance(value, bool)
+
+
+def nearest_float(kind: str, number: float | Decimal) -> float:
+    """Return the nearest value of the `kind` "float" or "double", which is infinite if the number is too large."""
+    try:
+        return float(unpack("<f", pack("<f", float(number)))[0] if kind == "float" else number)
+    except OverflowError:
+        return math.inf
+
+
+def keeps_digits(kind: str, number: float | Decimal) -> bool:
+    """Return True if a "float" or "double" stores a number so that all of its digits can be read again.
+
+    >>> keeps_digits("float", Decimal("0.1")), keeps_digits("float", 16_777_217)
+    (True, False)
+    """
+    digits = "".join(map(str, Decimal(number).as_tuple().digits)).rstrip("0")
+    return Decimal(f"{nearest_float(kind, number):.{len(digits)}g}") == number
+
+
+def convert_to_float(kind: str, number: float | Decimal, path: str) -> float:
+    """Return the nearest "float" or "double" for a finite number.
+
+    Raises:
+        SchemaMismatch: the number would become infinite or zero. Or it would be rounded although it
+            is written as an integer, as ids and counts are.
+    """
+    nearest = nearest_float(kind, number)
+    if math.isinf(nearest) or (number and not nearest):
+        magnitudes = "1e-45 to 3.4e38" if kind == "float" else "5e-324 to 1.7e308"
+        raise mismatch_error(path, f"of type {kind}", number, f"write 0, or a number with a magnitude of {magnitudes}")
+    if isinstance(number, int) and nearest != number and not keeps_digits(kind, number):
+        raise mismatch_error(
+            path, f"of type {kind}", number, f"it would become {nearest:.17g}, so add .0 to allow that"
+        )
+    return nearest
