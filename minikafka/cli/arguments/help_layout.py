@@ -6,11 +6,13 @@ Typer's own tables have five columns, which leave a quarter of a terminal for th
 from __future__ import annotations
 
 import inspect
-import shutil
+import sys
 import textwrap
 from collections.abc import Iterator, Mapping, Sequence
 from functools import partial
 from typing import Any
+
+from minikafka.cli.terminal.text import create_console, terminal_width
 
 _WIDTH_MIN = 50
 _WIDTH_MAX = 100
@@ -27,7 +29,7 @@ def use_help_layout(command: Any) -> None:
 
 
 def _format_help(command: Any, context: Any, formatter: Any) -> None:
-    width = min(max(shutil.get_terminal_size().columns, _WIDTH_MIN), _WIDTH_MAX) - 1
+    width = min(max(terminal_width(sys.stdout), _WIDTH_MIN), _WIDTH_MAX) - 1
     parameters = [parameter for parameter in command.get_params(context) if not parameter.hidden]
     subcommands = getattr(command, "commands", {})
     usage = ["Usage:", context.command_path, "COMMAND [OPTIONS]" if subcommands else "[OPTIONS]"]
@@ -55,10 +57,9 @@ def _format_help(command: Any, context: Any, formatter: Any) -> None:
 
 def _render_panels(sections: Mapping[str, Sequence[tuple[str, str]]], width: int) -> str:
     """Return the sections in typer's frames, which scripts that read the help rely on."""
-    from rich.console import Console
     from rich.panel import Panel
 
-    console = Console(width=width, color_system=None, markup=False, emoji=False)
+    console = create_console(width=width, color_system=None, markup=False, emoji=False)
     with console.capture() as capture:
         for title, rows in sections.items():
             text = "\n".join(_format_rows(rows, width - _FRAME_WIDTH))

@@ -32,7 +32,7 @@ from minikafka.cli.discovery.cluster_lookup import find_cluster_http_api
 from minikafka.cli.terminal.output import is_stdout_terminal
 from minikafka.cli.terminal.running import run_until_signal
 from minikafka.cli.terminal.tables import Line, lay_out_fields, lay_out_table
-from minikafka.cli.terminal.text import Harm, Health, harm_if, highlight_line, wrap_line
+from minikafka.cli.terminal.text import Harm, Health, create_console, harm_if, highlight_line, wrap_line
 from minikafka.core.base.words import escape_control_characters, format_count
 
 GROUPS_MAX = 8
@@ -54,7 +54,7 @@ def run_dashboard(url: str | None, timeout_s: float, *, interval_s: float, once:
 
 async def _refresh_dashboard_periodically(api: ApiClient, interval_s: float, *, once: bool, internal: bool) -> int:
     # A pipe has no width, so names are not cut there.
-    console = Console(width=None if is_stdout_terminal() else PIPE_WIDTH)
+    console = create_console(width=None if is_stdout_terminal() else PIPE_WIDTH)
     now = fetch_cluster_snapshot(api, internal=internal)
     if once:
         console.print(_draw_frame(console, None, now, rows=None), soft_wrap=is_stdout_terminal())

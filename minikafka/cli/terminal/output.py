@@ -14,6 +14,7 @@ from typing import TYPE_CHECKING, TextIO, TypeVar
 from minikafka.cli.terminal.failures import suppress_closed_pipe
 from minikafka.cli.terminal.text import (
     Heading,
+    create_console,
     fit_text,
     printable,
     terminal_width,
@@ -132,7 +133,6 @@ def progress_bar(*, counts_steps: bool = True) -> Progress:
 
     The description comes last and wraps, so that it cannot push the bar off the screen.
     """
-    from rich.console import Console
     from rich.progress import BarColumn, MofNCompleteColumn, Progress, TextColumn, TimeRemainingColumn
     from rich.table import Column
 
@@ -141,7 +141,7 @@ def progress_bar(*, counts_steps: bool = True) -> Progress:
         *([MofNCompleteColumn(table_column=Column(no_wrap=True))] if counts_steps else []),
         TimeRemainingColumn(table_column=Column(no_wrap=True)),
         TextColumn("{task.description}", markup=False, table_column=Column(overflow="fold")),
-        console=Console(stderr=True, soft_wrap=True),  # lines above the bar are wrapped already
+        console=create_console(stderr=True, soft_wrap=True),  # lines above the bar are wrapped already
         transient=True,
         speed_estimate_period=3600,  # rich would forget the steps of more than 30 seconds ago, and show no time
         # Otherwise rich would also redirect output for a file or a pipe to stderr.

@@ -7,9 +7,9 @@ from hypothesis import given
 from hypothesis import strategies as st
 from rich.cells import cell_len
 
-from minikafka.cli.terminal.output import show_table, show_text
+from minikafka.cli.terminal.output import progress_bar, show_table, show_text
 from minikafka.cli.terminal.tables import lay_out_table
-from minikafka.cli.terminal.text import Harm, wrap_line
+from minikafka.cli.terminal.text import Harm, create_console, wrap_line
 
 WORDS = st.text("ab-/.[]注", min_size=1, max_size=14)
 PHRASES = st.lists(WORDS, min_size=1, max_size=8).map(" ".join)
@@ -81,3 +81,19 @@ def test_pipe_gets_neither_line_breaks_nor_colour(monkeypatch, capsys):
     monkeypatch.setenv("COLUMNS", "10")
     show_text(Harm("one two three four"))
     assert capsys.readouterr().out == "one two three four\n"
+
+
+@pytest.mark.parametrize("size", ["0", "00", "-1", "", "wide", "\N{SUPERSCRIPT TWO}", "9" * 20])
+def test_invalid_columns_and_lines_are_ignored(monkeypatch, size):
+    terminal = use_terminal(monkeypatch, COLUMNS=size, LINES=size)
+    show_text(Harm("down"))
+    assert "down" in terminal.getvalue()
+    sizes = [create_console().size, progress_bar().console.size]
+    monkeypatch.delenv("COLUMNS")
+    monkeypatch.delenv("LINES")
+    assert sizes == [create_console().size] * 2
+
+
+def test_console_follows_valid_columns_and_lines(monkeypatch):
+    use_terminal(monkeypatch, COLUMNS="33", LINES="7")
+    assert create_console().size == (33, 7)
