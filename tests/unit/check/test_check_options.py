@@ -98,3 +98,21 @@ def test_malformed_or_conflicting_proxy_http_request_and_output_options_are_reje
 def test_power_loss_is_an_alias_of_the_power_fault(name: str) -> None:
     assert read_options("shop", {"fault": name}).faults == ["power"]
     assert "power" not in read_options("shop", {"skip_fault": [name]}).faults
+
+
+@pytest.mark.parametrize(
+    ("text", "message"),
+    [
+        ("tool = 1", "^tool in .* is not a table"),
+        ("[[tool.minikafka]]", r"^tool\.minikafka in .* is not a table"),
+        ("[[tool.minikafka.check]]\nname = 'shop'", r"write \[tool\.minikafka\.check\.shop\] in single brackets"),
+        ("[[tool.minikafka.check.shop]]", r"^tool\.minikafka\.check\.shop in .* is not a table"),
+        ("[tool.minikafka.check]\nruns = 1", "give the table a name"),
+        ("[tool.minikafka.check.shop.env]\nkafka.port = 1", "put a name with dots in quotes"),
+        ("[tool.minikafka.check.shop]\nfolder = ['src']", "^folder of .* must be a text"),
+    ],
+)
+def test_table_of_the_wrong_shape_is_named(tmp_path: Path, text: str, message: str) -> None:
+    (tmp_path / "pyproject.toml").write_text(text)
+    with pytest.raises(CheckImpossible, match=message):
+        read_options("shop", {})
