@@ -54,7 +54,8 @@ def _mark_other_ports(options: UpOptions) -> str:
     """Return the marks that spare commands the wait for this start, which may itself wait for their output."""
     marks = ""
     # The later brokers use the following ports, so a lower port can lead to the default one.
-    if options.port is not None and not 0 < options.port <= PORT:
+    is_other = not 0 < options.port <= PORT if isinstance(options.port, int) else PORT not in options.listed_ports
+    if options.port is not None and is_other:
         marks += OTHER_PORT_MARKS["--bootstrap-server"]
     if options.http_port is not None and options.http_port.strip().lstrip("0") != str(HTTP_PORT):
         marks += OTHER_PORT_MARKS["--http"]

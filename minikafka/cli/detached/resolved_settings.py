@@ -57,7 +57,7 @@ def resolve_settings(request: StartRequest, environment: Mapping[str, str] = os.
     log_level = parse_log_level(options.log_level)
     values = asdict(options) | {
         "host": host,
-        "port": port,
+        "port": options.listed_ports or port,
         "brokers": options.brokers or up.default_broker_count(options, image),
         "data": options.data and os.path.realpath(expand_home(options.data)),
         "log_level": None if log_level == "info" else log_level,

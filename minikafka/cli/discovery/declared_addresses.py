@@ -66,7 +66,7 @@ def _host_of(options: UpOptions) -> str:
 
 def _first_broker_address(options: UpOptions) -> str | None:
     if options.port is not None or options.host is not None:
-        return _local_address(_host_of(options), DEFAULT_PORT if options.port is None else options.port)
+        return _local_address(_host_of(options), DEFAULT_PORT if options.first_port is None else options.first_port)
     config = merge_broker_config_sources(
         options.properties,
         parse_key_value_pairs("--config", options.config),

@@ -10,6 +10,7 @@ from __future__ import annotations
 import socket
 from collections.abc import Mapping
 from contextlib import suppress
+from itertools import count
 from urllib.parse import urlsplit
 
 import psutil
@@ -90,7 +91,10 @@ def listener_configs(options: UpOptions, config: Mapping[str, str], port: int) -
     if options.advertised_host:
         raise ValueError("--containers NAME sets the advertised host: leave out --advertised-host")
     protocol = parse_security_protocol(options.security)
-    second = port + _PORT_DISTANCE if 0 < port <= _FIRST_PORT_MAX else 0
+    taken = options.listed_ports
+    # Lists such as 19092, 29092 and 39092 already use the usual distance.
+    distance = next(each for each in count(_PORT_DISTANCE) if not any(own + each in taken for own in taken))
+    second = port + distance if 0 < max(taken, default=port) <= _FIRST_PORT_MAX else 0
     local = f"{protocol}://{_LOOPBACK}:{port}"
     listeners = [local, f"{LISTENER}://{format_host_port(address_for_containers(options), second)}"]
     controllers = config.get("controller.listener.names", "").replace(",", " ").split()

@@ -39,7 +39,7 @@ from minikafka.core.base.addresses import LISTENER_CONFIGS, check_host
 from minikafka.core.base.config import BROKER_KEYS, ConfigError
 from minikafka.core.base.config_keys import ConfigWarning
 from minikafka.core.base.config_unused import configs_without_effect
-from minikafka.core.base.words import escape_control_characters
+from minikafka.core.base.words import escape_control_characters, format_count
 from minikafka.core.wire.codec import preload_message_schemas
 from minikafka.core.wire.versions import ApiKey
 from minikafka.http.server import HttpServer
@@ -183,6 +183,8 @@ def check_options(
         image, config = _load_settings(options, has_client=has_client)
         build = _build_cluster if options.containers is None else _build_cluster_for_containers
         cluster = build(options, config, image)
+        if options.listed_ports:
+            _assign_listed_ports(cluster, options.listed_ports)
         server = _build_http_server(cluster, options)
         specs += topics_from_environment(image, specs, len(cluster.brokers)) if image else []
         if specs or options.input:
@@ -262,8 +264,8 @@ def topics_from_environment(
 def listener_address(options: UpOptions, config: Mapping[str, str]) -> tuple[str | None, int | None]:
     """Return the host and the port of the first broker; None leaves them to `listeners`."""
     if "listeners" in config and not options.host:
-        return None, options.port
-    return options.host or HOST, PORT if options.port is None else options.port
+        return None, options.first_port
+    return options.host or HOST, PORT if options.first_port is None else options.first_port
 
 
 def _build_cluster_for_containers(
@@ -272,8 +274,10 @@ def _build_cluster_for_containers(
     from minikafka.cli.serving import container_clients
 
     port = container_clients.remove_configured_listeners(options, config) or PORT
-    listeners = container_clients.listener_configs(options, config, port if options.port is None else options.port)
-    others = replace(options, host=None, port=None, security=None)
+    port = port if options.first_port is None else options.first_port
+    listeners = container_clients.listener_configs(options, config, port)
+    brokers = options.brokers or default_broker_count(options, image)
+    others = replace(options, brokers=brokers, host=None, port=None, security=None)
     cluster = _build_cluster(others, {**config, **listeners}, image)
     container_clients.open_ports_to_containers(cluster)
     return cluster
@@ -325,6 +329,16 @@ def _build_cluster(options: UpOptions, config: Mapping[str, str], image: ImageSe
     return cluster
 
 
+def _assign_listed_ports(cluster: AsyncCluster, ports: Sequence[int]) -> None:
+    if len(ports) != len(cluster.brokers):
+        raise ValueError(
+            f"the project file lists {format_count(len(ports), 'port')}, but the cluster starts with "
+            f"{format_count(len(cluster.brokers), 'broker')}; list one port for each broker, or add --port {ports[0]}"
+        )
+    brokers = brokers_of(cluster)
+    brokers.listeners = brokers.listeners.with_ports(ports)
+
+
 def _warn_about_replaced_listeners(cluster: AsyncCluster, command: str) -> None:
     from minikafka.core.base.config_listeners import client_listeners
 
@@ -351,6 +365,8 @@ def default_broker_count(options: UpOptions, image: ImageSettings | None) -> int
         return stored
     if options.racks:
         return len(options.racks.split(","))
+    if options.listed_ports:
+        return len(options.listed_ports)
     if not image or not (image.config or (options.in_container and options.data)):
         return BROKERS
     from minikafka.cli.serving.without_docker import min_brokers_for_replication
@@ -551,6 +567,8 @@ def _describe_listen_error(error: OSError, options: UpOptions, listeners: str | 
         return f"cannot listen on {host}: {error.strerror or error}"
     last = port + brokers - 1
     ports = f"port {last}" if brokers == 1 else f"a port from {port} to {last}"
+    if len(options.listed_ports) > 1:
+        ports = f"one of the ports {', '.join(map(str, options.listed_ports))}"
     if options.containers is not None:
         ports += ", or one of the ports for containers,"
     return f"cannot listen on {host}: {ports} is in use; --port 0 picks free ports"

@@ -95,6 +95,8 @@ async def _start_in_memory(options: UpOptions) -> None:
     """Start and stop a cluster on free ports, which tries its hosts, keystores, users and topics."""
     has_registry = options.schema_registry or options.schema_registry_port is not None
     options = replace(options, data=None, import_from=(), schema_registry_port=0 if has_registry else None)
+    if options.listed_ports:
+        options = replace(options, port=0)  # the list has no ports for brokers that were added later
     cluster, server, _, config = up.check_options(options)
     brokers = brokers_of(cluster)
     brokers.listeners = brokers.listeners.on_free_ports()

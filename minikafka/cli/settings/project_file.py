@@ -127,8 +127,10 @@ def _describe_unknown_key(key: str, value: object) -> str:
 
 
 def _convert(key: str, name: str, value: object) -> object:
-    """Return the value as the command line would give it."""
+    """Return the value as the command line would give it, which has no list of ports."""
     kind = UP_OPTIONS[name].kind
+    if name == "port" and isinstance(value, list):
+        return _convert_ports(value)
     if kind is int:
         return _convert_number(key, name, value)
     if kind is str:
@@ -146,6 +148,19 @@ def _convert_number(key: str, name: str, value: object) -> int:
     if limit := UP_OPTIONS[name].describe_exceeded_limit(value):
         raise ValueError(f"{key} must be {limit}, not {value}")
     return value
+
+
+def _convert_ports(ports: list[Any]) -> tuple[int, ...]:
+    example = "port = [19092, 29092, 39092]"
+    if not ports or any(type(port) is not int for port in ports):
+        raise ValueError(f"port must list a whole number for each broker, without quotes; write {example}")
+    for index, port in enumerate(ports):
+        if port == 0:
+            raise ValueError("a list of ports cannot contain 0; for free ports, write port = 0")
+        _convert_number("port", "port", port)
+        if port in ports[:index]:
+            raise ValueError(f"port lists {port} twice; give each broker its own port")
+    return tuple(ports)
 
 
 def _convert_text(key: str, name: str, value: object) -> str | None:

@@ -39,7 +39,7 @@ class UpOptions(Struct, frozen=True):
     Args:
         brokers: None is 3, or as many as the variables of `from_env` describe.
         host: None is the one in `listeners`, or 127.0.0.1.
-        port: None is the one in `listeners`, or 9092.
+        port: None is the one in `listeners`, or 9092. Only a project file can list a port for each broker.
         http_port: a number or `off`; None is 8080, or a free port if 8080 is in use.
         version: the emulated release of Kafka; None is the newest one.
         import_from: log directories of Apache Kafka whose topics the cluster gets.
@@ -65,7 +65,7 @@ class UpOptions(Struct, frozen=True):
 
     brokers: int | None = None
     host: str | None = None
-    port: int | None = None
+    port: int | tuple[int, ...] | None = None
     http_port: str | None = None
     topics: tuple[str, ...] = ()
     config: tuple[str, ...] = ()
@@ -97,6 +97,16 @@ class UpOptions(Struct, frozen=True):
     log_level: str | None = None
     no_project_file: bool = False
     races: bool = False
+
+    @property
+    def listed_ports(self) -> tuple[int, ...]:
+        """The port of each broker; empty unless `port` is a list."""
+        return self.port if isinstance(self.port, tuple) else ()
+
+    @property
+    def first_port(self) -> int | None:
+        """The port that `port` gives to the first broker."""
+        return self.port[0] if isinstance(self.port, tuple) else self.port
 
 
 class BrokerArguments(Struct, frozen=True):
@@ -150,7 +160,7 @@ def _define_options(
     options_class: type[Struct], sections: Mapping[str, Mapping[str, Help]]
 ) -> dict[str, OptionDefinition]:
     """Return the definition of each field that has a help, by the field's name."""
-    kinds = {"bool": bool, "int": int, "str": str, "tuple[str, ...]": tuple}
+    kinds = {"bool": bool, "int": int, "int | tuple[int, ...]": int, "str": str, "tuple[str, ...]": tuple}
     annotations = options_class.__annotations__
     return {
         name: OptionDefinition(flags_for_field(name), kinds[annotations[name].removesuffix(" | None")], text, title)

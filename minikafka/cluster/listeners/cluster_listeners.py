@@ -6,7 +6,8 @@ The configs of a cluster often come from the server.properties of one broker. So
 
 from __future__ import annotations
 
-from itertools import count
+from collections.abc import Sequence
+from itertools import count, product
 
 from msgspec import Struct
 from msgspec.structs import replace
@@ -25,20 +26,44 @@ class ClusterListeners(Struct, frozen=True):
     Args:
         first: the listeners of the first broker; port 0 picks free ports.
         step: how much higher the ports of each further broker are.
+        offsets: replaces `step` with the distance of each broker's ports from those of the first
+            broker. A broker that is added later gets free ports.
     """
 
     first: tuple[ClientListener, ...]
     step: int = 1
     first_id: int = 1
+    offsets: tuple[int, ...] = ()
 
     def on_free_ports(self) -> ClusterListeners:
         """Return the same listeners without fixed ports."""
         first = tuple(replace(listener, port=0, advertised_port=0) for listener in self.first)
         return replace(self, first=first)
 
+    def with_ports(self, ports: Sequence[int]) -> ClusterListeners:
+        """Return the listeners with a port for each broker, of which the first broker already has its own.
+
+        All other fixed ports of a broker, such as an advertised one, move by the same distance.
+
+        Raises:
+            ValueError: one of those ports would be invalid.
+        """
+        offsets = tuple(port - ports[0] for port in ports)
+        fixed = (port for listener in self.first for port in (listener.port, listener.advertised_port) if port)
+        for port, offset in product(fixed, offsets):
+            if not 0 < port + offset <= _PORT_MAX:
+                raise ValueError(
+                    f"the broker at port {ports[0] + offset} would get the invalid port {port + offset} "
+                    f"in place of {port}; choose ports that are closer together"
+                )
+        return replace(self, offsets=offsets)
+
     def for_broker(self, broker: int) -> tuple[ClientListener, ...]:
         """Return the listeners of a broker."""
-        above = (broker - self.first_id) * self.step
+        index = broker - self.first_id
+        if self.offsets and not 0 <= index < len(self.offsets):
+            return self.on_free_ports().first
+        above = self.offsets[index] if self.offsets else index * self.step
         return tuple(
             replace(
                 listener,

@@ -11,6 +11,7 @@ from pathlib import Path
 import pytest
 
 from minikafka.cli.discovery.declared_addresses import read_declared_addresses
+from minikafka.cluster.listeners.lent_ports import lend_port
 from tests.house.tree import ROOT
 from tests.manual.blocks import blocks
 from tests.support.projects import Project, private_network, project_in
@@ -133,6 +134,24 @@ def test_foreground_cluster_starts_although_it_cannot_be_recorded(tmp_path: Path
     with shop.foreground() as process:
         process.terminate()
         assert "cannot record this cluster" in process.stderr.read()
+
+
+def test_brokers_listen_on_the_listed_ports_in_the_background_and_in_the_foreground(tmp_path: Path) -> None:
+    def declare(*ports: int) -> str:
+        (shop.folder / "minikafka.toml").write_text(f"[up]\nport = {list(ports)}\nhttp-port = 0\ndata = '.kafka'")
+        return "bootstrap.servers=" + ",".join(f"127.0.0.1:{port}" for port in ports)
+
+    low, middle, high = sorted(lend_port() for _ in range(3))
+    with project_in(tmp_path / "shop") as shop:
+        for ports in ((high, low), (high, middle)):  # the second start replaces the running cluster
+            line = declare(*ports)
+            assert line in shop.run("up -d")[0]
+        assert "already running" in shop.run("up -d")[1]
+        shop.run("down")
+        declare(middle, low)
+        with shop.foreground():
+            shop.run("topics list")
+            socket.create_connection(("127.0.0.1", low)).close()
 
 
 def test_recipe_for_other_languages_leaves_the_data_of_the_guide_alone(tmp_path: Path) -> None:
