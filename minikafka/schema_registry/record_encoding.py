@@ -46,7 +46,7 @@ Encoder: TypeAlias = Callable[[str | bytes], bytes]
 _BITS = {"int": 32, "long": 64}
 _NUMERIC_KINDS = (*_BITS, "float", "double")
 _NOT_FINITE = ("NaN", "Infinity", "-Infinity")
-_NUMERAL = re.compile(r"[+-]?(?:[0-9]++(?:[.,][0-9]*+)*+|\.[0-9]++)(?:[eE][+-]?[0-9]++)?")
+_NUMERAL = re.compile(r"[+-]?(?:[0-9]++(?>(?:[.,][0-9]*+)*)|\.[0-9]++)(?:[eE][+-]?[0-9]++)?")
 _READABLE = re.compile(r"[ -~]*+|(?=.*[0-9])[ -~£¥€\xa0]++|[0-9.,+-]{2,}+\s++")
 """Printable ASCII, an amount with a currency, or a number with the end of its line."""
 _DAY = re.compile(r"\d{4}(-?)(?:\d\d\1\d\d|W\d\d\1\d)")

@@ -20,7 +20,7 @@ from minikafka.schema_registry.schema_limits import LEVELS_MAX
 EXPONENT_MAX = 1_000
 """The limit of a number's exponent. Expanding 1e999999999 would take minutes."""
 
-_ALL_BUT_BRACKETS = re.compile(r'"(?:[^"\\]++|\\.)*+"?|[^"\[\]{}]++', re.DOTALL)
+_ALL_BUT_BRACKETS = re.compile(r'"(?>(?:[^"\\]++|\\.)*)"?|[^"\[\]{}]++', re.DOTALL)
 
 
 class SchemaMismatch(ValueError):
