@@ -40,7 +40,7 @@ def missing_pages(root: Path) -> list[str]:
     docs = root / "docs"
     index = (docs / "README.md").read_text("utf-8")
     linked = {target.partition("#")[0] for target in links(index)} | {"README.md"}
-    pages = [*docs.glob("*.md"), *docs.glob("reference/*.md"), *docs.glob("maintainers/*.md")]
+    pages = [page for page in docs.glob("**/*.md") if page.parent.name != "design"]  # the index links to that folder
     return sorted({page.relative_to(docs).as_posix() for page in pages} - linked)
 
 
@@ -66,8 +66,8 @@ def test_index_links_to_every_page() -> None:
 def test_page_missing_from_the_index_is_reported(tmp_path: Path) -> None:
     plant(tmp_path, "docs/README.md", "See [a](a.md#b).\n")
     plant(tmp_path, "docs/a.md", "")
-    plant(tmp_path, "docs/b.md", "")
-    assert missing_pages(tmp_path) == ["b.md"]
+    plant(tmp_path, "docs/guides/b.md", "")
+    assert missing_pages(tmp_path) == ["guides/b.md"]
 
 
 def test_make_targets_mentioned_in_the_documentation_exist() -> None:

@@ -32,7 +32,7 @@ def exporting_module(name: str) -> ModuleType | None:
 
 def names_in_manual(root: Path) -> set[str]:
     """Return the words in the code spans and code blocks of the user's pages."""
-    pages = [*root.glob("docs/*.md"), *root.glob("docs/reference/*.md")]
+    pages = [page for page in root.glob("docs/**/*.md") if not page.is_relative_to(root / "docs" / "maintainers")]
     code = [span for page in pages for span in re.findall(r"(?s)```.*?```|`[^`\n]+`", page.read_text("utf-8"))]
     return set(re.findall(r"\w+", " ".join(code)))
 
