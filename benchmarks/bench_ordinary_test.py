@@ -2,7 +2,7 @@
 
 The test starts a cluster with a topic, writes ten records, reads them in a group, commits, and
 closes its clients and the cluster. Most of its time is spent in timers, so each client runs with
-its defaults and with the settings that docs/reference-fixtures.md recommends.
+its defaults and with the settings that docs/reference/fixtures.md recommends.
 
     python -m benchmarks.bench_ordinary_test [--rounds 7] [--no-mock]
 """

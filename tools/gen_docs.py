@@ -35,7 +35,7 @@ APIS_HEAD = """\
 The requests of Kafka's protocol that minikafka serves.
 
 - "Listed" are the versions in an ApiVersions response of Kafka 4.4, the default release.
-- "Served" are the versions that any [release](../testing-your-application.md#an-older-kafka) can use. A request in another version closes the
+- "Served" are the versions that any [release](fixtures.md#an-older-kafka) can use. A request in another version closes the
   connection, as in Kafka.
 - "Flexible from" is the first version with compact types and tagged fields (KIP-482).
 - Each handler is named after its key and API, as in `minikafka/broker/apis/k02_list_offsets.py`.

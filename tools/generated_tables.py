@@ -25,7 +25,7 @@ _CODE_IN_HELP = re.compile(r"`[^`]+`|--[a-z-]+|\b[A-Z]+_[A-Z_]*\*?|\S+=\S*[\w}]|
 FAULTS_PAGE = """\
 # Reference: faults
 
-Made from `minikafka/faults.py` by `tools/gen_docs.py`; do not edit. [Faults](../faults.md) explains how to use these.
+Made from `minikafka/faults.py` by `tools/gen_docs.py`; do not edit. [Faults](../guides/faults.md) explains how to use these.
 
 Each method links to its full description. All routes use POST. Routes under `/v1/brokers` take their arguments in the query string, and the
 others take a JSON body. `minikafka COMMAND --help` lists the arguments of a command.
@@ -35,7 +35,7 @@ others take a JSON body. `minikafka COMMAND --help` lists the arguments of a com
 EVENTS_PAGE = """\
 # Reference: events
 
-Made from the event classes by `tools/gen_docs.py`; do not edit. [Events](../events.md) explains how to read the history.
+Made from the event classes by `tools/gen_docs.py`; do not edit. [Events](../guides/events.md) explains how to read the history.
 
 ## Kinds
 
@@ -50,14 +50,14 @@ first request. For the other kinds, the table shows how the history describes ea
 OPTIONS_PAGE = """\
 # Reference: options
 
-Made from `--help` by `tools/gen_docs.py`; do not edit. [Command line](../command-line.md) explains the commands.
+Made from `--help` by `tools/gen_docs.py`; do not edit. [Command line](command-line.md) explains the commands.
 """
 
 ROUTES_PAGE = """\
 # Reference: HTTP routes
 
-Made from the table of routes by `tools/gen_docs.py`; do not edit. [HTTP API](../http.md) explains how to use these.
-Further routes inject [faults](faults.md), and [wait or change the brokers](../other-languages.md#wait).
+Made from the table of routes by `tools/gen_docs.py`; do not edit. [HTTP API](http.md) explains how to use these.
+Further routes inject [faults](faults.md), and [wait or change the brokers](../guides/other-languages.md#wait).
 
 {routes}
 ## Metrics

@@ -17,20 +17,12 @@ _SECTION = re.compile(r"(?<=^## How close it is to Apache Kafka\n\n).*?(?=\n^## 
 _TEXT = """\
 We measured minikafka {version} beside Apache Kafka 4.4. <!-- tools/readme_figures.py writes this section -->
 
-- We sent the same {requests:,} generated requests to both, and compared [every field of the responses](docs/reference/coverage.md#requests-compared-with-apache-kafka).
-  Every reproducible difference is [documented](docs/divergence.md).
-- We played the same {histories} [histories of faults](benchmarks/README.md#do-we-predict-kafka) on both, with shortened timeouts and `defaults="kafka"`.
-  In {replay} of them, minikafka chose the same leaders and ISRs as Kafka, and lost, duplicated and reordered about as many records. For comparison, Kafka matched
-  its own earlier runs in {spread} histories, and a mock that never loses, repeats or reorders a record would match in {harmless}. In two histories,
-  Kafka occasionally loses or reorders a record, and minikafka [does not](docs/divergence.md#instant-replication).
-- Every [integration test of two client libraries](docs/reference/coverage.md#integration-tests-of-client-libraries) that passed on Kafka also passed on
-  minikafka: {librdkafka} from librdkafka and {kafka_python} from kafka-python.
-- Kafka's Java clients, Kafka Streams and Kafka Connect [run on minikafka](docs/reference/coverage.md#clients-and-tools), and Kafka's command-line
-  tools print the same output for both.
-- On {cores} cores, `minikafka up` [starts](benchmarks/README.md#start) {start:.0f} times as fast as three brokers of Kafka, and takes {memory:.0f} % of their memory when idle.
-  With `acks=all` and three replicas, it accepts records of 1 KiB at {large} of [the rate of librdkafka's mock](benchmarks/README.md#speed), which does not
-  replicate, and small batches at {small}. The ranges compare our slowest round with the mock's fastest, and the reverse,
-  so take the shares as rough guides. We quote no rate for records with keys, because it depends on how the client happens to split them into requests.
+- {requests:,} generated requests got [the same responses](docs/reference/coverage.md#requests-compared-with-apache-kafka), apart from the [documented differences](docs/divergence.md).
+- In {replay} of {histories} [fault histories](benchmarks/README.md#do-we-predict-kafka), both chose the same leaders, and lost, duplicated and reordered about as many records.
+- All {client_tests} [integration tests](docs/reference/coverage.md#integration-tests-of-client-libraries) of librdkafka and kafka-python that passed on Kafka passed here.
+  Kafka Streams, Connect and Kafka's tools [work, too](docs/reference/coverage.md#clients-and-tools).
+- On {cores} cores, three brokers [start](benchmarks/README.md#start) {start:.0f} times as fast as Kafka's, in {memory:.0f} % of their memory. They replicate records of 1 KiB at
+  {large:.0f} % of [the rate of librdkafka's mock](benchmarks/README.md#speed), and small batches at {small:.0f} %.
 """
 
 
@@ -60,36 +52,30 @@ def with_figures(readme: str, record: Mapping[str, Result]) -> str:
     def count(words: str, pattern: str) -> int:
         return int(re.findall(pattern, "\n".join(run_of(words)["figures"]))[-1])
 
-    agreeing = r"state and harm: (\d+)"
     text = _TEXT.format(
         version=package[0],
         requests=count("conformance.drawn", r"(\d+) requests"),
-        librdkafka=count("client_suites librdkafka", r"(\d+) tests"),
-        kafka_python=count("client_suites kafka-python", r"(\d+) tests"),
+        client_tests=sum(count(f"client_suites {suite}", r"(\d+) tests") for suite in ("librdkafka", "kafka-python")),
         histories=count("histories replay", r"of (\d+) agree"),
-        replay=count("histories replay", agreeing),
-        spread=count("histories spread", agreeing),
-        harmless=count("histories harmless", agreeing),
+        replay=count("histories replay", r"state and harm: (\d+)"),
         **_speed(run_of("bench_wire"), run_of("bench_start")),
     )
     return _SECTION.sub(lambda _: text, readme)
 
 
-def _speed(wire: Result, start: Result) -> dict[str, float | str]:
+def _speed(wire: Result, start: Result) -> dict[str, float]:
     def share_of_kafka(column: str) -> float:
         return _cell(start, _OURS, column)[0] / _cell(start, "Apache Kafka, 3 brokers", column)[0]
 
-    def share_of_mock(row: str) -> str:
-        ours, mock = (_cell(wire, row, column) for column in (_OURS, "librdkafka's mock"))
-        median, least, most = ours[0] / mock[0], min(ours) / max(mock), max(ours) / min(mock)
-        return f"{100 * median:.0f} % ({100 * least:.0f} to {100 * most:.0f} %)"
+    def share_of_mock(row: str) -> float:
+        return _cell(wire, row, _OURS)[0] / _cell(wire, row, "librdkafka's mock")[0]
 
     return {
         "cores": start["cores"],
         "start": 1 / share_of_kafka("process start to ready, ms"),
         "memory": 100 * share_of_kafka("resident when idle, MiB"),
-        "large": share_of_mock("produce 1 KiB, thousand/s"),
-        "small": share_of_mock("produce 100 B in batches of 10, thousand/s"),
+        "large": 100 * share_of_mock("produce 1 KiB, thousand/s"),
+        "small": 100 * share_of_mock("produce 100 B in batches of 10, thousand/s"),
     }
 
 

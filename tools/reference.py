@@ -280,7 +280,7 @@ SIMULATION_HEAD = """\
 
 Made from docstrings by `tools/gen_docs.py`; do not edit.
 
-Import these names with `from minikafka import sim`. [Simulation](../simulation.md) explains how they work together.
+Import these names with `from minikafka import sim`. [Simulation](../guides/simulation.md) explains how they work together.
 """
 
 
@@ -310,7 +310,7 @@ def simulation_reference() -> str:
         _member("TraceEvent", TraceEvent),
         "## Check an application\n",
         _member("check_application", sim.check_application),
-        "[`minikafka.run_check`](../reference-check.md) also checks programs, and returns a `Verdict`. Import it and `Finding` from `minikafka`.\n",
+        "[`minikafka.run_check`](check.md) also checks programs, and returns a `Verdict`. Import it and `Finding` from `minikafka`.\n",
         *map(_returned, (Verdict, Finding)),
         "## `Simulation`\n",
         described("Simulation", sim.Simulation),

@@ -3,7 +3,7 @@
     python -m tools.windows [ARGUMENTS OF PYTEST]
 
 The first run installs CPython from conda-forge into build/windows, and the wheels for Windows into
-a virtual environment there. docs/systems.md lists what Wine cannot show.
+a virtual environment there. docs/reference/systems.md lists what Wine cannot show.
 """
 
 from __future__ import annotations

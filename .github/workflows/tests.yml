@@ -46,7 +46,7 @@ jobs:
           python-version: "3.11"
       - run: make image ENGINE=docker
 
-  # The suite of `make windows`: docs/systems.md.
+  # The suite of `make windows`: docs/reference/systems.md.
   systems:
     strategy:
       fail-fast: false

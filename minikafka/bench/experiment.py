@@ -1,4 +1,4 @@
-"""An experiment: one row of a file's sweep, with the keys of docs/reference-experiments.md."""
+"""An experiment: one row of a file's sweep, with the keys of docs/reference/experiments.md."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 """The state of a cluster in the text format of Prometheus. Pure.
 
-`make docs` writes the table of metrics in docs/http.md from `METRICS`.
+`make docs` writes the table of metrics in docs/reference/routes.md from `METRICS`.
 """
 
 from __future__ import annotations

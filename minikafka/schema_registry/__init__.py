@@ -15,7 +15,7 @@ seconds. Handlers therefore run in a thread that pauses regularly for the loop. 
 limited by a count of steps instead of a timeout, so a verdict does not depend on the machine.
 
 Several instances do not elect a leader, and rule sets are stored but not executed.
-docs/schema-registry.md lists the other differences from Confluent's registry.
+docs/reference/schema-registry.md lists the other differences from Confluent's registry.
 
 Start with `registry_server.py`, which serves a request, and `routes.py`, which has the
 handlers. Then read `commands.py`, which decides on changes, and `schema_topic.py`.

@@ -268,7 +268,7 @@ def test_refused_write_names_its_error_once(page: Any, complaints: list[str]) ->
 
 def test_recipe_for_a_lagging_follower_loses_the_record(page: Any) -> None:
     options = re.search(
-        r"To make a follower lag, run `minikafka up (.+?)`", (ROOT / "docs/console.md").read_text("utf-8")
+        r"To make a follower lag, run `minikafka up (.+?)`", (ROOT / "docs/guides/console.md").read_text("utf-8")
     )
     page.set_default_timeout(PATIENCE_S * 1_000)
     with running(*options[1].split(), config=()) as up:

@@ -14,7 +14,7 @@ from tests.guide_judge.libraries import LIBRARIES
 from tests.house.tree import ROOT
 from tests.manual.blocks import blocks
 
-GUIDE = ROOT / "docs" / "testing-your-application.md"
+GUIDE = ROOT / "docs" / "guides" / "services.md"
 PYTEST = [sys.executable, "-m", "pytest", "--disable-plugin-autoload", "-pminikafka", "--tb=short", "--kafka-strict"]
 REPEATS = 20
 REPEATING = """

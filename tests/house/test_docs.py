@@ -12,7 +12,8 @@ from tests.house.tree import ROOT, Rule, modules, plant
 
 DESIGN_HEADINGS = ["Context", "Options", "Decision", "Cost"]
 DESIGN_LINES_MAX = 150
-README_LINES_MAX = 200
+README_WORDS_MAX = 850
+START_AND_GUIDES_WORDS_MAX = 15_000
 MARKER = re.compile(r"DIVERGENCE\(([\w-]+)\)")
 ENTRY = re.compile(r'^\| <a id="([\w-]+)"></a>`\1` \|', re.MULTILINE)
 """The first cell of a divergence's row, with its anchor and its name."""
@@ -116,7 +117,12 @@ def test_links_paths_and_names_in_documents_exist(rule: Rule) -> None:
 
 
 def test_readme_is_short() -> None:
-    assert len((ROOT / "README.md").read_text("utf-8").splitlines()) <= README_LINES_MAX
+    assert len((ROOT / "README.md").read_text("utf-8").split()) <= README_WORDS_MAX
+
+
+def test_start_and_guides_are_short() -> None:
+    pages = [*ROOT.glob("docs/start/*.md"), *ROOT.glob("docs/guides/*.md")]
+    assert 0 < sum(len(page.read_text("utf-8").split()) for page in pages) <= START_AND_GUIDES_WORDS_MAX
 
 
 def test_changelog_has_an_unreleased_section() -> None:

@@ -45,14 +45,12 @@ def test_readme_gets_the_recorded_figures_and_names_their_release_once(record):
     assert readme.count("1.2.0") == 1
     for figure in (
         "12,345 generated requests",
-        "In 18 of them",
-        "earlier runs in 17",
-        "would match in 4",
-        "90 from librdkafka and 50 from kafka-python",
+        "In 18 of 20",
+        "All 140",
         "40 times as fast",
         "7 % of their memory",
-        "1 KiB at 81 % (50 to 100 %)",
-        "small batches at 23 % (20 to 30 %)",
+        "1 KiB at 81 % of",
+        "small batches at 23 %.",
     ):
         assert figure in words
     assert "former figures" not in readme

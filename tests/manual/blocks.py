@@ -7,9 +7,9 @@ The commands of a ```` ```console terminal ```` block run on a terminal, and the
 
 `python` blocks run as scripts, or under pytest if they define tests. A paragraph before the block
 that says "Save this as `name.py`" names the file, so that later commands and services can use it; so does one
-before a `toml` block. `minikafka up`,
-`minikafka broker` and `make up` run until the end of the page, on free ports instead of the
-documented ones.
+before a `toml` block. `minikafka up` and
+`minikafka broker` run until the end of the page, and `make up` until it is ready, on free ports instead of the
+documented ones. `pip` does nothing; tests/release/test_installed.py runs it.
 
 The new side of a `diff` block runs like a `python` block; the old side only has to compile. So do
 blocks that use a library in `OPTIONAL` that is not installed.
@@ -93,11 +93,12 @@ minikafka() {
         *) await > /dev/null; command minikafka "$@";;
     esac
 }
+pip() { :; }
 curl() { command curl --fail-with-body "$@"; }
 make() {
     local installed=(-o .venv/.installed -o .venv/.installed-test -o .venv/.installed-dev)
     case "$*" in
-        up*) serve command make "${installed[@]}" "ARGS=--port $PORT --http-port $HTTP_PORT" "$@"; await;;
+        up*) serve command make "${installed[@]}" "ARGS=--port $PORT --http-port $HTTP_PORT" "$@"; await; finish;;
         test\ T=*) command make "${installed[@]}" "$@";;
         *) command make --dry-run "${installed[@]}" "$@";;
     esac

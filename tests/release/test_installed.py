@@ -29,7 +29,7 @@ pytestmark = [pytest.mark.nightly, pytest.mark.timeout(3600)]
 
 PAGES = [
     "README.md",
-    "docs/replication-from-python.md",
+    "docs/start/replication-from-python.md",
     "examples/README.md",
     "examples/shop/README.md",
     "examples/payments/README.md",
@@ -120,6 +120,9 @@ def test_documented_commands_work_after_a_fresh_install(
     variables = new_venv(tmp_path)
     if page.startswith("examples/"):
         shutil.copytree(repository / "examples", tmp_path / "examples")
+    elif page == "README.md":
+        (tmp_path / "examples").mkdir()
+        shutil.copy(repository / "examples" / "billing.py", tmp_path / "examples")
     folder = (tmp_path / page).parent
     folder.mkdir(exist_ok=True)
     for block in blocks((ROOT / page).read_text("utf-8")):

@@ -6,7 +6,7 @@ from pathlib import Path
 from tests.support.patience import PATIENCE_S
 from tests.support.screens import Terminal
 
-GUIDE = Path(__file__).parents[2] / "docs" / "daily-cluster.md"
+GUIDE = Path(__file__).parents[2] / "docs" / "guides" / "local-cluster.md"
 PATIENT = f"--timeout {PATIENCE_S}"
 RED, GREEN = "\x1b[31m", "\x1b[32m"
 

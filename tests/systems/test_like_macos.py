@@ -31,10 +31,11 @@ def python(*arguments: str) -> subprocess.CompletedProcess[str]:
 
 
 @pytest.mark.parametrize(
-    "page", ["daily-cluster.md", pytest.param("testing-your-application.md", marks=pytest.mark.nightly)]
+    "page",
+    ["local-cluster.md", *(pytest.param(page, marks=pytest.mark.nightly) for page in ("testing.md", "services.md"))],
 )
 def test_guide_runs_as_printed(page: str, tmp_path: Path) -> None:
-    assert broken_blocks(ROOT / "docs" / page, tmp_path) == []
+    assert broken_blocks(ROOT / "docs" / "guides" / page, tmp_path) == []
 
 
 @pytest.mark.parametrize(

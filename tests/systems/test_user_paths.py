@@ -67,7 +67,7 @@ def printed(process: subprocess.Popen[str], name: str) -> str:
     return line.strip().partition("=")[2]
 
 
-@pytest.mark.parametrize(("page", "word"), [("README.md", "kafka.crash("), ("docs/simulation.md", "@sim.test")])
+@pytest.mark.parametrize(("page", "word"), [("README.md", "kafka.crash("), ("docs/guides/simulation.md", "@sim.test")])
 def test_introductory_example_from_the_documentation_passes_under_pytest(page: str, word: str, tmp_path: Path) -> None:
     """As a file of another project, in which warnings and errors of threads fail the test."""
     (tmp_path / "test_first.py").write_text(example(page, word), "utf-8")
@@ -76,7 +76,7 @@ def test_introductory_example_from_the_documentation_passes_under_pytest(page: s
 
 def test_failing_simulation_seed_replays_identically(tmp_path: Path) -> None:
     """The second process has the same run."""
-    text = example("docs/simulation.md", "test_new_leader_within_5_seconds")
+    text = example("docs/guides/simulation.md", "test_new_leader_within_5_seconds")
     (tmp_path / "test_fails.py").write_text(text, "utf-8")
     command = [sys.executable, "-m", "pytest", *ALONE]
     done = subprocess.run(command, cwd=tmp_path, capture_output=True, check=False)

@@ -20,7 +20,7 @@ In short:
 - With three replicas, `acks=all` and `min.insync.replicas=2`, records survive any single fault. Only a power cut of all replicas destroys them. Unclean
   elections weaken this, and so does a cluster without ELR.
 - Without idempotence, a producer that retries duplicates and reorders records. Idempotence prevents both, with one exception: a restarted replica
-  [recognizes only a producer's last batch](../reliable-delivery.md#15-an-idempotent-producer-numbers-its-batches). Idempotence does not prevent a loss.
+  [recognizes only a producer's last batch](../background/reliable-delivery.md#15-an-idempotent-producer-numbers-its-batches). Idempotence does not prevent a loss.
 - An unclean election makes a topic available again, but loses records.
 - If a consumer commits before it processes and is killed, records are lost. If it commits afterwards, they are repeated. A transaction avoids both.
 

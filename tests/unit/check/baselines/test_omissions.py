@@ -134,5 +134,5 @@ def test_baseline_is_truncated_at_the_first_record_whose_results_differ_in_fault
 
 
 def test_docs_list_every_reason_for_excluding_a_result_field_from_comparison():
-    text = (ROOT / "docs" / "reference-check.md").read_text("utf-8")
+    text = (ROOT / "docs" / "reference" / "check.md").read_text("utf-8")
     assert [rule for rule in REASONS if f"`{rule}`" not in text] == []
