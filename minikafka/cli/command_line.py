@@ -10,6 +10,7 @@ import typer
 from msgspec.structs import replace
 
 from minikafka import __version__
+from minikafka.cli.arguments.help_layout import Overview
 from minikafka.cli.arguments.typer_commands import CONTEXT_SETTINGS, CheckCommand, with_shared_options
 from minikafka.cli.control.fault_commands import HTTP_SECONDS, build_fault_command
 from minikafka.cli.data.groups_options import groups_app
@@ -20,8 +21,8 @@ from minikafka.cli.settings.cluster_flags import broker_options, cluster_options
 from minikafka.cli.settings.up_options import BrokerArguments, UpOptions
 from minikafka.cli.start import start_cluster
 from minikafka.cli.terminal.failures import UsageFailed
-from minikafka.cluster.exposed_methods import CLUSTER_CALLS, WAIT_CALLS, cli_command_for_method
-from minikafka.faults import cluster_faults
+from minikafka.cluster.exposed_methods import CLUSTER_CALLS, WAIT_CALLS, MethodCall, cli_command_for_method
+from minikafka.faults import BrokerFault, Fault, LeaderFault, LinkFault, RegistryFault, cluster_faults
 
 app = typer.Typer(
     name="minikafka", no_args_is_help=False, pretty_exceptions_enable=False, context_settings=CONTEXT_SETTINGS
@@ -172,16 +173,38 @@ Mutate = Annotated[
         "it. docs/maintainers/mutations.md shows how to list the names.",
     ),
 ]
+_DAILY = "Commands for daily work"
+_TESTS = "Test an application or a setting"
+_FAULTS = "Inject and repair faults in a running cluster"
 COMMANDS_BY_JOB = {
-    "Commands for daily work": (
+    _DAILY: (
         "up", "down", "ps", "logs", "run", "status", "top", "wait",
         "topics", "groups", "produce", "consume", "lost",
     ),
-    "Test an application or a setting": ("check", "matrix", "bench"),
+    _TESTS: ("check", "matrix", "bench"),
     "Work with a single broker and its files": ("broker", "recover"),
-    "Inject and repair faults in a running cluster": ("faults", "start", *_FAULT_COMMANDS),
+    _FAULTS: ("faults", "start", *_FAULT_COMMANDS),
     "Test minikafka itself": ("trial", "trials"),
 }  # fmt: skip
+
+
+def _fault_commands_of(base: type[Fault]) -> list[str]:
+    return [name for name, kind in _FAULT_COMMANDS.items() if issubclass(kind, base)]
+
+
+OVERVIEW = Overview(
+    described=(_DAILY, _TESTS),
+    named={
+        _FAULTS: {
+            "Brokers": ["start", *_fault_commands_of(BrokerFault)],
+            "Network": _fault_commands_of(LinkFault),
+            "Requests": ["faults"],
+            "Leaders": _fault_commands_of(LeaderFault),
+            "Nodes": _fault_commands_of(MethodCall),
+            "Registry": _fault_commands_of(RegistryFault),
+        }
+    },
+)
 
 
 def _print_version(value: bool) -> None:

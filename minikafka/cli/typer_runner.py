@@ -12,6 +12,7 @@ from typing import Any
 import typer
 import typer.main
 
+from minikafka.cli.arguments.first_guesses import hints_for_broker_argument, hints_for_foreign_words
 from minikafka.cli.arguments.help_layout import use_help_layout
 from minikafka.cli.arguments.number_limits import limit_numbers
 from minikafka.cli.arguments.typer_commands import (
@@ -53,12 +54,23 @@ def run_command_line(arguments: list[str]) -> int:
     except _CommandLineError as error:
         context = getattr(error, "ctx", None)
         command = find_command_path(root, arguments) if context is None else context.command_path
-        problem = error.format_message().rstrip(".")
-        end = " See" if problem.endswith("?") else "; see"
-        raise UsageFailed(command, f"{problem}{end} {command} --help") from error
+        raise UsageFailed(command, _describe_usage_error(error, command, arguments)) from error
     if not arguments:
         return 2
     return code if isinstance(code, int) else 0
+
+
+def _describe_usage_error(error: Any, command: str, arguments: Sequence[str]) -> str:
+    """Return typer's message, with our spelling of what the user may have meant."""
+    if getattr(getattr(error, "param", None), "name", None) == "broker":
+        hints = hints_for_broker_argument(command)
+    else:
+        hints = hints_for_foreign_words(command, arguments)
+    if hints and getattr(error, "possibilities", None):
+        error.possibilities = None  # a similar option would contradict the hints
+    problem = error.format_message().rstrip(".")
+    advice = "; ".join([*hints, f"see {command} --help"])
+    return f"{problem} {advice[0].upper()}{advice[1:]}" if problem.endswith("?") else f"{problem}; {advice}"
 
 
 @functools.lru_cache
@@ -69,19 +81,21 @@ def build_commands(*words: str) -> Any:
     suggestions for a misspelled name need them all.
     """
     check_click_version()
+    overview = None
     if words and words[0] in _SEPARATE_GROUPS:
         module, name = _SEPARATE_GROUPS[words[0]]
         parent = typer.Typer(context_settings=CONTEXT_SETTINGS)
         parent.add_typer(getattr(import_module(module), name), name=words[0])
         root: Any = typer.main.get_group(_select_command(parent, words))
     else:
-        from minikafka.cli.command_line import COMMANDS_BY_JOB, app
+        from minikafka.cli.command_line import COMMANDS_BY_JOB, OVERVIEW, app
 
         selected = _select_command(app, words)
         root = typer.main.get_command(selected)
         if selected is app:
             arrange_commands_in_help_panels(root, COMMANDS_BY_JOB)
-    use_help_layout(root)
+            overview = OVERVIEW
+    use_help_layout(root, overview)
     limit_numbers(root, "minikafka")
     return root
 

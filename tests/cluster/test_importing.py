@@ -193,6 +193,15 @@ async def test_import_refuses_damaged_files_old_formats_and_wrong_paths(data: Pa
             AsyncCluster(import_from=source)
 
 
+async def test_import_of_a_whole_data_folder_names_the_folder_of_a_broker(tmp_path: Path) -> None:
+    async with AsyncCluster(1, data=tmp_path, topics=["orders"]) as cluster:
+        await cluster.produce("orders", b"tea")
+    with pytest.raises(ValueError, match="data folder of a whole cluster") as refusal:
+        AsyncCluster(import_from=tmp_path)
+    async with AsyncCluster(1, import_from=str(refusal.value).rpartition("such as ")[2]) as cluster:
+        assert [record.value for record in cluster.records("orders")] == [b"tea"]
+
+
 async def test_imported_tiered_log_starts_at_its_first_local_segment(data: Path) -> None:
     for old in (data / CLEAN / "trimmed-0").glob("0000000000000000000[04].*"):
         old.unlink()

@@ -10,8 +10,9 @@ import sys
 import textwrap
 from collections.abc import Iterator, Mapping, Sequence
 from functools import partial
-from typing import Any
+from typing import Any, NamedTuple
 
+from minikafka.cli.terminal.output import is_stdout_terminal
 from minikafka.cli.terminal.text import create_console, terminal_width
 
 _WIDTH_MIN = 50
@@ -21,14 +22,26 @@ _NAME_WIDTH_MAX = 22
 """A longer name gets a line of its own."""
 
 
-def use_help_layout(command: Any) -> None:
+class Overview(NamedTuple):
+    """How the help of the root command fits on one screen. Scripts read the full help from a pipe.
+
+    Attributes:
+        described: the titles of the panels that keep a summary for each command.
+        named: for further panels, rows of a label and the names of commands. A last line names all others.
+    """
+
+    described: Sequence[str]
+    named: Mapping[str, Mapping[str, Sequence[str]]]
+
+
+def use_help_layout(command: Any, overview: Overview | None = None) -> None:
     """Apply the layout to a command and its subcommands."""
-    command.format_help = partial(_format_help, command)
+    command.format_help = partial(_format_help, command, overview)
     for subcommand in getattr(command, "commands", {}).values():
         use_help_layout(subcommand)
 
 
-def _format_help(command: Any, context: Any, formatter: Any) -> None:
+def _format_help(command: Any, overview: Overview | None, context: Any, formatter: Any) -> None:
     width = min(max(terminal_width(sys.stdout), _WIDTH_MIN), _WIDTH_MAX) - 1
     parameters = [parameter for parameter in command.get_params(context) if not parameter.hidden]
     subcommands = getattr(command, "commands", {})
@@ -51,8 +64,23 @@ def _format_help(command: Any, context: Any, formatter: Any) -> None:
     for paragraph in _help_paragraphs(command):
         is_example = paragraph.startswith(" ")
         blocks.append(paragraph if is_example else "\n".join(_wrap(paragraph, width)))
-    blocks.append(_render_panels(sections, width))
-    formatter.write("\n\n".join(blocks))
+    if overview is not None and is_stdout_terminal():
+        formatter.write("\n".join([blocks[0], "", *blocks[1:], "", _render_overview(sections, overview, width)]))
+    else:
+        formatter.write("\n\n".join([*blocks, _render_panels(sections, width)]))
+
+
+def _render_overview(sections: Mapping[str, Sequence[tuple[str, str]]], overview: Overview, width: int) -> str:
+    panels = {title: sections[title] for title in overview.described}
+    for title, rows in overview.named.items():
+        panels[title] = [(label, ", ".join(names)) for label, names in rows.items()]
+    others = [name for title, rows in sections.items() if title not in (*panels, "Options") for name, _ in rows]
+    lines = [
+        f"Other commands: {', '.join(others)}",
+        f"Options: {', '.join(name for name, _ in sections['Options'])}",
+        "Run `minikafka COMMAND --help` for the details of a command.",
+    ]
+    return _render_panels(panels, width) + "\n".join(part for line in lines for part in _wrap(line, width))
 
 
 def _render_panels(sections: Mapping[str, Sequence[tuple[str, str]]], width: int) -> str:

@@ -6,7 +6,7 @@ The name of a container does not exist here, and nothing publishes a port under 
 from __future__ import annotations
 
 import re
-from collections.abc import AsyncIterator, Mapping
+from collections.abc import AsyncIterator, Mapping, Sequence
 from contextlib import AsyncExitStack, asynccontextmanager
 from functools import partial
 
@@ -19,7 +19,13 @@ from minikafka.cli.terminal.failures import CommandFailed
 from minikafka.cluster.cluster import AsyncCluster
 from minikafka.cluster.internals import brokers_of
 from minikafka.cluster.listeners.cluster_listeners import port_step_between_brokers
-from minikafka.core.base.addresses import EVERY_INTERFACE, LISTENER_CONFIGS, format_host_port, host_for_clients
+from minikafka.core.base.addresses import (
+    EVERY_INTERFACE,
+    LISTENER_CONFIGS,
+    ClientListener,
+    format_host_port,
+    host_for_clients,
+)
 from minikafka.core.base.config import ConfigError
 from minikafka.core.base.config_listeners import client_listeners
 
@@ -52,13 +58,29 @@ def rewrite_listeners_for_localhost(
     for listener in listeners:
         if listener.host not in EVERY_INTERFACE and not is_this_machine(listener.host):
             _replace_host_with_loopback(config, "listeners", listener.host)
-    shown = [listener.advertised_host for listener in listeners if listener.is_advertised]
-    if shown and not options.advertised_host and not any(host is None or is_this_machine(host) for host in shown):
-        problem = f"the advertised host {shown[0]} is not this machine"
+    advertised = [listener for listener in listeners if listener.is_advertised]
+    if advertised and not options.advertised_host:
+        _point_clients_to_this_machine(config, advertised, options, has_client=has_client)
+
+
+def _point_clients_to_this_machine(
+    config: dict[str, str], advertised: Sequence[ClientListener], options: UpOptions, *, has_client: bool
+) -> None:
+    """Say which address works here, if the first one does not. For a client, advertise one if none works."""
+    shown = [listener.advertised_host for listener in advertised]
+    local = next(filter(_is_advertised_for_this_machine, advertised), None)
+    problem = f"the advertised host {shown[0]} is not this machine"
+    if local is not None and local is not advertised[0] and not has_client:
+        show_warnings(options.command, [f"{problem}: for clients on this machine, use bootstrap.servers.{local.name}"])
+    elif local is None:
         fix = ": for clients on this machine, add --advertised-host localhost"
         show_warnings(options.command, [problem + (f", so clients get {_LOOPBACK}" if has_client else fix)])
         for host in shown if has_client else ():
             _replace_host_with_loopback(config, "advertised.listeners", str(host))
+
+
+def _is_advertised_for_this_machine(listener: ClientListener) -> bool:
+    return listener.advertised_host is None or is_this_machine(listener.advertised_host)
 
 
 def _has_listeners_of_container(config: Mapping[str, str], options: UpOptions) -> bool:

@@ -58,6 +58,11 @@ def find_partitions(sources: Iterable[Path]) -> list[PartitionDirectory]:
             for path, partition in partitions
             if partition is not None and partition.topic != CLUSTER_METADATA_TOPIC
         ]
+        if not in_source and (brokers := sorted(source.glob("broker-*/meta.properties"))):
+            raise ImportRefused(
+                f"cannot import {source}: it is the data folder of a whole cluster. Import the folder of "
+                f"each of its brokers, such as {brokers[0].parent}"
+            )
         if not in_source:
             message = (
                 f"cannot import {source}: it has no partitions of topics. Use a directory that "

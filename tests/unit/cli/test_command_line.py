@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+import sys
 
 import pytest
 
@@ -159,6 +160,19 @@ def test_no_command_prints_the_help(capsys: pytest.CaptureFixture[str]) -> None:
     assert main([]) == 2
     printed = capsys.readouterr().out
     assert all(command in printed for command in ("up", "topics", "produce", "consume"))
+
+
+def test_help_on_a_terminal_fits_48_lines_and_names_every_command(
+    monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+) -> None:
+    monkeypatch.setenv("COLUMNS", "80")
+    monkeypatch.setattr(sys.stdout, "isatty", lambda: True)
+    assert main(["--help"]) == 0
+    screen = capsys.readouterr().out
+    commands = {name for name, command in build_commands().commands.items() if not command.hidden}
+    assert len(screen.splitlines()) <= 48
+    assert max(map(len, screen.splitlines())) < 80
+    assert commands <= set(re.findall(r"[\w-]+", screen))
 
 
 def test_help_groups_commands_by_purpose(capsys: pytest.CaptureFixture[str]) -> None:

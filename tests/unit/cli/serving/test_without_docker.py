@@ -6,6 +6,7 @@ from typing import Any
 
 import pytest
 
+from minikafka.cli.serving import without_docker
 from minikafka.cli.serving.without_docker import rewrite_listeners_for_localhost
 from minikafka.cli.settings.up_options import UpOptions
 from minikafka.core.base.config_listeners import client_listeners
@@ -49,3 +50,16 @@ def test_advertised_port_is_ignored_if_not_numeric_or_if_listeners_port_or_secur
     config = dict(given)
     rewrite_listeners_for_localhost(config, UpOptions(**options), has_client=False)
     assert config == given
+
+
+@pytest.mark.parametrize(("names", "has_note"), [(("INTERNAL", "EXTERNAL"), True), (("EXTERNAL", "INTERNAL"), False)])
+def test_note_names_the_address_for_this_machine_unless_it_comes_first(
+    names: tuple[str, str], has_note: bool, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+) -> None:
+    monkeypatch.setattr(without_docker, "is_this_machine", lambda host: host != "kafka")  # no name is looked up
+    addresses = {"INTERNAL": "kafka:29092", "EXTERNAL": "localhost:9092"}
+    listeners = ",".join(f"{name}://{addresses[name]}" for name in names)
+    config = {"listeners": listeners, "advertised.listeners": listeners, "inter.broker.listener.name": "INTERNAL"}
+    config["listener.security.protocol.map"] = "INTERNAL:PLAINTEXT,EXTERNAL:PLAINTEXT"
+    rewrite_listeners_for_localhost(config, UpOptions(), has_client=False)
+    assert ("for clients on this machine, use bootstrap.servers.EXTERNAL" in capsys.readouterr().err) == has_note
