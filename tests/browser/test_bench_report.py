@@ -171,4 +171,4 @@ def test_table_of_a_sweep_with_ranges_and_lower_bounds_fits_1200_pixels(page: An
     page.set_viewport_size({"width": 1200, "height": 800})
     show(results_of(*rows))
     assert page.locator(".panel.wide").evaluate("(panel) => panel.scrollWidth <= panel.clientWidth")
-    assert page.locator(".steady").inner_text() == "The same in all rows: lost 0; stored twice 0; out of order 0."
+    assert page.locator(".steady").inner_text() == "The same in all rows: lost 0; duplicates 0; out of order 0."

@@ -1,4 +1,4 @@
-"""Names the rows of a sweep, and fits text into a drawing."""
+"""Names the rows and the columns of a sweep, and fits text into a drawing."""
 
 from __future__ import annotations
 
@@ -8,6 +8,23 @@ from unicodedata import east_asian_width
 from minikafka.bench.results import ExperimentRow
 
 _CHARACTER_WIDTH = 7.2
+_USUAL_TITLES = {
+    "stored twice": "duplicates",
+    "99 % (ms)": "p99 (ms)",
+    "99 % of writes within (ms)": "p99 write (ms)",
+    "partitions that stood still": "revoked partitions",
+    "most lag": "max lag",
+}
+
+
+def shown_title(title: str) -> str:
+    """Return the title of a figure for a terminal or a page. JSON and pipes keep the released titles.
+
+    >>> shown_title("billing: most lag"), shown_title("lost")
+    ('billing: max lag', 'lost')
+    """
+    group, separator, own = title.rpartition(": ")
+    return group + separator + _USUAL_TITLES.get(own, own)
 
 
 def varying_titles(settings: Sequence[Mapping[str, str]]) -> list[str]:

@@ -7,7 +7,7 @@ from functools import cache, partial
 
 from minikafka.bench.comparison import describe_comparisons
 from minikafka.bench.report import curves
-from minikafka.bench.report.labels import row_names, shared_settings_text, varying_titles
+from minikafka.bench.report.labels import row_names, shared_settings_text, shown_title, varying_titles
 from minikafka.bench.report.shown_rows import RANGES_TEXT, rows_to_show, shared_texts
 from minikafka.bench.report.timeline import STYLE, Timeline, format_length_of_pause
 from minikafka.bench.results import ExperimentResults, ExperimentRow, RowStory
@@ -122,7 +122,7 @@ def _render_results_table(rows: Sequence[ExperimentRow]) -> Iterator[Markup]:
     steady = [title for title in figures if len(rows) > 1 and len({row.figures.get(title) for row in rows}) == 1]
     figures = [title for title in figures if title not in steady]
     head = [html_element("th", "", title) for title in ("row", *settings, "records")]
-    head += [html_element("th", "number", title) for title in figures]
+    head += [html_element("th", "number", shown_title(title)) for title in figures]
     bodies = []
     for number, row in enumerate(rows, 1):
         cells = [html_element("td", "", html_element("a", "", str(number), href=f"#row-{number}"))]
@@ -141,7 +141,7 @@ def _render_results_table(rows: Sequence[ExperimentRow]) -> Iterator[Markup]:
     titles = html_element("thead", "", html_element("tr", "", *head))
     yield html_element("div", "panel wide", html_element("table", "results", titles, *bodies))
     if steady:
-        values = "; ".join(f"{title} {rows[0].figures[title]}" for title in steady)
+        values = "; ".join(f"{shown_title(title)} {rows[0].figures[title]}" for title in steady)
         yield html_element("p", "steady", f"The same in all rows: {values}.")
     yield from (html_element("p", "", f"Note for all rows: {note}") for note in shared_notes)
 

@@ -18,7 +18,7 @@ from minikafka.core.base.words import format_list
 
 _HARMS_OF_WRITES = {
     "lost": "lost",
-    "duplicated": "stored twice",
+    "duplicated": "duplicates",
     "reordered": "out of order",
     "failed": "failed",
     "unknown": "unknown",
@@ -34,7 +34,7 @@ _HARMS_OF_GROUPS = {
 """The titles of the further columns, by their figures."""
 _OUTCOMES = {
     "lost": "Records were lost",
-    "duplicated": "Records were stored twice",
+    "duplicated": "Records were duplicated",
     "reordered": "Records were stored out of order",
     "skipped": "Group {} skipped records",
     "repeated": "Group {} processed records again",

@@ -29,6 +29,9 @@ _RULES = {
     "reordered": "results keep their order",
     "stuck": "each record is processed in the end",
 }
+FIX_LABEL = "Fix"
+PIPED_FIX_LABEL = "Cure"
+"""Scripts may look for this label in the text of a verdict."""
 
 
 class TriedCure(Struct, frozen=True):
@@ -181,15 +184,18 @@ def summarize_findings(findings: Sequence[Finding], *, unit: str | None = "run")
 
 def format_finding(finding: Finding, replay_command: str) -> str:
     """Return the title and the story of a finding, followed by its `labelled_cause_and_fixes`."""
-    advice = (f"{label}: {text}" for label, text in labelled_cause_and_fixes(finding, replay_command))
+    labelled = labelled_cause_and_fixes(finding, replay_command, fix_label=PIPED_FIX_LABEL)
+    advice = (f"{label}: {text}" for label, text in labelled)
     return "\n".join([finding.title, *finding.story, *advice])
 
 
-def labelled_cause_and_fixes(finding: Finding, replay_command: str) -> Iterator[tuple[str, str]]:
+def labelled_cause_and_fixes(
+    finding: Finding, replay_command: str, *, fix_label: str = FIX_LABEL
+) -> Iterator[tuple[str, str]]:
     """Yield the cause, the cures and the command that repeats the run, each with its label."""
     yield "Why", finding.cause
     for number, cure in enumerate(finding.cures):
-        yield "  or" if number else "Cure", cure
+        yield "  or" if number else fix_label, cure
     if finding.tried is not None:
         runs = format_count(finding.tried.runs, "run")
         yield "Tried", f"with {finding.tried.settings}, it did not happen in {runs}"

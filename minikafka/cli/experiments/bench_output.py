@@ -6,7 +6,7 @@ import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 
 from minikafka.bench.comparison import describe_comparisons, describe_comparisons_briefly, summarize_figure
-from minikafka.bench.report.labels import varying_titles
+from minikafka.bench.report.labels import shown_title, varying_titles
 from minikafka.bench.report.short_form import Statement, build_short_form, further_columns, is_harm
 from minikafka.bench.report.shown_rows import RANGES_TEXT, rows_to_show, shared_texts
 from minikafka.bench.results import ExperimentResults, ExperimentRow, FigureRange
@@ -129,7 +129,8 @@ def _show_paragraph(lines: Iterable[str]) -> None:
 def _main_columns(results: ExperimentResults, text_columns: Sequence[str]) -> Iterator[_Column]:
     summaries = results.summaries
     for title in dict.fromkeys(title for summary in summaries for title in summary.figures):
-        yield title, [_cell(summary.figures[title]) if title in summary.figures else "-" for summary in summaries]
+        cells = [_cell(summary.figures[title]) if title in summary.figures else "-" for summary in summaries]
+        yield shown_title(title), cells
     for title in text_columns:
         yield title, [_group_digits(results.rows[summary.rows[0]].figures[title]) for summary in summaries]
     for path, title in further_columns(results).items():

@@ -16,6 +16,7 @@ from typing import Any
 from minikafka.check.check_impossible import CheckImpossible
 from minikafka.check.check_options import PAIR_OPTIONS, PROJECT_FILE, CheckOptions, read_options
 from minikafka.check.checking import CheckInterrupted, run_check_and_write_reports
+from minikafka.check.judging.findings import FIX_LABEL, PIPED_FIX_LABEL
 from minikafka.check.judging.verdict import Progress, Verdict
 from minikafka.cli.experiments.check_screen import fit_verdict_to_screen
 from minikafka.cli.experiments.engines import resolve_dask_scheduler
@@ -88,10 +89,12 @@ def _print_verdict(verdict: Verdict, *, as_json: bool, explain: bool) -> None:
     if verdict.findings or not verdict.interrupted:
         mark = Harm if verdict.findings else Health
         marked |= {line: mark(line) for line in (verdict.summary, verdict.conclusion)}
-    if is_stdout_terminal() and not explain:
-        lines = fit_verdict_to_screen(verdict, terminal_width(sys.stdout))
-    else:
+    if not is_stdout_terminal():
         lines = verdict.text(explain=explain).split("\n")
+    elif explain:
+        lines = verdict.text(explain=True).replace(f"\n{PIPED_FIX_LABEL}: ", f"\n{FIX_LABEL}: ").split("\n")
+    else:
+        lines = fit_verdict_to_screen(verdict, terminal_width(sys.stdout))
     for line in lines:
         show_verdict(marked.get(line, line))
 
