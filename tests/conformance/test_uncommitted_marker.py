@@ -14,7 +14,8 @@ from tests.histories.recording import prepare_java
 from tests.support.single_requests import Requests
 from tests.support.uncommitted_marker import CONFIG, offsets_around_restart
 
-pytestmark = pytest.mark.conformance
+# The relay cannot close its connections to killed nodes cleanly.
+pytestmark = [pytest.mark.conformance, pytest.mark.filterwarnings("ignore::ResourceWarning")]
 
 
 def test_restarted_leader_returns_its_high_watermark_as_the_last_stable_offset():
