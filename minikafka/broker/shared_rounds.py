@@ -39,11 +39,19 @@ class _Append(Protocol):
 
 
 class AwaitedCommit(Deferred[Any]):
-    """The response to a Produce request that waits only for the replication of `appends`."""
+    """The response to a Produce request that waits only for the replication of `appends`.
+
+    It follows the replication only once it has a listener. In a round, only the oldest response has
+    one, because the others cannot leave before it, and are usually committed by then.
+    """
 
     __slots__ = ("appends",)
 
     appends: Sequence[_Append]
+
+    def complete_if_committed(self) -> None:
+        """Set the response if the outcome of every append is known."""
+        raise NotImplementedError
 
 
 class InstantFollowers:

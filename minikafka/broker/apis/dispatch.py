@@ -175,12 +175,15 @@ class Dispatcher:
             result = following[2]
 
         def respond_in_order(_: object = None) -> None:
-            while handled and handled[0][2].done:
+            while handled:
+                oldest = handled[0][2]
+                if not oldest.done and isinstance(oldest, AwaitedCommit):
+                    oldest.complete_if_committed()
+                if not oldest.done:
+                    oldest.on_done(respond_in_order)
+                    return
                 self._respond_or_close(*handled.popleft())
-            if handled:
-                handled[0][2].on_done(respond_in_order)
-            else:
-                connection.unmute()
+            connection.unmute()
 
         connection.mute()
         respond_in_order()

@@ -23,7 +23,7 @@ Versions
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from typing import Any, TypeAlias
 
 from msgspec.structs import replace
@@ -39,7 +39,7 @@ from minikafka.broker.apis.registry import CloseConnection, api_handler
 from minikafka.broker.context import RequestContext
 from minikafka.broker.coordinators.transaction_verification import TransactionUnverified, UnverifiedTransaction
 from minikafka.broker.partition import Partition
-from minikafka.broker.purgatory import DelayedOperation, wait_for
+from minikafka.broker.purgatory import DelayedOperation, Purgatory, wait_for
 from minikafka.broker.shared_rounds import AwaitedCommit
 from minikafka.core.base.config import LogConfig
 from minikafka.core.base.deferred import Deferred, map_deferred
@@ -112,29 +112,57 @@ class _PendingAck:
         return True
 
 
-class _DelayedProduce(DelayedOperation):
-    """An acks=-1 request whose batches are appended and wait for the ISR."""
+class _AwaitedResponse(AwaitedCommit):
+    """The response to an acks=-1 request whose batches are appended and wait for the ISR."""
 
-    __slots__ = ("_awaited", "answer", "response")
+    __slots__ = ("_deadline_ms", "_purgatory", "_response")
 
-    def __init__(self, pending_acks: list[_PendingAck], response: ProduceResponse) -> None:
+    appends: list[_PendingAck]
+
+    def __init__(
+        self, appends: list[_PendingAck], response: ProduceResponse, purgatory: Purgatory, deadline_ms: int
+    ) -> None:
         super().__init__()
-        self._awaited = pending_acks
-        self.response = response
-        self.answer = AwaitedCommit()
-        self.answer.appends = pending_acks
+        self.appends = appends
+        self._response = response
+        self._purgatory = purgatory
+        self._deadline_ms = deadline_ms
+
+    def complete_if_committed(self) -> None:
+        self.appends = [append for append in self.appends if not append.is_complete()]
+        if not self.appends:
+            self.set_result(self._response)
+
+    def time_out(self) -> None:
+        """Respond with a timeout for the appends that are not committed."""
+        for append in self.appends:
+            append.result.error_code = ErrorCode.REQUEST_TIMED_OUT
+        self.set_result(self._response)
+
+    def on_done(self, listener: Callable[[Deferred[Any]], None]) -> None:
+        if not self.done:
+            self.complete_if_committed()
+        if not self.done:
+            conditions = [append.partition.high_watermark_moved for append in self.appends]
+            self._purgatory.watch(_DelayedProduce(self), conditions, self._deadline_ms)
+        super().on_done(listener)
+
+
+class _DelayedProduce(DelayedOperation):
+    """Waits in the purgatory for a response."""
+
+    __slots__ = ("answer",)
+
+    def __init__(self, answer: _AwaitedResponse) -> None:
+        super().__init__()
+        self.answer = answer
 
     def try_complete(self) -> bool:
-        self._awaited = [awaited for awaited in self._awaited if not awaited.is_complete()]
-        if self._awaited:
-            return False
-        self.answer.set_result(self.response)
-        return True
+        self.answer.complete_if_committed()
+        return self.answer.done
 
     def expire(self) -> None:
-        for awaited in self._awaited:
-            awaited.result.error_code = ErrorCode.REQUEST_TIMED_OUT
-        self.answer.set_result(self.response)
+        self.answer.time_out()
 
 
 def _authorize_and_produce(request: ProduceRequest, context: RequestContext) -> _Answer:
@@ -273,13 +301,8 @@ def _append_and_respond(
     incomplete = [item for item in awaited if not item.is_complete()]
     if not incomplete:
         return response
-    operation = _DelayedProduce(incomplete, response)
-    context.broker.purgatory.watch(
-        operation,
-        [item.partition.high_watermark_moved for item in awaited],
-        context.received_ms + max(0, request.timeout_ms),
-    )
-    return operation.answer
+    deadline_ms = context.received_ms + max(0, request.timeout_ms)
+    return _AwaitedResponse(incomplete, response, context.broker.purgatory, deadline_ms)
 
 
 def _append_partition_batch(
