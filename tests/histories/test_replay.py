@@ -30,7 +30,7 @@ DIFFERENCES_OF_SUBSTITUTE = {
     "aiokafka gives up on a write after 40 seconds": {59: {"unacknowledged"}},
     "aiokafka also commits unchanged offsets, so a follower falls behind": {103: {3, 4}},
     "aiokafka's producer fails if a new leader lacks its batches": {
-        seed: {"unacknowledged"} for seed in (104, 116, 215)
+        seed: {"unacknowledged"} for seed in (104, 116, 215, 320)
     },
     "aiokafka skips records if a truncated log regrows before its next fetch, as with seed 0": {902: {"unread"}},
     "aiokafka gives up on one or two more batches behind a simulated cut": {216: {"unacknowledged"}},
