@@ -42,7 +42,7 @@ SCRATCH_BYTES = 128 * 1024
 # A shared round of replication takes only the requests in the buffer, and has a fixed cost for each
 # partition. So the buffer grows to the first size if a round with at least that many requests has
 # filled it. A round blocks the event loop, so a larger one would delay other clients for longer.
-ROUND_BYTES = 256 * 1024
+ROUND_BYTES = 384 * 1024
 ROUND_REQUESTS_MIN = 16
 # The number of pending requests at which a connection stops reading.
 PENDING_MAX = 1_000
