@@ -80,8 +80,10 @@ class AnomalyCause(StrEnum):
     )
     DROPPED = (
         "the program committed the offset and kept running, but did not store a result for the record.",
-        f"commit only records whose results are stored: check {_OUTCOME}, write again after a timeout, "
-        "and read discarded records again",
+        (
+            f"commit only records whose results are stored: check {_OUTCOME}, write again after a timeout, "
+            "and read discarded records again"
+        ),
         "if the result only takes longer, add --late SECONDS",
     )
     CLIENT_COMMITTED = (
