@@ -155,7 +155,9 @@ def test_brokers_listen_on_the_listed_ports_in_the_background_and_in_the_foregro
 
 
 def test_recipe_for_other_languages_leaves_the_data_of_the_guide_alone(tmp_path: Path) -> None:
-    guide, recipes = ((ROOT / "docs/guides" / name).read_text("utf-8") for name in ("local-cluster.md", "other-languages.md"))
+    guide, recipes = (
+        (ROOT / "docs/guides" / name).read_text("utf-8") for name in ("local-cluster.md", "other-languages.md")
+    )
     options = re.search(r"Let the test start `minikafka up (.+?)`", recipes)[1]
 
     def run_a_test() -> None:
