@@ -135,7 +135,10 @@ class Member:
         records = batch_of(*[1_700_000_000_000] * len(values), value=b"".join(values)).view
         asked = [ProduceTopic(topic, None, [ProducePartition(index, records)])]
         timeout_ms = more.pop("timeout_ms", 30_000)
-        return self.handle_request(ApiKey.PRODUCE, 12, ProduceRequest(None, acks, timeout_ms, asked), **more)
+        response = self.handle_request(ApiKey.PRODUCE, 12, ProduceRequest(None, acks, timeout_ms, asked), **more)
+        # The dispatcher listens for every response, and only then does one follow the replication.
+        response.on_done(lambda _: None)
+        return response
 
     def _isr_wanted(self, partition: Partition) -> None:
         self.on_isr_wanted(partition)
