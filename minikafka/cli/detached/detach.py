@@ -163,7 +163,8 @@ def _previous_data_folder(state: ProjectState) -> str | None:
 
 def _start_detached_process(state: ProjectState, request: StartRequest) -> RecordedCluster | int:
     """Start the cluster's process; return the ready cluster, or the exit code of a failure."""
-    if not request.options.data and (folder := _previous_data_folder(state)):
+    starts_empty = not request.options.data and not request.options.import_from
+    if starts_empty and (folder := _previous_data_folder(state)):
         print_to_stderr(f"{COMMAND}: this cluster starts empty; the previous one had --data {folder}")
     state.record.unlink(missing_ok=True)
     state.stop_request.unlink(missing_ok=True)
