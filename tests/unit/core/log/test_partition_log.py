@@ -235,6 +235,15 @@ def test_log_stays_small_if_every_deletion_leaves_its_newest_records() -> None:
     assert max(sizes) < 1.1 * EARLY_ROLL_BYTES_MIN
 
 
+def test_deletion_does_not_expose_the_newest_records_to_compaction() -> None:
+    log = open_log(cleanup_policy=("compact", "delete"))
+    while log.size_bytes < EARLY_ROLL_BYTES_MIN:
+        append(log, 200)
+    log.advance_high_watermark(log.log_end_offset)
+    log.advance_log_start(log.log_end_offset - 2)
+    assert len(log.segments) == 1
+
+
 def test_records_above_the_high_watermark_cannot_be_deleted() -> None:
     log = open_log()
     append(log, 4)
