@@ -47,8 +47,10 @@ _BITS = {"int": 32, "long": 64}
 _NUMERIC_KINDS = (*_BITS, "float", "double")
 _NOT_FINITE = ("NaN", "Infinity", "-Infinity")
 _NUMERAL = re.compile(r"[+-]?(?:[0-9]++(?>(?:[.,][0-9]*+)*)|\.[0-9]++)(?:[eE][+-]?[0-9]++)?")
-_READABLE = re.compile(r"[ -~]*+|(?=.*[0-9])[ -~£¥€\xa0]++|[0-9.,+-]{2,}+\s++")
-"""Printable ASCII, an amount with a currency, or a number with the end of its line."""
+_AROUND_NUMERAL = " \t\r\n\xa0$£¥€%"
+_PLACEHOLDERS = frozenset(("", "n/a", "nan", "null", "none", "infinity", "-infinity"))
+_SHORT_NUMERAL_MAX = 2
+"""Up to this length, many decimals have bytes that look like a number."""
 _DAY = re.compile(r"\d{4}(-?)(?:\d\d\1\d\d|W\d\d\1\d)")
 """A day in ISO 8601. `date.fromisoformat` also accepts a whole week, and ignores the last two of ten digits."""
 _TIME_UNITS = {"millis": "milliseconds", "micros": "microseconds", "nanos": "nanoseconds"}
@@ -268,8 +270,7 @@ def _encode_avro_scalar(avro_type: AvroType, value: Any, place: _Place) -> bytes
 
 def _encode_avro_float(kind: str, value: Any, place: _Place) -> bytes:
     if Decimal(value).is_finite():
-        # Readers round an integer in a default too, and the user may be unable to change the schema.
-        value = convert_to_float(kind, Decimal(value) if place.source == "default" else value, place.name)
+        value = convert_to_float(kind, value, place.name)
     return pack("<f" if kind == "float" else "<d", float(value))
 
 
@@ -309,7 +310,7 @@ def _encode_avro_bytes(avro_type: AvroType, value: Any, place: _Place) -> bytes:
         if not _stands_for_bytes(value, place):
             fix = "give the field a value" if place.source == "default" else ""
             raise mismatch_error(place.name, "a number without quotes", value, fix)
-    elif logical_type == "duration" and avro_type.size == 12 and not _stands_for_bytes(value, place):
+    elif logical_type == "duration" and avro_type.size == 12 and _is_readable_duration(value, place):
         fix = "write the months, days and milliseconds as four little-endian bytes each, from \\u0000 to \\u00ff"
         raise mismatch_error(place.name, "the 12 bytes of a duration", value, fix)
     if isinstance(value, str) and (not is_fixed or len(value) == avro_type.size):
@@ -320,14 +321,23 @@ def _encode_avro_bytes(avro_type: AvroType, value: Any, place: _Place) -> bytes:
 
 
 def _stands_for_bytes(value: Any, place: _Place) -> bool:
-    """Return True if a value is the bytes of a decimal or a duration, and not a text for people to read.
+    """Return True if a value is the bytes of a decimal, and not a number for people to read.
 
-    The bytes of "12" are the decimal 125.94, and those of "N/A" are 51239.05. Neither meaning is
-    safe to assume, so such a text is refused. In Avro's own JSON, only a numeral is in doubt.
+    The bytes of "12" are the decimal 125.94, and neither meaning is safe to assume. Many decimals have
+    printable bytes in Avro's own JSON, so only texts that look like a number or a missing one are refused.
     """
-    if not isinstance(value, str) or _NUMERAL.fullmatch(value.strip(" ")):
+    if not isinstance(value, str):
         return False
-    return place.source != "input" or not _READABLE.fullmatch(value)
+    if place.source == "named branch" and len(value) <= _SHORT_NUMERAL_MAX:
+        return True
+    # A single digit beside a line break or a percent sign is more often a decimal of two bytes.
+    numeral = value.strip(_AROUND_NUMERAL) if len(value) > _SHORT_NUMERAL_MAX else value.strip(" $£€")
+    return not _NUMERAL.fullmatch(numeral) and value.lower() not in _PLACEHOLDERS
+
+
+def _is_readable_duration(value: Any, place: _Place) -> bool:
+    """Return True for a text such as "P1Y2M3DT4H5M", whose bytes would be millions of years."""
+    return place.source == "input" and isinstance(value, str) and value.isascii() and value.isprintable()
 
 
 def _encode_decimal(avro_type: AvroType, scale: int, number: Decimal, place: _Place) -> bytes:

@@ -98,15 +98,10 @@ def convert_to_float(kind: str, number: float | Decimal, path: str) -> float:
     """Return the nearest "float" or "double" for a finite number.
 
     Raises:
-        SchemaMismatch: the number would become infinite or zero. Or it would be rounded although it
-            is written as an integer, as ids and counts are.
+        SchemaMismatch: the number would become infinite.
     """
     nearest = nearest_float(kind, number)
-    if math.isinf(nearest) or (number and not nearest):
-        magnitudes = "1e-45 to 3.4e38" if kind == "float" else "5e-324 to 1.7e308"
-        raise mismatch_error(path, f"of type {kind}", number, f"write 0, or a number with a magnitude of {magnitudes}")
-    if isinstance(number, int) and nearest != number and not keeps_digits(kind, number):
-        raise mismatch_error(
-            path, f"of type {kind}", number, f"it would become {nearest:.17g}, so add .0 to allow that"
-        )
+    if math.isinf(nearest):
+        magnitude = "3.4e38" if kind == "float" else "1.7e308"
+        raise mismatch_error(path, f"of type {kind}", number, f"write a number with a magnitude of at most {magnitude}")
     return nearest

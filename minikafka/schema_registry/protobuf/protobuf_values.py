@@ -25,7 +25,7 @@ _TEXT_FORMS = {
         r"[\d-]+T[\d:]+(\.\d{0,9})?(Z|[+-]([01]?\d|2[0-3]):[0-5]?\d)",
         'a time with its zone, such as "2030-12-31T23:59:00.5Z" or "2030-12-31T23:59:00+01:00"',
     ),
-    "google.protobuf.Duration": (r"[+-]?\d+(\.\d{0,9}0*)?s", 'seconds with at most 9 decimal places, such as "1.5s"'),
+    "google.protobuf.Duration": (r"[+-]?\d+(\.\d*)?s", 'seconds without an exponent, such as "1.5s"'),
     "google.protobuf.FieldMask": (r"(?s).*", 'a text such as "user.name,photo"'),
 }
 """The pattern and the description of each message that is written as a text."""
