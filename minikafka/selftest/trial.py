@@ -25,6 +25,7 @@ from minikafka.core.base.errors import RETRIABLE, ErrorCode, KafkaError
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.log.damage.holes import Hole
 from minikafka.core.log.partition_log import PartitionLog
+from minikafka.core.metadata.leadership import all_partitions
 from minikafka.selftest.admin.admin_workload import AdminWorkload
 from minikafka.selftest.faults.group import GROUP_KINDS
 from minikafka.selftest.faults.quorum import QUORUM_KINDS, no_node_can_lead, restore_voters
@@ -389,6 +390,7 @@ class Trial:
     ) -> None:
         """Wait until the cluster, groups and transactions converge, then stop the clients."""
         await self._simulation.converged(self._patience_s)
+        await self._elect_leaders_of_stranded_partitions()
         await groups.wait_until_converged(self._patience_s)
         await transactions.wait_until_converged(self._patience_s)
         await transactions.stop()
@@ -396,6 +398,16 @@ class Trial:
         if self._shape.groups:
             groups.stop()
             await self._simulation.converged(self._patience_s)
+
+    async def _elect_leaders_of_stranded_partitions(self) -> None:
+        """Request an unclean election, as an operator must, wherever the ELR has only removed replicas."""
+        simulation = self._simulation
+        image = simulation.invariants.model.image
+        assert image is not None
+        for topic, index, state in all_partitions(image):
+            if not state.isr and state.elr and set(state.elr).isdisjoint(state.replicas):
+                await simulation.cluster.elect_leader(topic.name, index, unclean=True)
+                await simulation.converged(self._patience_s)
 
     async def _create_offsets_topic(self) -> None:
         """Create `__consumer_offsets` with small segments, before a broker creates it."""
