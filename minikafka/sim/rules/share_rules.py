@@ -149,6 +149,8 @@ def _record_lock_renewals(answer: ResponseEvent) -> None:
     """
     if not getattr(answer.request, "is_renew_ack", False):
         return
+    if answer.response.get("error_code", ErrorCode.NONE) != ErrorCode.NONE:
+        return  # a refused request renews nothing
     now_ms = answer.broker.clock.monotonic_ms()
     lock_ms = answer.response["acquisition_lock_timeout"]
     for key, offset, kind in share_acknowledgements(answer):

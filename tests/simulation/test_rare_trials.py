@@ -1,4 +1,4 @@
-"""A partition whose ELR has only a replica that a reassignment has removed."""
+"""Trials that reach a state which few seeds reach."""
 
 from __future__ import annotations
 
@@ -24,3 +24,8 @@ def test_trial_requests_an_unclean_election_if_only_a_removed_replica_is_eligibl
     monkeypatch.setattr(AsyncCluster, "elect_leader", record_election)
     assert run_trial(70013, seconds=30, profile="storm").violations == []
     assert elections[-1:] == [("orders", 2, {"unclean": True})], "find another seed that strands a partition"
+
+
+@pytest.mark.long
+def test_refused_renewal_of_a_share_lock_is_no_violation() -> None:
+    assert run_trial(70097, seconds=30, profile="groups").violations == []
