@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from contextlib import suppress
+from functools import partial
 
 from minikafka import KafkaError
 from minikafka.core.base.ids import TopicPartition
@@ -59,6 +60,8 @@ class Stage:
         await self.wait_for_live_brokers(self.brokers)
         await self._probe.create_topic("witness", list(map(_name, self.brokers)), {})
         await self.wait_in_sync("witness")
+        # A majority of the voters has sufficed so far. If the last one is still starting, a fault would be the second.
+        await eventually(partial(self._probe.voters_have_caught_up, _name(self.brokers[0])), "all voters have joined")
 
     @property
     def healthy(self):

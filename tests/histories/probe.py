@@ -100,10 +100,18 @@ class Probe:
 
     async def controller(self, broker: str) -> int:
         """Return the id of the quorum's leader."""
+        return (await self._describe_quorum(broker)).leader_id
+
+    async def voters_have_caught_up(self, broker: str) -> bool:
+        """Return True if each voter has all committed metadata."""
+        quorum = await self._describe_quorum(broker)
+        return all(0 < quorum.high_watermark <= voter.log_end_offset for voter in quorum.current_voters)
+
+    async def _describe_quorum(self, broker: str) -> Any:
         topic = {"topic_name": "__cluster_metadata", "partitions": [{"partition_index": 0}]}
         response = await self._ask(broker, ApiKey.DESCRIBE_QUORUM, {"topics": [topic]})
         raise_for_error_code(response.error_code)
-        return response.topics[0].partitions[0].leader_id
+        return response.topics[0].partitions[0]
 
     async def create_topic(self, name: str, layouts: list[str], config: dict[str, str]) -> None:
         """Create a topic with a partition for each list of replicas."""
