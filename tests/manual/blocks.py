@@ -22,20 +22,19 @@ If a block cannot run in the gate, its first line gives the reason: ```` ```sh n
 from __future__ import annotations
 
 import os
-import random
 import re
 import shlex
 import signal
-import socket
 import subprocess
 import sys
 from collections.abc import Iterator
-from contextlib import ExitStack, suppress
+from contextlib import suppress
 from dataclasses import dataclass, replace
 from importlib.util import find_spec
 from pathlib import Path
 
 from tests.house.tree import ROOT
+from tests.support.processes import consecutive_ports
 
 __all__ = ["Block", "blocks", "broken_blocks", "matches", "programs_of"]
 
@@ -165,7 +164,7 @@ def broken_blocks(page: Path, folder: Path) -> list[str]:
             (folder / path.name).symlink_to(path)
     (folder / ".venv").unlink(missing_ok=True)
     (folder / ".venv").symlink_to(sys.prefix)
-    ports = _consecutive_ports(len(PORTS))
+    ports = consecutive_ports(len(PORTS))
     moved = {str(port): str(ports[number]) for number, port in enumerate(PORTS)}
     shell = [block for block in found if block.language in ("console", "sh")]
     complaints += [
@@ -207,20 +206,6 @@ def _file(block: Block) -> str:
 def _replaced(text: str, ports: dict[str, str]) -> str:
     """Return a text with other ports."""
     return re.sub(rf"\b(?:{'|'.join(ports)})\b", lambda match: ports[match[0]], text)
-
-
-def _consecutive_ports(count: int) -> list[int]:
-    """Return ports in a row that nothing listens at, below those of outgoing connections."""
-    while True:
-        first = random.randrange(20_000, 32_000 - count)
-        ports = list(range(first, first + count))
-        try:
-            with ExitStack() as stack:
-                for port in ports:
-                    stack.enter_context(socket.create_server(("127.0.0.1", port)))
-            return ports
-        except OSError:
-            continue
 
 
 # --- python -------------------------------------------------------------------------------

@@ -13,7 +13,7 @@ from typing import Self
 
 from tests.house.tree import ROOT
 
-__all__ = ["BrokerProcess", "free_ports"]
+__all__ = ["BrokerProcess", "consecutive_ports", "free_ports"]
 
 HOST = "127.0.0.1"
 SLOW = "no controller found yet among the voters"
@@ -32,12 +32,23 @@ def free_ports(count: int) -> list[int]:
     return ports
 
 
+def consecutive_ports(count: int) -> list[int]:
+    """Return ports in a row that no other test gets while this process runs."""
+    row: list[int] = []
+    for port in PORTS:
+        row = [*row, *range(port, port + PORTS.step)] if _claim(port) else []
+        if len(row) >= count:
+            return row[:count]
+    raise AssertionError(f"no {count} ports of {PORTS} in a row are free")
+
+
 def _claim(port: int) -> bool:
-    """Reserve a free TCP port among all processes of tests, by a UDP socket with its number."""
+    """Reserve a free TCP port and the gap after it among all processes of tests, by a UDP socket with its number."""
     claim = socket.socket(type=socket.SOCK_DGRAM)
     try:
         claim.bind((HOST, port))
-        socket.create_server((HOST, port)).close()
+        for each in range(port, port + PORTS.step):
+            socket.create_server((HOST, each)).close()
     except OSError:
         claim.close()
         return False
