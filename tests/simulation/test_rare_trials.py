@@ -1,31 +1,44 @@
-"""Trials that reach a state which few seeds reach."""
+"""Trials that reach a state which few seeds reach. They run in a worker, whose string hashes are fixed."""
 
 from __future__ import annotations
 
-from typing import Any
+from unittest.mock import AsyncMock, patch
 
 import pytest
 
-from minikafka import AsyncCluster
-from minikafka.selftest.trial import run_trial
+from minikafka.selftest.trial import Trial, run_trial
+from minikafka.selftest.workloads.transaction_workload import TransactionWorkload
+from minikafka.sim.runner.job import Job
+from minikafka.sim.runner.seed_runner import run_seeds
+
+pytestmark = pytest.mark.long
 
 
-@pytest.mark.long
-def test_trial_requests_an_unclean_election_if_only_a_removed_replica_is_eligible(
-    monkeypatch: pytest.MonkeyPatch,
-) -> None:
-    elections = []
-    elect_leader = AsyncCluster.elect_leader
-
-    async def record_election(cluster: AsyncCluster, topic: str, partition: int, **options: Any) -> int:
-        elections.append((topic, partition, options))
-        return await elect_leader(cluster, topic, partition, **options)
-
-    monkeypatch.setattr(AsyncCluster, "elect_leader", record_election)
-    assert run_trial(70013, seconds=30, profile="storm").violations == []
-    assert elections[-1:] == [("orders", 2, {"unclean": True})], "find another seed that strands a partition"
+def verdict(seed, profile, target="minikafka.selftest.trial:run_trial"):
+    (report,) = run_seeds(Job(target, {"profile": profile, "seconds": 30}), [seed])
+    return report.verdict
 
 
-@pytest.mark.long
-def test_refused_renewal_of_a_share_lock_is_no_violation() -> None:
-    assert run_trial(70097, seconds=30, profile="groups").violations == []
+def run_without_elections(seed, trace_file=None, **options):
+    with patch.object(Trial, "_elect_leaders_of_stranded_partitions", AsyncMock()):
+        return run_trial(seed, trace_file, **options)
+
+
+def run_without_waiting_for_results(seed, trace_file=None, **options):
+    with patch.object(TransactionWorkload, "wait_until_converged", AsyncMock()):
+        return run_trial(seed, trace_file, **options)
+
+
+def test_trial_requests_an_unclean_election_if_only_a_removed_replica_is_eligible():
+    assert verdict(70013, "storm") == "ok"
+    assert verdict(70013, "storm", f"{__name__}:run_without_elections") == "violation:R21", "find another seed"
+
+
+def test_trial_waits_for_all_results_if_the_transaction_log_has_lost_only_an_uncommitted_tail():
+    assert verdict(70061, "kafka") == "ok"
+    impatient = verdict(70061, "kafka", f"{__name__}:run_without_waiting_for_results")
+    assert impatient == "violation:exactly-once", "find another seed"
+
+
+def test_refused_renewal_of_a_share_lock_is_no_violation():
+    assert verdict(70097, "groups") == "ok"

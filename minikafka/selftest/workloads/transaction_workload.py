@@ -146,9 +146,11 @@ class TransactionWorkload:
     def convergence_problem(self) -> str | None:
         """Return the first reason why the transactions have not converged, or None."""
         model = self.simulation.invariants.model
-        if model.transactions.may_have_lost:
+        if model.transactions.may_have_lost and self.may_have_lost_records:
             return None
-        undecided = model.transactions.first_unfinished_transaction()
+        # If only an uncommitted tail of the transaction log is lost, the model cannot tell which transactions are
+        # open. The logs still can, and `find_violation` still demands every result.
+        undecided = None if model.transactions.may_have_lost else model.transactions.first_unfinished_transaction()
         if undecided is not None:
             return undecided
         for topic_partition in self.output_partitions:
