@@ -86,6 +86,15 @@ def test_fault_is_listed_until_restore_ends_it(cluster: Cluster, cause: str) -> 
     assert_serves_clients(cluster)
 
 
+def test_restore_reports_one_heal_although_the_network_has_no_fault(cluster: Cluster) -> None:
+    snapshot = cluster.snapshot()
+    reported: list[object] = []
+    cluster.on_fault.append(reported.append)
+    cluster.restore(snapshot)
+    cluster.on_fault.remove(reported.append)
+    assert reported == [faults.Heal()]
+
+
 @pytest.mark.long
 def test_up_ends_all_faults_at_once(cluster: Cluster) -> None:
     inner, thread = async_cluster_and_thread_of(cluster)
