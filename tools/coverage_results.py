@@ -38,7 +38,7 @@ CLIENTS = {
     "[java-": "Java clients",
     "test_tools": "Kafka's tools",
 }
-"""What a part of a test's id says about the client that it runs; the first that fits counts."""
+"""What a part of a test's file name or name says about the client that it runs; the first that fits counts."""
 
 
 class CoverageResults:
@@ -51,7 +51,8 @@ class CoverageResults:
     def pytest_runtest_makereport(self, item: pytest.Item) -> Iterator[None]:
         """Note the outcome of the test itself, or why it could not run."""
         report = (yield).get_result()  # type: ignore[attr-defined]
-        client = next((CLIENTS[part] for part in CLIENTS if part in item.nodeid), None)
+        name = f"{item.path.name}::{item.name}"  # a folder such as `nodes` says nothing about the client
+        client = next((CLIENTS[part] for part in CLIENTS if part in name), None)
         if client is None or (report.when != "call" and report.passed):
             return
         about = description(item.nodeid)

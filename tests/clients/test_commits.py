@@ -9,7 +9,6 @@ import sys
 import time
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack
-from pathlib import Path
 from typing import Any
 
 import pytest
@@ -17,12 +16,13 @@ import pytest
 from minikafka import Cluster
 from minikafka.broker.coordinators.group_registry import OFFSETS_TOPIC
 from minikafka.core.base.ids import TopicPartition
+from tests.house.tree import ROOT
 from tests.support.group_members import Member, each_client, member
 from tests.support.patience import until
 
 PARTITIONS = 2
 RECORDS = 20
-APP = Path(__file__).parents[1] / "support" / "consumer_app.py"
+APP = ROOT / "tests" / "support" / "consumer_app.py"
 
 pytestmark = [
     pytest.mark.client,

@@ -12,7 +12,9 @@ from pathlib import Path
 
 import pytest
 
-PROJECT = Path(__file__).parent.parent / "support" / "changed_process.py"
+from tests.house.tree import ROOT
+
+PROJECT = ROOT / "tests" / "support" / "changed_process.py"
 UNIX = pytest.mark.skipif(sys.platform == "win32", reason="Windows has no fork and no uvloop")
 
 pytestmark = [pytest.mark.client, pytest.mark.slow]

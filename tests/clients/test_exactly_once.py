@@ -13,18 +13,18 @@ import time
 from collections import defaultdict
 from collections.abc import Iterator
 from contextlib import contextmanager
-from pathlib import Path
 
 import pytest
 
 from minikafka import Cluster
+from tests.house.tree import ROOT
 from tests.support.external import BOOTSTRAP_VARIABLE, external_bootstrap
 
 confluent = pytest.importorskip("confluent_kafka", reason="confluent-kafka is not installed")
 
 PARTITIONS = 4
 APPLICATIONS = 2
-APP = Path(__file__).parents[1] / "support" / "transform_app.py"
+APP = ROOT / "tests" / "support" / "transform_app.py"
 DOWN_S = 0.7
 STUCK_S = 15.0  # doubled each time: a busy machine starts applications slowly
 """librdkafka waits for ever for a group coordinator that went away at the wrong moment, whatever

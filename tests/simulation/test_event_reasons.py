@@ -3,7 +3,6 @@
 import asyncio
 import logging
 import re
-from pathlib import Path
 
 import pytest
 from aiokafka import AIOKafkaConsumer, AIOKafkaProducer
@@ -11,6 +10,7 @@ from aiokafka import AIOKafkaConsumer, AIOKafkaProducer
 from minikafka import KafkaError, sim
 from minikafka.broker.event_history import EventHistory
 from minikafka.core.base.event_reasons import REASONS
+from tests.house.tree import ROOT
 
 TOPICS = {"orders": 1}
 CONFIG = {"offsets.topic.num.partitions": 1, "transaction.state.log.num.partitions": 1}
@@ -204,7 +204,7 @@ def test_recording_and_logging_change_no_hash(monkeypatch, caplog):
 
 
 def test_manual_lists_every_reason():
-    rows = Path(__file__).parents[2].joinpath("docs", "reference", "events.md").read_text(encoding="utf-8").splitlines()
+    rows = ROOT.joinpath("docs", "reference", "events.md").read_text(encoding="utf-8").splitlines()
     for kind, words in REASONS.items():
         section = " ".join(row for row in rows if row.startswith("|") and f"`{kind}`" in row.split("|")[1])
         assert [word for word in words if f"`{word}`" not in section] == [], kind
