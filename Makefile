@@ -67,7 +67,7 @@ release-check: $(VENV)/.installed-dev $(VENV)/.installed-uv build/node/.installe
 
 previous-release: $(VENV)/.installed-test
 	$(PY) -m pytest -n 5 -m nightly -o faulthandler_timeout=0 $(or $(T),--ignore=tests/release/test_installed.py tests/release \
-		tests/cluster/discovery/test_cli_lookup_model.py tests/clients/shared_process/test_bystanders.py) $(ARGS)
+		tests/realtime/cli/discovery/test_lookup_model.py tests/realtime/cluster/runtime/test_bystanders.py) $(ARGS)
 
 nightly: $(VENV)/.installed-test
 	$(PY) -m pytest $(or $(T),-n 4) -m nightly -o faulthandler_timeout=0 $(ARGS)
@@ -85,17 +85,17 @@ kafka: $(VENV)/.installed-test
 	@exec $(PY) -m tests.conformance.kafka $(ARGS)
 
 clients: $(VENV)/.installed-test build/node/.installed
-	$(PY) -m pytest tests/clients -m client $(ARGS)
+	$(PY) -m pytest tests/realtime -m client $(ARGS)
 
 installed: $(VENV)/.installed-test $(VENV)/.installed-uv
-	$(PY) -m pytest tests/release/test_installed.py tests/clients/test_working_day.py \
+	$(PY) -m pytest tests/release/test_installed.py tests/realtime/cli/detached/test_working_day.py \
 		-m nightly -o faulthandler_timeout=0 $(ARGS)
 
 incidents: $(VENV)/.installed-test
 	$(PY) -m tools.incidents $(ARGS)
 
 coverage: $(VENV)/.installed-test build/node/.installed
-	$(PY) -m pytest -p tools.coverage_results $(or $(T),tests/clients $(wildcard tests/conformance/test_java*.py tests/conformance/test_tools*.py tests/conformance/test_client*.py)) \
+	$(PY) -m pytest -p tools.coverage_results $(or $(T),tests/realtime $(wildcard tests/conformance/test_java*.py tests/conformance/test_tools*.py tests/conformance/test_client*.py)) \
 		-m "client or conformance" -n 0 -o faulthandler_timeout=3600 $(ARGS)
 	$(PY) tools/gen_docs.py
 
@@ -110,7 +110,7 @@ image: $(VENV)/.installed-test
 	$(PY) -m pytest $(or $(T),tests/image) -m image $(ARGS)
 
 schemathesis: $(VENV)/.installed-schemathesis
-	$(PY) -m pytest $(or $(T),tests/cluster) -m schemathesis -o faulthandler_timeout=3600 $(ARGS)
+	$(PY) -m pytest $(or $(T),tests/realtime/http) -m schemathesis -o faulthandler_timeout=3600 $(ARGS)
 
 windows: $(VENV)/.installed-uv
 	$(PY) -m tools.windows -m "not nightly" $(or $(T),@tests/systems/suite.txt) $(ARGS)
@@ -169,7 +169,7 @@ $(VENV)/.installed-dev: $(VENV)/.created pyproject.toml
 	@$(PIP) --editable '.[dev]'
 	@touch $@ $(VENV)/.installed $(VENV)/.installed-test
 
-build/node/.installed: tests/clients/node/package.json
+build/node/.installed: tests/support/node/package.json
 	@mkdir -p build/node && cp $< build/node
 	@command -v npm > /dev/null || { echo "no npm: the tests with kafkajs are skipped" >&2; exit 0; }; \
 		cd build/node && npm install --silent --no-audit --no-fund

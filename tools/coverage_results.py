@@ -21,7 +21,7 @@ __all__ = ["CLIENTS", "CoverageResults", "description"]
 
 ROOT = Path(__file__).resolve().parent.parent
 FILE = ROOT / "docs" / "reference" / "coverage.json"
-NODE = ROOT / "tests" / "clients" / "node" / "package.json"
+NODE = ROOT / "tests" / "support" / "node" / "package.json"
 
 CLIENTS = {
     "aiokafka": "aiokafka",

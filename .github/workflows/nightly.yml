@@ -16,7 +16,7 @@ jobs:
       matrix:
         include:
           - { target: nightly, python: "3.11" }
-          - { target: nightly T=tests/clients/shared_process, python: "3.15" }  # debuggers and collections differ there
+          - { target: nightly T=tests/realtime/cluster/runtime, python: "3.15" }  # debuggers and collections differ there
           - { target: line-coverage, python: "3.13" }
     name: make ${{ matrix.target }}
     runs-on: ubuntu-latest

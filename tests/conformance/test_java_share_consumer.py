@@ -11,8 +11,8 @@ from typing import Any
 import pytest
 
 from minikafka import Cluster
-from tests.clients.test_share_groups import FAILOVER, LIMIT, QUICK, produce, shares
 from tests.conformance.kafka import fetch_jars, missing_tools
+from tests.realtime.broker.shares.test_share_groups import FAILOVER, LIMIT, QUICK, produce, shares
 from tests.support.patience import until
 
 pytestmark = [

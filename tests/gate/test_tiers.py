@@ -29,13 +29,13 @@ def passed(project, *options):
 
 def test_folder_and_marker_put_each_non_nightly_test_in_exactly_one_tier(project):
     """A test's own marker can move it to a later tier than that of its folder."""
-    for folder in ("unit", "cluster", "house", "release"):
+    for folder in ("unit", "realtime", "house", "release"):
         plant(project.path, f"tests/{folder}/test_in_{folder}.py", MIXED)
     expected = {
         "check": {"house plain", "house slow"},
         "quick": {"unit plain"},
-        "test": {"unit slow", "cluster plain", "cluster slow"},
-        "long": {"unit long", "cluster long", "house long"} | {"release plain", "release slow", "release long"},
+        "test": {"unit slow", "realtime plain", "realtime slow"},
+        "long": {"unit long", "realtime long", "house long"} | {"release plain", "release slow", "release long"},
     }
     assert {tier: passed(project, "--tier", tier) for tier in expected} == expected
     assert passed(project) == set().union(*expected.values())
@@ -53,7 +53,7 @@ def test_only_the_first_case_of_a_wide_test_stays_in_its_tier(project):
 def test_files_of_other_tiers_are_not_imported(project):
     """This keeps the collection of each tier short."""
     plant(project.path, "tests/unit/test_broken.py", "raise ImportError")
-    plant(project.path, "tests/cluster/test_good.py", "def test_good(): pass")
+    plant(project.path, "tests/realtime/test_good.py", "def test_good(): pass")
     project.runpytest_inprocess("tests", "--tier", "test").assert_outcomes(passed=1)
 
 
@@ -73,13 +73,13 @@ def test_tier_marker_applied_through_getattr_is_an_error_since_its_tier_would_mi
         ("def test_a(): subprocess.run([sys.executable, '-V'])", "starts a program"),
     ],
 )
-@pytest.mark.parametrize("folder", ["unit", "house", "cluster"])
+@pytest.mark.parametrize("folder", ["unit", "house", "realtime"])
 def test_fast_test_tiers_cannot_start_a_cluster_or_a_subprocess(project, folder, test, problem):
     """The same test passes in a folder of real-time tests."""
     plant(project.path, f"tests/{folder}/test_starts.py", f"import subprocess, sys\n{test}")
     result = project.runpytest_inprocess("tests")
     is_refused = f"this test {problem}" in result.stdout.str()
-    assert (is_refused, result.ret) == ((False, 0) if folder == "cluster" else (True, 1))
+    assert (is_refused, result.ret) == ((False, 0) if folder == "realtime" else (True, 1))
 
 
 def test_unmarked_test_in_the_checkout_root_can_start_a_cluster(project):

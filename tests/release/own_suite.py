@@ -16,31 +16,46 @@ __all__ = ["GATE", "NIGHTLY", "record_suite", "run_suite"]
 
 GATE = (
     "tests/unit/pytest_plugin/test_pytest_plugin.py",
-    "tests/cluster/test_sync_cluster.py",
-    "tests/cluster/test_ready_waits.py",
-    "tests/cluster/test_wrong_calls.py",
-    "tests/cluster/test_restoring.py",
+    "tests/realtime/cluster/test_sync_cluster.py",
+    "tests/realtime/cluster/waits/test_waits_and_timeouts.py",
+    "tests/realtime/cluster/test_wrong_calls.py",
+    "tests/realtime/cluster/snapshots/test_restoring.py",
     "examples/recipes/test_brokers_fail.py",
     "examples/recipes/test_snapshots.py",
     "examples/recipes/test_transactions.py",
 )
 NIGHTLY = (
     "examples/recipes",
-    "tests/clients/test_restored_cluster.py",
-    "tests/cluster/test_async_cluster.py",
-    "tests/cluster/test_compaction.py",
-    "tests/cluster/test_existing_cluster.py",
-    "tests/clients/test_clock.py",
-    "tests/clients/test_group_waits.py",
-    "tests/clients/test_running_application.py",
-    "tests/clients/test_schema_registry.py",
+    "tests/realtime/cluster/snapshots/test_clients_after_a_restore.py",
+    "tests/realtime/cluster/test_async_cluster.py",
+    "tests/realtime/broker/replicas/test_compaction.py",
+    "tests/realtime/pytest_plugin/test_existing_cluster.py",
+    "tests/realtime/cluster/timing/test_clock_with_consumers.py",
+    "tests/realtime/cluster/waits/test_group_waits.py",
+    "tests/realtime/pytest_plugin/test_running_application.py",
+    "tests/realtime/schema_registry/test_confluent_serializers.py",
 )
-_EARLIER_PATHS = {"tests/unit/pytest_plugin/test_pytest_plugin.py": "tests/unit/test_pytest_plugin.py"}
-"""Where the releases up to 0.5.0 have a file, by its current path."""
+_EARLIER_PATHS = {
+    "tests/realtime/broker/replicas/test_compaction.py": "tests/cluster/test_compaction.py",
+    "tests/realtime/cluster/snapshots/test_clients_after_a_restore.py": "tests/clients/test_restored_cluster.py",
+    "tests/realtime/cluster/snapshots/test_restoring.py": "tests/cluster/test_restoring.py",
+    "tests/realtime/cluster/test_async_cluster.py": "tests/cluster/test_async_cluster.py",
+    "tests/realtime/cluster/test_sync_cluster.py": "tests/cluster/test_sync_cluster.py",
+    "tests/realtime/cluster/test_wrong_calls.py": "tests/cluster/test_wrong_calls.py",
+    "tests/realtime/cluster/timing/test_clock_with_consumers.py": "tests/clients/test_clock.py",
+    "tests/realtime/cluster/waits/test_group_waits.py": "tests/clients/test_group_waits.py",
+    "tests/realtime/cluster/waits/test_waits_and_timeouts.py": "tests/cluster/test_ready_waits.py",
+    "tests/realtime/conftest.py": "tests/clients/conftest.py",
+    "tests/realtime/pytest_plugin/test_existing_cluster.py": "tests/cluster/test_existing_cluster.py",
+    "tests/realtime/pytest_plugin/test_running_application.py": "tests/clients/test_running_application.py",
+    "tests/realtime/schema_registry/test_confluent_serializers.py": "tests/clients/test_schema_registry.py",
+    "tests/unit/pytest_plugin/test_pytest_plugin.py": "tests/unit/test_pytest_plugin.py",
+}
+"""Where earlier releases have a file, by its current path."""
 _SETUP = (
     "pyproject.toml",
     "tests/conftest.py",
-    "tests/clients/conftest.py",
+    "tests/realtime/conftest.py",
     "tests/tiers.py",
     "tests/support/relay_app.py",
 )

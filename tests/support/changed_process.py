@@ -1,6 +1,6 @@
 """The tests of a project that changes its process as the variable ENVIRONMENT names.
 
-`tests/clients/test_environments.py` runs this file with pytest, in a new process each time.
+`tests/realtime/cluster/runtime/test_patched_processes.py` runs this file with pytest, in a new process each time.
 """
 
 # ruff: noqa: E402 - gevent and eventlet patch before the other imports

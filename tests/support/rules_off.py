@@ -35,7 +35,7 @@ BY_BUG = {
 }
 """Rules that are shown by a planted bug alone: they are part of a whole trial."""
 
-BY_TEST = {"D1": "tests/simulation/test_determinism.py", "D2": "tests/unit/sim/engine/test_plugs.py"}
+BY_TEST = {"D1": "tests/simulation/sim/test_determinism.py", "D2": "tests/unit/sim/engine/test_plugs.py"}
 """Rules that are shown by tests of the simulator; nothing registers them."""
 
 _CLAIM = re.compile(r"_reported_as_violations?_(.+)$")

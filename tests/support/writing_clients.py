@@ -141,7 +141,7 @@ class WritingClients:
             pytest.skip("kafkajs is not installed: make clients installs it")
         if not (self._folder / "node_modules").exists():
             (self._folder / "node_modules").symlink_to(modules)
-            shutil.copy(ROOT / "tests" / "clients" / "node" / "writes.mjs", self._folder)
+            shutil.copy(ROOT / "tests" / "support" / "node" / "writes.mjs", self._folder)
         return self._ask("kafkajs", ["node", "writes.mjs", self._topic], json.dumps(settings))
 
     def _ask(self, client: str, command: list[str], settings: str) -> str:

@@ -1,0 +1,128 @@
+"""`minikafka produce` and `consume` with schemas, beside Confluent's serializers."""
+
+import json
+
+import pytest
+
+from minikafka import Cluster
+from tests.realtime.cli.data.test_topics_produce_and_consume import cli, stdin  # noqa: F401
+from tests.realtime.schema_registry.test_confluent_serializers import avro, context, json_schema, protobuf, registry
+
+# ruff: noqa: F811
+pytestmark = pytest.mark.client
+
+AVRO = '{"type": "record", "name": "Note", "fields": [{"name": "name", "type": "string"}]}'
+ALL = ("--from-beginning", "--exit-at-end", "--decode")
+EVIL = '<script>"\x1b]0;title\x07\x9b2J\u202e'
+
+
+@pytest.fixture(scope="module")
+def cluster():
+    """One broker with a registry."""
+    with Cluster(1, schema_registry=True) as kafka:
+        yield kafka
+
+
+@pytest.fixture(autouse=True)
+def client(cluster, monkeypatch, tmp_path):
+    """Name the registry in the environment, and return a client of it."""
+    monkeypatch.setenv("MINIKAFKA_SCHEMA_REGISTRY", cluster.schema_registry_url)
+    monkeypatch.chdir(tmp_path)
+    (tmp_path / "note.avsc").write_text(AVRO, encoding="utf-8-sig")
+    with registry.SchemaRegistryClient({"url": cluster.schema_registry_url}) as found:
+        yield found
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("kind", ["avro", "protobuf", "json"])
+def test_produce_and_consume_interoperate_with_confluent_serializers(kind, cluster, client, cli, stdin):
+    from google.protobuf.api_pb2 import Method
+
+    value, name, plain = {"name": "é"}, f"{kind}-value", '{"type": "object"}'
+    if kind == "avro":
+        write, read = avro.AvroSerializer(client, AVRO), avro.AvroDeserializer(client)
+    elif kind == "json":
+        write, read = (json_schema.JSONSerializer(plain, client), json_schema.JSONDeserializer(plain))
+    else:
+        value, name = Method(name="é"), f"{name}:Method"
+        write, read = (protobuf.ProtobufSerializer(Method, client), protobuf.ProtobufDeserializer(Method))
+    cluster.create_topic(kind)
+    cluster.produce(kind, write(value, context(kind)))
+    code, line, errors = cli("consume", kind, *ALL)
+    assert (code, line, errors) == (0, '{"name":"é"}\n', "")
+    stdin(line.encode())
+    assert cli("produce", kind, "--schema", name) == (0, "", "")
+    assert read(cluster.records(kind)[1].value, context(kind)) == value
+
+
+@pytest.mark.long
+def test_schema_file_is_registered_for_keys_and_values(cluster, client, cli, stdin):
+    """The input has a byte-order mark, CRLF, an empty line and a tombstone."""
+    stdin(b'\xef\xbb\xbf{"name": "k"}|{"name": "v"}\r\n\r\n{"name": "k"}|null\r\n')
+    schemas = ("--schema", "note.avsc", "--key-schema", "note.avsc", "--key-separator", "|")
+    assert cli("produce", "files", *schemas)[0] == 0
+    number = client.get_latest_version("files-key").schema_id
+    first, second = map(json.loads, cli("consume", "files", *ALL, "-f", "json")[1].splitlines())
+    assert (first["key"], first["value"]) == ({"name": "k"}, {"name": "v"})
+    assert (first["value_schema"], second["value"]) == (number, None)
+    for options in (("--schema", str(number)), ("--schema-registry", cluster.schema_registry_url)):
+        stdin(b'{"name": "more"}')
+        assert cli("produce", "files", *options)[0] == 0
+    assert cli("consume", "files", *ALL)[1].count('{"name":"more"}') == 2
+
+
+def test_produce_stops_at_the_first_line_that_violates_the_schema(cluster, cli, stdin):
+    """The error has no control character of the line."""
+    stdin(b'{"name": "a"}\n' + json.dumps({EVIL: 1}).encode() + b'\n{"name": "c"}\n')
+    code, _, errors = cli("produce", "wrong", "--schema", "note.avsc")
+    assert (code, "line 2: the value does not fit" in errors) == (1, True)
+    assert errors.removesuffix("\n").isprintable()
+    assert len(cluster.records("wrong")) == 1
+
+
+@pytest.mark.wide
+@pytest.mark.parametrize(
+    ("options", "message"),
+    [
+        (("--schema", "nothing"), "--schema: the registry has no subject or id 'nothing'"),
+        (("--schema", "99999999999"), "no subject or id"),
+        (("--schema", "missing.avsc"), "cannot read missing.avsc"),
+        (("--schema", "note.avsc:Note"), "only Protobuf has messages"),
+        (("--key-schema", "note.avsc"), "needs --key-separator"),
+    ],
+)
+def test_invalid_schema_option_gives_a_one_line_error(options, message, cli):
+    code, _, errors = cli("produce", "options", *options)
+    assert (code, message in errors, errors.count("\n")) == (2, True, 1)
+
+
+def test_registry_failure_is_reported_without_the_password(cluster, cli, stdin):
+    stdin(b'{"name": "a"}')
+    cluster.set_schema_registry_users({"app": "s3cret"})
+    url = cluster.schema_registry_url.replace("//", "//app:s3cret@")
+    try:
+        assert cli("produce", "users", "--schema", "note.avsc", "--schema-registry", url)[0] == 0
+        assert "Unauthorized" in cli("consume", "users", *ALL)[2]
+        cluster.stop_schema_registry()
+        code, _, errors = cli("consume", "users", *ALL, "--schema-registry", url)
+        assert (code, "no schema registry answers" in errors) == (1, True)
+        assert "s3cret" not in errors
+    finally:
+        cluster.start_schema_registry()
+        cluster.set_schema_registry_users(None)
+
+
+@pytest.mark.wide
+@pytest.mark.parametrize("form", ["value", "key", "full", "json"])
+def test_consume_prints_no_control_characters_from_records_to_a_terminal(form, cluster, client, cli, monkeypatch):
+    """Data with an unknown schema stays as it is, with one note."""
+    monkeypatch.setattr("minikafka.cli.data.consume_command.is_stdout_terminal", lambda: True)
+    topic = f"terminal-{form}"
+    cluster.create_topic(topic)
+    value = avro.AvroSerializer(client, AVRO)({"name": EVIL}, context(topic))
+    unknown = b"\0\0\0\3\xe7" + EVIL.encode()
+    cluster.produce(topic, [value, unknown, unknown], key=EVIL, headers={EVIL: EVIL})
+    _, lines, errors = cli("consume", topic, *ALL, "-f", form)
+    assert [each.replace("\t", "").isprintable() for each in lines.splitlines()] == [True] * 3
+    assert "<script>" in lines.splitlines()[0]
+    assert errors.count("the registry has no schema 999") == 1
