@@ -1,4 +1,4 @@
-"""The folders of the unit tests are those of the package."""
+"""The folders of the unit tests, the simulated tests and the real-time tests are those of the package."""
 
 from __future__ import annotations
 
@@ -26,8 +26,23 @@ def stray_unit_tests(root: Path) -> list[str]:
     return complaints
 
 
+def stray_scenario_tests(root: Path) -> list[str]:
+    """Return the simulated and real-time tests that are not in a folder of the package, or of the examples.
+
+    Such a test runs many modules, so its file is named after a behaviour.
+    """
+    complaints = []
+    for tier in ("realtime", "simulation"):
+        for path in modules(root, f"tests/{tier}"):
+            folder = path.parent.relative_to(root / "tests" / tier)
+            has_subject = folder == Path("examples") or (folder.name and any((root / "minikafka" / folder).glob("*.py")))
+            if path.name.startswith("test_") and not has_subject:
+                complaints.append(f"{path.relative_to(root)}: move it to the folder of the code that it tests")
+    return complaints
+
+
 def untested_modules(root: Path) -> list[str]:
-    """Return the folders of the package without a unit, cluster or client test."""
+    """Return the folders of the package without a test."""
     tested = {name for path in modules(root, "tests") for name in path.relative_to(root).parts}
     folders = {path.parent for path in modules(root, "minikafka")} - {root / "minikafka"}
     return sorted(f"{folder.name}/: no tests" for folder in folders if folder.name not in tested)
@@ -36,6 +51,18 @@ def untested_modules(root: Path) -> list[str]:
 def test_unit_tests_mirror_the_package() -> None:
     """Each unit test file is named after the module it tests, in a folder of the same name."""
     assert stray_unit_tests(ROOT) == []
+
+
+def test_simulated_and_real_time_tests_mirror_the_package() -> None:
+    assert stray_scenario_tests(ROOT) == []
+
+
+@pytest.mark.parametrize("tier", ["realtime", "simulation"])
+@pytest.mark.parametrize(("folder", "complaints"), [("cluster/waits", 0), ("cluster/gone", 1), ("waits", 1), (".", 1)])
+def test_scenario_test_outside_a_folder_of_the_package_is_reported(tier, folder, complaints, tmp_path) -> None:
+    plant(tmp_path, "minikafka/__init__.py", "")
+    plant(tmp_path, "minikafka/cluster/waits/waits.py", "")
+    assert len(stray_scenario_tests(plant(tmp_path, f"tests/{tier}/{folder}/test_timeouts.py", ""))) == complaints
 
 
 def test_every_folder_has_tests() -> None:
