@@ -35,7 +35,9 @@ def stray_scenario_tests(root: Path) -> list[str]:
     for tier in ("realtime", "simulation"):
         for path in modules(root, f"tests/{tier}"):
             folder = path.parent.relative_to(root / "tests" / tier)
-            has_subject = folder == Path("examples") or (folder.name and any((root / "minikafka" / folder).glob("*.py")))
+            has_subject = folder == Path("examples") or (
+                folder.name and any((root / "minikafka" / folder).glob("*.py"))
+            )
             if path.name.startswith("test_") and not has_subject:
                 complaints.append(f"{path.relative_to(root)}: move it to the folder of the code that it tests")
     return complaints

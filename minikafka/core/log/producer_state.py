@@ -486,11 +486,8 @@ class ProducerStates:
 
 
 def last_sequence_of(batch: Batch) -> int:
-    """Return the sequence number of the last record of a batch; after 2^31-1 follows 0."""
-    first = batch.base_sequence
-    if first < 0:
-        return _NO_SEQUENCE
-    return (first + batch.last_offset - batch.base_offset) & _SEQUENCE_MAX
+    """Return the sequence number of the last record of a producer's batch; after 2^31-1 follows 0."""
+    return (batch.base_sequence + batch.last_offset - batch.base_offset) & _SEQUENCE_MAX
 
 
 def _check_coordinator_epoch(batch: Batch, entry: ProducerEntry) -> None:
