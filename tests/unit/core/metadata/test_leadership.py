@@ -16,6 +16,7 @@ from minikafka.core.metadata.leadership import (
     is_unclean_election,
     last_known_leader,
     new_partition_record,
+    partition_changes_on_unfence,
     partition_changes_to_await_comparison,
 )
 from minikafka.core.metadata.metadata_records import PartitionChanged
@@ -291,3 +292,18 @@ def test_only_the_last_leader_must_compare_its_log_after_a_crash(release: str) -
     cluster.fence(1)
     changes = [partition_changes_to_await_comparison(cluster.image, each, is_clean=False) for each in (1, 2, 3)]
     assert [len(records) for records in changes] == [1, 0, 0]
+
+
+@pytest.mark.parametrize(("starting", "leaders"), [((1, 2), []), ((2,), [2])])
+def test_start_of_a_stored_cluster_waits_for_the_last_leader_although_it_has_left_the_elr(
+    starting: tuple[int, ...], leaders: list[int]
+) -> None:
+    """Broker 2 lacks records, and must not win an unclean election only because it is unfenced first."""
+    cluster = Cluster(3, {"unclean.leader.election.enable": True})
+    cluster.create_assigned("t", (1, 2))
+    cluster.fence(2)
+    cluster.fence(1)
+    cluster.register(1, start=1)
+    found = cluster.partition("t")
+    assert (found.isr, found.elr, found.last_known_elr) == ((), (), (1,))
+    assert [record.leader for record in partition_changes_on_unfence(cluster.image, 2, starting)] == leaders
