@@ -201,7 +201,8 @@ class _AnomalyCauseFinder:
             return cause
         if acknowledged and not usage.waits_for_replicas:
             return AnomalyCause.RESULT_VANISHED
-        if not usage.awaits_acks:  # a result on a closed or held connection reaches no broker, so it leaves no step
+        # A result on a closed or held connection leaves no step, so those of other records count. Heartbeats do not.
+        if not usage.awaits_acks and any(step.records for step in self._by_kind["sent"]):
             return AnomalyCause.NOT_ACKNOWLEDGED
         return self._cause_of_unwritten_result(record, commit)
 
