@@ -49,9 +49,13 @@ def _is_wrapper(name: str) -> bool:
 
 
 def _name_in_shell_script(script: str) -> str:
-    """Return the name of the last command that begins with a path or a wrapper. Others may belong to the shell."""
-    for pipeline in reversed(re.split(r"&&|\|\||[;\n]|&(?!\S)", script)):
+    """Return the name of the only command, or of the last one that begins with a path or a wrapper.
+
+    Other commands may belong to the shell.
+    """
+    pipelines = re.split(r"&&|\|\||[;\n]|&(?!\S)", script.strip())
+    for pipeline in reversed(pipelines):
         words = [word for word in pipeline.partition("|")[0].split() if "=" not in word and word not in ("do", "then")]
-        if words and words[0] != "." and ("/" in words[0] or _is_wrapper(words[0])):
+        if words and words[0] != "." and (len(pipelines) == 1 or "/" in words[0] or _is_wrapper(words[0])):
             return program_name(words)
     return UNNAMED

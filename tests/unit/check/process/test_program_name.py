@@ -16,6 +16,7 @@ from minikafka.check.process.program_name import program_name
         ("sh -c 'python migrate.py && node billing.js & wait'", "billing"),
         ("sh -c 'while true; do python billing.py; sleep 1; done'", "billing"),
         ("env A=1 sh -c 'cd shop; worker'", "the program"),
+        ("sh -c 'A=1 billing --fast > log'", "billing"),
         ("perl -e 'use Shop; run()'", "the program"),
         ("./worker -c app.yaml", "worker"),
         ("java -cp lib/shop.jar com.example.shop.Billing", "Billing"),
