@@ -366,7 +366,7 @@ def show_lost_records(
             "--format",
             "-f",
             metavar="text|json",
-            help="'json' prints the records as `produce` reads them, and exits with 0.",
+            help="'json' prints the records as `produce` reads them, and exits with 0 if it has them all.",
         ),
     ] = "text",
     http: HttpUrl = None,

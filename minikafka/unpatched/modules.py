@@ -4,8 +4,8 @@ The brokers import most of their modules on first use. pyfakefs and `mock.patch.
 forget the modules that were imported meanwhile, and a second copy of a module would have its own
 classes and tables. So the next import gets the first copy again, and so does a broker that starts.
 
-The package installs one finder when it is imported, and never changes `sys.meta_path` later: a tool
-that has put its finder first for one test removes the first entry afterwards.
+The package installs one finder when it is imported, and later changes `sys.meta_path` only while a simulation
+runs: a tool that has put its finder first for one test removes the first entry afterwards.
 """
 
 from __future__ import annotations
