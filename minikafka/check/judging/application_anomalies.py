@@ -202,7 +202,9 @@ class _AnomalyCauseFinder:
         if acknowledged and not usage.waits_for_replicas:
             return AnomalyCause.RESULT_VANISHED
         # A result on a closed or held connection leaves no step, so those of other records count. Heartbeats do not.
-        if not usage.awaits_acks and any(step.records for step in self._by_kind["sent"]):
+        sent = self._by_kind["sent"]
+        sends_only_other_data = bool(sent) and not any(step.records for step in sent)
+        if not usage.awaits_acks and not sends_only_other_data:
             return AnomalyCause.NOT_ACKNOWLEDGED
         return self._cause_of_unwritten_result(record, commit)
 
