@@ -5,12 +5,15 @@ from __future__ import annotations
 from collections import Counter
 from typing import Any, cast
 
+import pytest
+
 from minikafka.core.wire.versions import ApiKey
 from tests.conformance.case import API_NAMES
 from tests.conformance.compare import Difference
 from tests.conformance.drawn.draw import drawn_program
 from tests.conformance.drawn.play import Outcome, Pair, kind_of, shortened
 from tests.conformance.drawn.program import Program, Step, dump, load
+from tests.conformance.drawn.search import Search
 
 VERSIONS = {API_NAMES[int(key)]: (key.min, key.max) for key in ApiKey if not key.internal}
 
@@ -65,3 +68,28 @@ def test_differences_are_grouped_by_field_instead_of_by_topic() -> None:
     assert kind_of(different("fetch")) == expected
     config = different("describe_configs", ":.results[~a].configs[retention.ms].value")
     assert kind_of(config) == "describe_configs results.configs[retention.ms].value"
+
+
+class BusyPair:
+    """Stands for two servers that differ in one API for seed 0, always or until all seeds have run."""
+
+    versions, brokers = VERSIONS, 1
+
+    def __init__(self, api: str, *, is_race: bool) -> None:
+        self.known: set[str] = set()
+        self._difference = Difference(f"{api}/case/v1", "records", 1, 0)
+        self._is_race = is_race
+        self._is_busy = True
+
+    def play(self, program: Program, prefix: str) -> Outcome:
+        self._is_busy &= prefix != "d2"
+        differs = prefix.endswith("0") and (self._is_busy or not self._is_race)
+        return Outcome(differences=[self._difference] if differs else [])
+
+
+@pytest.mark.parametrize(
+    ("api", "is_race", "fleeting"), [("share_fetch", True, 1), ("share_fetch", False, 0), ("fetch", True, 0)]
+)
+def test_difference_of_a_share_fetch_is_judged_by_a_second_run_without_load(api, is_race, fleeting):
+    count = Search([cast("Pair", BusyPair(api, is_race=is_race))], 30, print, shortens=False).run(range(3))
+    assert (count.sequences, count.different, count.fleeting) == (3, [0], fleeting)

@@ -16,6 +16,9 @@ from tests.conformance.drawn.program import Program, dump
 
 __all__ = ["Count", "Search", "folded"]
 
+_RACING_APIS = ("share_fetch", "share_acknowledge")
+"""A busy Kafka can deliver acquired records again; see "Timing under faults" in docs/divergence.md."""
+
 
 class Count:
     """How the comparison stands.
@@ -124,6 +127,7 @@ class Search:
         self._reported: set[str] = set()
         self._lock = Lock()
         self._seeds: Iterator[int] = iter(())
+        self._postponed: list[tuple[Program, Outcome, int]] = []
         self._recent = Count()
         self._total = Count()
 
@@ -132,6 +136,8 @@ class Search:
         self._seeds = iter(seeds)
         with ThreadPoolExecutor(len(self._pairs)) as pool:
             list(pool.map(self._work, self._pairs))
+        while self._postponed:
+            self._judge(self._pairs[0], *self._postponed.pop())
         self._close_portion()
         return self._total
 
@@ -144,14 +150,20 @@ class Search:
                 return
             program = drawn_program(seed, self._length, pair.versions, pair.brokers)
             outcome = pair.play(program, f"d{seed}")
-            comes_again = bool(outcome.differences)
-            if comes_again:
-                comes_again = self._look_again(pair, program, outcome, seed)
-            with self._lock:
-                self._recent.add(outcome, seed)
-                self._recent.fleeting += bool(outcome.differences) and not comes_again
-                if self._recent.sequences == self._portion:
-                    self._close_portion()
+            if outcome.kind.partition(" ")[0] in _RACING_APIS:
+                # Beside the other threads, the second run would meet the same load, and often the same race.
+                self._postponed.append((program, outcome, seed))
+            else:
+                self._judge(pair, program, outcome, seed)
+
+    def _judge(self, pair: Pair, program: Program, outcome: Outcome, seed: int) -> None:
+        """Count a program, after a second run if the first had a difference."""
+        is_fleeting = bool(outcome.differences) and not self._look_again(pair, program, outcome, seed)
+        with self._lock:
+            self._recent.add(outcome, seed)
+            self._recent.fleeting += is_fleeting
+            if self._recent.sequences == self._portion:
+                self._close_portion()
 
     def _close_portion(self) -> None:
         if self._recent.sequences:
