@@ -106,8 +106,9 @@ class _RewritingLoader(SourceFileLoader):
             tree = ast.parse(source, self.path)
             try:
                 rewrite: Any = import_module(_REWRITE)
-                rewrite.rewrite_asserts(tree, source, self.path)
-                _keep_messages(tree)
+                plain = _PlainAsserts()
+                rewrite.rewrite_asserts(plain.visit(tree), source, self.path)
+                _keep_messages(plain.visit(tree))
                 rewrite.util._reprcompare = _explain_comparison  # noqa: SLF001
                 return compile(tree, self.path, "exec", dont_inherit=True)
             except SyntaxError:
@@ -115,6 +116,41 @@ class _RewritingLoader(SourceFileLoader):
             except Exception as error:  # noqa: BLE001 - a private part can change in any way
                 _warn_about_plain_asserts(error)
         return super().get_code(fullname)
+
+
+class _PlainAsserts(ast.NodeTransformer):
+    """Takes out the asserts whose meaning pytest would change. A second visit puts them back.
+
+    pytest evaluates every operand of a chained comparison, can evaluate `:=` twice, and stores its
+    values in variables, which a class such as an `Enum` would take for its members.
+    """
+
+    def __init__(self) -> None:
+        self._taken_out: dict[ast.stmt, ast.Assert] = {}
+        self._is_in_class_body = False
+
+    def visit(self, node: ast.AST) -> Any:
+        if isinstance(node, ast.Pass):
+            return self._taken_out.get(node, node)
+        if isinstance(node, ast.Assert) and (self._is_in_class_body or _depends_on_evaluation_order(node)):
+            placeholder = ast.copy_location(ast.Pass(), node)
+            self._taken_out[placeholder] = node
+            return placeholder
+        was_in_class_body = self._is_in_class_body
+        if isinstance(node, ast.ClassDef | ast.FunctionDef | ast.AsyncFunctionDef):
+            self._is_in_class_body = isinstance(node, ast.ClassDef)
+        self.generic_visit(node)
+        self._is_in_class_body = was_in_class_body
+        return node
+
+
+def _depends_on_evaluation_order(statement: ast.Assert) -> bool:
+    # A chain that is the whole condition is cut short only if the assert fails anyway.
+    return any(
+        isinstance(node, ast.NamedExpr)
+        or (isinstance(node, ast.Compare) and node.ops[1:] and node is not statement.test)
+        for node in ast.walk(statement)
+    )
 
 
 def _keep_messages(tree: ast.Module) -> None:

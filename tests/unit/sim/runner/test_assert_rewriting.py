@@ -12,6 +12,16 @@ from minikafka.sim.runner.assert_rewriting import apply_rules_to_spec, rules_of_
 RULES = {"file_patterns": ["test_*.py"], "modules": ["helpers"]}
 
 
+def import_as_a_worker(folder, source, name="test_shop"):
+    file = folder / f"{name.rpartition('.')[2]}.py"
+    file.write_text(source)
+    spec = spec_from_file_location(name, file)
+    apply_rules_to_spec(RULES, spec)
+    module = module_from_spec(spec)
+    spec.loader.exec_module(module)
+    return module
+
+
 @pytest.fixture
 def failure(tmp_path, monkeypatch):
     """Return a function that imports a module as a worker does, and returns the text of its failed comparison."""
@@ -19,12 +29,7 @@ def failure(tmp_path, monkeypatch):
     monkeypatch.setattr(util, "_config", None, raising=False)
 
     def compare(left, right, name="test_shop"):
-        file = tmp_path / f"{name.rpartition('.')[2]}.py"
-        file.write_text("def compare(left, right):\n    assert left == right\n")
-        spec = spec_from_file_location(name, file)
-        apply_rules_to_spec(RULES, spec)
-        module = module_from_spec(spec)
-        spec.loader.exec_module(module)
+        module = import_as_a_worker(tmp_path, "def compare(left, right):\n    assert left == right\n", name)
         with pytest.raises(AssertionError) as caught:
             module.compare(left, right)
         assert caught.value.args == ()
@@ -53,16 +58,36 @@ def test_long_values_show_the_item_that_differs(failure, kind):
 
 
 def test_program_that_catches_the_error_sees_only_its_own_message(failure, tmp_path):
-    file = tmp_path / "test_shop.py"
-    file.write_text("def check(price):\n    assert price > 0, f'{price}% is too low'\n")
-    spec = spec_from_file_location("test_shop", file)
-    apply_rules_to_spec(RULES, spec)
-    module = module_from_spec(spec)
-    spec.loader.exec_module(module)
+    module = import_as_a_worker(tmp_path, "def check(price):\n    assert price > 0, f'{price}% is too low'\n")
     with pytest.raises(AssertionError, match=r"^0% is too low\Z") as caught:
         module.check(0)
     show_assert_values(ExceptionGroup("tasks", [caught.value]))
     assert str(caught.value) == "0% is too low\nassert 0 > 0"
+
+
+@pytest.mark.parametrize(
+    "source",
+    [
+        "n = 0\nassert 0 < n <= 100 / n or n == WANTED",
+        "queue = [0]\nassert (first := queue.pop()) == WANTED",
+        "import enum\nclass State(enum.Enum):\n    NEW = 0\n    assert NEW == WANTED\n    assert NEW < 1",
+    ],
+    ids=["chain", "assignment", "enum"],
+)
+def test_assert_whose_meaning_pytest_would_change_stays_plain(failure, tmp_path, source):
+    import_as_a_worker(tmp_path, source.replace("WANTED", "0"))
+    with pytest.raises(AssertionError) as caught:
+        import_as_a_worker(tmp_path, source.replace("WANTED", "1"))
+    show_assert_values(caught.value)
+    assert str(caught.value) == ""
+
+
+def test_method_and_whole_chain_show_their_values(failure, tmp_path):
+    module = import_as_a_worker(tmp_path, "class Shop:\n    def check(price):\n        assert 0 < price < 9\n")
+    with pytest.raises(AssertionError) as caught:
+        module.Shop.check(12)
+    show_assert_values(caught.value)
+    assert str(caught.value) == "assert 12 < 9"
 
 
 def test_difference_of_long_values_is_limited(failure):
