@@ -47,7 +47,7 @@ def test_list_that_contradicts_other_options_is_refused(options: dict[str, Any],
         ports_of_brokers(port=PORTS, **options)
 
 
-def test_change_of_a_later_port_needs_a_restart() -> None:
+def test_new_port_for_the_third_broker_counts_as_a_changed_setting() -> None:
     before, after = (resolve_settings(StartRequest(UpOptions(port=ports))) for ports in (PORTS, (19092, 29092, 49092)))
     assert changed_settings(before, after) == ["--port"]
 

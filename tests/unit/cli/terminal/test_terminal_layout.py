@@ -84,7 +84,7 @@ def test_pipe_gets_neither_line_breaks_nor_colour(monkeypatch, capsys):
 
 
 @pytest.mark.parametrize("size", ["0", "00", "-1", "", "wide", "\N{SUPERSCRIPT TWO}", "9" * 20])
-def test_invalid_columns_and_lines_are_ignored(monkeypatch, size):
+def test_invalid_size_in_the_environment_falls_back_to_the_terminals_size(monkeypatch, size):
     terminal = use_terminal(monkeypatch, COLUMNS=size, LINES=size)
     show_text(Harm("down"))
     assert "down" in terminal.getvalue()

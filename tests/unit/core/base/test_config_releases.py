@@ -75,6 +75,6 @@ def test_default_of_an_older_release_looks_set_only_if_a_user_sets_it(given: dic
         assert entries[name].synonyms[-1].value == str(2**63 - 1)
 
 
-def test_default_of_an_older_release_takes_effect() -> None:
+def test_idle_producers_expire_after_seven_days_before_kafka_3_4() -> None:
     days = [BrokerConfig.parse(1, release=release).producer_id_expiration_ms / 86_400_000 for release in ("3.3", "3.4")]
     assert days == [7, 1]

@@ -69,7 +69,7 @@ def test_travel_around_a_run_continues_after_it():
         assert (at_noon(datetime.now).year, datetime.now(UTC).year) == (2025, 1999)
 
 
-def test_wall_clock_and_monotonic_clock_stay_apart_in_a_run_during_a_travel():
+def test_run_inside_a_travel_has_its_own_wall_clock_and_its_own_monotonic_clock():
     """time-machine 2 gives both the same C function."""
     with time_machine.travel(datetime(1999, 6, 1, tzinfo=UTC)):
         clocks = at_noon(lambda: [time.time(), time.time_ns() / 1e9, time.monotonic(), time.monotonic_ns() / 1e9])
@@ -85,7 +85,7 @@ def test_real_brokers_keep_the_machines_time_beside_a_run_during_a_travel():
     assert before_ms <= real_ms <= wall_ms()
 
 
-def test_timeout_of_a_queue_expires_in_a_run():
+def test_blocking_queue_get_times_out_although_virtual_time_stands_still():
     def wait():
         with pytest.raises(queue.Empty):
             queue.Queue().get(timeout=0.001)
