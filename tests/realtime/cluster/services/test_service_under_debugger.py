@@ -36,7 +36,7 @@ def run(command, restarts=0):
 with minikafka.Cluster(1) as kafka:
     run([sys.executable, "billing.py"], restarts=1)
     run([sys.executable, "-m", "billing"])
-    run(["sh", "-c", 'setsid "$0" billing.py "$1" & wait', sys.executable])
+    run(["sh", "-c", '(env -i setsid "$0" billing.py "$1" &); sleep 600', sys.executable])
 """
 
 
