@@ -328,6 +328,8 @@ def _stands_for_bytes(value: Any, place: _Place) -> bool:
     """
     if not isinstance(value, str):
         return False
+    if place.source == "default" and not value:
+        return True  # a schema's author chose no bytes, which are 0; an empty input may mean a missing number
     if place.source == "named branch" and len(value) <= _SHORT_NUMERAL_MAX:
         return True
     # A single digit beside a line break or a percent sign is more often a decimal of two bytes.

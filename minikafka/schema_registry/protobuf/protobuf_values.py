@@ -55,6 +55,8 @@ def prepare_message(descriptor: Any, value: Any, path: str) -> Any:
         if not isinstance(value, str) or not re.fullmatch(pattern, value):
             raise mismatch_error(path, expected, value)
         return value
+    if value == []:  # PHP writes an empty object like this
+        return {}
     if not isinstance(value, dict):
         raise mismatch_error(path, f"a JSON object with the fields of {name}", value, _OBJECT_EXAMPLES.get(name, ""))
     if name == "google.protobuf.Any":

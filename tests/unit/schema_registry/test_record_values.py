@@ -152,6 +152,10 @@ def test_duration_is_written_as_its_bytes() -> None:
     assert build_payload_encoder(avro(DURATION))(json.dumps({"f": "\1\0\0\0" * 3}))[5:] == b"\1\0\0\0" * 3
 
 
+def test_decimal_default_without_bytes_is_written() -> None:
+    assert build_payload_encoder(avro(MONEY, default=""))("{}")[5:] == b"\0"
+
+
 def test_decimal_default_that_looks_like_a_number_is_refused() -> None:
     """Its author meant 0, and its byte is 0.48."""
     with pytest.raises(SchemaMismatch, match=r"the default of \$\.f .*; give the field a value"):
@@ -221,6 +225,11 @@ def test_protobuf_value_keeps_its_meaning(text: str, fields: str) -> None:
 def test_protobuf_value_that_would_change_is_refused_with_its_field(field: str, text: str, fix: str) -> None:
     with pytest.raises(SchemaMismatch, match=f"{field}.*{fix}"):
         build_payload_encoder(ORDER)(f'{{"{field}": {text}}}')
+
+
+def test_empty_array_stands_for_an_empty_protobuf_message() -> None:
+    encode = build_payload_encoder(ORDER)
+    assert encode('{"next": []}') == encode('{"next": {}}') != encode("{}")
 
 
 def test_json_schema_keeps_all_digits_and_names_the_field_of_a_number_that_json_lacks() -> None:
