@@ -201,12 +201,16 @@ class _AnomalyCauseFinder:
             return cause
         if acknowledged and not usage.waits_for_replicas:
             return AnomalyCause.RESULT_VANISHED
-        # A result on a closed or held connection leaves no step, so those of other records count. Heartbeats do not.
-        sent = self._by_kind["sent"]
-        sends_only_other_data = bool(sent) and not any(step.records for step in sent)
-        if not usage.awaits_acks and not sends_only_other_data:
+        # A result on a closed or held connection reaches no broker, so it leaves no step.
+        if not usage.awaits_acks and (self._steps_of_record(record, "sent") or not self._uses_acks_0_for_other_data()):
             return AnomalyCause.NOT_ACKNOWLEDGED
         return self._cause_of_unwritten_result(record, commit)
+
+    def _uses_acks_0_for_other_data(self) -> bool:
+        """Return True if the program gets responses for its results, or sends only heartbeats and the like."""
+        sent = self._by_kind["sent"]
+        sends_no_result = bool(sent) and not any(step.records for step in sent)
+        return sends_no_result or any(step.records for step in self._by_kind["acknowledged"])
 
     def _cause_of_unwritten_result(self, record: str, commit: RunStep) -> AnomalyCause:
         """Return why a committed record has no result, from what its process went through."""

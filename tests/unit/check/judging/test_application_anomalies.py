@@ -232,11 +232,16 @@ def test_loss_is_blamed_on_an_ignored_write_error_unless_the_process_restarted_a
 
 
 @pytest.mark.parametrize(
-    ("sent", "cause"), [("order-2", AnomalyCause.NOT_ACKNOWLEDGED), (None, AnomalyCause.COMMITTED_EARLY)]
+    ("writes", "cause"),
+    [
+        ([("sent", "order-2")], AnomalyCause.NOT_ACKNOWLEDGED),
+        ([("sent", None)], AnomalyCause.COMMITTED_EARLY),
+        ([("sent", None), ("sent", "order-2"), ("acknowledged", "order-2")], AnomalyCause.COMMITTED_EARLY),
+    ],
 )
-def test_loss_is_blamed_on_acks_0_only_if_the_program_sends_results_that_way(sent, cause):
+def test_loss_is_blamed_on_acks_0_only_if_the_program_sends_results_that_way(writes, cause):
     """A record that names no input, such as a heartbeat, is no result."""
-    given = steps(("sent", sent), RECEIVED, COMMITTED, ("killed", None))
+    given = steps(*writes, RECEIVED, COMMITTED, ("killed", None))
     run = ApplicationRun(given, INPUTS, {"order-2": [OTHER]}, usage=KafkaUsage(sees_calls=False, awaits_acks=False))
     assert causes(run) == [("lost", "order-1", cause)]
 
