@@ -1,10 +1,14 @@
 """A failed assert in a worker shows its values, in the modules that pytest would rewrite."""
 
+import asyncio
+import os
 import sys
+import threading
+import weakref
 from importlib.util import module_from_spec, spec_from_file_location
 
 import pytest
-from _pytest.assertion import rewrite, util
+from _pytest.assertion import rewrite
 
 from minikafka.sim.assert_values import show_assert_values
 from minikafka.sim.runner.assert_rewriting import apply_rules_to_spec, rules_of_running_pytest
@@ -23,10 +27,8 @@ def import_as_a_worker(folder, source, name="test_shop"):
 
 
 @pytest.fixture
-def failure(tmp_path, monkeypatch):
+def failure(tmp_path):
     """Return a function that imports a module as a worker does, and returns the text of its failed comparison."""
-    monkeypatch.setattr(util, "_reprcompare", None)
-    monkeypatch.setattr(util, "_config", None, raising=False)
 
     def compare(left, right, name="test_shop"):
         module = import_as_a_worker(tmp_path, "def compare(left, right):\n    assert left == right\n", name)
@@ -57,7 +59,7 @@ def test_long_values_show_the_item_that_differs(failure, kind):
     assert "order-150 5%" in removed
 
 
-def test_program_that_catches_the_error_sees_only_its_own_message(failure, tmp_path):
+def test_program_that_catches_the_error_sees_only_its_own_message(tmp_path):
     module = import_as_a_worker(tmp_path, "def check(price):\n    assert price > 0, f'{price}% is too low'\n")
     with pytest.raises(AssertionError, match=r"^0% is too low\Z") as caught:
         module.check(0)
@@ -69,25 +71,57 @@ def test_program_that_catches_the_error_sees_only_its_own_message(failure, tmp_p
     "source",
     [
         "n = 0\nassert 0 < n <= 100 / n or n == WANTED",
+        "xs = [] if WANTED else [1]\nassert 0 < len(xs) <= xs[0]",
         "queue = [0]\nassert (first := queue.pop()) == WANTED",
         "import enum\nclass State(enum.Enum):\n    NEW = 0\n    assert NEW == WANTED\n    assert NEW < 1",
+        "def names(n):\n    assert n + 1 > 0\n    return len(locals())\nassert names(1) == 1 + WANTED",
+        "n = WANTED\ndef bump():\n    global n\n    n = 1\n    return n\nassert n < bump()",
+        "class Once(list):\n    __bool__ = list.pop\nassert Once([not WANTED]) or False",
+        "class Shop(list):\n    def check(self):\n        assert super().__len__() == WANTED\nShop().check()",
+        "'A docstring.'\nfrom __future__ import annotations\nassert __doc__ and max(*[0, 0], key=abs) == WANTED",
     ],
-    ids=["chain", "assignment", "enum"],
+    ids=["nested chain", "chain", "assignment", "enum", "locals", "order", "truth", "super", "future"],
 )
-def test_assert_whose_meaning_pytest_would_change_stays_plain(failure, tmp_path, source):
+def test_rewritten_assert_means_what_the_plain_one_means(tmp_path, source):
     import_as_a_worker(tmp_path, source.replace("WANTED", "0"))
-    with pytest.raises(AssertionError) as caught:
+    with pytest.raises(AssertionError, match=r"\A\Z"):
         import_as_a_worker(tmp_path, source.replace("WANTED", "1"))
-    show_assert_values(caught.value)
-    assert str(caught.value) == ""
 
 
-def test_method_and_whole_chain_show_their_values(failure, tmp_path):
-    module = import_as_a_worker(tmp_path, "class Shop:\n    def check(price):\n        assert 0 < price < 9\n")
+@pytest.mark.parametrize(
+    ("condition", "text"),
+    [
+        ("0 < len(names) < 2", "assert 0 < 2 < 2\n +  where 2 = len(['a', 'b'])"),
+        ("not names or (not names[0] and len(names))", "assert not ['a', 'b'] or (not 'a' and len(names))"),
+        ("names[0].startswith('{b}')", "assert False\n +  where False = 'a'.startswith('{b}')"),
+        ("os.path.sep in names", f"assert {os.sep!r} in ['a', 'b']\n +  where {os.sep!r} = os.path.sep"),
+    ],
+)
+def test_failed_assert_shows_the_evaluated_operands_and_their_origins(tmp_path, condition, text):
     with pytest.raises(AssertionError) as caught:
-        module.Shop.check(12)
+        import_as_a_worker(tmp_path, f"import os\nnames = ['a', 'b']\nassert {condition}")
+    assert caught.traceback[-1].lineno + 1 == 3
     show_assert_values(caught.value)
-    assert str(caught.value) == "assert 12 < 9"
+    assert str(caught.value) == text
+
+
+def test_assert_releases_its_operands_although_it_has_failed(tmp_path):
+    source = "def check(make):\n    try:\n        assert make() is None\n    except AssertionError:\n        pass\n"
+    alive = weakref.WeakSet()
+
+    def make():
+        alive.add(order := threading.Event())
+        return order
+
+    import_as_a_worker(tmp_path, source).check(make)
+    assert not alive
+
+
+async def test_tasks_that_wait_in_one_assert_keep_their_own_operands(tmp_path):
+    source = "import asyncio\nasync def check(n):\n    assert n == await asyncio.sleep(0, -n)\n"
+    errors = await asyncio.gather(*map(import_as_a_worker(tmp_path, source).check, (1, 2)), return_exceptions=True)
+    show_assert_values(ExceptionGroup("tasks", errors))
+    assert list(map(str, errors)) == ["assert 1 == -1", "assert 2 == -2"]
 
 
 def test_difference_of_long_values_is_limited(failure):
@@ -101,14 +135,6 @@ def test_broken_repr_does_not_replace_the_assertion_error(failure):
             raise LookupError
 
     assert failure(Broken(), 2).endswith("== 2")
-
-
-def test_without_the_private_function_the_assert_still_fails_and_a_warning_says_why(failure, monkeypatch, caplog):
-    with monkeypatch.context() as patch:
-        patch.delattr(rewrite, "rewrite_asserts")
-        text = failure(1, 2)
-    assert text == ""
-    assert "may show no values" in caplog.text
 
 
 def test_without_the_private_attribute_there_are_no_rules_and_a_warning_says_why(monkeypatch, caplog):
