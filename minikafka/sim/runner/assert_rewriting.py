@@ -97,7 +97,8 @@ class _RewritingLoader(SourceFileLoader):
     def get_code(self, fullname: str) -> CodeType | None:
         """Return the rewritten code. It is not cached, because an ordinary import would then find it."""
         source = self.get_data(self.path)
-        if b"assert" in source:
-            with suppress(RecursionError):  # the compiler accepts deeper expressions than a visitor does
+        if b"assert" in source and not sys.flags.optimize:
+            # The compiler accepts deeper expressions than a visitor does, and f-strings that `ast` cannot print.
+            with suppress(RecursionError, ValueError):
                 return compile(rewrite_asserts(ast.parse(source, self.path)), self.path, "exec", dont_inherit=True)
         return super().get_code(fullname)

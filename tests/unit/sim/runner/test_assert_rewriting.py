@@ -18,7 +18,7 @@ RULES = {"file_patterns": ["test_*.py"], "modules": ["helpers"]}
 
 def import_as_a_worker(folder, source, name="test_shop"):
     file = folder / f"{name.rpartition('.')[2]}.py"
-    file.write_text(source)
+    file.write_text(source, "utf-8")
     spec = spec_from_file_location(name, file)
     apply_rules_to_spec(RULES, spec)
     module = module_from_spec(spec)
@@ -79,13 +79,14 @@ def test_program_that_catches_the_error_sees_only_its_own_message(tmp_path):
         "class Once(list):\n    __bool__ = list.pop\nassert Once([not WANTED]) or False",
         "class Shop(list):\n    def check(self):\n        assert super().__len__() == WANTED\nShop().check()",
         "'A docstring.'\nfrom __future__ import annotations\nassert __doc__ and max(*[0, 0], key=abs) == WANTED",
+        "assert f\"{' '.replace(' ', '\xa0')}\".isspace() != WANTED",
     ],
-    ids=["nested chain", "chain", "assignment", "enum", "locals", "order", "truth", "super", "future"],
+    ids=["nested chain", "chain", "assignment", "enum", "locals", "order", "truth", "super", "future", "f-string"],
 )
 def test_rewritten_assert_means_what_the_plain_one_means(tmp_path, source):
     import_as_a_worker(tmp_path, source.replace("WANTED", "0"))
     with pytest.raises(AssertionError, match=r"\A\Z"):
-        import_as_a_worker(tmp_path, source.replace("WANTED", "1"))
+        import_as_a_worker(tmp_path, source.replace("WANTED", "1"), "test_failing_shop")
 
 
 @pytest.mark.parametrize(
