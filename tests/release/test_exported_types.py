@@ -6,9 +6,10 @@ import ast
 import inspect
 
 import pytest
+from msgspec import Struct
 
 import minikafka
-from minikafka import sim
+from minikafka import faults, sim
 from tests.release.documented import documented_types, exporting_module
 from tests.release.releases import recordings
 from tests.release.surface import read_surface
@@ -29,6 +30,14 @@ def test_type_checkers_see_the_same_names_as_python(package):
         each.name: node.module for node in imports for each in node.names if each.asname or each.name in package.__all__
     }
     assert seen == vars(package)["_HOMES"]
+
+
+@pytest.mark.parametrize("package", [minikafka, sim, faults])
+def test_signature_of_each_public_struct_can_be_inspected(package):
+    """msgspec evaluates the annotations for it, so a name that only type checkers import would raise NameError."""
+    exported = [getattr(package, name) for name in (*package.__all__, *vars(package).get("_HOMES", ()))]
+    for struct in (each for each in exported if isinstance(each, type) and issubclass(each, Struct)):
+        assert set(inspect.signature(struct).parameters) == set(struct.__struct_fields__)
 
 
 def test_star_import_brings_no_new_name_that_could_shadow_one_of_a_client():

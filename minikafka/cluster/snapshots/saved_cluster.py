@@ -80,7 +80,7 @@ class ClusterSnapshot(Struct, frozen=True, eq=False):
     _fault_count: int = -1
     _marks: LogOffsetsByBroker = {}
     _commit_points: CommitPoints = {}
-    _losses: SavedLosses = {}
+    _losses: Mapping[TopicPartition, Any] = {}  # `inspect.signature` could not resolve the names in `SavedLosses`
 
     __repr__ = object.__repr__
 
