@@ -5,19 +5,46 @@ A program that catches the `AssertionError` therefore sees the message that Pyth
 
 from __future__ import annotations
 
+from collections.abc import Callable, Hashable
+
 _VALUES = "_minikafka_values"
+_failed_places: set[Hashable] = set()
 
 
-def error_with_values(*parts: object) -> AssertionError:
+class _LateValues:
+    """Describes the operands of an assert only if its error is shown."""
+
+    def __init__(self, describe: Callable[[], str]) -> None:
+        self._describe = describe
+
+    def __str__(self) -> str:
+        return f"{self._describe()}\n(This assert failed more than once, so its values were read after the run.)"
+
+    def __reduce__(self) -> tuple[type[str], tuple[str]]:
+        # A program can pickle or copy the error, whatever the operands are.
+        return str, (str(self),)
+
+
+def error_with_values(place: Hashable, describe: Callable[[], str], *message: object) -> AssertionError:
     """Return the error of a rewritten assert.
 
+    The first failure is described at once, because its operands can change. A program that polls
+    with an assert can catch it thousands of times, and must not pay for each description.
+
     Args:
-        parts: the assert's own message, if it has one, and then the text with the values.
+        place: identifies the assert.
+        describe: returns the text with the values.
+        message: the assert's own message, if it has one.
     """
-    *message, values = parts
     error = AssertionError(*message)
-    vars(error)[_VALUES] = str(values).strip()
+    vars(error)[_VALUES] = _LateValues(describe) if place in _failed_places else describe()
+    _failed_places.add(place)
     return error
+
+
+def forget_failed_asserts() -> None:
+    """Begin a run, whose report must not depend on earlier runs."""
+    _failed_places.clear()
 
 
 def show_assert_values(error: BaseException | None) -> None:
@@ -25,7 +52,7 @@ def show_assert_values(error: BaseException | None) -> None:
     errors = [] if error is None else [error]
     for each in errors:
         if (values := vars(each).pop(_VALUES, None)) is not None:
-            each.args = ("\n".join([*map(str, each.args), values]),)
+            each.args = ("\n".join(map(str, (*each.args, values))),)
         grouped = each.exceptions if isinstance(each, BaseExceptionGroup) else ()
         wrapped = (*grouped, each.__cause__, each.__context__)
         errors += [inner for inner in wrapped if inner is not None and all(inner is not known for known in errors)]

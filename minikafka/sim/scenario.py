@@ -24,7 +24,7 @@ from minikafka.core.wire.codec import preload_message_schemas
 from minikafka.core.wire.versions import ApiKey
 from minikafka.moved_modules import ABOVE_SIM
 from minikafka.sim.applications.application_watch import ApplicationWatch
-from minikafka.sim.assert_values import show_assert_values
+from minikafka.sim.assert_values import forget_failed_asserts, show_assert_values
 from minikafka.sim.engine.loop import SimLoop
 from minikafka.sim.engine.trace import TraceEvent
 from minikafka.sim.engine.virtual_run import Outcome, simulate
@@ -269,6 +269,7 @@ def run(
 def _simulate_to_result(main: Callable[[list[FailedRun]], Coroutine[Any, Any, Any]], **options: Any) -> Result:
     """Simulate `main`, which adds its run to the list as soon as the cluster exists."""
     made: list[FailedRun] = []
+    forget_failed_asserts()
     outcome = simulate(
         partial(main, made),
         forbidden=FORBIDDEN,

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import sys
 from collections.abc import Iterator, Mapping
+from functools import partial
 from inspect import isclass, ismodule, isroutine
 from types import FrameType
 from typing import TypeAlias, TypeVar
@@ -43,7 +44,12 @@ def create_error(lines: tuple[Line, ...], equations: tuple[tuple[int, int], ...]
         lines: the condition, and then the origin of each operand that is a call or an attribute.
         equations: the numbers of the operands on both sides of each `==`.
     """
-    values = _operands.get(sys._getframe(1), {})  # noqa: SLF001
+    frame = sys._getframe(1)  # noqa: SLF001
+    describe = partial(_describe, lines, equations, _operands.get(frame, {}))
+    return error_with_values((frame.f_code.co_filename, frame.f_lineno), describe, *message)
+
+
+def _describe(lines: tuple[Line, ...], equations: tuple[tuple[int, int], ...], values: Mapping[int, object]) -> str:
     condition, *origins = ([_format_part(part, values) for part in line] for line in lines)
     text = [f"assert {''.join(condition)}"]
     for line, (value, *origin) in zip(lines[1:], origins, strict=True):
@@ -52,7 +58,7 @@ def create_error(lines: tuple[Line, ...], equations: tuple[tuple[int, int], ...]
     for left, right in equations:
         if left in values and right in values:
             text += (f"  {line}" for line in _difference_if_abbreviated(values[left], values[right]))
-    return error_with_values(*message, "\n".join(text))
+    return "\n".join(text).strip()
 
 
 def _format_part(part: str | Operand, values: Mapping[int, object]) -> str:

@@ -2,6 +2,7 @@
 
 import asyncio
 import os
+import pickle
 import sys
 import threading
 import weakref
@@ -10,6 +11,7 @@ from importlib.util import module_from_spec, spec_from_file_location
 import pytest
 from _pytest.assertion import rewrite
 
+from minikafka import sim
 from minikafka.sim.assert_values import show_assert_values
 from minikafka.sim.runner.assert_rewriting import apply_rules_to_spec, rules_of_running_pytest
 
@@ -122,7 +124,42 @@ async def test_tasks_that_wait_in_one_assert_keep_their_own_operands(tmp_path):
     source = "import asyncio\nasync def check(n):\n    assert n == await asyncio.sleep(0, -n)\n"
     errors = await asyncio.gather(*map(import_as_a_worker(tmp_path, source).check, (1, 2)), return_exceptions=True)
     show_assert_values(ExceptionGroup("tasks", errors))
-    assert list(map(str, errors)) == ["assert 1 == -1", "assert 2 == -2"]
+    assert [str(error).splitlines()[0] for error in errors] == ["assert 1 == -1", "assert 2 == -2"]
+
+
+class Order:
+    """Counts how often it is described, and cannot be pickled."""
+
+    def __init__(self):
+        self.descriptions = 0
+        self.lock = threading.Lock()
+
+    def __repr__(self):
+        self.descriptions += 1
+        return "Order()"
+
+
+def failure_of(check, value):
+    with pytest.raises(AssertionError) as caught:
+        check(value)
+    return caught.value
+
+
+def test_polling_with_an_assert_describes_only_its_first_failure_and_the_one_that_is_shown(tmp_path):
+    check = import_as_a_worker(tmp_path, "def check(orders):\n    assert not orders\n").check
+    order = Order()
+    *_, last = (failure_of(check, [order]) for _ in range(100))
+    assert order.descriptions == 1
+    copied = pickle.loads(pickle.dumps(last))
+    show_assert_values(ExceptionGroup("both", [last, copied]))
+    assert str(last) == str(copied)
+    assert str(last).startswith("assert not [Order()]\n(This assert failed more than once")
+
+
+def test_first_failure_of_each_run_shows_the_values_of_that_moment(tmp_path):
+    source = "async def run(s):\n    xs = [1]\n    try:\n        assert not xs\n    finally:\n        xs.clear()\n"
+    scenario = import_as_a_worker(tmp_path, source).run
+    assert [str(sim.run(scenario, seed=seed, brokers=1).error) for seed in (1, 2)] == ["assert not [1]"] * 2
 
 
 def test_difference_of_long_values_is_limited(failure):
