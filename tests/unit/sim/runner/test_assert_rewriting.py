@@ -167,6 +167,21 @@ def test_difference_of_long_values_is_limited(failure):
     assert (len(lines), lines[-1]) == (23, "  ... and 981 more")
 
 
+@pytest.mark.parametrize(
+    ("left", "end"),
+    [
+        (
+            sorted([*range(50_000), *range(7, 50_000, 10)]),
+            ["  @@ the first difference is at line 9 of 55000 and 50000 @@", "  -7", "  +8"],
+        ),
+        ([*range(49_999)], ["  @@ the first difference is at line 50000 of 49999 and 50000 @@", "  +49999"]),
+    ],
+    ids=["duplicates", "last item missing"],
+)
+def test_very_long_values_show_their_first_difference(failure, left, end):
+    assert failure(left, [*range(50_000)]).splitlines()[2:] == end
+
+
 def test_broken_repr_does_not_replace_the_assertion_error(failure):
     class Broken:
         def __repr__(self):
