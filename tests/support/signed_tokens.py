@@ -20,8 +20,9 @@ class Provider:
     """Has one key with the id `kid`."""
 
     def __init__(self, kid: str = "one") -> None:
-        self._key, self._kid = Ed25519PrivateKey.generate(), kid
-        key = jwt.algorithms.OKPAlgorithm.to_jwk(self._key.public_key(), as_dict=True)
+        private = Ed25519PrivateKey.generate()
+        self._key, self._kid = jwt.PyJWK(jwt.algorithms.OKPAlgorithm.to_jwk(private, as_dict=True)), kid
+        key = jwt.algorithms.OKPAlgorithm.to_jwk(private.public_key(), as_dict=True)
         self.key_set = json.dumps({"keys": [key | {"kid": kid}]})
 
     def token(self, **changed: object) -> str:
