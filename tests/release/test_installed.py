@@ -124,7 +124,7 @@ def test_documented_commands_work_after_a_fresh_install(
         (tmp_path / "examples").mkdir()
         shutil.copy(repository / "examples" / "billing.py", tmp_path / "examples")
     folder = (tmp_path / page).parent
-    folder.mkdir(exist_ok=True)
+    folder.mkdir(parents=True, exist_ok=True)
     for block in blocks((ROOT / page).read_text("utf-8")):
         if block.name:
             (folder / block.name).write_text(block.code, "utf-8")
