@@ -118,7 +118,8 @@ def _prepare_scalar(field: Any, value: Any, path: str) -> Any:
     if field.type == field.TYPE_BYTES:
         if not isinstance(value, str) or not _is_base64(value):
             raise mismatch_error(path, "bytes in Base64", value, 'write "aGk=" for the bytes of "hi"')
-        return value
+        # The parser uses `urlsafe_b64decode`, which deprecates the standard alphabet in Python 3.15.
+        return value.replace("+", "-").replace("/", "_")
     if field.type == field.TYPE_STRING and not isinstance(value, str):
         raise mismatch_error(path, "a text in quotes", value)
     if field.type in (field.TYPE_STRING, field.TYPE_BOOL) or (field.enum_type and isinstance(value, str)):
