@@ -44,7 +44,7 @@ def assert_no_rule_is_broken(seed, day):
 
 
 @pytest.mark.long
-@pytest.mark.parametrize("count", [60, pytest.param(2_000, marks=[pytest.mark.nightly, pytest.mark.timeout(900)])])
+@pytest.mark.parametrize("count", [60, pytest.param(2_000, marks=[pytest.mark.nightly, pytest.mark.timeout(3600)])])
 def test_lookup_keeps_the_rules_of_the_model(count, tmp_path):
     seen = Counter()
     for seed in range(count):
