@@ -2,7 +2,7 @@
 
 Fetches the server jars of one Apache Kafka release with Maven, formats the storage and
 runs brokers in KRaft combined mode (broker and controller in one process each) on free
-ports. Knows nothing about minikafka: what it starts is only ever spoken to over TCP.
+ports. What it starts is only ever spoken to over TCP.
 
 Kafka counterpart: `kafka.Kafka` and `kafka.tools.StorageTool` (KIP-595, KIP-853).
 """
@@ -23,6 +23,7 @@ from pathlib import Path
 from types import TracebackType
 from typing import IO, Self
 
+from minikafka.cli.detached.detach import hold_lock
 from tests.conformance.raw_client import ConnectionClosedError, RawClient
 from tests.support.processes import free_ports
 
@@ -96,16 +97,21 @@ def fetch_jars(version: str = KAFKA_VERSION, artifact: str = SERVER) -> Path:
         folder.mkdir(exist_ok=True)
     libs = folder / "libs"
     done = folder / "libs.complete"
-    if done.exists():
-        return libs
-    (folder / "pom.xml").write_text(POM.format(version=version, artifact=artifact))
+    # On a new machine, all of pytest's workers ask for the jars at once.
+    with hold_lock(folder / "libs.lock"):
+        if not done.exists():
+            _download_jars(version, artifact, libs)
+            done.touch()
+    return libs
+
+
+def _download_jars(version: str, artifact: str, libs: Path) -> None:
+    (libs.parent / "pom.xml").write_text(POM.format(version=version, artifact=artifact))
     command = ["mvn", "-q", "-B", "-ntp", "dependency:copy-dependencies"]
     command += ["-DincludeScope=runtime", f"-DoutputDirectory={libs}"]
-    outcome = subprocess.run(command, cwd=folder, capture_output=True, text=True, check=False)
+    outcome = subprocess.run(command, cwd=libs.parent, capture_output=True, text=True, check=False)
     if outcome.returncode != 0:
         raise KafkaFailedError(f"mvn failed:\n{outcome.stdout}{outcome.stderr}")
-    done.touch()
-    return libs
 
 
 def ends_with_parent() -> list[str]:
