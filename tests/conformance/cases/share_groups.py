@@ -112,6 +112,7 @@ def share_groups_for_people(s: Script) -> None:
     groups = [s.name("-g"), s.name("-none"), ""]
     s.ask("with members", group_ids=groups)
     s.check("list", LIST, 5, states_filter=[], types_filter=["share"])
+    s.only_mine("list", "groups")
     s.other(BEAT, 1, **fields(s, -1))
     s.ask("empty", group_ids=[s.name("-g")])
 
