@@ -2,7 +2,7 @@
 
 Fetches the server jars of one Apache Kafka release with Maven, formats the storage and
 runs brokers in KRaft combined mode (broker and controller in one process each) on free
-ports. What it starts is only ever spoken to over TCP.
+ports. Knows nothing about minikafka: what it starts is only ever spoken to over TCP.
 
 Kafka counterpart: `kafka.Kafka` and `kafka.tools.StorageTool` (KIP-595, KIP-853).
 """
@@ -23,7 +23,6 @@ from pathlib import Path
 from types import TracebackType
 from typing import IO, Self
 
-from minikafka.cli.detached.detach import hold_lock
 from tests.conformance.raw_client import ConnectionClosedError, RawClient
 from tests.support.processes import free_ports
 
@@ -98,7 +97,11 @@ def fetch_jars(version: str = KAFKA_VERSION, artifact: str = SERVER) -> Path:
     libs = folder / "libs"
     done = folder / "libs.complete"
     # On a new machine, all of pytest's workers ask for the jars at once.
-    with hold_lock(folder / "libs.lock"):
+    with (folder / "libs.lock").open("w") as lock:
+        if sys.platform != "win32":
+            import fcntl
+
+            fcntl.flock(lock, fcntl.LOCK_EX)
         if not done.exists():
             _download_jars(version, artifact, libs)
             done.touch()
