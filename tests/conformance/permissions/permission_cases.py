@@ -6,6 +6,7 @@ import re
 from typing import Any
 from uuid import UUID
 
+from minikafka.core.base.ids import format_base64_uuid
 from tests.conformance.batches import batch
 from tests.conformance.cases.groups import PROTOCOLS, coordinator
 from tests.conformance.cases.streams_groups import counting, joining, part
@@ -531,7 +532,14 @@ def share_state(api_key: int, version: int, **partition: Any) -> None:
 
     def body(s: UserScript) -> None:
         topic = {"topic_id": UNKNOWN, "partitions": [{"partition": 0, **partition}]}
-        s.ask("unknown", group_id=s.name("-g"), topics=[topic])
+        fields = {"group_id": s.name("-g"), "topics": [topic]}
+
+        def has_coordinator() -> bool:
+            s.other(10, 6, key_type=2, coordinator_keys=[f"{s.name('-g')}:{format_base64_uuid(UNKNOWN)}:0"])
+            return s.other(api_key, version, **fields).results[0].partitions[0].error_code not in (14, 15, 16)
+
+        s.wait(has_coordinator, "no share coordinator")
+        s.ask("unknown", **fields)
 
     body.__name__ = "share_state"
     needs(api_key, version, (ACTION, CLUSTER, ""))(body)
