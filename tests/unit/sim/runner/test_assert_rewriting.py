@@ -145,7 +145,7 @@ def failure_of(check, value):
     return caught.value
 
 
-def test_polling_with_an_assert_describes_only_its_first_failure_and_the_one_that_is_shown(tmp_path):
+def test_repeatedly_caught_assert_does_not_format_its_operands_each_time(tmp_path):
     check = import_as_a_worker(tmp_path, "def check(orders):\n    assert not orders\n").check
     order = Order()
     *_, last = (failure_of(check, [order]) for _ in range(100))
@@ -156,7 +156,7 @@ def test_polling_with_an_assert_describes_only_its_first_failure_and_the_one_tha
     assert str(last).startswith("assert not [Order()]\n(This assert failed more than once")
 
 
-def test_first_failure_of_each_run_shows_the_values_of_that_moment(tmp_path):
+def test_failed_assert_shows_operands_as_they_were_before_cleanup_in_every_run(tmp_path):
     source = "async def run(s):\n    xs = [1]\n    try:\n        assert not xs\n    finally:\n        xs.clear()\n"
     scenario = import_as_a_worker(tmp_path, source).run
     assert [str(sim.run(scenario, seed=seed, brokers=1).error) for seed in (1, 2)] == ["assert not [1]"] * 2
@@ -178,7 +178,7 @@ def test_difference_of_long_values_is_limited(failure):
     ],
     ids=["duplicates", "last item missing"],
 )
-def test_very_long_values_show_their_first_difference(failure, left, end):
+def test_failed_comparison_of_very_long_lists_shows_only_the_first_difference(failure, left, end):
     assert failure(left, [*range(50_000)]).splitlines()[2:] == end
 
 
