@@ -331,7 +331,7 @@ def simulation_reference() -> str:
         "`s.network`, a `SimNetwork`, has these methods. Pass a broker id, the name of a host, or the `Host`.\n",
         *_members("network", SimNetwork, _for_users(SimNetwork, "is_cut")),
         "## Faults\n",
-        "Pass these to `s.chaos`. `sim.ALL_KINDS` holds all of them, including `reassign`, which `sim` lacks.",
+        "Pass these to `s.chaos`. `sim.ALL_KINDS` holds all of them, but there is no `sim.reassign`.",
         "`sim.crash` is an alias of `kill`.\n",
         _table(kinds),
         "`s.at` takes these kinds of `Fault` from `minikafka.faults`, and `s.on_fault` gets them.\n",
