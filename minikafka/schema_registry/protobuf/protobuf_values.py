@@ -29,6 +29,8 @@ _TEXT_FORMS = {
     "google.protobuf.FieldMask": (r"(?s).*", 'a text such as "user.name,photo"'),
 }
 """The pattern and the description of each message that is written as a text."""
+_WRAPPED_LINE_MIN = 20
+"""Wrapped lines of Base64 have at least this many characters, and words have fewer."""
 _OBJECT_EXAMPLES = {
     "confluent.type.Decimal": 'write 12.50 as {"value": "BOI=", "scale": 2}, with the bytes of 1250 in Base64',
     "google.type.Decimal": 'write 12.50 as {"value": "12.50"}',
@@ -119,7 +121,7 @@ def _prepare_scalar(field: Any, value: Any, path: str) -> Any:
         if not isinstance(value, str) or not _is_base64(value):
             raise mismatch_error(path, "bytes in Base64", value, 'write "aGk=" for the bytes of "hi"')
         # The parser uses `urlsafe_b64decode`, which deprecates the standard alphabet in Python 3.15.
-        return value.replace("+", "-").replace("/", "_")
+        return "".join(value.split()).replace("+", "-").replace("/", "_")
     if field.type == field.TYPE_STRING and not isinstance(value, str):
         raise mismatch_error(path, "a text in quotes", value)
     if field.type in (field.TYPE_STRING, field.TYPE_BOOL) or (field.enum_type and isinstance(value, str)):
@@ -148,8 +150,15 @@ def _read_finite_number(value: Any) -> int | Decimal | None:
 
 
 def _is_base64(text: str) -> bool:
-    """Return True if an encoder could have written a text, in either alphabet and with optional padding."""
-    plain = re.sub(r"[\r\n]", "", text).replace("-", "+").replace("_", "/").rstrip("=")
+    """Return True if an encoder could have written a text, in either alphabet and with optional padding.
+
+    YAML and shells indent wrapped lines, or join them with spaces. A short piece that splits a group of four
+    characters is a word instead.
+    """
+    pieces = re.sub(r"[\r\n]", "", text).split()
+    if any(len(piece) % 4 and len(piece) < _WRAPPED_LINE_MIN for piece in pieces[:-1]):
+        return False
+    plain = "".join(pieces).replace("-", "+").replace("_", "/").rstrip("=")
     try:
         return b64encode(b64decode(plain + "==")).decode().rstrip("=") == plain
     except ValueError:

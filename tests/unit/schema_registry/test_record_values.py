@@ -5,6 +5,8 @@ from __future__ import annotations
 import io
 import json
 import sys
+import textwrap
+from base64 import b64encode
 from collections.abc import Callable
 from contextlib import suppress
 from datetime import UTC, date, datetime, time
@@ -210,6 +212,7 @@ def test_protobuf_value_keeps_its_meaning(text: str, fields: str) -> None:
         ("weight", "true", "a number"),
         ("raw", '"hello, world!"', "Base64"),
         ("raw", '"12"', "Base64"),
+        ("raw", '"this is my data"', "Base64"),
         ("size", "1.5", "one of S, L"),
         ("size", "true", "one of S, L"),
         ("at", '"2030-01-02T03:04:05"', "with its zone"),
@@ -225,6 +228,14 @@ def test_protobuf_value_keeps_its_meaning(text: str, fields: str) -> None:
 def test_protobuf_value_that_would_change_is_refused_with_its_field(field: str, text: str, fix: str) -> None:
     with pytest.raises(SchemaMismatch, match=f"{field}.*{fix}"):
         build_payload_encoder(ORDER)(f'{{"{field}": {text}}}')
+
+
+@pytest.mark.parametrize("width", [4, 64, 70, 76])
+@pytest.mark.parametrize("space", ["\n", "\r\n", " ", "\n    ", "\t", "\N{NO-BREAK SPACE}"])
+def test_base64_in_wrapped_indented_or_joined_lines_gives_the_same_bytes(width: int, space: str) -> None:
+    encode, text = build_payload_encoder(ORDER), b64encode(bytes(range(256))).decode()
+    wrapped = space + space.join(textwrap.wrap(text, width)) + space
+    assert encode(json.dumps({"raw": wrapped})) == encode(json.dumps({"raw": text}))
 
 
 def test_empty_array_stands_for_an_empty_protobuf_message() -> None:
