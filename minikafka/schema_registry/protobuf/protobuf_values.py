@@ -22,10 +22,10 @@ _WRAPPERS = frozenset(
 _ANY_JSON = ("google.protobuf.Struct", "google.protobuf.ListValue", "google.protobuf.Value")
 _TEXT_FORMS = {
     "google.protobuf.Timestamp": (
-        r"[\d-]+T[\d:]+(\.\d{0,9})?(Z|[+-]([01]?\d|2[0-3]):[0-5]?\d)",
+        r"\s*\d+-\d+- ?\d+T[\d:]+(\.\d{0,9})?\s*(Z|[+-]([01]?\d|2[0-3]):[0-5]?\d)\s*",
         'a time with its zone, such as "2030-12-31T23:59:00.5Z" or "2030-12-31T23:59:00+01:00"',
     ),
-    "google.protobuf.Duration": (r"[+-]?\d+(\.\d*)?s", 'seconds without an exponent, such as "1.5s"'),
+    "google.protobuf.Duration": (r"\s*[+-]?\d+(\.\d*)?\s*s\s*", 'seconds without an exponent, such as "1.5s"'),
     "google.protobuf.FieldMask": (r"(?s).*", 'a text such as "user.name,photo"'),
 }
 """The pattern and the description of each message that is written as a text."""
@@ -56,7 +56,8 @@ def prepare_message(descriptor: Any, value: Any, path: str) -> Any:
         pattern, expected = _TEXT_FORMS[name]
         if not isinstance(value, str) or not re.fullmatch(pattern, value):
             raise mismatch_error(path, expected, value)
-        return value
+        # The parser accepts some spaces, but after a leading one it loses the sign of " -0.5s".
+        return value if name == "google.protobuf.FieldMask" else "".join(value.split())
     if value == []:  # PHP writes an empty object like this
         return {}
     if not isinstance(value, dict):
@@ -142,8 +143,6 @@ def _prepare_scalar(field: Any, value: Any, path: str) -> Any:
 def _read_finite_number(value: Any) -> int | Decimal | None:
     """Return the exact number, which Protobuf's JSON may put in quotes; None for all other values."""
     if isinstance(value, str):
-        with suppress(ValueError):
-            return int(value)
         with suppress(ArithmeticError):
             value = Decimal(value)
     return value if is_number(value) and Decimal(value).is_finite() else None

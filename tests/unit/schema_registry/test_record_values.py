@@ -185,6 +185,10 @@ def test_decoded_avro_numbers_are_encoded_to_the_same_bytes(amount: Decimal, sin
         ('"weight": 3.4028235e38, "ratio": "-Infinity"', "weight: 3.4028234e38 ratio: -inf"),
         ('"raw": "-_8", "size": 1.0, "name": null', r'raw: "\373\377" size: L'),
         ('"at": "1970-01-01T01:00:01.5+01:00"', "at { seconds: 1 nanos: 500000000 }"),
+        ('"at": "1970-01-01T01:00:01+01:00\\n"', "at { seconds: 1 }"),
+        ('"at": "1970-01- 1T00:00:01.5 Z"', "at { seconds: 1 nanos: 500000000 }"),
+        ('"wait": "30 s"', "wait { seconds: 30 }"),
+        ('"wait": " -0.5s"', "wait { nanos: -500000000 }"),
         ('"wait": "-0.000000001s"', "wait { nanos: -1 }"),
         ('"wait": "0.30000000000000004s"', "wait { nanos: 300000000 }"),
         ('"more": {"a": [0.5]}', 'more { fields { key: "a" value { list_value { values { number_value: 0.5 }}}}}'),
@@ -218,6 +222,7 @@ def test_protobuf_value_keeps_its_meaning(text: str, fields: str) -> None:
         ("at", '"2030-01-02T03:04:05"', "with its zone"),
         ("at", '"2030-01-02T03:04:05+0100:00"', "with its zone"),
         ("wait", '"1.5e-3s"', "1.5s"),
+        ("wait", '"1 5s"', "1.5s"),
         ("any", '{"@type": "a/google.protobuf.FloatValue", "value": "1e39"}', "3.4e38"),
         ("price", "12.5", '"scale": 2'),
         ("price", '{"value": "12.50"}', "Base64"),
@@ -236,6 +241,11 @@ def test_base64_in_wrapped_indented_or_joined_lines_gives_the_same_bytes(width: 
     encode, text = build_payload_encoder(ORDER), b64encode(bytes(range(256))).decode()
     wrapped = space + space.join(textwrap.wrap(text, width)) + space
     assert encode(json.dumps({"raw": wrapped})) == encode(json.dumps({"raw": text}))
+
+
+def test_quoted_negative_zero_keeps_its_sign() -> None:
+    encode = build_payload_encoder(ORDER)
+    assert encode('{"ratio": "-0"}') == encode('{"ratio": -0.0}') != encode('{"ratio": 0}')
 
 
 def test_empty_array_stands_for_an_empty_protobuf_message() -> None:
