@@ -119,7 +119,8 @@ def _prepare_any_json(value: Any, path: str) -> Any:
 
 def _prepare_scalar(field: Any, value: Any, path: str) -> Any:
     if field.type == field.TYPE_BYTES:
-        if not isinstance(value, str) or not _is_base64(value):
+        # A file that Windows has saved may start with a byte order mark.
+        if not isinstance(value, str) or not _is_base64(value := value.removeprefix("\N{BYTE ORDER MARK}")):
             raise mismatch_error(path, "bytes in Base64", value, 'write "aGk=" for the bytes of "hi"')
         # The parser uses `urlsafe_b64decode`, which deprecates the standard alphabet in Python 3.15.
         return "".join(value.split()).replace("+", "-").replace("/", "_")

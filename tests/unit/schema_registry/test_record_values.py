@@ -184,6 +184,7 @@ def test_decoded_avro_numbers_are_encoded_to_the_same_bytes(amount: Decimal, sin
         ('"flags": {"true": false}', "flags { key: true value: false }"),
         ('"weight": 3.4028235e38, "ratio": "-Infinity"', "weight: 3.4028234e38 ratio: -inf"),
         ('"raw": "-_8", "size": 1.0, "name": null', r'raw: "\373\377" size: L'),
+        (r'"raw": "\ufeffaGk="', 'raw: "hi"'),
         ('"at": "1970-01-01T01:00:01.5+01:00"', "at { seconds: 1 nanos: 500000000 }"),
         ('"at": "1970-01-01T01:00:01+01:00\\n"', "at { seconds: 1 }"),
         ('"at": "1970-01- 1T00:00:01.5 Z"', "at { seconds: 1 nanos: 500000000 }"),
