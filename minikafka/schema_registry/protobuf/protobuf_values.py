@@ -31,6 +31,8 @@ _TEXT_FORMS = {
 """The pattern and the description of each message that is written as a text."""
 _WRAPPED_LINE_MIN = 20
 """Wrapped lines of Base64 have at least this many characters, and words have fewer."""
+_AROUND_BASE64 = "\"' \t\r\n\0\x1a\N{ZERO WIDTH SPACE}\N{BYTE ORDER MARK}\xef\xbb\xbf"
+"""What shells and files leave around a value: quotes, invisible characters, and a byte order mark read as cp1252."""
 _OBJECT_EXAMPLES = {
     "confluent.type.Decimal": 'write 12.50 as {"value": "BOI=", "scale": 2}, with the bytes of 1250 in Base64',
     "google.type.Decimal": 'write 12.50 as {"value": "12.50"}',
@@ -119,8 +121,7 @@ def _prepare_any_json(value: Any, path: str) -> Any:
 
 def _prepare_scalar(field: Any, value: Any, path: str) -> Any:
     if field.type == field.TYPE_BYTES:
-        # A file that Windows has saved may start with a byte order mark.
-        if not isinstance(value, str) or not _is_base64(value := value.removeprefix("\N{BYTE ORDER MARK}")):
+        if not isinstance(value, str) or not _is_base64(value := value.strip(_AROUND_BASE64)):
             raise mismatch_error(path, "bytes in Base64", value, 'write "aGk=" for the bytes of "hi"')
         # The parser uses `urlsafe_b64decode`, which deprecates the standard alphabet in Python 3.15.
         return "".join(value.split()).replace("+", "-").replace("/", "_")

@@ -184,7 +184,6 @@ def test_decoded_avro_numbers_are_encoded_to_the_same_bytes(amount: Decimal, sin
         ('"flags": {"true": false}', "flags { key: true value: false }"),
         ('"weight": 3.4028235e38, "ratio": "-Infinity"', "weight: 3.4028234e38 ratio: -inf"),
         ('"raw": "-_8", "size": 1.0, "name": null', r'raw: "\373\377" size: L'),
-        (r'"raw": "\ufeffaGk="', 'raw: "hi"'),
         ('"at": "1970-01-01T01:00:01.5+01:00"', "at { seconds: 1 nanos: 500000000 }"),
         ('"at": "1970-01-01T01:00:01+01:00\\n"', "at { seconds: 1 }"),
         ('"at": "1970-01- 1T00:00:01.5 Z"', "at { seconds: 1 nanos: 500000000 }"),
@@ -217,6 +216,8 @@ def test_protobuf_value_keeps_its_meaning(text: str, fields: str) -> None:
         ("weight", "true", "a number"),
         ("raw", '"hello, world!"', "Base64"),
         ("raw", '"12"', "Base64"),
+        ("raw", "\"b'aGk='\"", "Base64"),
+        ("raw", "\"'hello'\"", "Base64"),
         ("raw", '"this is my data"', "Base64"),
         ("size", "1.5", "one of S, L"),
         ("size", "true", "one of S, L"),
@@ -242,6 +243,15 @@ def test_base64_in_wrapped_indented_or_joined_lines_gives_the_same_bytes(width: 
     encode, text = build_payload_encoder(ORDER), b64encode(bytes(range(256))).decode()
     wrapped = space + space.join(textwrap.wrap(text, width)) + space
     assert encode(json.dumps({"raw": wrapped})) == encode(json.dumps({"raw": text}))
+
+
+@pytest.mark.parametrize(
+    "form", ['"{}"', '"{}"\r\n', "'{}'", "\ufeff{}", "\ufeff{}".encode().decode("cp1252"), "{}\0", "{}\x1a", "{}\u200b"]
+)
+@pytest.mark.parametrize("text", ["", "aGk=", "+/8", "YWJj"])
+def test_base64_in_quotes_or_beside_invisible_characters_gives_the_same_bytes(form: str, text: str) -> None:
+    encode = build_payload_encoder(ORDER)
+    assert encode(json.dumps({"raw": form.format(text)})) == encode(json.dumps({"raw": text}))
 
 
 def test_quoted_negative_zero_keeps_its_sign() -> None:
