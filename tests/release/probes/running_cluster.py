@@ -18,7 +18,7 @@ from minikafka import Cluster
 from minikafka.http.server import HttpServer
 from tests.release.probes import commands, registry_routes, routes
 from tests.release.probes.http_client import HttpClient
-from tests.release.probes.prober import Prober
+from tests.release.probes.prober import Prober, as_json, as_text
 from tests.release.shapes import lines_shape
 from tests.support.patience import PATIENCE_S
 from tests.support.processes import HOST, free_ports
@@ -86,6 +86,8 @@ def _probe_other_clusters(prober: Prober) -> None:
         commands.probe_project_file(prober)
     if prober.since("0.8.0"):
         _probe_event_of_race(prober)
+    if prober.since("0.11.0"):
+        _probe_lost_records(prober)
 
 
 def _probe_voters(prober: Prober) -> None:
@@ -119,6 +121,28 @@ def _probe_unclean_election(prober: Prober) -> None:
         routes.probe_history(prober, api)
         if prober.since("0.8.0"):
             api.probe(f"GET {routes.REPLICAS}", case="truncated")
+
+
+def _probe_lost_records(prober: Prober) -> None:
+    """Lose two records in an unclean election, and list them by route and by command."""
+    with Cluster(2, controllers=1, topics=["orders"]) as cluster, HttpServer(cluster) as server:
+        os.environ["MINIKAFKA_HTTP"] = server.url
+        api = _client_with_past_events(prober, server)
+        prober.command(f"lost {commands.PATIENT}", as_text, name="lost (nothing is lost)")
+        leader, follower = cluster.describe("orders", 0).replicas
+        cluster.stop(follower)
+        for value in (b"tea", b"cake"):
+            cluster.produce("orders", value, key=b"order", headers=[("source", b"shop")])
+        cluster.crash(leader)
+        cluster.restart(follower)
+        cluster.wait_until(lambda: cluster.leader("orders", 0) is None, timeout=PATIENCE_S)
+        api.probe("GET /v1/losses", case="offline")
+        api.ask("POST /v1/cluster/elect-leader", {"topic": "orders", "partition": 0, "unclean": True})
+        cluster.wait_for_leader("orders", timeout=PATIENCE_S)
+        api.probe("GET /v1/losses?limit=1")
+        prober.command(f"lost {commands.PATIENT}")
+        prober.command(f"lost orders --format json {commands.PATIENT}", as_json())
+        routes.probe_past_events(prober, api, "loss")
 
 
 def _probe_events_of_coordinators(prober: Prober) -> None:
