@@ -39,6 +39,8 @@ COMMANDS = {
     ("stored_data_222.py",): ("python stored_data_222.py && echo imported", 0, "imported"),
     ("settings.py", "test_shop.py"): (f"python -m pytest {DJANGO} test_shop.py", 0, " 1 passed"),
     ("testing_your_application_196.py",): ("pytest testing_your_application_196.py", 0, " 1 passed"),
+    # It needs a session of its own, because the module fixture of another page leaves the same topic behind.
+    ("fixtures_121.py",): ("pytest fixtures_121.py", 0, " 2 passed"),
 }
 """By the files that it runs: a command, its exit code, and a part of its output."""
 
