@@ -8,11 +8,11 @@ other mistakes are left to it, because its errors name the field.
 from __future__ import annotations
 
 import re
-from base64 import b64decode, b64encode
 from contextlib import suppress
 from decimal import Decimal
 from typing import Any
 
+from minikafka.schema_registry.protobuf.base64_text import extract_base64
 from minikafka.schema_registry.record_values import EXPONENT_MAX, convert_to_float, is_number, mismatch_error
 
 _WRAPPERS = frozenset(
@@ -20,19 +20,7 @@ _WRAPPERS = frozenset(
     for kind in ("Double", "Float", "Int64", "UInt64", "Int32", "UInt32", "Bool", "String", "Bytes")
 )
 _ANY_JSON = ("google.protobuf.Struct", "google.protobuf.ListValue", "google.protobuf.Value")
-_TEXT_FORMS = {
-    "google.protobuf.Timestamp": (
-        r"\s*\d+-\d+- ?\d+T[\d:]+(\.\d{0,9})?\s*(Z|[+-]([01]?\d|2[0-3]):[0-5]?\d)\s*",
-        'a time with its zone, such as "2030-12-31T23:59:00.5Z" or "2030-12-31T23:59:00+01:00"',
-    ),
-    "google.protobuf.Duration": (r"\s*[+-]?\d+(\.\d*)?\s*s\s*", 'seconds without an exponent, such as "1.5s"'),
-    "google.protobuf.FieldMask": (r"(?s).*", 'a text such as "user.name,photo"'),
-}
-"""The pattern and the description of each message that is written as a text."""
-_WRAPPED_LINE_MIN = 20
-"""Wrapped lines of Base64 have at least this many characters, and words have fewer."""
-_AROUND_BASE64 = "\"' \t\r\n\0\x1a\N{ZERO WIDTH SPACE}\N{BYTE ORDER MARK}\xef\xbb\xbf"
-"""What shells and files leave around a value: quotes, invisible characters, and a byte order mark read as cp1252."""
+_TIMESTAMP = re.compile(r"\s*\d+-\d+- ?\d+T[\d:]+(\.\d{0,9})?\s*(Z|[+-] ?([01]?\d|2[0-3]) ?: ?[0-5]?\d)\s*")
 _OBJECT_EXAMPLES = {
     "confluent.type.Decimal": 'write 12.50 as {"value": "BOI=", "scale": 2}, with the bytes of 1250 in Base64',
     "google.type.Decimal": 'write 12.50 as {"value": "12.50"}',
@@ -55,12 +43,8 @@ def prepare_message(descriptor: Any, value: Any, path: str) -> Any:
     if name in _ANY_JSON:
         return _prepare_any_json(value, path)
     if name in _TEXT_FORMS:
-        pattern, expected = _TEXT_FORMS[name]
-        if not isinstance(value, str) or not re.fullmatch(pattern, value):
-            raise mismatch_error(path, expected, value)
-        # The parser accepts some spaces, but after a leading one it loses the sign of " -0.5s".
-        return value if name == "google.protobuf.FieldMask" else "".join(value.split())
-    if value == []:  # PHP writes an empty object like this
+        return _TEXT_FORMS[name](value, path)
+    if value in ([], ""):  # PHP and converters from XML write an empty object like this
         return {}
     if not isinstance(value, dict):
         raise mismatch_error(path, f"a JSON object with the fields of {name}", value, _OBJECT_EXAMPLES.get(name, ""))
@@ -72,6 +56,36 @@ def prepare_message(descriptor: Any, value: Any, path: str) -> Any:
         if descriptor.full_name in (name, *_WRAPPERS, *_ANY_JSON, *_TEXT_FORMS):
             return {**value, "value": prepare_message(descriptor, value.get("value"), f"{path}.value")}
     return _prepare_fields(descriptor, value, path)
+
+
+def _prepare_duration(value: Any, path: str) -> str:
+    """Return plain seconds. The parser applies an exponent only to the fraction, and loses the sign of " -0.5s"."""
+    has_unit = isinstance(value, str) and value.rstrip().endswith("s")
+    seconds = _read_finite_number(value.rstrip().removesuffix("s")) if has_unit else None
+    if seconds is None or abs(Decimal(seconds).adjusted()) > EXPONENT_MAX:
+        raise mismatch_error(path, 'seconds, such as "1.5s"', value)
+    return f"{seconds:f}s"
+
+
+def _prepare_timestamp(value: Any, path: str) -> str:
+    if not isinstance(value, str) or not _TIMESTAMP.fullmatch(value):
+        expected = 'a time with its zone, such as "2030-12-31T23:59:00.5Z" or "2030-12-31T23:59:00+01:00"'
+        raise mismatch_error(path, expected, value)
+    return "".join(value.split())
+
+
+def _prepare_field_mask(value: Any, path: str) -> str:
+    if not isinstance(value, str):
+        raise mismatch_error(path, 'a text such as "user.name,photo"', value)
+    return value
+
+
+_TEXT_FORMS = {
+    "google.protobuf.Duration": _prepare_duration,
+    "google.protobuf.Timestamp": _prepare_timestamp,
+    "google.protobuf.FieldMask": _prepare_field_mask,
+}
+"""The messages that are written as a text."""
 
 
 def _prepare_fields(descriptor: Any, value: dict[str, Any], path: str) -> dict[str, Any]:
@@ -121,14 +135,15 @@ def _prepare_any_json(value: Any, path: str) -> Any:
 
 def _prepare_scalar(field: Any, value: Any, path: str) -> Any:
     if field.type == field.TYPE_BYTES:
-        if not isinstance(value, str) or not _is_base64(value := value.strip(_AROUND_BASE64)):
+        if not isinstance(value, str) or (digits := extract_base64(value)) is None:
             raise mismatch_error(path, "bytes in Base64", value, 'write "aGk=" for the bytes of "hi"')
-        # The parser uses `urlsafe_b64decode`, which deprecates the standard alphabet in Python 3.15.
-        return "".join(value.split()).replace("+", "-").replace("/", "_")
+        return digits
     if field.type == field.TYPE_STRING and not isinstance(value, str):
         raise mismatch_error(path, "a text in quotes", value)
     if field.type in (field.TYPE_STRING, field.TYPE_BOOL) or (field.enum_type and isinstance(value, str)):
         return value
+    if isinstance(value, bool):
+        return value  # the parser refuses it, or reads 0 or 1
     number = _read_finite_number(value)
     if field.type in (field.TYPE_FLOAT, field.TYPE_DOUBLE):
         if number is not None:
@@ -148,19 +163,3 @@ def _read_finite_number(value: Any) -> int | Decimal | None:
         with suppress(ArithmeticError):
             value = Decimal(value)
     return value if is_number(value) and Decimal(value).is_finite() else None
-
-
-def _is_base64(text: str) -> bool:
-    """Return True if an encoder could have written a text, in either alphabet and with optional padding.
-
-    YAML and shells indent wrapped lines, or join them with spaces. A short piece that splits a group of four
-    characters is a word instead.
-    """
-    pieces = re.sub(r"[\r\n]", "", text).split()
-    if any(len(piece) % 4 and len(piece) < _WRAPPED_LINE_MIN for piece in pieces[:-1]):
-        return False
-    plain = "".join(pieces).replace("-", "+").replace("_", "/").rstrip("=")
-    try:
-        return b64encode(b64decode(plain + "==")).decode().rstrip("=") == plain
-    except ValueError:
-        return False

@@ -5,8 +5,6 @@ from __future__ import annotations
 import io
 import json
 import sys
-import textwrap
-from base64 import b64encode
 from collections.abc import Callable
 from contextlib import suppress
 from datetime import UTC, date, datetime, time
@@ -187,6 +185,9 @@ def test_decoded_avro_numbers_are_encoded_to_the_same_bytes(amount: Decimal, sin
         ('"at": "1970-01-01T01:00:01.5+01:00"', "at { seconds: 1 nanos: 500000000 }"),
         ('"at": "1970-01-01T01:00:01+01:00\\n"', "at { seconds: 1 }"),
         ('"at": "1970-01- 1T00:00:01.5 Z"', "at { seconds: 1 nanos: 500000000 }"),
+        ('"wait": "1.5e-3s"', "wait { nanos: 1500000 }"),
+        ('"wait": "0.5E-3s"', "wait { nanos: 500000 }"),
+        ('"next": ""', "next {}"),
         ('"wait": "30 s"', "wait { seconds: 30 }"),
         ('"wait": " -0.5s"', "wait { nanos: -500000000 }"),
         ('"wait": "-0.000000001s"', "wait { nanos: -1 }"),
@@ -213,22 +214,22 @@ def test_protobuf_value_keeps_its_meaning(text: str, fields: str) -> None:
         ("count", "-1", "out of range"),
         ("weight", '"1e39"', "3.4e38"),
         ("weight", "1" + "0" * 39, "3.4e38"),
-        ("weight", "true", "a number"),
+        ("count", "true", "Bool"),
         ("raw", '"hello, world!"', "Base64"),
         ("raw", '"12"', "Base64"),
         ("raw", "\"b'aGk='\"", "Base64"),
         ("raw", "\"'hello'\"", "Base64"),
         ("raw", '"this is my data"', "Base64"),
         ("size", "1.5", "one of S, L"),
-        ("size", "true", "one of S, L"),
         ("at", '"2030-01-02T03:04:05"', "with its zone"),
         ("at", '"2030-01-02T03:04:05+0100:00"', "with its zone"),
-        ("wait", '"1.5e-3s"', "1.5s"),
+        ("wait", '"1e999999999s"', "1.5s"),
+        ("wait", '"1.5ms"', "1.5s"),
         ("wait", '"1 5s"', "1.5s"),
         ("any", '{"@type": "a/google.protobuf.FloatValue", "value": "1e39"}', "3.4e38"),
         ("price", "12.5", '"scale": 2'),
         ("price", '{"value": "12.50"}', "Base64"),
-        ("next", '""', "JSON object"),
+        ("next", '"tea"', "JSON object"),
         ("name", "1.5", "in quotes"),
     ],
 )
@@ -237,21 +238,15 @@ def test_protobuf_value_that_would_change_is_refused_with_its_field(field: str, 
         build_payload_encoder(ORDER)(f'{{"{field}": {text}}}')
 
 
-@pytest.mark.parametrize("width", [4, 64, 70, 76])
-@pytest.mark.parametrize("space", ["\n", "\r\n", " ", "\n    ", "\t", "\N{NO-BREAK SPACE}"])
-def test_base64_in_wrapped_indented_or_joined_lines_gives_the_same_bytes(width: int, space: str) -> None:
-    encode, text = build_payload_encoder(ORDER), b64encode(bytes(range(256))).decode()
-    wrapped = space + space.join(textwrap.wrap(text, width)) + space
-    assert encode(json.dumps({"raw": wrapped})) == encode(json.dumps({"raw": text}))
-
-
-@pytest.mark.parametrize(
-    "form", ['"{}"', '"{}"\r\n', "'{}'", "\ufeff{}", "\ufeff{}".encode().decode("cp1252"), "{}\0", "{}\x1a", "{}\u200b"]
-)
-@pytest.mark.parametrize("text", ["", "aGk=", "+/8", "YWJj"])
-def test_base64_in_quotes_or_beside_invisible_characters_gives_the_same_bytes(form: str, text: str) -> None:
+def test_base64_with_stray_characters_gives_the_same_bytes() -> None:
     encode = build_payload_encoder(ORDER)
-    assert encode(json.dumps({"raw": form.format(text)})) == encode(json.dumps({"raw": text}))
+    assert encode(json.dumps({"raw": '["+/8="],'})) == encode('{"raw": "+/8="}') != encode('{"raw": ""}')
+
+
+@pytest.mark.filterwarnings("ignore:Bool value")
+def test_boolean_for_a_protobuf_float_or_enum_is_one() -> None:
+    encode = build_payload_encoder(ORDER)
+    assert encode('{"weight": true, "size": true}') == encode('{"weight": 1, "size": 1}')
 
 
 def test_quoted_negative_zero_keeps_its_sign() -> None:
