@@ -12,6 +12,7 @@ import json
 import re
 from collections.abc import Callable, Iterator
 from contextlib import suppress
+from dataclasses import dataclass
 from datetime import date
 from decimal import Decimal
 from fractions import Fraction
@@ -47,6 +48,7 @@ _BITS = {"int": 32, "long": 64}
 _NUMERIC_KINDS = (*_BITS, "float", "double")
 _NOT_FINITE = ("NaN", "Infinity", "-Infinity")
 _NUMERAL = re.compile(r"[+-]?(?:[0-9]++(?>(?:[.,][0-9]*+)*)|\.[0-9]++)(?:[eE][+-]?[0-9]++)?")
+_PLAIN_FRACTION = re.compile(r"-?[0-9]+\.[0-9]+")
 _AROUND_NUMERAL = " \t\r\n\xa0$£¥€%"
 _PLACEHOLDERS = frozenset(("", "n/a", "nan", "null", "none", "infinity", "-infinity"))
 _SHORT_NUMERAL_MAX = 2
@@ -138,6 +140,17 @@ def _prefix_with_length(data: bytes) -> bytes:
 # --- Avro --------------------------------------------------------------------------------------
 
 
+@dataclass
+class _Input:
+    """What the values that one encoder has seen reveal about their writer.
+
+    Attributes:
+        has_raw_decimals: a decimal came as bytes that no person types, as in Avro's own JSON.
+    """
+
+    has_raw_decimals: bool = False
+
+
 class _Place(NamedTuple):
     """Where a value is in its record.
 
@@ -146,13 +159,14 @@ class _Place(NamedTuple):
         source: a default, and a value in a named branch of a union, are in Avro's own JSON.
     """
 
+    input: _Input
     path: str = "$"
     levels: int = 0
     source: Literal["input", "named branch", "default"] = "input"
 
     def inside(self, step: str) -> _Place:
         """Return the place of a field or an item."""
-        return _Place(self.path + step, self.levels + 1, self.source)
+        return _Place(self.input, self.path + step, self.levels + 1, self.source)
 
     @property
     def name(self) -> str:
@@ -161,10 +175,10 @@ class _Place(NamedTuple):
 
 
 def _avro_writer(schema: SchemaWithReferences) -> Callable[[Any], bytes]:
-    root = schema.avro_type()
+    root, place = schema.avro_type(), _Place(_Input())
     if root.kind == "bytes":  # Confluent's serializers write such a value without its length
-        return lambda value: _encode_avro_bytes(root, value, _Place())
-    return lambda value: _encode_avro(root, value, _Place())
+        return lambda value: _encode_avro_bytes(root, value, place)
+    return lambda value: _encode_avro(root, value, place)
 
 
 def _encode_avro(avro_type: AvroType, value: Any, place: _Place) -> bytes:
@@ -310,6 +324,8 @@ def _encode_avro_bytes(avro_type: AvroType, value: Any, place: _Place) -> bytes:
         if not _stands_for_bytes(value, place):
             fix = "give the field a value" if place.source == "default" else ""
             raise mismatch_error(place.name, "a number without quotes", value, fix)
+        if place.source != "default" and not "".join(value.split()).isprintable():
+            place.input.has_raw_decimals = True
     elif logical_type == "duration" and avro_type.size == 12 and _is_readable_duration(value, place):
         fix = "write the months, days and milliseconds as four little-endian bytes each, from \\u0000 to \\u00ff"
         raise mismatch_error(place.name, "the 12 bytes of a duration", value, fix)
@@ -332,6 +348,8 @@ def _stands_for_bytes(value: Any, place: _Place) -> bool:
         return True  # a schema's author chose no bytes, which are 0; an empty input may mean a missing number
     if place.source == "named branch" and len(value) <= _SHORT_NUMERAL_MAX:
         return True
+    if place.input.has_raw_decimals and value:
+        return not _PLAIN_FRACTION.fullmatch(value)  # any long dump has some bytes that are digits
     # A single digit beside a line break or a percent sign is more often a decimal of two bytes.
     numeral = value.strip(_AROUND_NUMERAL) if len(value) > _SHORT_NUMERAL_MAX else value.strip(" $£€")
     return not _NUMERAL.fullmatch(numeral) and value.lower() not in _PLACEHOLDERS

@@ -108,6 +108,26 @@ def test_readable_text_is_not_taken_for_the_bytes_of_a_decimal(kind: Any) -> Non
             encode(json.dumps({"f": {"a": [text]}}))
 
 
+def test_every_price_in_the_json_of_fastavro_is_stored_with_its_bytes() -> None:
+    schema = avro(MONEY)
+    encode, parsed = build_payload_encoder(schema), json.loads(schema.text)
+    records, dump = [{"f": Decimal(cents).scaleb(-2)} for cents in range(20_000)], io.StringIO()
+    fastavro.json_writer(dump, parsed, records)
+    for record, line in zip(records, dump.getvalue().split("\n"), strict=True):
+        data = io.BytesIO()
+        fastavro.schemaless_writer(data, parsed, record)
+        assert encode(line)[5:] == data.getvalue()
+    with pytest.raises(SchemaMismatch, match="without quotes"):
+        encode('{"f": "12.50"}')
+
+
+def test_default_in_bytes_does_not_let_a_quoted_number_pass_for_bytes() -> None:
+    encode = build_payload_encoder(avro(MONEY, default="\0"))
+    encode("{}")
+    with pytest.raises(SchemaMismatch, match="without quotes"):
+        encode('{"f": "12"}')
+
+
 @pytest.mark.parametrize(
     ("kind", "text", "fix"),
     [
