@@ -7,6 +7,7 @@ from typing import Any
 
 import pytest
 
+from minikafka.cluster.waits.doubts import TOLERATED
 from minikafka.pytest_plugin.options import option_value
 from minikafka.pytest_plugin.summary_notes import Note, add_note
 from minikafka.sim.doubts import take_doubts
@@ -21,7 +22,8 @@ _ADVICE_FOR_LOSSES = (
 def note_doubtful_simulations(report: pytest.TestReport) -> None:
     """Add a note for each doubt of a simulation since the previous report."""
     for doubt in take_doubts():
-        add_note(report, Note(_HEADING, doubt, _ADVICE_FOR_LOSSES if "no_acked_lost passed" in doubt else _ADVICE))
+        advice = _ADVICE_FOR_LOSSES if "no_acked_lost passed" in doubt else _ADVICE
+        add_note(report, Note(_HEADING, doubt, advice, doubt.endswith(TOLERATED)))
 
 
 def run_simulated_test(item: pytest.Function, simulation: Any) -> None:

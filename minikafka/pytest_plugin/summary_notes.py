@@ -23,11 +23,13 @@ class Note(NamedTuple):
         heading: the title of the section.
         text: what has happened, without the name of the test.
         advice: ends the section.
+        is_tolerated: `--kafka-strict` does not fail the test.
     """
 
     heading: str
     text: str
     advice: str
+    is_tolerated: bool = False
 
 
 def add_note(report: pytest.TestReport, note: Note) -> None:
@@ -38,6 +40,7 @@ def add_note(report: pytest.TestReport, note: Note) -> None:
 def fail_for_notes(item: pytest.Item, report: pytest.TestReport) -> None:
     """Turn a passed phase of a test into a failure if it has notes, for `--kafka-strict`."""
     notes = [Note(*note) for note in vars(report).get("minikafka_notes", ())]
+    notes = [note for note in notes if not note.is_tolerated]
     if report.when == "setup":
         # A failed set-up would keep the test from running, and so hide its own result.
         vars(item)["_minikafka_setup_notes"] = notes
@@ -55,7 +58,7 @@ def write_notes(reporter: Any, reports: Iterable[pytest.TestReport]) -> None:
     """Write one section for each heading in the notes of these reports."""
     sections: dict[tuple[str, str], dict[str, dict[str, None]]] = {}
     for report in sorted(reports, key=lambda report: getattr(report, "start", 0)):
-        for heading, text, advice in vars(report)["minikafka_notes"]:
+        for heading, text, advice, _ in vars(report)["minikafka_notes"]:
             sections.setdefault((heading, advice), {}).setdefault(text, {})[report.nodeid] = None
     for (heading, advice), tests_by_text in sections.items():
         reporter.write_sep("=", heading, yellow=True)

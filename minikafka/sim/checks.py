@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING, TypeAlias
 
 from minikafka.cluster.internals import metadata_image_of
 from minikafka.cluster.views.partition_state import PartitionState
+from minikafka.cluster.waits.doubts import TOLERATED
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.records.batch import split_batches
 from minikafka.sim.acked_losses import first_acked_loss
@@ -28,15 +29,22 @@ def no_acked_lost(simulation: Simulation) -> str | None:
     """Check that each record acknowledged with acks=all is readable at its offset.
 
     A loss that the settings permit, such as one with acks=1 or by an unclean election, does not fail
-    the check. It causes a doubt that names the setting. To fail for every loss, assert that
-    `s.lost_records(topic)` is empty. Records that compaction has removed are not lost.
+    the check. It causes a doubt that names the setting, which `--kafka-strict` tolerates for acks=1.
+    To fail for every loss, assert that `s.lost_records(topic)` is empty. Records that compaction has
+    removed are not lost.
     """
     problem = find_forbidden_loss(simulation)
-    if problem is None and (loss := first_acked_loss(simulation.cluster, simulation.acked)) is not None:
-        announce_doubt(
-            f"no_acked_lost passed, although records acknowledged with acks={loss.acks} are gone. {loss.event}"
-        )
+    if problem is None:
+        _announce_permitted_loss(simulation)
     return problem
+
+
+def _announce_permitted_loss(simulation: Simulation) -> None:
+    """Announce a loss with acks=all, or else one with acks=1, about which the check promises nothing."""
+    cluster, acked = simulation.cluster, simulation.acked
+    if loss := first_acked_loss(cluster, acked, acks=-1) or first_acked_loss(cluster, acked):
+        doubt = f"no_acked_lost passed, although records acknowledged with acks={loss.acks} are gone. {loss.event}"
+        announce_doubt(doubt if loss.acks == "all" else f"{doubt} {TOLERATED}")
 
 
 def find_forbidden_loss(simulation: Simulation) -> str | None:

@@ -9,6 +9,9 @@ from minikafka.core.base.logs import BrokerLogger
 
 logger = BrokerLogger("minikafka.cluster.waits.waits")  # users filter by this released name
 
+TOLERATED = "(--kafka-strict tolerates this.)"
+"""Ends a doubt about something that a correct test may do on purpose. Doubts pass between processes as texts."""
+
 _DOUBTS_MAX = 100
 _doubts: deque[str] = deque(maxlen=_DOUBTS_MAX)
 _held: ContextVar[list[str] | None] = ContextVar("held_doubts", default=None)

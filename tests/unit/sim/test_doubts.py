@@ -36,6 +36,41 @@ async def test_without_doubt(s):
     pass
 """
 
+LOSSES_AND_DISMISSED_TASK = """
+from minikafka import sim
+
+async def lose(s, topic, acks):
+    await s.cluster.create_topic(topic, replication_factor=2)
+    leader, follower = s.cluster.describe(topic, 0).replicas
+    await s.cluster.stop(follower)
+    await s.cluster.produce(topic, b"cake", acks=acks)
+    await s.cluster.crash(leader)
+    await s.cluster.restart(follower)
+    await s.cluster.elect_leader(topic, 0, unclean=True)
+    await s.cluster.restart(leader)
+    await s.converged()
+
+@sim.test(seeds=2, controllers=1)
+async def test_loss_with_acks_1(s):
+    await lose(s, "clicks", 1)
+    s.check(sim.no_acked_lost)
+
+@sim.test(seeds=2, controllers=1)
+async def test_later_loss_with_acks_all(s):
+    await lose(s, "clicks", 1)
+    await lose(s, "orders", "all")
+    s.check(sim.no_acked_lost)
+
+@sim.test(seeds=2)
+async def test_cancelled_dead_task(s):
+    async def sell():
+        raise LookupError("no price")
+
+    task = s.host("shop").spawn(sell())
+    await s.sleep(1)
+    task.cancel()
+"""
+
 
 @pytest.mark.long
 @pytest.mark.parametrize(
@@ -48,6 +83,17 @@ def test_doubts_of_tasks_and_waits_reach_the_closing_summary_once(options, outco
     text = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True, check=False).stdout
     assert outcome in text
     assert (text.count("died of LookupError: no price"), text.count("returned, but")) == (1, 1), text
+
+
+@pytest.mark.long
+def test_kafka_strict_tolerates_a_loss_with_acks_1_and_a_cancelled_dead_task_but_lists_them(tmp_path):
+    (tmp_path / "test_shop.py").write_text(LOSSES_AND_DISMISSED_TASK, "utf-8")
+    command = [sys.executable, "-m", "pytest", "-q", "--tb=no", "--kafka-strict"]
+    text = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True, check=False).stdout
+    assert "1 failed, 2 passed" in text
+    assert "FAILED test_shop.py::test_later_loss_with_acks_all" in text
+    for doubt in ("acks=1 are gone", "acks=all are gone", "died of LookupError: no price"):
+        assert doubt in text
 
 
 def test_scheduled_check_that_fails_ends_the_run():

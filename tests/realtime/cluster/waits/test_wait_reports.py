@@ -106,6 +106,24 @@ def test_kafka_strict_fails_a_test_for_a_doubt_in_any_phase(pytester, workers):
 
 
 @pytest.mark.long
+@pytest.mark.parametrize("workers", ["0", "1"])
+def test_kafka_strict_tolerates_a_commit_beyond_the_end_of_the_log_but_lists_it(pytester, workers):
+    pytester.makepyfile("""
+        from confluent_kafka import Consumer, TopicPartition
+
+        def test_skip_ahead(kafka):
+            kafka.create_topic("orders")
+            consumer = Consumer({"bootstrap.servers": kafka.bootstrap_servers, "group.id": "billing"})
+            consumer.commit(offsets=[TopicPartition("orders", 0, 100)], asynchronous=False)
+            consumer.close()
+            kafka.wait_consumed("billing")
+    """)
+    result = pytester.runpytest_subprocess(*OPTIONS, "--kafka-strict", "-n", workers)
+    result.assert_outcomes(passed=1)
+    result.stdout.fnmatch_lines(["wait_consumed returned, but *offset 100 in orders-0*--kafka-strict tolerates*"])
+
+
+@pytest.mark.long
 def test_doubt_says_that_the_reset_undoes_a_wider_fixture_which_was_set_up_during_an_outage(pytester):
     pytester.makepyfile("""
         import pytest

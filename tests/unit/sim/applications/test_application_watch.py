@@ -7,6 +7,7 @@ import pytest
 from aiokafka import AIOKafkaProducer
 
 from minikafka import sim
+from minikafka.cluster.waits.doubts import TOLERATED
 from minikafka.sim.doubts import take_doubts
 
 pytestmark = pytest.mark.slow
@@ -60,13 +61,26 @@ def test_failed_start_is_a_doubt(program):
 
 
 @pytest.mark.parametrize(
-    "launch", [lambda host: host.start(die), lambda host: host.spawn(die())], ids=["start", "spawn"]
+    ("launch", "doubt"),
+    [(lambda host: host.start(die), DIED), (lambda host: host.spawn(die()), f"{DIED} {TOLERATED}")],
+    ids=["start", "spawn"],
 )
-def test_cancelling_a_dead_program_does_not_hide_its_exception(launch):
+def test_cancelling_a_dead_program_does_not_hide_its_exception(launch, doubt):
     async def scenario(s):
         program = launch(s.host("shop"))
         await s.sleep(1)
         assert not program.cancel()
+
+    result, doubts = run(scenario)
+    assert (result.error, doubts) == (None, [doubt])
+
+
+def test_cancelled_dead_task_does_not_excuse_another_that_died_of_the_same_error():
+    async def scenario(s):
+        expected = s.host("shop").spawn(die())
+        s.host("shop").spawn(die())
+        await s.sleep(1)
+        expected.cancel()
 
     result, doubts = run(scenario)
     assert (result.error, doubts) == (None, [DIED])
