@@ -324,7 +324,7 @@ def _encode_avro_bytes(avro_type: AvroType, value: Any, place: _Place) -> bytes:
         if not _stands_for_bytes(value, place):
             fix = "give the field a value" if place.source == "default" else ""
             raise mismatch_error(place.name, "a number without quotes", value, fix)
-        if place.source != "default" and not "".join(value.split()).isprintable():
+        if place.source != "default" and not ("".join(value.split()) or value).isprintable():
             place.input.has_raw_decimals = True
     elif logical_type == "duration" and avro_type.size == 12 and _is_readable_duration(value, place):
         fix = "write the months, days and milliseconds as four little-endian bytes each, from \\u0000 to \\u00ff"

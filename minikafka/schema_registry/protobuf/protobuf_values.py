@@ -8,6 +8,7 @@ other mistakes are left to it, because its errors name the field.
 from __future__ import annotations
 
 import re
+import sys
 from contextlib import suppress
 from decimal import Decimal
 from typing import Any
@@ -154,7 +155,15 @@ def _prepare_scalar(field: Any, value: Any, path: str) -> Any:
     if number is None or Decimal(number).adjusted() > EXPONENT_MAX or number != int(number):
         expected = f"one of {', '.join(field.enum_type.values_by_name)}" if field.enum_type else "a whole number"
         raise mismatch_error(path, expected, value)
-    return int(number)
+    return int(float(number)) if _is_printed_double(value, number) else int(number)
+
+
+def _is_printed_double(value: Any, number: int | Decimal) -> bool:
+    """Return True for a number such as 1.152921504606847e+18, which is how a program prints the double 2**60."""
+    if isinstance(value, int) or (isinstance(value, str) and not re.search("[.eE]", value)):
+        return False
+    is_longer_than_typed = len(str(abs(int(number))).rstrip("0")) > sys.float_info.dig
+    return is_longer_than_typed and Decimal(repr(float(number))) == number
 
 
 def _read_finite_number(value: Any) -> int | Decimal | None:

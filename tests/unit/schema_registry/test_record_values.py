@@ -121,6 +121,11 @@ def test_every_price_in_the_json_of_fastavro_is_stored_with_its_bytes() -> None:
         encode('{"f": "12.50"}')
 
 
+def test_line_break_as_the_only_byte_of_a_decimal_shows_that_later_texts_are_bytes() -> None:
+    encode = build_payload_encoder(avro(MONEY))
+    assert [encode(json.dumps({"f": text}))[6:] for text in ("\n", "2")] == [b"\n", b"2"]
+
+
 def test_default_in_bytes_does_not_let_a_quoted_number_pass_for_bytes() -> None:
     encode = build_payload_encoder(avro(MONEY, default="\0"))
     encode("{}")
@@ -195,6 +200,10 @@ def test_decoded_avro_numbers_are_encoded_to_the_same_bytes(amount: Decimal, sin
     [
         ('"bigId": 9007199254740993.0', "big_id: 9007199254740993"),
         ('"big_id": "-9.007199254740993e15"', "big_id: -9007199254740993"),
+        (f'"big_id": {float(2**60)}', f"big_id: {2**60}"),
+        (f'"big_id": "{float(-(2**63))}"', f"big_id: {-(2**63)}"),
+        ('"big_id": "1152921504606847000"', "big_id: 1152921504606847000"),
+        ('"big_id": 1.23456789012345e18', "big_id: 1234567890123450000"),
         ('"count": "+18446744073709551615"', "count: 18446744073709551615"),
         ('"wrapped": 1234567890123456789e0', "wrapped { value: 1234567890123456789 }"),
         ('"ids": [1.234567890123456789e18]', "ids: 1234567890123456789"),
