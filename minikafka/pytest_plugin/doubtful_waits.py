@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from minikafka.cluster.waits.doubts import TOLERATED, take_doubts
+from minikafka.cluster.waits.doubts import is_tolerated, take_doubts
 from minikafka.pytest_plugin.summary_notes import Note, add_note
 
 _HEADING = "Kafka waits that returned with a doubt"
@@ -18,4 +18,4 @@ def note_doubtful_waits(report: pytest.TestReport) -> None:
     for warning in take_doubts():
         is_about_losses = warning.startswith(("lost_records ", "wait_until "))
         heading, advice = (_LOSSES_HEADING, _LOSSES_ADVICE) if is_about_losses else (_HEADING, _ADVICE)
-        add_note(report, Note(heading, warning, advice, warning.endswith(TOLERATED)))
+        add_note(report, Note(heading, warning, advice, is_tolerated(warning)))

@@ -33,21 +33,20 @@ class AckedLoss(NamedTuple):
         return TopicPartition(self.record.topic, self.record.partition)
 
 
-def first_acked_loss(cluster: AsyncCluster, acked: Callable[..., list[Record]], *, acks: int = 1) -> AckedLoss | None:
+def first_acked_loss(cluster: AsyncCluster, acked: Callable[..., list[Record]]) -> AckedLoss | None:
     """Return an acknowledged record of the first loss that has one.
 
     The cluster also lists committed records that were sent with acks=0, or whose request has failed.
 
     Args:
         acked: the method `Simulation.acked`.
-        acks: -1 considers only records sent with acks=all, 1 also those sent with acks=1.
     """
     by_topic: dict[str, dict[tuple[int, int], list[Record]]] = {}
     for loss in brokers_of(cluster).losses.report().losses:
         topic = loss.partition.topic
         if topic not in by_topic:
             by_topic[topic] = {}
-            for record in acked(topic, acks=acks):
+            for record in acked(topic, acks=1):
                 by_topic[topic].setdefault((record.partition, record.offset), []).append(record)
         if (found := _first_acked_record(loss, by_topic[topic])) is not None:
             return AckedLoss(found, "all" if found in acked(topic) else "1", loss.event)

@@ -6,12 +6,12 @@ settings allow a power loss to destroy may be missing (`PartitionModel.permitted
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from typing import TYPE_CHECKING, TypeAlias
 
 from minikafka.cluster.internals import metadata_image_of
-from minikafka.cluster.views.partition_state import PartitionState
-from minikafka.cluster.waits.doubts import TOLERATED
+from minikafka.cluster.views.partition_state import PartitionState, Record
+from minikafka.cluster.waits.doubts import mark_tolerated
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.records.batch import split_batches
 from minikafka.sim.acked_losses import first_acked_loss
@@ -40,40 +40,48 @@ def no_acked_lost(simulation: Simulation) -> str | None:
 
 
 def _announce_permitted_loss(simulation: Simulation) -> None:
-    """Announce a loss with acks=all, or else one with acks=1, about which the check promises nothing."""
-    cluster, acked = simulation.cluster, simulation.acked
-    if loss := first_acked_loss(cluster, acked, acks=-1) or first_acked_loss(cluster, acked):
+    """Announce a loss, if possible one that contradicts the promise of `no_acked_lost`."""
+
+    def unreadable(topic: str, **_: int) -> list[Record]:
+        return [record for record, _ in _unreadable_records(simulation, topic)] if simulation.acked(topic) else []
+
+    promised = first_acked_loss(simulation.cluster, unreadable)
+    if loss := promised or first_acked_loss(simulation.cluster, simulation.acked):
         doubt = f"no_acked_lost passed, although records acknowledged with acks={loss.acks} are gone. {loss.event}"
-        announce_doubt(doubt if loss.acks == "all" else f"{doubt} {TOLERATED}")
+        announce_doubt(doubt if promised else mark_tolerated(doubt))
 
 
 def find_forbidden_loss(simulation: Simulation) -> str | None:
-    """Return the first record acknowledged with acks=all that is gone, although the settings forbid that.
-
-    Compacted topics are skipped, because compaction removes records.
-    """
+    """Return the first record acknowledged with acks=all that is gone, although the settings forbid that."""
     for topic in _topic_names(simulation):
-        if metadata_image_of(simulation.cluster).topic_config(topic).has_compact_policy:
-            continue
-        stored_values = {
-            (r.partition, r.offset): r.value for r in simulation.records(topic, isolation="read_uncommitted")
-        }
         models = _partition_models(simulation, topic)
-        starts = _log_start_offsets(simulation, topic)
-        for record in simulation.acked(topic):
-            position = (record.partition, record.offset)
-            if record.offset < starts[record.partition]:
-                continue  # retention, or DeleteRecords
+        for record, is_replaced in _unreadable_records(simulation, topic):
             partition = models.get(record.partition)
-            may_have_lost = partition is not None and partition.may_have_lost_record_at(record.offset)
-            if stored_values.get(position) != record.value and not may_have_lost:
-                there = "another record" if position in stored_values else "no record"
+            if partition is None or not partition.may_have_lost_record_at(record.offset):
+                there = "another record" if is_replaced else "no record"
                 return Problem(
-                    f"{topic}-{position[0]} has {there} at offset {position[1]}, where brokers acknowledged {record}",
+                    f"{topic}-{record.partition} has {there} at offset {record.offset}, "
+                    f"where brokers acknowledged {record}",
                     TopicPartition(topic, record.partition),
                     record.offset,
                 )
     return None
+
+
+def _unreadable_records(simulation: Simulation, topic: str) -> Iterator[tuple[Record, bool]]:
+    """Yield each record acknowledged with acks=all whose value is not at its offset, and whether another one is.
+
+    Compacted topics are skipped, because compaction removes records.
+    """
+    if metadata_image_of(simulation.cluster).topic_config(topic).has_compact_policy:
+        return
+    stored_values = {(r.partition, r.offset): r.value for r in simulation.records(topic, isolation="read_uncommitted")}
+    starts = _log_start_offsets(simulation, topic)
+    for record in simulation.acked(topic):
+        position = (record.partition, record.offset)
+        is_deleted = record.offset < starts[record.partition]  # retention, or DeleteRecords
+        if not is_deleted and stored_values.get(position) != record.value:
+            yield record, position in stored_values
 
 
 def no_duplicates(simulation: Simulation) -> str | None:

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from minikafka.cluster.polling import Unfinished
 from minikafka.cluster.waits.conditions import format_truncated_list
-from minikafka.cluster.waits.doubts import TOLERATED
+from minikafka.cluster.waits.doubts import mark_tolerated
 from minikafka.core.base.ids import Offset, TopicPartition
 from minikafka.core.base.words import format_count
 
@@ -108,10 +108,9 @@ class Consumption:
         if not beyond:
             return None
         others = f" (and likewise in {format_count(len(beyond) - 1, 'more partition')})" if len(beyond) > 1 else ""
-        return (
+        return mark_tolerated(
             f"the group {self._name!r} has committed {beyond[0]}{others}, so it may not have read the last records "
-            "there. If the log has lost its end, new records have reused offsets that the group had committed. "
-            f"{TOLERATED}"
+            "there. If the log has lost its end, new records have reused offsets that the group had committed."
         )
 
     def _look_for_skipped_records(self, work: GroupWork) -> Unfinished | None:

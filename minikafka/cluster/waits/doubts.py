@@ -9,12 +9,20 @@ from minikafka.core.base.logs import BrokerLogger
 
 logger = BrokerLogger("minikafka.cluster.waits.waits")  # users filter by this released name
 
-TOLERATED = "(--kafka-strict tolerates this.)"
-"""Ends a doubt about something that a correct test may do on purpose. Doubts pass between processes as texts."""
-
+_TOLERATED = "--kafka-strict tolerates this doubt."
 _DOUBTS_MAX = 100
 _doubts: deque[str] = deque(maxlen=_DOUBTS_MAX)
 _held: ContextVar[list[str] | None] = ContextVar("held_doubts", default=None)
+
+
+def mark_tolerated(doubt: str) -> str:
+    """Mark a doubt about something that a correct test may do on purpose. Doubts pass between processes as texts."""
+    return f"{doubt.removesuffix('.')}. {_TOLERATED}"
+
+
+def is_tolerated(doubt: str) -> bool:
+    """Return True if `--kafka-strict` does not fail a test for a doubt."""
+    return doubt.endswith(_TOLERATED)
 
 
 def announce_doubt(wait: str, doubt: str | None) -> None:

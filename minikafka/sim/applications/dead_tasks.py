@@ -7,7 +7,7 @@ import traceback
 from collections.abc import Iterator
 from typing import Any, NamedTuple
 
-from minikafka.cluster.waits.doubts import TOLERATED
+from minikafka.cluster.waits.doubts import mark_tolerated
 from minikafka.sim.engine.hosts import Incarnation
 from minikafka.sim.engine.loop import SimLoop
 
@@ -29,8 +29,9 @@ class DeadTask(NamedTuple):
 
     def describe(self) -> str:
         """Return the host and the exception in one line."""
-        text = f"a task on {self.host} died of {describe_exception(self.error)}"
-        return f"{text} {TOLERATED}" if self.is_dismissed else text
+        if self.is_dismissed:
+            return mark_tolerated(f"a cancelled task on {self.host} had died of {describe_exception(self.error)}")
+        return f"a task on {self.host} died of {describe_exception(self.error)}"
 
     def format_traceback(self) -> str:
         """Return the exception as Python prints it, below a heading."""

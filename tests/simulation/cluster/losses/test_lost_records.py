@@ -9,7 +9,7 @@ from aiokafka import AIOKafkaProducer
 
 from minikafka import KafkaError, sim
 from minikafka.cluster.internals import admin_of
-from minikafka.cluster.waits.doubts import take_doubts
+from minikafka.cluster.waits.doubts import is_tolerated, take_doubts
 from minikafka.sim import doubts as simulation_doubts
 
 FAST = {"broker.session.timeout.ms": 2_000, "broker.heartbeat.interval.ms": 500, "replica.lag.time.max.ms": 3_000}
@@ -213,6 +213,25 @@ def test_permitted_loss_is_a_doubt_of_no_acked_lost_but_an_unacknowledged_one_is
         assert [f"acks={acks} are gone" in doubt and "min.insync.replicas=2" in doubt for doubt in doubts] == [
             True
         ] * count
+
+
+@pytest.mark.parametrize(
+    ("policy", "sent_again", "tolerated"),
+    [("delete", b"milk", False), ("delete", b"cake", True), ("compact", b"milk", True)],
+)
+def test_loss_with_acks_all_is_tolerated_if_its_value_is_back_or_its_topic_is_compacted(policy, sent_again, tolerated):
+    async def scenario(s):
+        await s.cluster.create_topic("orders", replication_factor=2, config={"cleanup.policy": policy})
+        leader, follower = s.cluster.describe("orders", 0).replicas
+        await s.cluster.stop(follower)
+        await s.cluster.produce("orders", b"cake", key=b"order")
+        await elect(s, follower, leader)
+        await s.cluster.produce("orders", sent_again, key=b"order")
+        s.check(sim.no_acked_lost)
+
+    simulation_doubts.take_doubts()
+    play(scenario)
+    assert list(map(is_tolerated, simulation_doubts.take_doubts())) == [tolerated]
 
 
 @pytest.mark.parametrize(("acks", "claims"), [(-1, []), (1, ["orders-0@0 was acknowledged (acks=1), and is gone"])])

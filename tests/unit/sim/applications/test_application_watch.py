@@ -7,12 +7,12 @@ import pytest
 from aiokafka import AIOKafkaProducer
 
 from minikafka import sim
-from minikafka.cluster.waits.doubts import TOLERATED
 from minikafka.sim.doubts import take_doubts
 
 pytestmark = pytest.mark.slow
 
 DIED = "a task on shop died of LookupError: no price"
+DISMISSED = "a cancelled task on shop had died of LookupError: no price. --kafka-strict tolerates this doubt."
 
 
 def run(scenario):
@@ -62,7 +62,7 @@ def test_failed_start_is_a_doubt(program):
 
 @pytest.mark.parametrize(
     ("launch", "doubt"),
-    [(lambda host: host.start(die), DIED), (lambda host: host.spawn(die()), f"{DIED} {TOLERATED}")],
+    [(lambda host: host.start(die), DIED), (lambda host: host.spawn(die()), DISMISSED)],
     ids=["start", "spawn"],
 )
 def test_cancelling_a_dead_program_does_not_hide_its_exception(launch, doubt):
@@ -115,7 +115,7 @@ def test_cancelled_task_that_died_of_an_unsupported_call_is_a_doubt_and_no_failu
 
     result, (doubt,) = run(scenario)
     assert result.error is None
-    assert doubt.startswith("a task on shop died of Unsupported")
+    assert doubt.startswith("a cancelled task on shop had died of Unsupported")
 
 
 def test_failed_start_is_a_doubt_after_a_restart():
