@@ -52,6 +52,9 @@ def main(design: str) -> None:
     gives_up = design.endswith("when-revoked") and os.environ["INSTANCE"] == "0"
     while not (gives_up and revoked.is_set()):
         batch = [order for order in consumer.consume(BATCH_MAX, 0.2) if not order.error()]
+        if batch and design == "drops-oldest":
+            # The timeout can end in the middle of a burst, and neither half would be large enough for a loss.
+            batch += [order for order in consumer.consume(BATCH_MAX, 0.1) if not order.error()]
         for order in batch[-47:] if design == "drops-oldest" else batch:
             if outbox:
                 outbox.execute("insert or ignore into outbox values (?)", [order.value()])
