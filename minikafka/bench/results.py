@@ -276,6 +276,8 @@ class ExperimentRow(WriteFigures, kw_only=True):
         not_covered: the reason for each fault of the file that did not take place.
         conditions: the settings that a reader needs to judge the figures, in sentences.
         notes: limits of the measurement, for example that the load generator was too slow.
+        timing_note: says if the figures depend on a fault's exact moment. It is not among the notes, because
+            programs distrust a run that has one.
         unmet: a sentence for each line of `[expect]` that does not hold.
         violations: outcomes that Kafka rules out for the settings.
         lower_bounds: the paths of the figures that the end of the load, or the repair after it, has cut short.
@@ -316,6 +318,12 @@ class ExperimentRow(WriteFigures, kw_only=True):
     repaired_s: float | None = None
     sentence_parts: list[str] = []
     explanations: list[Explanation] = []
+    timing_note: str = ""
+
+    @property
+    def shown_notes(self) -> list[str]:
+        """The notes that a terminal and a report show."""
+        return [*self.notes, self.timing_note] if self.timing_note else self.notes
 
     def keep_explanations(self, texts: Iterable[str | Explanation]) -> list[str]:
         """Remember the brief forms of some texts, and return their full forms."""

@@ -117,7 +117,7 @@ def _render_verdict(rows: Sequence[ExperimentRow]) -> Iterator[Markup]:
 def _render_results_table(rows: Sequence[ExperimentRow]) -> Iterator[Markup]:
     """Yield the table, and below it the figures and the notes that several rows all share."""
     settings = varying_titles([row.setting for row in rows])
-    shared_notes = shared_texts([row.notes for row in rows]) if len(rows) > 1 else []
+    shared_notes = shared_texts([row.shown_notes for row in rows]) if len(rows) > 1 else []
     figures = list(dict.fromkeys(title for row in rows for title in row.figures))
     steady = [title for title in figures if len(rows) > 1 and len({row.figures.get(title) for row in rows}) == 1]
     figures = [title for title in figures if title not in steady]
@@ -134,7 +134,7 @@ def _render_results_table(rows: Sequence[ExperimentRow]) -> Iterator[Markup]:
             *(html_element("div", "bad", f"Kafka rules this out: {e}") for e in row.violations),
             *(html_element("div", "bad", f"Not as expected: {unmet}") for unmet in row.unmet),
             *(html_element("div", "warn", f"Not covered: {n}, because {why}.") for n, why in row.not_covered.items()),
-            *(html_element("div", "", f"Note: {note}") for note in row.notes if note not in shared_notes),
+            *(html_element("div", "", f"Note: {note}") for note in row.shown_notes if note not in shared_notes),
         ]
         below = html_element("td", "", html_element("div", "remarks", *remarks), colspan=len(head))
         bodies.append(html_element("tbody", "", html_element("tr", "", *cells), html_element("tr", "", below)))

@@ -206,7 +206,6 @@ class _ExperimentRun:
         row.controllers = self._monitor.dedicated_controllers
         row.not_covered = self._faults.skipped_fault_reasons()
         row.conditions = row.keep_explanations(self._conditions)
-        plans = {name: client.plan for name, client in self._load.clients.items()}
         notes: list[str | Explanation] = [
             *lower_bounds.describe(),
             *describe_risks(experiment, row, observations),
@@ -215,11 +214,12 @@ class _ExperimentRun:
             *self._load.notes.values(),
             *self._faults.notes,
             *self._notes,
-            *describe_fixed_timing(experiment, row, history.faults, plans, self._broker_configs),
             *describe_unused_settings(experiment),
             *describe_differences(experiment, row, history),
         ]
         row.notes = row.keep_explanations(notes)
+        plans = {name: client.plan for name, client in self._load.clients.items()}
+        row.timing_note = describe_fixed_timing(experiment, row, history.faults, plans, self._broker_configs)
         self._explain(row, states, observations)
         return row
 

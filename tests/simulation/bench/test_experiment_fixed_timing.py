@@ -36,7 +36,8 @@ faults = [{{ {fault} }}]
 
 def notes(row):
     prefix = "The figures depend on the fault's exact moment between "
-    return [note.removeprefix(prefix) for note in row.notes if note.startswith(prefix)]
+    assert not any("exact moment" in note for note in row.notes)
+    return [row.timing_note.removeprefix(prefix)] if row.timing_note else []
 
 
 @pytest.mark.wide

@@ -101,6 +101,16 @@ def test_terminal_summary_hides_no_harm_warning_or_chosen_column(show, seed):
         assert "No acknowledged record was lost" not in words
 
 
+def test_timing_note_is_shown_on_a_terminal_and_goes_to_stderr_beside_a_pipe(show, capsys):
+    results = Drawing(0).results
+    piped = show(results, is_terminal=False)
+    results.rows[-1].timing_note = "Vary-the-moment."
+    assert show(results, is_terminal=False) == piped
+    assert re.fullmatch(r"acks=.*: Vary-the-moment\.\n", capsys.readouterr().err)
+    assert "Vary-the-moment." in show(results)
+    assert "Vary-the-moment." in show(results, explains=True)
+
+
 @pytest.mark.wide
 @pytest.mark.parametrize("seed", range(10))
 def test_explain_has_every_word_of_the_sentences_that_a_pipe_gets(show, seed):
