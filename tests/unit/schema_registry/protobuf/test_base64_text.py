@@ -39,7 +39,7 @@ def test_utf_16_that_was_read_as_latin_1_gives_the_same_bytes(encoding):
 
 @pytest.mark.parametrize("width", [4, 64, 70, 76])
 @pytest.mark.parametrize("space", ["\n", "\r\n", " ", "\n    ", "\t", "\N{NO-BREAK SPACE}"])
-def test_wrapped_indented_or_joined_lines_give_the_same_bytes(width, space):
+def test_wrapped_indented_or_joined_base64_gives_the_same_bytes(width, space):
     assert read(space + space.join(textwrap.wrap(b64encode(ALL_BYTES).decode(), width)) + space) == ALL_BYTES
 
 
