@@ -522,6 +522,12 @@ def produce(
     compression: Annotated[str, typer.Option(metavar="none|gzip|snappy|lz4|zstd", help="Compression codec.")] = "none",
     schema: ValueSchema = None,
     key_schema: KeySchema = None,
+    strict_decimals: Annotated[
+        bool,
+        typer.Option(
+            "--strict-decimals", help='Refuse a text such as "12" for an Avro decimal. Default: read it as bytes.'
+        ),
+    ] = False,
     schema_registry: RegistryUrl = None,
 ) -> int:
     """Send each line of standard input as a record."""
@@ -540,6 +546,7 @@ def produce(
         schema=schema,
         key_schema=key_schema,
         registry=schema_registry,
+        strict_decimals=strict_decimals,
     )
 
 

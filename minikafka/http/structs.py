@@ -530,6 +530,9 @@ class SchemaChoiceBody(Fields):
     subject: _Given
     version: Annotated[Positive | None, openapi_description("Null means the latest.")] = None
     message: Annotated[_Given | None, openapi_description("Of Protobuf; null means the first.")] = None
+    strict_decimals: Annotated[
+        bool, openapi_description('Refuse a text such as "12" for an Avro decimal, instead of reading it as bytes.')
+    ] = False
 
 
 class SingleRecordBody(NewRecordBody):
@@ -546,6 +549,7 @@ class PlacedBody(Fields):
 
     partition: Id
     offset: Annotated[Int64, openapi_description("-1 with acks 0.")]
+    warnings: Annotated[list[str], openapi_description("Present if a decimal's meaning was guessed.")] = []
 
 
 # --- schemas -----------------------------------------------------------------------------

@@ -3,7 +3,8 @@
 It accepts the JSON of `record_decoding`, and for Avro also the JSON encoding of its specification,
 which names the branch of each union. fastavro accepts only one of the two in a value.
 
-A value that would change its meaning is refused, with the path of its field.
+A value that would change its meaning is refused, with the path of its field. A text for an Avro decimal
+can have two meanings; see `decimal_texts`.
 """
 
 from __future__ import annotations
@@ -12,17 +13,17 @@ import json
 import re
 from collections.abc import Callable, Iterator
 from contextlib import suppress
-from dataclasses import dataclass
 from datetime import date
 from decimal import Decimal
 from fractions import Fraction
 from functools import partial
 from struct import pack
-from typing import Any, Literal, NamedTuple, TypeAlias
+from typing import Any, NamedTuple, TypeAlias
 
 import msgspec
 
 from minikafka.schema_registry.avro.avro_types import AvroType
+from minikafka.schema_registry.decimal_texts import NUMERAL, DecimalTexts, Source
 from minikafka.schema_registry.json.json_validation import build_json_validator
 from minikafka.schema_registry.parsed_schema import InvalidSchema
 from minikafka.schema_registry.protobuf.protobuf_values import prepare_message
@@ -47,12 +48,6 @@ Encoder: TypeAlias = Callable[[str | bytes], bytes]
 _BITS = {"int": 32, "long": 64}
 _NUMERIC_KINDS = (*_BITS, "float", "double")
 _NOT_FINITE = ("NaN", "Infinity", "-Infinity")
-_NUMERAL = re.compile(r"[+-]?(?:[0-9]++(?>(?:[.,][0-9]*+)*)|\.[0-9]++)(?:[eE][+-]?[0-9]++)?")
-_PLAIN_FRACTION = re.compile(r"-?[0-9]+\.[0-9]+")
-_AROUND_NUMERAL = " \t\r\n\xa0$£¥€%"
-_PLACEHOLDERS = frozenset(("", "n/a", "nan", "null", "none", "infinity", "-infinity"))
-_SHORT_NUMERAL_MAX = 2
-"""Up to this length, many decimals have bytes that look like a number."""
 _DAY = re.compile(r"\d{4}(-?)(?:\d\d\1\d\d|W\d\d\1\d)")
 """A day in ISO 8601. `date.fromisoformat` also accepts a whole week, and ignores the last two of ten digits."""
 _TIME_UNITS = {"millis": "milliseconds", "micros": "microseconds", "nanos": "nanoseconds"}
@@ -69,13 +64,18 @@ def add_schema_id(schema_id: int, data: bytes) -> bytes:
 
 
 def build_payload_encoder(
-    schema: SchemaWithReferences, protobuf_message: str | None = None, *, refuse_unbounded_patterns: bool = False
+    schema: SchemaWithReferences,
+    protobuf_message: str | None = None,
+    *,
+    refuse_unbounded_patterns: bool = False,
+    decimal_texts: DecimalTexts | None = None,
 ) -> Encoder:
     """Return the encoder of a schema.
 
     Args:
         protobuf_message: the name of a Protobuf message; the default is the first one of the file.
         refuse_unbounded_patterns: brokers run in this process; see `build_json_validator`.
+        decimal_texts: the caller announces its `guess`. Without it, the encoder makes no guess.
 
     Raises:
         ValueError: the schema is invalid or has no such message, or a package is missing.
@@ -90,7 +90,7 @@ def build_payload_encoder(
                 _encode_json, build_json_validator(schema, refuse_unbounded_patterns=refuse_unbounded_patterns)
             )
         else:
-            write = _avro_writer(schema)
+            write = _avro_writer(schema, decimal_texts or DecimalTexts(is_strict=True))
     except InvalidSchema as error:
         raise ValueError(f"schema {schema.id} is invalid: {error}") from None
 
@@ -140,33 +140,21 @@ def _prefix_with_length(data: bytes) -> bytes:
 # --- Avro --------------------------------------------------------------------------------------
 
 
-@dataclass
-class _Input:
-    """What the values that one encoder has seen reveal about their writer.
-
-    Attributes:
-        has_raw_decimals: a decimal came as bytes that no person types, as in Avro's own JSON.
-    """
-
-    has_raw_decimals: bool = False
-
-
 class _Place(NamedTuple):
     """Where a value is in its record.
 
     Attributes:
         levels: the number of records, arrays and maps around the value.
-        source: a default, and a value in a named branch of a union, are in Avro's own JSON.
     """
 
-    input: _Input
+    decimal_texts: DecimalTexts
     path: str = "$"
     levels: int = 0
-    source: Literal["input", "named branch", "default"] = "input"
+    source: Source = "input"
 
     def inside(self, step: str) -> _Place:
         """Return the place of a field or an item."""
-        return _Place(self.input, self.path + step, self.levels + 1, self.source)
+        return _Place(self.decimal_texts, self.path + step, self.levels + 1, self.source)
 
     @property
     def name(self) -> str:
@@ -174,8 +162,8 @@ class _Place(NamedTuple):
         return f"the default of {self.path}" if self.source == "default" else self.path
 
 
-def _avro_writer(schema: SchemaWithReferences) -> Callable[[Any], bytes]:
-    root, place = schema.avro_type(), _Place(_Input())
+def _avro_writer(schema: SchemaWithReferences, decimal_texts: DecimalTexts) -> Callable[[Any], bytes]:
+    root, place = schema.avro_type(), _Place(decimal_texts)
     if root.kind == "bytes":  # Confluent's serializers write such a value without its length
         return lambda value: _encode_avro_bytes(root, value, place)
     return lambda value: _encode_avro(root, value, place)
@@ -227,20 +215,23 @@ def _encode_avro_union(avro_type: AvroType, value: Any, place: _Place) -> bytes:
     branches = list(enumerate(avro_type.parts))
     if place.source != "default":  # a default belongs to the first branch that it fits
         branches.sort(key=lambda entry: _expected_loss(entry[1], value))
-    tries = [(index, branch, value, place) for index, branch in branches]
+    unnamed = place._replace(source="unnamed branch") if place.source == "input" else place
+    tries = [(index, branch, value, unnamed) for index, branch in branches]
     if isinstance(value, dict) and len(value) == 1:
         ((name, inner),) = value.items()
         named = place._replace(source="named branch")
         tries += [(at, branch, inner, named) for at, branch in branches if name == branch.name_or_kind]
     errors = []
+    earlier_guess = place.decimal_texts.guess
     for index, branch, given, where in tries:
         try:
             return _encode_varint(index) + _encode_avro(branch, given, where)
         except SchemaMismatch as error:
+            place.decimal_texts.guess = earlier_guess  # nothing of this branch is stored
             errors += [] if branch.kind == "null" else [(branch, error)]
     if len(errors) == 1 or len(tries) > len(branches) > 1:
         raise errors[-1][1]
-    if is_number(value) or (isinstance(value, str) and _NUMERAL.fullmatch(value)):
+    if is_number(value) or (isinstance(value, str) and NUMERAL.fullmatch(value)):
         for branch, reason in errors:
             if branch.kind in _NUMERIC_KINDS or decimal_scale(branch) is not None:
                 raise reason
@@ -300,7 +291,7 @@ def _advise_on_number(avro_type: AvroType, value: Any) -> str:
         if is_number(value):
             limit = 2 ** (_BITS[avro_type.kind] - 1)
             return f"write a whole number from {-limit} to {limit - 1}, without a point or an exponent"
-    is_quoted = avro_type.kind in _NUMERIC_KINDS and isinstance(value, str) and _NUMERAL.fullmatch(value)
+    is_quoted = avro_type.kind in _NUMERIC_KINDS and isinstance(value, str) and NUMERAL.fullmatch(value)
     return "write the number without quotes" if is_quoted else ""
 
 
@@ -321,11 +312,10 @@ def _encode_avro_bytes(avro_type: AvroType, value: Any, place: _Place) -> bytes:
             if scale is None:
                 return _encode_big_decimal(Decimal(value), place)
             return _encode_decimal(avro_type, scale, Decimal(value), place)
-        if not _stands_for_bytes(value, place):
+        texts = place.decimal_texts
+        if not (isinstance(value, str) and texts.accept_as_bytes(value, avro_type, place.name, place.source)):
             fix = "give the field a value" if place.source == "default" else ""
             raise mismatch_error(place.name, "a number without quotes", value, fix)
-        if place.source != "default" and not ("".join(value.split()) or value).isprintable():
-            place.input.has_raw_decimals = True
     elif logical_type == "duration" and avro_type.size == 12 and _is_readable_duration(value, place):
         fix = "write the months, days and milliseconds as four little-endian bytes each, from \\u0000 to \\u00ff"
         raise mismatch_error(place.name, "the 12 bytes of a duration", value, fix)
@@ -336,28 +326,10 @@ def _encode_avro_bytes(avro_type: AvroType, value: Any, place: _Place) -> bytes:
     raise mismatch_error(place.name, f"a text of {size_text}characters up to \\u00ff", value)
 
 
-def _stands_for_bytes(value: Any, place: _Place) -> bool:
-    """Return True if a value is the bytes of a decimal, and not a number for people to read.
-
-    The bytes of "12" are the decimal 125.94, and neither meaning is safe to assume. Many decimals have
-    printable bytes in Avro's own JSON, so only texts that look like a number or a missing one are refused.
-    """
-    if not isinstance(value, str):
-        return False
-    if place.source == "default" and not value:
-        return True  # a schema's author chose no bytes, which are 0; an empty input may mean a missing number
-    if place.source == "named branch" and len(value) <= _SHORT_NUMERAL_MAX:
-        return True
-    if place.input.has_raw_decimals and value:
-        return not _PLAIN_FRACTION.fullmatch(value)  # any long dump has some bytes that are digits
-    # A single digit beside a line break or a percent sign is more often a decimal of two bytes.
-    numeral = value.strip(_AROUND_NUMERAL) if len(value) > _SHORT_NUMERAL_MAX else value.strip(" $£€")
-    return not _NUMERAL.fullmatch(numeral) and value.lower() not in _PLACEHOLDERS
-
-
 def _is_readable_duration(value: Any, place: _Place) -> bool:
     """Return True for a text such as "P1Y2M3DT4H5M", whose bytes would be millions of years."""
-    return place.source == "input" and isinstance(value, str) and value.isascii() and value.isprintable()
+    may_be_typed = place.source in ("input", "unnamed branch")
+    return may_be_typed and isinstance(value, str) and value.isascii() and value.isprintable()
 
 
 def _encode_decimal(avro_type: AvroType, scale: int, number: Decimal, place: _Place) -> bytes:

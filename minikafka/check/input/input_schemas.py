@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import logging
 import re
 from collections.abc import Iterable, Mapping
 
@@ -15,15 +16,23 @@ from minikafka.harness.input_sources import split_topic_prefix
 from minikafka.harness.record_reader import InputRecord
 from minikafka.harness.registry_client import HEADER_BYTES, InputSchema, RegistryClient, schema_id
 from minikafka.harness.schema_files import SchemaFiles
+from minikafka.schema_registry.decimal_texts import DecimalTexts
 from minikafka.schema_registry.record_encoding import Encoder, NoJson, add_schema_id
 from minikafka.schema_registry.record_values import SchemaMismatch
+
+logger = logging.getLogger(__name__)
 
 _MESSAGE = re.compile(r"(.+\.proto):([\w.]+)", re.IGNORECASE)
 _SHOWN_MAX = 80
 
 
-async def encode_input_with_schemas(options: CheckOptions, unencoded_input: CheckInput) -> CheckInput:
+async def encode_input_with_schemas(
+    options: CheckOptions, unencoded_input: CheckInput, *, warns: bool = True
+) -> CheckInput:
     """Return the input with the schemas of `--schema`, and with values that they encode.
+
+    Args:
+        warns: False if another call announces the guesses about the same input.
 
     Raises:
         CheckImpossible: a schema is invalid, or a value does not fit it.
@@ -32,6 +41,8 @@ async def encode_input_with_schemas(options: CheckOptions, unencoded_input: Chec
         return unencoded_input
     with reraise_invalid_input_as_check_impossible():
         schema_names = dict(split_topic_prefix(text, unencoded_input.topics, "--schema") for text in options.schema)
+    # A verdict does not depend on the amounts, so no check is refused for them.
+    decimal_texts = DecimalTexts(expects_bytes=True)
     async with AsyncCluster(1, schema_registry=True) as cluster:
         schemas = SchemaFiles(RegistryClient(cluster.schema_registry_url))
         encoders = {}
@@ -42,13 +53,17 @@ async def encode_input_with_schemas(options: CheckOptions, unencoded_input: Chec
                 path = options.resolve_file_path(match[1] if match else name)
                 message = match[2] if match else None
                 with reraise_invalid_input_as_check_impossible():
-                    encoders[topic] = await schemas.register_and_build_encoder(f"{topic}-value", path, message)
-    return CheckInput(
+                    subject = f"{topic}-value"
+                    encoders[topic] = await schemas.register_and_build_encoder(subject, path, message, decimal_texts)
+    encoded_input = CheckInput(
         unencoded_input.topics,
         [_encode_record(record, encoders) for record in unencoded_input.records],
         [_encode_record(record, encoders) for record in unencoded_input.spare],
         schemas.registered,
     )
+    if warns and decimal_texts.guess is not None:
+        logger.warning("--input: %s", decimal_texts.guess)
+    return encoded_input
 
 
 def _encode_record(record: InputRecord, encoders: Mapping[str, tuple[int, Encoder]]) -> InputRecord:

@@ -54,6 +54,7 @@ def produce(
     schema: str | None = None,
     key_schema: str | None = None,
     registry: str | None = None,
+    strict_decimals: bool = False,
 ) -> int:
     """Send every line as a record, until stdin ends or a signal arrives."""
     with translate_errors(COMMAND):
@@ -67,6 +68,8 @@ def produce(
         _check_key_options(key_separator, key_schema, is_json=is_json)
         if partitioner is not None and partition is not None:
             raise ValueError("--partition sends all keys to one partition: leave out --partitioner")
+        if strict_decimals and schema is None and key_schema is None and registry is None:
+            raise ValueError("--strict-decimals applies to an Avro schema: add --schema, or leave it out")
         hash_name = parse_choice("--partitioner", partitioner or "java", tuple(PARTITIONERS))
     if registry is not None and schema is None and key_schema is None:
         schema = f"{topic}-value"
@@ -88,7 +91,9 @@ def produce(
         if schemas:
             from minikafka.cli.data.record_codecs import LineEncoder
 
-            encoder = await LineEncoder.from_schema_names(clients.schema_registry_client(registry), topic, schemas)
+            encoder = await LineEncoder.from_schema_names(
+                clients.schema_registry_client(registry), topic, schemas, strict_decimals=strict_decimals
+            )
         line_format = _LineFormat(topic, is_json, separator, given, tuple(schemas), encoder)
         await _send_stdin(clients, producer, line_format, is_compressed=codec != Codec.NONE)
 
@@ -142,7 +147,7 @@ class _LineFormat(Struct, frozen=True):
         else:
             record = parse_line_as_record(line, self.separator, self.headers)
         try:
-            return record if self.encoder is None else self.encoder.encode(record)
+            return record if self.encoder is None else self.encoder.encode(record, line_number)
         except ValueError as error:
             raise InvalidInput(f"line {line_number}: {error}") from error
 

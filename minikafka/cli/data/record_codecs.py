@@ -14,6 +14,7 @@ from minikafka.cluster.views.partition_state import Record
 from minikafka.harness.registry_client import RegistryClient
 from minikafka.harness.schema_files import SchemaFiles
 from minikafka.harness.user_files import InvalidInput
+from minikafka.schema_registry.decimal_texts import DecimalTexts
 from minikafka.schema_registry.record_decoding import split_schema_id
 from minikafka.schema_registry.record_encoding import Encoder, NoJson, build_payload_encoder
 from minikafka.schema_registry.record_values import SchemaMismatch
@@ -26,11 +27,14 @@ _SCHEMAS_MAX = 1_000
 class LineEncoder:
     """Encodes the keys and values of lines, which are JSON."""
 
-    def __init__(self, encoders: Mapping[str, Encoder]) -> None:
+    def __init__(self, encoders: Mapping[str, Encoder], decimal_texts: DecimalTexts) -> None:
         self._encoders = encoders
+        self._decimal_texts = decimal_texts
 
     @classmethod
-    async def from_schema_names(cls, registry: RegistryClient, topic: str, names: Mapping[str, str]) -> LineEncoder:
+    async def from_schema_names(
+        cls, registry: RegistryClient, topic: str, names: Mapping[str, str], *, strict_decimals: bool
+    ) -> LineEncoder:
         """Return an encoder with the schemas that `names` has for "key" and "value".
 
         Raises:
@@ -38,21 +42,33 @@ class LineEncoder:
             ConnectionError: the registry does not answer.
         """
         encoders = {}
+        decimal_texts = DecimalTexts(is_strict=strict_decimals)
         for part, name in names.items():
             option = "--key-schema" if part == "key" else "--schema"
             try:
-                encoders[part] = await _load_encoder(registry, f"{topic}-{part}", name.strip(), option)
+                encoders[part] = await _load_encoder(registry, f"{topic}-{part}", name.strip(), option, decimal_texts)
             except InvalidInput:
                 raise  # its message names the option
             except ValueError as error:
                 raise ValueError(f"{option}: {error}") from error
-        return cls(encoders)
+        return cls(encoders, decimal_texts)
 
-    def encode(self, record: OutgoingRecord) -> OutgoingRecord:
-        """Return the encoded record; raise ValueError if it does not fit its schemas."""
-        return record._replace(
+    def encode(self, record: OutgoingRecord, line_number: int) -> OutgoingRecord:
+        """Return the encoded record, and report the input's first guess on stderr.
+
+        Raises:
+            ValueError: the record does not fit its schemas.
+        """
+        earlier_guess = self._decimal_texts.guess
+        encoded = record._replace(
             key=self._encode_key_or_value("key", record.key), value=self._encode_key_or_value("value", record.value)
         )
+        if (guess := self._decimal_texts.guess) != earlier_guess:
+            print_to_stderr(
+                f"minikafka produce: line {line_number}: {guess}. Later texts are read in the same way; "
+                "to refuse them, add --strict-decimals"
+            )
+        return encoded
 
     def _encode_key_or_value(self, part: str, text: bytes | None) -> bytes | None:
         # As Confluent's serializers do, write null without a schema: `consume` prints it so.
@@ -68,7 +84,9 @@ class LineEncoder:
             raise ValueError(f"the {part} does not fit its schema: {error}") from None
 
 
-async def _load_encoder(registry: RegistryClient, subject: str, name: str, option: str) -> Encoder:
+async def _load_encoder(
+    registry: RegistryClient, subject: str, name: str, option: str, decimal_texts: DecimalTexts
+) -> Encoder:
     """Return the encoder of a file, which gets registered in `subject`, of an id or a subject."""
     message = None
     if match := _MESSAGE.fullmatch(name):
@@ -80,10 +98,11 @@ async def _load_encoder(registry: RegistryClient, subject: str, name: str, optio
         is_file = _is_file(name)
         schema = None if is_file else await registry.latest_schema(name)
         if is_file or (schema is None and name.lower().endswith(_SUFFIXES)):
-            return (await SchemaFiles(registry, option).register_and_build_encoder(subject, path, message))[1]
+            files = SchemaFiles(registry, option)
+            return (await files.register_and_build_encoder(subject, path, message, decimal_texts))[1]
     if schema is None:
         raise ValueError(f"the registry has no subject or id {name!r}; name one that it has, or a schema file")
-    return build_payload_encoder(schema, message)
+    return build_payload_encoder(schema, message, decimal_texts=decimal_texts)
 
 
 def _is_file(name: str) -> bool:

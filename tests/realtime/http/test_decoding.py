@@ -156,3 +156,25 @@ def test_record_produced_over_http_is_confluent_readable_and_searchable_as_text(
         with raised.value as error:
             assert (error.code, message in error.read().decode()) == (status, True)
     assert len(kafka.records("sales")) == 2
+
+
+def test_decimal_whose_bytes_look_like_a_number_gets_a_warning_or_is_refused_on_request(served):
+    kafka, client, url = served
+    price = {"type": "bytes", "logicalType": "decimal", "precision": 6, "scale": 2}
+    text = json.dumps({"type": "record", "name": "Bill", "fields": [{"name": "price", "type": ["null", price]}]})
+    client.register_schema("bills", registry.Schema(text, "AVRO"))
+    kafka.create_topic("bills")
+
+    def send(value, **options):
+        body = {"value": json.dumps({"price": value}), "value_schema": {"subject": "bills", **options}}
+        return ask(f"{url}/v1/topics/bills/records", body)
+
+    assert send(2) == {"partition": 0, "offset": 0}
+    (warning,) = send("2")["warnings"]
+    assert warning.startswith('in the value, $.price is the text "2"')
+    with pytest.raises(HTTPError) as raised:
+        send("2", strict_decimals=True)
+    with raised.value as error:
+        assert (error.code, "without quotes" in error.read().decode()) == (400, True)
+    read = avro.AvroDeserializer(client)
+    assert [str(read(each.value, context("bills"))["price"]) for each in kafka.records("bills")] == ["2.00", "0.50"]

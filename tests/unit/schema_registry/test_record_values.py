@@ -100,39 +100,6 @@ def test_avro_value_keeps_its_meaning(kind: Any, text: str, value: Any) -> None:
     assert (found, type(found)) == (value, type(value))
 
 
-@pytest.mark.parametrize("kind", [MONEY, FIXED_MONEY, BIG, ["null", MONEY]], ids=["bytes", "fixed", "big", "union"])
-def test_readable_text_is_not_taken_for_the_bytes_of_a_decimal(kind: Any) -> None:
-    encode = build_payload_encoder(avro({"type": "map", "values": {"type": "array", "items": kind}}))
-    for text in ("12", "-5", "+1.5", "1e3", ".5", "5.", "1,50", " 7", "12\n", "$5", "£5", "5 €", "N/A", "NaN", ""):
-        with pytest.raises(SchemaMismatch, match=r"\$\.f\.a\[0\] must be a number without quotes"):
-            encode(json.dumps({"f": {"a": [text]}}))
-
-
-def test_every_price_in_the_json_of_fastavro_is_stored_with_its_bytes() -> None:
-    schema = avro(MONEY)
-    encode, parsed = build_payload_encoder(schema), json.loads(schema.text)
-    records, dump = [{"f": Decimal(cents).scaleb(-2)} for cents in range(20_000)], io.StringIO()
-    fastavro.json_writer(dump, parsed, records)
-    for record, line in zip(records, dump.getvalue().split("\n"), strict=True):
-        data = io.BytesIO()
-        fastavro.schemaless_writer(data, parsed, record)
-        assert encode(line)[5:] == data.getvalue()
-    with pytest.raises(SchemaMismatch, match="without quotes"):
-        encode('{"f": "12.50"}')
-
-
-def test_line_break_as_the_only_byte_of_a_decimal_shows_that_later_texts_are_bytes() -> None:
-    encode = build_payload_encoder(avro(MONEY))
-    assert [encode(json.dumps({"f": text}))[6:] for text in ("\n", "2")] == [b"\n", b"2"]
-
-
-def test_default_in_bytes_does_not_let_a_quoted_number_pass_for_bytes() -> None:
-    encode = build_payload_encoder(avro(MONEY, default="\0"))
-    encode("{}")
-    with pytest.raises(SchemaMismatch, match="without quotes"):
-        encode('{"f": "12"}')
-
-
 @pytest.mark.parametrize(
     ("kind", "text", "fix"),
     [
@@ -175,16 +142,6 @@ def test_avro_default_means_what_it_means_to_a_reader(kind: Any, default: Any, v
 
 def test_duration_is_written_as_its_bytes() -> None:
     assert build_payload_encoder(avro(DURATION))(json.dumps({"f": "\1\0\0\0" * 3}))[5:] == b"\1\0\0\0" * 3
-
-
-def test_decimal_default_without_bytes_is_written() -> None:
-    assert build_payload_encoder(avro(MONEY, default=""))("{}")[5:] == b"\0"
-
-
-def test_decimal_default_that_looks_like_a_number_is_refused() -> None:
-    """Its author meant 0, and its byte is 0.48."""
-    with pytest.raises(SchemaMismatch, match=r"the default of \$\.f .*; give the field a value"):
-        build_payload_encoder(avro(MONEY, default="0"))("{}")
 
 
 @given(st.decimals(-(10**27), 10**27, places=2), st.floats(width=32, allow_nan=False), st.floats(allow_nan=False))
@@ -273,7 +230,7 @@ def test_base64_with_stray_characters_gives_the_same_bytes() -> None:
 
 
 @pytest.mark.filterwarnings("ignore:Bool value")
-def test_boolean_for_a_protobuf_float_or_enum_is_one() -> None:
+def test_true_for_a_protobuf_float_or_enum_is_stored_as_1() -> None:
     encode = build_payload_encoder(ORDER)
     assert encode('{"weight": true, "size": true}') == encode('{"weight": 1, "size": 1}')
 

@@ -28,6 +28,7 @@ FILES = {
     "unclosed.avsc": f"/* {AVRO}",
     "commented.proto": "/*\nimport \"gone.proto\";\n*/ syntax = 'proto3'; import /* for prices */ 'money.proto';"
     "message Order { string id = 1; Money price = 2; }",
+    "price.avsc": '["null", {"type": "bytes", "logicalType": "decimal", "precision": 6, "scale": 2}]',
     "order.json": '{"type": "object", "required": ["id"]}',
     "money.proto": 'syntax = "proto3";\nmessage Money { int32 cents = 1; }',
     "order.proto": 'syntax = "proto3";\nimport "money.proto";\nmessage Note { string id = 1; }\n'
@@ -54,6 +55,12 @@ async def test_input_is_encoded_with_an_avro_schema(tmp_path: Path, template: st
     data = io.BytesIO(await encoded(tmp_path, "order.avsc", template))
     reader = avro.io.DatumReader(avro.schema.parse(AVRO))
     assert reader.read(avro.io.BinaryDecoder(data)) == {"id": "order-1"}
+
+
+async def test_quoted_decimal_is_encoded_as_bytes_with_a_warning(tmp_path: Path, caplog) -> None:
+    assert await encoded(tmp_path, "price.avsc", '"{n}"') == b"\x02\x021"
+    (warning,) = [each.message for each in caplog.records if each.levelname == "WARNING"]
+    assert warning.startswith('--input: $ is the text "1", which Avro reads as the bytes of the decimal 0.49')
 
 
 async def test_input_is_encoded_with_a_protobuf_schema(tmp_path: Path) -> None:
