@@ -65,7 +65,7 @@ def describe_fixed_timing(
 
 def _is_varied(period: _Period, experiment: Experiment, faults: Sequence[InjectedFault]) -> bool:
     fault = period.fault
-    if experiment.runs is not None:
+    if (experiment.runs or 1) > 1:
         return period.is_shifted_by_runs or fault.has_random_time
     repetitions = sum(each.has_random_time and each.span.do == fault.span.do for each in faults)
     return fault.has_random_time and repetitions > 1

@@ -77,6 +77,11 @@ def test_following_the_note_varies_the_repeats_and_ends_the_note(topic, advice, 
 
 
 @pytest.mark.long
+def test_single_run_keeps_the_note():
+    assert notes(run(CRASH, consumer=AUTO, top="runs = 1")) == [f"the commits of group billing. {RUNS}"]
+
+
+@pytest.mark.long
 def test_runs_that_cannot_shift_the_commits_keep_the_note():
     row = run(CRASH, consumer=AUTO, topic="records = 5", top="runs = 5")
     assert notes(row) == [f"the commits of group billing. {RANGE}"]
