@@ -525,7 +525,8 @@ def produce(
     strict_decimals: Annotated[
         bool,
         typer.Option(
-            "--strict-decimals", help='Refuse a text such as "12" for an Avro decimal. Default: read it as bytes.'
+            "--strict-decimals",
+            help='Refuse a quoted Avro decimal. Avro reads a text as bytes, so that "12" is 125.94 at scale 2.',
         ),
     ] = False,
     schema_registry: RegistryUrl = None,

@@ -16,7 +16,7 @@ from minikafka.schema_registry.avro.avro_types import AvroType
 from minikafka.schema_registry.whole_schema import decimal_scale
 
 Source: TypeAlias = Literal["input", "unnamed branch", "named branch", "default"]
-"""Where a value comes from. Avro's own JSON has no unnamed branch of a union."""
+"""Where a value comes from. An unnamed branch is the value of a union, which Avro's own JSON would wrap."""
 
 NUMERAL = re.compile(r"[+-]?(?:[0-9]++(?>(?:[.,][0-9]*+)*)|\.[0-9]++)(?:[eE][+-]?[0-9]++)?")
 _PLAIN_FRACTION = re.compile(r"-?[0-9]+\.[0-9]+")
@@ -31,8 +31,8 @@ class DecimalTexts:
     """Reads the texts that one input gives for decimals.
 
     Attributes:
-        is_strict: refuse a text instead of guessing.
-        expects_bytes: guess also in an unnamed branch of a union. A decimal whose bytes no person types sets this.
+        is_strict: refuse every text that a person could have typed.
+        expects_bytes: guess also in an unnamed branch of a union. The first decimal in bytes sets this.
         guess: the first text that was read as bytes although it looks like a number, with a fix.
     """
 
@@ -48,20 +48,25 @@ class DecimalTexts:
         """
         if not text:
             return source == "default"  # a schema's author chose 0; an empty input may mean a missing number
-        if not _looks_like_number(text) or (source == "named branch" and len(text) <= _SHORT_NUMERAL_MAX):
-            if source != "default" and not ("".join(text.split()) or text).isprintable():
-                self.expects_bytes = True
-            return True
-        if self.is_strict or _PLAIN_FRACTION.fullmatch(text) or (source == "unnamed branch" and not self.expects_bytes):
-            return False
-        number = _read_bytes(text, avro_type)
-        if number is not None and self.guess is None:
-            fix = "give the field a value" if source == "default" else "write it without quotes"
-            self.guess = (
+        is_certain = source == "named branch" and len(text) <= _SHORT_NUMERAL_MAX
+        if not is_certain and (_looks_like_number(text) or self._may_be_typed_amount(text, source)):
+            if self.is_strict or _PLAIN_FRACTION.fullmatch(text):
+                return False
+            if source == "unnamed branch" and not self.expects_bytes:
+                return False
+            if (number := _read_bytes(text, avro_type)) is None:
+                return False
+            fix = "give the field a value" if source == "default" else "write a plain number without quotes"
+            self.guess = self.guess or (
                 f"{name} is the text {json.dumps(text, ensure_ascii=False)}, which Avro reads as the bytes of "
-                f"the decimal {number:f}; if you meant another number, {fix}"
+                f"the decimal {number:f}; if you meant another amount, {fix}"
             )
-        return number is not None
+        self.expects_bytes |= source != "default"
+        return True
+
+    def _may_be_typed_amount(self, text: str, source: Source) -> bool:
+        """Return True if a strict reader doubts a text such as "5 EUR", which others take for bytes."""
+        return self.is_strict and source != "default" and text.isprintable()
 
 
 def _looks_like_number(text: str) -> bool:

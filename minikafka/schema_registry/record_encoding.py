@@ -154,7 +154,8 @@ class _Place(NamedTuple):
 
     def inside(self, step: str) -> _Place:
         """Return the place of a field or an item."""
-        return _Place(self.decimal_texts, self.path + step, self.levels + 1, self.source)
+        source = "input" if self.source == "unnamed branch" else self.source
+        return _Place(self.decimal_texts, self.path + step, self.levels + 1, source)
 
     @property
     def name(self) -> str:
@@ -314,8 +315,9 @@ def _encode_avro_bytes(avro_type: AvroType, value: Any, place: _Place) -> bytes:
             return _encode_decimal(avro_type, scale, Decimal(value), place)
         texts = place.decimal_texts
         if not (isinstance(value, str) and texts.accept_as_bytes(value, avro_type, place.name, place.source)):
-            fix = "give the field a value" if place.source == "default" else ""
-            raise mismatch_error(place.name, "a number without quotes", value, fix)
+            raise mismatch_error(
+                place.name, "a number without quotes", value, _advise_on_decimal(avro_type, value, place)
+            )
     elif logical_type == "duration" and avro_type.size == 12 and _is_readable_duration(value, place):
         fix = "write the months, days and milliseconds as four little-endian bytes each, from \\u0000 to \\u00ff"
         raise mismatch_error(place.name, "the 12 bytes of a duration", value, fix)
@@ -324,6 +326,17 @@ def _encode_avro_bytes(avro_type: AvroType, value: Any, place: _Place) -> bytes:
             return value.encode("latin-1")
     size_text = f"{avro_type.size} " if is_fixed else ""
     raise mismatch_error(place.name, f"a text of {size_text}characters up to \\u00ff", value)
+
+
+def _advise_on_decimal(avro_type: AvroType, value: Any, place: _Place) -> str:
+    """Return another way to write a value that a decimal has refused, if there is one."""
+    if place.source == "default":
+        return "give the field a value"
+    if place.source == "unnamed branch" and isinstance(value, str):
+        named = DecimalTexts(is_strict=place.decimal_texts.is_strict)
+        if named.accept_as_bytes(value, avro_type, place.name, "named branch"):
+            return f"if these are its bytes, write {json.dumps({avro_type.name_or_kind: value})}"
+    return ""
 
 
 def _is_readable_duration(value: Any, place: _Place) -> bool:

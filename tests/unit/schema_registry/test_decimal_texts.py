@@ -24,9 +24,9 @@ def encoder(kind, *, field=None, **options):
 
 
 @pytest.mark.parametrize("kind", [MONEY, FIXED_MONEY, BIG, ["null", MONEY]], ids=["bytes", "fixed", "big", "union"])
-def test_strict_reader_refuses_texts_that_look_like_a_number(kind):
+def test_strict_reader_refuses_texts_that_a_person_could_type(kind):
     encode, _ = encoder({"type": "map", "values": {"type": "array", "items": kind}}, is_strict=True, expects_bytes=True)
-    for text in (*TYPED, "5 €", ""):
+    for text in (*TYPED, "5 €", "5 EUR", "1 000", ""):
         with pytest.raises(SchemaMismatch, match=r"\$\.f\.a\[0\] must be a number without quotes"):
             encode({"a": [text]})
 
@@ -36,7 +36,7 @@ def test_guess_names_the_decimal_that_fastavro_reads(text):
     encode, texts = encoder(MONEY)
     stored = fastavro.schemaless_reader(io.BytesIO(encode(text)), json.loads(avro(MONEY).text))["f"]
     assert texts.guess.startswith("$.f is the text ")
-    assert f"the decimal {stored}; if you meant another number, write it without quotes" in texts.guess
+    assert f"the decimal {stored}; if you meant another amount, write a plain number without quotes" in texts.guess
 
 
 @pytest.mark.parametrize(
@@ -73,13 +73,27 @@ def test_every_price_in_the_json_of_fastavro_is_stored_with_its_bytes(kind, name
         assert encode(json.loads(line)["f"]) == data.getvalue()
 
 
-def test_unnamed_branch_takes_a_typed_number_for_bytes_only_after_unprintable_ones():
+def test_unnamed_branch_takes_a_typed_number_for_bytes_only_after_other_bytes():
     encode, texts = encoder(["null", MONEY])
-    with pytest.raises(SchemaMismatch, match="without quotes"):
+    with pytest.raises(SchemaMismatch, match=r'not "2"; if these are its bytes, write \{"bytes": "2"}'):
         encode("2")
-    assert (encode("\n")[2:], texts.guess) == (b"\n", None)
+    assert (encode("d")[2:], texts.guess) == (b"d", None)
     assert encode("2")[2:] == b"2"
     assert "0.50" in texts.guess
+
+
+@pytest.mark.parametrize(
+    ("kind", "text"), [(MONEY, "2"), (MONEY, "123"), ({**FIXED_MONEY, "precision": 5, "namespace": "shop"}, "12")]
+)
+def test_naming_the_branch_as_the_refusal_says_stores_the_bytes(kind, text):
+    with pytest.raises(SchemaMismatch) as raised:
+        encoder(["null", kind])[0](text)
+    advised = json.loads(str(raised.value).partition(", write ")[2])
+    assert encoder(["null", kind])[0](advised).endswith(text.encode())
+
+
+def test_decimal_inside_an_optional_array_is_read_as_bytes():
+    assert encoder(["null", {"type": "array", "items": MONEY}])[0](["2"]) == b"\x02\x02\x022\0"
 
 
 def test_default_in_bytes_says_nothing_about_the_input():
@@ -107,4 +121,4 @@ def test_default_that_looks_like_a_number_is_announced():
     encode, texts = encoder(MONEY, field={"default": "0"})
     assert encode() == b"\x020"
     assert texts.guess.startswith("the default of $.f ")
-    assert texts.guess.endswith("0.48; if you meant another number, give the field a value")
+    assert texts.guess.endswith("0.48; if you meant another amount, give the field a value")

@@ -18,6 +18,7 @@ from google.protobuf import any_pb2, message_factory, text_format
 from hypothesis import given
 from hypothesis import strategies as st
 
+from minikafka.schema_registry.decimal_texts import DecimalTexts
 from minikafka.schema_registry.record_decoding import build_payload_decoder
 from minikafka.schema_registry.record_encoding import build_payload_encoder
 from minikafka.schema_registry.record_values import SchemaMismatch
@@ -57,7 +58,7 @@ CHAIN = SchemaWithReferences(
 
 def read_with_fastavro(schema: SchemaWithReferences, text: str) -> Any:
     """Encode a record, check that its decoded form can be encoded again, and return its field."""
-    encode, decode = build_payload_encoder(schema), build_payload_decoder(schema)
+    encode, decode = build_payload_encoder(schema, decimal_texts=DecimalTexts()), build_payload_decoder(schema)
     data = encode(text)[5:]
     assert json.loads(decode(encode(decode(data))[5:])) == json.loads(decode(data))
     record: Any = fastavro.schemaless_reader(io.BytesIO(data), json.loads(schema.text))
