@@ -526,7 +526,7 @@ def produce(
         bool,
         typer.Option(
             "--strict-decimals",
-            help='Refuse a quoted Avro decimal. Avro reads a text as bytes, so that "12" is 125.94 at scale 2.',
+            help='Refuse a printable text for an Avro decimal. Avro reads it as bytes: "12" is 125.94 at scale 2.',
         ),
     ] = False,
     schema_registry: RegistryUrl = None,

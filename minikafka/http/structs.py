@@ -531,7 +531,7 @@ class SchemaChoiceBody(Fields):
     version: Annotated[Positive | None, openapi_description("Null means the latest.")] = None
     message: Annotated[_Given | None, openapi_description("Of Protobuf; null means the first.")] = None
     strict_decimals: Annotated[
-        bool, openapi_description('Refuse a text such as "12" for an Avro decimal, instead of reading it as bytes.')
+        bool, openapi_description("Refuse a printable text for an Avro decimal, instead of reading it as bytes.")
     ] = False
 
 

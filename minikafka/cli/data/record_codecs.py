@@ -65,8 +65,8 @@ class LineEncoder:
         )
         if (guess := self._decimal_texts.guess) != earlier_guess:
             print_to_stderr(
-                f"minikafka produce: line {line_number}: {guess}. Later texts are read in the same way; "
-                "to refuse them, add --strict-decimals"
+                f"minikafka produce: line {line_number}: {guess}. This warning is not repeated. "
+                "If your input never has decimals as bytes, add --strict-decimals."
             )
         return encoded
 
