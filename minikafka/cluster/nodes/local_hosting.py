@@ -9,6 +9,7 @@ from __future__ import annotations
 import uuid
 from collections import ChainMap
 from collections.abc import Awaitable, Callable, Iterator, Mapping, Sequence
+from contextlib import contextmanager
 from functools import cached_property
 from math import inf
 from typing import TYPE_CHECKING
@@ -80,6 +81,7 @@ class LocalHosting:
     def __init__(self, network: Network, clock: LoopClock, seeds: Seeds) -> None:
         self.network = network
         self.on_fault: list[Callable[[Fault], None]] = []
+        self._are_callbacks_muted = False
         self.client_names = ChainMap(network.links.clients, {CLIENTS: None})
         self._unpowered: dict[int, Node] = {}  # their peers still wait for them
         self.clock = clock
@@ -128,8 +130,17 @@ class LocalHosting:
         if not isinstance(fault, Heal | CreateTopic | DeleteTopic):
             self.fault_count += 1
         self._record_fault(fault)
-        for function in self.on_fault:
+        for function in () if self._are_callbacks_muted else self.on_fault:
             function(fault)
+
+    @contextmanager
+    def mute_fault_callbacks(self) -> Iterator[None]:
+        """Keep the faults inside the block from `on_fault`. The history still gets them."""
+        self._are_callbacks_muted = True
+        try:
+            yield
+        finally:
+            self._are_callbacks_muted = False
 
     async def crash(self, broker: int, mode: CrashMode) -> None:
         """End the process of a running broker, or cut its power."""

@@ -86,13 +86,18 @@ def test_fault_is_listed_until_restore_ends_it(cluster: Cluster, cause: str) -> 
     assert_serves_clients(cluster)
 
 
-def test_restore_reports_one_heal_although_the_network_has_no_fault(cluster: Cluster) -> None:
+@pytest.mark.wide
+@pytest.mark.parametrize("has_faults", [False, True])
+def test_restore_reports_exactly_one_heal(cluster: Cluster, has_faults: bool) -> None:
     snapshot = cluster.snapshot()
+    if has_faults:
+        cause_all_faults(cluster)
     reported: list[object] = []
     cluster.on_fault.append(reported.append)
     cluster.restore(snapshot)
+    cluster.pause(1)
     cluster.on_fault.remove(reported.append)
-    assert reported == [faults.Heal()]
+    assert reported == [faults.Heal(), faults.Pause(1)]
 
 
 @pytest.mark.long
