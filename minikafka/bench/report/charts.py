@@ -31,7 +31,7 @@ def render_timeline_chart(results: ExperimentResults) -> str:
     has_runs = len(rows) < len(results.rows)
     parts = []
     top = 0
-    if (sweep := curves.find_curves(results.summaries)) is not None:
+    if (sweep := curves.find_curves(results)) is not None:
         shapes, top = sweep.draw(_INNER)
         parts.append(html_element("g", "", shapes))
         top += 16
@@ -89,7 +89,7 @@ def render_bar_chart(results: ExperimentResults, figure: str, path: str) -> str:
         )
         parts.append(html_element("g", "", *bar))
     legend = "red: records were lost" if any(row.lost for row in rows) else ""
-    subtitle = "; ".join(filter(None, (shown_title(figure), legend, shared_settings_text(rows))))
+    subtitle = "; ".join(filter(None, (shown_title(figure, results), legend, shared_settings_text(rows))))
     return _render_svg(results.title, subtitle, bottom + 36, parts)
 
 

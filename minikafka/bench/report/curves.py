@@ -8,7 +8,7 @@ from itertools import pairwise
 from typing import NamedTuple
 
 from minikafka.bench.report.labels import shown_title, text_width, truncate_to_width
-from minikafka.bench.results import FigureRange, RowSummary
+from minikafka.bench.results import ExperimentResults, FigureRange, RowSummary
 from minikafka.harness.axes import Axis, format_number, linear_axis
 from minikafka.harness.page import Markup, html_element, join_markup
 
@@ -52,14 +52,15 @@ def _as_number(value: object) -> float | None:
     return number if math.isfinite(number) else None
 
 
-def find_curves(summaries: Sequence[RowSummary]) -> Curves | None:
+def find_curves(results: ExperimentResults) -> Curves | None:
     """Return the curves against the swept key with the most numbers, or None if no key has several."""
+    summaries = results.summaries
     counts = {}
     for index, key in enumerate(summaries[0].settings if summaries else ()):
         numbers = {_as_number(summary.settings[key]) for summary in summaries}
         if key != "seed" and None not in numbers and len(numbers) > 1:
             counts[index] = len(numbers)
-    return Curves(summaries, max(counts, key=counts.__getitem__)) if counts else None
+    return Curves(results, max(counts, key=counts.__getitem__)) if counts else None
 
 
 class Curves:
@@ -69,7 +70,9 @@ class Curves:
         key_index: the place of the horizontal axis among the swept keys.
     """
 
-    def __init__(self, summaries: Sequence[RowSummary], key_index: int) -> None:
+    def __init__(self, results: ExperimentResults, key_index: int) -> None:
+        self._results = results
+        summaries = results.summaries
         first = summaries[0]
         key = list(first.settings)[key_index]
         self.name = list(first.setting)[key_index]
@@ -144,13 +147,13 @@ class Curves:
         if len(self._lines) > len(_LINES):
             yield f"Only the first {len(_LINES)} of {len(self._lines)} lines are drawn."
         if steady:
-            figures = "; ".join(f"{shown_title(title)} {text}" for title, text in steady.items())
+            figures = "; ".join(f"{shown_title(title, self._results)} {text}" for title, text in steady.items())
             yield f"The same in all runs: {figures}."
 
     def _draw_panel(self, title: str, axis: Axis, width: int) -> Iterator[Markup]:
         length = width - _LEFT - _RIGHT
         bottom = _TOP + _PLOT_HEIGHT
-        yield html_element("text", "head", truncate_to_width(shown_title(title), width - 12), x=0, y=16)
+        yield html_element("text", "head", truncate_to_width(shown_title(title, self._results), width - 12), x=0, y=16)
         for tick in axis.ticks:
             y = _y_of(axis, tick)
             yield html_element("line", "grid", x1=_LEFT - 8, x2=_LEFT + length + 8, y1=y, y2=y)

@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Mapping, Sequence
 from unicodedata import east_asian_width
 
-from minikafka.bench.results import ExperimentRow
+from minikafka.bench.file.built_in_files import built_in_experiment_files
+from minikafka.bench.results import ExperimentResults, ExperimentRow
 
 _CHARACTER_WIDTH = 7.2
 _USUAL_TITLES = {
@@ -17,12 +19,19 @@ _USUAL_TITLES = {
 }
 
 
-def shown_title(title: str) -> str:
+def shown_title(title: str, results: ExperimentResults) -> str:
     """Return the title of a figure for a terminal or a page. JSON and pipes keep the released titles.
 
-    >>> shown_title("billing: most lag"), shown_title("lost")
-    ('billing: max lag', 'lost')
+    A title that the user has written stays as it is.
+
+    >>> shown_title("billing: most lag", ExperimentResults("What is lost?", "loss", []))
+    'billing: max lag'
     """
+    built_in = built_in_experiment_files().get(results.benchmark)
+    is_built_in = built_in is not None and built_in.read_text("utf-8") == results.source
+    own_texts = results.changes if is_built_in else [results.source, *results.changes]
+    if any(re.search(rf"""{re.escape(title)}["']?\s*=""", text) for text in own_texts):
+        return title
     group, separator, own = title.rpartition(": ")
     return group + separator + _USUAL_TITLES.get(own, own)
 

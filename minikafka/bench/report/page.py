@@ -59,7 +59,7 @@ def render_results_page(results: ExperimentResults) -> str:
         *(html_element("p", "warn", condition) for condition in conditions),
         *(html_element("p", "bad", problem) for problem in (results.failure, *results.left_behind) if problem),
         *_render_verdict(rows),
-        *_render_results_table(rows),
+        *_render_results_table(results, rows),
         *([html_element("p", "dim", f"{RANGES_TEXT} The badges are those of the worst run.")] if has_runs else []),
         *_render_comparisons(results),
         html_element("h2", "", "The worst run of each row, over time" if has_runs else "Over time"),
@@ -72,7 +72,7 @@ def render_results_page(results: ExperimentResults) -> str:
 
 
 def _render_comparisons(results: ExperimentResults) -> Iterator[Markup]:
-    sweep = curves.find_curves(results.summaries)
+    sweep = curves.find_curves(results)
     if sweep is not None or results.comparisons:
         yield html_element("h2", "", "Comparison")
     if sweep is not None:
@@ -114,7 +114,7 @@ def _render_verdict(rows: Sequence[ExperimentRow]) -> Iterator[Markup]:
             yield html_element("p", "bad verdict", html_element("b", "", f"{text} is in {where}."))
 
 
-def _render_results_table(rows: Sequence[ExperimentRow]) -> Iterator[Markup]:
+def _render_results_table(results: ExperimentResults, rows: Sequence[ExperimentRow]) -> Iterator[Markup]:
     """Yield the table, and below it the figures and the notes that several rows all share."""
     settings = varying_titles([row.setting for row in rows])
     shared_notes = shared_texts([row.shown_notes for row in rows]) if len(rows) > 1 else []
@@ -122,7 +122,7 @@ def _render_results_table(rows: Sequence[ExperimentRow]) -> Iterator[Markup]:
     steady = [title for title in figures if len(rows) > 1 and len({row.figures.get(title) for row in rows}) == 1]
     figures = [title for title in figures if title not in steady]
     head = [html_element("th", "", title) for title in ("row", *settings, "records")]
-    head += [html_element("th", "number", shown_title(title)) for title in figures]
+    head += [html_element("th", "number", shown_title(title, results)) for title in figures]
     bodies = []
     for number, row in enumerate(rows, 1):
         cells = [html_element("td", "", html_element("a", "", str(number), href=f"#row-{number}"))]
@@ -141,7 +141,7 @@ def _render_results_table(rows: Sequence[ExperimentRow]) -> Iterator[Markup]:
     titles = html_element("thead", "", html_element("tr", "", *head))
     yield html_element("div", "panel wide", html_element("table", "results", titles, *bodies))
     if steady:
-        values = "; ".join(f"{shown_title(title)} {rows[0].figures[title]}" for title in steady)
+        values = "; ".join(f"{shown_title(title, results)} {rows[0].figures[title]}" for title in steady)
         yield html_element("p", "steady", f"The same in all rows: {values}.")
     yield from (html_element("p", "", f"Note for all rows: {note}") for note in shared_notes)
 

@@ -9,9 +9,9 @@ from typing import Any
 
 import msgspec
 
-from minikafka import bench
 from minikafka.bench.clients.client_configs import CommitPolicy
 from minikafka.bench.figures import format_metric, metric_paths_by_column_title
+from minikafka.bench.file.built_in_files import built_in_experiment_files
 from minikafka.bench.file.sweep import parse_and_expand_sweep, parse_override_value
 from minikafka.bench.results import ExperimentResults, ExperimentRow, FaultSpan
 from minikafka.cli.arguments.parsing import parse_choice, parse_key_value_pairs
@@ -76,12 +76,6 @@ _BOTH_SETTINGS_LOSE = (
     "replica had not flushed. To see what unclean elections alone cost, run with --fault kill."
 )
 _OUTAGE_FAULTS = ("crash", "pause", "isolate", "partition")
-
-
-def built_in_experiment_files() -> dict[str, Path]:
-    """Return the files of the built-in experiments, by their names."""
-    folder = Path(bench.__file__).with_name("built_in")
-    return {file.stem: file for file in sorted(folder.glob("*.toml"))}
 
 
 def read_experiment_title(file: Path) -> str:

@@ -100,7 +100,8 @@ def _with_runs(settings: list[str] | None, runs: int | None) -> list[str]:
 def _list_experiments_by_default(context: typer.Context) -> None:
     """Measure how faults affect clients under load."""
     if context.invoked_subcommand is None:
-        from minikafka.cli.experiments.bench_built_in import built_in_experiment_files, read_experiment_title
+        from minikafka.bench.file.built_in_files import built_in_experiment_files
+        from minikafka.cli.experiments.bench_built_in import read_experiment_title
         from minikafka.cli.terminal.output import show_lines, show_text
 
         for name, file in built_in_experiment_files().items():
@@ -168,8 +169,8 @@ def print_built_in_experiment(
     name: Annotated[str, typer.Argument(metavar="NAME", help="Name of a built-in experiment.")],
 ) -> int:
     """Print a built-in experiment, as a starting point for your own."""
+    from minikafka.bench.file.built_in_files import built_in_experiment_files
     from minikafka.cli.arguments.parsing import parse_choice
-    from minikafka.cli.experiments.bench_built_in import built_in_experiment_files
     from minikafka.cli.terminal.failures import translate_errors
     from minikafka.cli.terminal.output import show_lines
 

@@ -143,7 +143,7 @@ def _main_columns(results: ExperimentResults, text_columns: Sequence[str]) -> It
     summaries = results.summaries
     for title in dict.fromkeys(title for summary in summaries for title in summary.figures):
         cells = [_cell(summary.figures[title]) if title in summary.figures else "-" for summary in summaries]
-        yield shown_title(title), cells
+        yield shown_title(title, results), cells
     for title in text_columns:
         yield title, [_group_digits(results.rows[summary.rows[0]].figures[title]) for summary in summaries]
     for path, title in further_columns(results).items():

@@ -4,8 +4,8 @@ import json
 
 import pytest
 
+from minikafka.bench.file.built_in_files import built_in_experiment_files
 from minikafka.cli import main
-from minikafka.cli.experiments.bench_built_in import built_in_experiment_files
 from tests.house.tree import ROOT
 
 pytest.importorskip("aiokafka")

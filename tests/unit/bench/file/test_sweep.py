@@ -6,8 +6,8 @@ import pytest
 
 from minikafka.bench.experiment import FaultStep
 from minikafka.bench.fault_kinds import FAULT_KINDS
+from minikafka.bench.file.built_in_files import built_in_experiment_files
 from minikafka.bench.file.sweep import parse_and_expand_sweep
-from minikafka.cli.experiments.bench_built_in import built_in_experiment_files
 
 pytest.importorskip("aiokafka")
 

@@ -53,7 +53,7 @@ def test_values_that_would_hide_each_other_are_spread_out_and_the_chart_says_so(
 
 @pytest.mark.parametrize("sweep", [{}, {"seed": [1, 2]}, {"acks": [1, "all"]}, {"on": [True, False]}, {"limit": [3]}])
 def test_only_a_setting_with_several_numbers_has_curves(sweep):
-    assert find_curves(results_with_runs(sweep, lambda *_: [{}]).summaries) is None
+    assert find_curves(results_with_runs(sweep, lambda *_: [{}])) is None
 
 
 def test_other_swept_keys_become_lines_whose_names_stay_text():
