@@ -86,8 +86,7 @@ class RecordSchemas:
         Raises:
             HttpError: 404, there is no such schema; 400, the text does not fit it.
         """
-        # A request has no earlier records that could show how its program writes decimals.
-        decimal_texts = DecimalTexts(is_strict=choice.strict_decimals, expects_bytes=True)
+        decimal_texts = DecimalTexts(is_strict=choice.strict_decimals)
 
         def encode(state: RegistryState) -> bytes:
             stored = _require_version(state, choice.subject, choice.version)

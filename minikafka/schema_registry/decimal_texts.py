@@ -32,12 +32,10 @@ class DecimalTexts:
 
     Attributes:
         is_strict: refuse every text that a person could have typed.
-        expects_bytes: guess also in an unnamed branch of a union. The first decimal in bytes sets this.
         guess: the first text that was read as bytes although it looks like a number, with a fix.
     """
 
     is_strict: bool = False
-    expects_bytes: bool = False
     guess: str | None = None
 
     def accept_as_bytes(self, text: str, avro_type: AvroType, name: str, source: Source) -> bool:
@@ -52,8 +50,6 @@ class DecimalTexts:
         if not is_certain and (_looks_like_number(text) or self._may_be_typed_amount(text, source)):
             if self.is_strict or _PLAIN_FRACTION.fullmatch(text):
                 return False
-            if source == "unnamed branch" and not self.expects_bytes:
-                return False
             if (number := _read_bytes(text, avro_type)) is None:
                 return False
             fix = "give the field a value" if source == "default" else "write a plain number without quotes"
@@ -61,7 +57,6 @@ class DecimalTexts:
                 f"{name} is the text {json.dumps(text, ensure_ascii=False)}, which Avro reads as the bytes of "
                 f"the decimal {number:f}; if you meant another amount, {fix}"
             )
-        self.expects_bytes |= source != "default"
         return True
 
     def _may_be_typed_amount(self, text: str, source: Source) -> bool:

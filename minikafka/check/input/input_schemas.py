@@ -41,8 +41,7 @@ async def encode_input_with_schemas(
         return unencoded_input
     with reraise_invalid_input_as_check_impossible():
         schema_names = dict(split_topic_prefix(text, unencoded_input.topics, "--schema") for text in options.schema)
-    # A verdict does not depend on the amounts, so a guess about them is enough.
-    decimal_texts = DecimalTexts(expects_bytes=True)
+    decimal_texts = DecimalTexts()
     async with AsyncCluster(1, schema_registry=True) as cluster:
         schemas = SchemaFiles(RegistryClient(cluster.schema_registry_url))
         encoders = {}

@@ -25,7 +25,7 @@ def encoder(kind, *, field=None, **options):
 
 @pytest.mark.parametrize("kind", [MONEY, FIXED_MONEY, BIG, ["null", MONEY]], ids=["bytes", "fixed", "big", "union"])
 def test_strict_reader_refuses_texts_that_a_person_could_type(kind):
-    encode, _ = encoder({"type": "map", "values": {"type": "array", "items": kind}}, is_strict=True, expects_bytes=True)
+    encode, _ = encoder({"type": "map", "values": {"type": "array", "items": kind}}, is_strict=True)
     for text in (*TYPED, "5 €", "5 EUR", "1 000", ""):
         with pytest.raises(SchemaMismatch, match=r"\$\.f\.a\[0\] must be a number without quotes"):
             encode({"a": [text]})
@@ -54,18 +54,18 @@ def test_guess_names_the_decimal_that_fastavro_reads(text):
 )
 def test_typed_number_that_cannot_be_the_bytes_of_its_type_is_refused(kind, text):
     with pytest.raises(SchemaMismatch, match="must be a number without quotes"):
-        encoder(kind, expects_bytes=True)[0](text)
+        encoder(kind)[0](text)
 
 
 @pytest.mark.parametrize(
-    ("kind", "names_branches", "first_cents"),
-    [(MONEY, True, 48), (["null", MONEY], True, 48), (["null", MONEY], False, 0)],
+    ("kind", "names_branches"),
+    [(MONEY, True), (["null", MONEY], True), (["null", MONEY], False)],
     ids=["plain", "named branch", "unnamed branch"],
 )
-def test_every_price_in_the_json_of_fastavro_is_stored_with_its_bytes(kind, names_branches, first_cents):
+def test_every_price_in_the_json_of_fastavro_is_stored_with_its_bytes(kind, names_branches):
     encode, _ = encoder(kind)
     parsed = fastavro.parse_schema(json.loads(avro(kind).text))
-    records, dump = [{"f": Decimal(cents).scaleb(-2)} for cents in range(first_cents, 15_000, 2)], io.StringIO()
+    records, dump = [{"f": Decimal(cents).scaleb(-2)} for cents in range(48, 15_000, 2)], io.StringIO()
     fastavro.json_writer(dump, parsed, records, write_union_type=names_branches)
     for record, line in zip(records, dump.getvalue().split("\n"), strict=True):
         data = io.BytesIO()
@@ -73,34 +73,23 @@ def test_every_price_in_the_json_of_fastavro_is_stored_with_its_bytes(kind, name
         assert encode(json.loads(line)["f"]) == data.getvalue()
 
 
-def test_unnamed_branch_takes_a_typed_number_for_bytes_only_after_other_bytes():
+def test_guess_in_a_union_is_announced_unless_its_branch_is_named():
     encode, texts = encoder(["null", MONEY])
-    with pytest.raises(SchemaMismatch, match=r'not "2"; if these are its bytes, write \{"bytes": "2"}'):
-        encode("2")
-    assert (encode("d")[2:], texts.guess) == (b"d", None)
+    assert (encode({"bytes": "2"})[2:], texts.guess) == (b"2", None)
     assert encode("2")[2:] == b"2"
     assert "0.50" in texts.guess
 
 
-@pytest.mark.parametrize(
-    ("kind", "text"), [(MONEY, "2"), (MONEY, "123"), ({**FIXED_MONEY, "precision": 5, "namespace": "shop"}, "12")]
-)
+@pytest.mark.parametrize(("kind", "text"), [(MONEY, "2"), ({**FIXED_MONEY, "precision": 5, "namespace": "shop"}, "12")])
 def test_naming_the_branch_as_the_refusal_says_stores_the_bytes(kind, text):
     with pytest.raises(SchemaMismatch) as raised:
-        encoder(["null", kind])[0](text)
+        encoder(["null", kind], is_strict=True)[0](text)
     advised = json.loads(str(raised.value).partition(", write ")[2])
-    assert encoder(["null", kind])[0](advised).endswith(text.encode())
+    assert encoder(["null", kind], is_strict=True)[0](advised).endswith(text.encode())
 
 
 def test_decimal_inside_an_optional_array_is_read_as_bytes():
     assert encoder(["null", {"type": "array", "items": MONEY}])[0](["2"]) == b"\x02\x02\x022\0"
-
-
-def test_default_in_bytes_says_nothing_about_the_input():
-    encode, _ = encoder([MONEY, "null"], field={"default": "\0"})
-    encode()
-    with pytest.raises(SchemaMismatch, match="without quotes"):
-        encode("12")
 
 
 def test_guess_in_a_branch_that_does_not_fit_is_dropped():
@@ -108,7 +97,7 @@ def test_guess_in_a_branch_that_does_not_fit_is_dropped():
         fields = [{"name": field, "type": kind} for field, kind in zip("ab", kinds, strict=True)]
         return {"type": "record", "name": name, "fields": fields}
 
-    encode, texts = encoder([record("A", MONEY, "int"), record("B", "string", "string")], expects_bytes=True)
+    encode, texts = encoder([record("A", MONEY, "int"), record("B", "string", "string")])
     assert (encode({"a": "12", "b": "x"}), texts.guess) == (b"\x02\x0412\x02x", None)
 
 

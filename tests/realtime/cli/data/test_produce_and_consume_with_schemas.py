@@ -80,18 +80,20 @@ def test_produce_stops_at_the_first_line_that_violates_the_schema(cluster, cli, 
     assert len(cluster.records("wrong")) == 1
 
 
-def test_decimal_whose_bytes_look_like_a_number_is_announced_once_or_refused_on_request(cli, stdin, tmp_path):
+@pytest.mark.wide
+@pytest.mark.parametrize("topic", ["prices", "optional-prices"])
+def test_decimal_whose_bytes_look_like_a_number_is_announced_once_or_refused_on_request(topic, cli, stdin, tmp_path):
     price = {"type": "bytes", "logicalType": "decimal", "precision": 6, "scale": 2}
-    (tmp_path / "price.avsc").write_text(json.dumps(price))
+    (tmp_path / "price.avsc").write_text(json.dumps(price if topic == "prices" else ["null", price]))
     lines = b'1.5\n"2"\n"12"\n'
     stdin(lines)
-    code, _, errors = cli("produce", "prices", "--schema", "price.avsc")
+    code, _, errors = cli("produce", topic, "--schema", "price.avsc")
     assert (code, errors.count("\n")) == (0, 1)
     assert 'line 2: $ is the text "2", which Avro reads as the bytes of the decimal 0.50' in errors
     stdin(lines)
-    code, _, errors = cli("produce", "prices", "--schema", "price.avsc", "--strict-decimals")
+    code, _, errors = cli("produce", topic, "--schema", "price.avsc", "--strict-decimals")
     assert (code, "line 2: the value does not fit" in errors) == (1, True)
-    assert cli("consume", "prices", *ALL)[1].split() == ["1.50", "0.50", "125.94", "1.50"]
+    assert cli("consume", topic, *ALL)[1].split() == ["1.50", "0.50", "125.94", "1.50"]
 
 
 @pytest.mark.wide
