@@ -38,6 +38,7 @@ class SavedCluster(Struct, frozen=True, eq=False):
         clients: not copied, because they outlive a broker that crashes.
         commit_points: the high watermarks of replicas that were no longer open.
         losses: the lost records, and the promises of leaders that the disks do not show.
+        registry_problems: the faults of the schema registry, which a restore does not end.
     """
 
     number: int
@@ -56,6 +57,7 @@ class SavedCluster(Struct, frozen=True, eq=False):
     clients: Collection[ConnectedClients]
     commit_points: CommitPoints
     losses: SavedLosses
+    registry_problems: frozenset[str]
 
 
 class ClusterSnapshot(Struct, frozen=True, eq=False):
@@ -81,6 +83,7 @@ class ClusterSnapshot(Struct, frozen=True, eq=False):
     _marks: LogOffsetsByBroker = {}
     _commit_points: CommitPoints = {}
     _losses: Mapping[TopicPartition, Any] = {}  # `inspect.signature` could not resolve the names in `SavedLosses`
+    _registry_problems: frozenset[str] = frozenset()
 
     __repr__ = object.__repr__
 
@@ -142,6 +145,7 @@ def apply_snapshot_difference(base: SavedCluster, before: SavedCluster, after: S
         losses=_copy_with_keys_from(base.losses, after.losses, with_losses),
         given=configured.given,
         configs=configured.configs,
+        registry_problems=(base if before.registry_problems == after.registry_problems else after).registry_problems,
     )
 
 

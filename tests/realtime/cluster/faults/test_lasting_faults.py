@@ -100,6 +100,24 @@ def test_restore_reports_exactly_one_heal(cluster: Cluster, has_faults: bool) ->
     assert reported == [faults.Heal(), faults.Pause(1)]
 
 
+@pytest.mark.wide
+@pytest.mark.parametrize("fault", [faults.StopSchemaRegistry(), faults.FailSchemaRegistry(503)], ids=repr)
+def test_restore_keeps_a_registry_fault_that_is_older_than_the_snapshot(cluster: Cluster, fault: faults.Fault) -> None:
+    """A fixture of a wider scope can break the registry for several tests."""
+    healthy = cluster.snapshot()
+    fault.apply(cluster)
+    broken = cluster.snapshot()
+    cluster.freeze_metadata(1)
+    cluster.restore(broken)
+    assert len(problems(cluster)) == 1
+    with pytest.raises(urllib.error.URLError, match=r"refused|503") as raised:
+        urllib.request.urlopen(f"{cluster.schema_registry_url}/subjects")
+    if isinstance(raised.value, urllib.error.HTTPError):
+        raised.value.close()
+    cluster.restore(healthy)
+    assert_serves_clients(cluster)
+
+
 @pytest.mark.long
 def test_up_ends_all_faults_at_once(cluster: Cluster) -> None:
     inner, thread = async_cluster_and_thread_of(cluster)
