@@ -94,6 +94,11 @@ class RegistryFaults:
         """True if the next request fails or is delayed."""
         return self._failure is not None and self._failure.left >= 1
 
+    @property
+    def status_and_delay(self) -> tuple[int | None, float | None]:
+        """What the latest fault does to a request."""
+        return (None, None) if self._failure is None else (self._failure.status, self._failure.delay_s)
+
     def clear_fault(self) -> None:
         """End the fault. Requests that wait continue without an error."""
         self._failure = None

@@ -19,6 +19,7 @@ from minikafka.core.base.ids import TopicId, TopicPartition
 from minikafka.core.metadata.image import TOPIC_RESOURCE, MetadataImage
 from minikafka.core.metadata.image_parts import MetadataContent
 from minikafka.core.quorum.voters import VoterSet
+from minikafka.faults import Fault
 
 Member: TypeAlias = tuple[str, str]
 """A group id and a member id."""
@@ -38,7 +39,7 @@ class SavedCluster(Struct, frozen=True, eq=False):
         clients: not copied, because they outlive a broker that crashes.
         commit_points: the high watermarks of replicas that were no longer open.
         losses: the lost records, and the promises of leaders that the disks do not show.
-        registry_problems: the faults of the schema registry, which a restore does not end.
+        registry_faults: the faults of the schema registry, which a restore does not end.
     """
 
     number: int
@@ -57,7 +58,7 @@ class SavedCluster(Struct, frozen=True, eq=False):
     clients: Collection[ConnectedClients]
     commit_points: CommitPoints
     losses: SavedLosses
-    registry_problems: frozenset[str]
+    registry_faults: frozenset[Fault]
 
 
 class ClusterSnapshot(Struct, frozen=True, eq=False):
@@ -83,7 +84,7 @@ class ClusterSnapshot(Struct, frozen=True, eq=False):
     _marks: LogOffsetsByBroker = {}
     _commit_points: CommitPoints = {}
     _losses: Mapping[TopicPartition, Any] = {}  # `inspect.signature` could not resolve the names in `SavedLosses`
-    _registry_problems: frozenset[str] = frozenset()
+    _registry_faults: frozenset[Fault] = frozenset()
 
     __repr__ = object.__repr__
 
@@ -145,7 +146,7 @@ def apply_snapshot_difference(base: SavedCluster, before: SavedCluster, after: S
         losses=_copy_with_keys_from(base.losses, after.losses, with_losses),
         given=configured.given,
         configs=configured.configs,
-        registry_problems=(base if before.registry_problems == after.registry_problems else after).registry_problems,
+        registry_faults=(base if before.registry_faults == after.registry_faults else after).registry_faults,
     )
 
 

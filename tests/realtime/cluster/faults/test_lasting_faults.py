@@ -118,6 +118,14 @@ def test_restore_keeps_a_registry_fault_that_is_older_than_the_snapshot(cluster:
     assert_serves_clients(cluster)
 
 
+def test_restore_ends_a_registry_fault_that_has_replaced_an_older_one(cluster: Cluster) -> None:
+    cluster.fail_schema_registry(delay=0.01)
+    snapshot = cluster.snapshot()
+    cluster.fail_schema_registry(500)
+    cluster.restore(snapshot)
+    assert_serves_clients(cluster)
+
+
 @pytest.mark.long
 def test_up_ends_all_faults_at_once(cluster: Cluster) -> None:
     inner, thread = async_cluster_and_thread_of(cluster)
