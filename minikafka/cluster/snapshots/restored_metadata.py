@@ -18,6 +18,7 @@ from collections.abc import Iterable, Mapping
 from msgspec.structs import replace
 
 from minikafka.core.base.ids import METADATA_PARTITION, BrokerId, Offset
+from minikafka.core.log.clean_shutdown import read_clean_shutdown, write_clean_shutdown
 from minikafka.core.log.storage import Storage
 from minikafka.core.metadata.controller import PRODUCER_ID_BLOCK_COUNT
 from minikafka.core.metadata.image import MetadataImage
@@ -94,3 +95,7 @@ def store_metadata(storage: Storage, end_offset: Offset, epoch: int, checkpoint:
         storage.delete(name)
     SnapshotStore(storage, _DIRECTORY).write(SnapshotId(end_offset, epoch), checkpoint)
     QuorumStateStore(storage, _DIRECTORY).write(ElectionState(epoch))
+    # A broker refuses to start if its metadata log differs from the record of its clean shutdown.
+    if (shutdown := read_clean_shutdown(storage)) is not None:
+        logs = {name: extent for name, extent in shutdown.logs.items() if name != _DIRECTORY}
+        write_clean_shutdown(storage, shutdown.broker_epoch, logs)

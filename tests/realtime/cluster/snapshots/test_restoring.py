@@ -207,3 +207,20 @@ async def test_snapshot_has_every_acknowledged_record() -> None:
         kept = values(cluster, "orders")
         assert len(set(kept)) == len(kept) < 6 * WRITTEN
         assert expected <= set(kept)
+
+
+@pytest.mark.wide
+@pytest.mark.parametrize("keep_clients", [False, True])
+async def test_broker_that_was_stopped_before_the_snapshot_starts_after_a_restore(keep_clients, caplog) -> None:
+    async with AsyncCluster(3, topics={"orders": 1}) as cluster:
+        await cluster.produce("orders", b"tea")
+        await cluster.stop(3)
+        snapshot = await cluster.snapshot()
+        await cluster.produce("orders", b"undone")
+        await cluster.restore(snapshot, keep_clients=keep_clients)
+        await cluster.restart(3)
+        await cluster.wait_in_sync()
+        await cluster.stop(1)
+        await cluster.produce("orders", b"coffee")
+        assert values(cluster, "orders") == [b"tea", b"coffee"]
+    assert [record.message for record in caplog.records if record.levelname == "WARNING"] == []
