@@ -249,7 +249,7 @@ async def test_throttle_fault_sets_throttle_time_ms_and_delays_the_next_request(
         answer = await client.request_from_fields(ApiKey.LIST_GROUPS, {})
         assert to_ms(answer.throttle_time) == 300
         await client.request_from_fields(ApiKey.LIST_GROUPS, {})
-        assert loop.time() - began >= 0.3
+        assert loop.time() - began > 0.299  # the broker's clock is rounded down to a millisecond
 
 
 async def test_delay_rule_postpones_the_produce_response() -> None:
