@@ -83,7 +83,7 @@ __all__ = [
     "run_check",
 ]
 
-__version__ = "0.11.3"
+__version__ = "0.12.0.dev0"
 
 sys.meta_path.append(MovedModules())
 install_module_keeper()
