@@ -91,7 +91,7 @@ _CHANGING = (
           actions.take_snapshot, structs.SnapshotBody, status=201, errors=(409,),
           seconds=None),
     Route("POST", "/v1/snapshots/{id}/restore", "restore_snapshot",
-          "Return the cluster to a saved state, and end all faults.",
+          "Return the cluster to a saved state. Only that state's registry faults remain.",
           actions.restore_snapshot, structs.DoneBody, query=structs.RestoreQuery,
           errors=(404, 409, 504), seconds=None),
 )  # fmt: skip
