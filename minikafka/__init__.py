@@ -10,7 +10,6 @@ import sys
 from importlib import import_module
 from typing import TYPE_CHECKING
 
-from minikafka.moved_modules import MovedModules
 from minikafka.unpatched import files as _files  # noqa: F401 - before a test can fake the file system
 from minikafka.unpatched.modules import install_module_keeper
 
@@ -85,7 +84,6 @@ __all__ = [
 
 __version__ = "0.12.0.dev0"
 
-sys.meta_path.append(MovedModules())
 install_module_keeper()
 
 _HOMES = {

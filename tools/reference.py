@@ -191,7 +191,6 @@ The public API is what the manual describes: names in `minikafka`, `minikafka.si
 that a page gives. Everything else is internal, even without an underscore. Import the types on this page from `minikafka` by name, because `import *` omits most.
 """
 
-FOR_SIMULATOR = ("crashed",)
 RESULTS = (
     Record, PartitionState, ReplicaState, Overview, BrokerState, TopicState, Group, GroupMember, GroupOffset,
     ConnectionRecord, PushedMetrics, ClientMetric, ProduceResult, FetchResult, ListOffsetsResult,
@@ -203,7 +202,7 @@ def cluster_reference() -> str:
     """Return the whole text of docs/reference/cluster.md."""
     found = members(AsyncCluster)
     shared = list(members(Cluster))
-    only_async = [name for name in found if name not in (*shared, *FOR_SIMULATOR)]
+    only_async = [name for name in found if name not in shared]
     if missing := [name for name in shared if name not in found]:
         raise ValueError(f"AsyncCluster lacks {missing}, which Cluster has")
     offered = members(SyncClient)

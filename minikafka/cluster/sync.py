@@ -374,11 +374,6 @@ class SyncBroker:
     freeze_metadata = forward_with_broker_id(Cluster.freeze_metadata)
     thaw_metadata = forward_with_broker_id(Cluster.thaw_metadata)
     rotate_certificate = forward_with_broker_id(Cluster.rotate_certificate)
-    start = restart
-
-    def power_off(self) -> None:
-        """An alias of `crash("power")`."""
-        self.crash("power")
 
 
 def async_cluster_and_thread_of(cluster: Cluster) -> tuple[AsyncCluster, LoopThread]:

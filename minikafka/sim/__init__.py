@@ -31,8 +31,6 @@ from __future__ import annotations
 from importlib import import_module
 from typing import TYPE_CHECKING
 
-from minikafka.moved_modules import ABOVE_SIM
-
 if TYPE_CHECKING:  # `X as X` exports a name that `__all__` lacks
     from minikafka.check.checking import check_application
     from minikafka.check.judging.verdict import ApplicationFailed
@@ -113,7 +111,8 @@ _HOMES = {
     **dict.fromkeys(_CHAOS, "minikafka.sim.chaos"),
     **dict.fromkeys(_CHECKS, "minikafka.sim.checks"),
     **dict.fromkeys(_ERRORS, "minikafka.sim.engine.sim_errors"),
-    **{name: home for name, home in ABOVE_SIM.items() if name in __all__},
+    "ApplicationFailed": "minikafka.check.judging.verdict",
+    "check_application": "minikafka.check.checking",
     "Host": "minikafka.sim.engine.hosts",
     "Result": "minikafka.sim.scenario",
     "Simulation": "minikafka.sim.simulation",

@@ -22,7 +22,6 @@ from minikafka.core.base.arguments import with_argument_type_checks
 from minikafka.core.base.config_keys import ConfigInput
 from minikafka.core.wire.codec import preload_message_schemas
 from minikafka.core.wire.versions import ApiKey
-from minikafka.moved_modules import ABOVE_SIM
 from minikafka.sim.applications.application_watch import ApplicationWatch
 from minikafka.sim.assert_values import forget_failed_asserts, show_assert_values
 from minikafka.sim.engine.loop import SimLoop
@@ -292,7 +291,7 @@ async def _run_and_shut_down(scenario: Scenario, run: FailedRun, applications: A
 
 def _planted_bug_context(bug: str | None) -> AbstractContextManager[None]:
     """Return the context in which the brokers have a planted bug, if one is named."""
-    return nullcontext() if bug is None else import_module(ABOVE_SIM["mutated"]).mutated(bug)
+    return nullcontext() if bug is None else import_module("minikafka.selftest.mutations.all_mutations").mutated(bug)
 
 
 def _call_scenario(scenario: Scenario, simulation: Simulation) -> Awaitable[Any]:

@@ -21,7 +21,6 @@ from minikafka.core.base.seeds import Seeds
 from minikafka.core.log.fail_stop import FailStopStorage
 from minikafka.core.log.storage import MemoryStorage
 from minikafka.faults import CrashMode, Endpoint, Fault, LinkFault, Restart
-from minikafka.renamed_members import with_old_names
 from minikafka.sim.engine.disk import SimDisk
 from minikafka.sim.engine.hosts import Host
 from minikafka.sim.engine.loop import SimLoop
@@ -37,7 +36,6 @@ def _assign_ports(configured: list[int]) -> list[int]:
     return [*(port or next(free) for port in configured), next(free)]
 
 
-@with_old_names
 class SimClock:
     """The clocks of the running host, in whole milliseconds.
 
@@ -80,7 +78,6 @@ class _Machine(Protocol):
     def replace_disk(self) -> None: ...
 
 
-@with_old_names
 class SimHosting:
     """The hosts and disks of a simulated cluster's brokers.
 

@@ -144,8 +144,6 @@ class BrokerHost:
             if self.host.incarnation is incarnation:
                 self.host.exit()
 
-    shut_down = stop
-
     async def _shut_down_broker(self) -> None:
         await brokers_of(self._simulation.cluster).running_node(self.id).resume_and_shut_down()
 
@@ -335,8 +333,6 @@ class Simulation:
         """Addresses of the brokers, comma separated, for a client's `bootstrap_servers`."""
         return self.cluster.bootstrap_servers
 
-    bootstrap = bootstrap_servers  # an alias
-
     @property
     def brokers(self) -> list[BrokerHost]:
         """All brokers with their machines, in order of the ids."""
@@ -383,7 +379,7 @@ class Simulation:
         if broker.id in self.hosting.halts:
             how = "halted, because its disk failed"
         brokers_of(self.cluster).connections.mark_all_closed(broker.id, f"the broker {how}")
-        self.cluster.crashed(broker.id)
+        brokers_of(self.cluster).remove_killed_node(broker.id)
 
     # --- time --------------------------------------------------------------------------------
 
@@ -413,8 +409,6 @@ class Simulation:
         )
         while not await attempts.poll_async_condition(self.loop):
             await self.sleep(_UNTIL_RECHECK_S)
-
-    until = wait_until
 
     def _format_cluster_problems(self) -> str:
         return "\n".join(f"  {line}" for line in self.standstill())

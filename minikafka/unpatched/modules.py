@@ -19,7 +19,7 @@ from importlib.util import module_from_spec
 from types import ModuleType
 from typing import Any
 
-_BROKER_PARTS = ("broker", "cluster", "core", "faults", "renamed_members", "schema_registry", "system", "unpatched")
+_BROKER_PARTS = ("broker", "cluster", "core", "faults", "schema_registry", "system", "unpatched")
 """The other parts use the file system as the test sees it, so pyfakefs must be able to reload them."""
 
 _this_thread = _local()

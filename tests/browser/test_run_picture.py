@@ -19,7 +19,7 @@ async def scenario(s: sim.Simulation) -> None:
     await client.produce("orders", 0, [b"tea"])
     leader = s.cluster.leader("orders", 0)
     s.broker(leader).crash("power")
-    await s.until(lambda: s.cluster.leader("orders", 0) not in (leader, None))
+    await s.wait_until(lambda: s.cluster.leader("orders", 0) not in (leader, None))
     s.broker(leader).restart()
     await s.converged()
 

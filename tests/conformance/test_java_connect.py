@@ -97,7 +97,7 @@ def test_exactly_once_source_copies_each_line_once_though_brokers_crash(tmp_path
                 kafka.broker(leader).crash()
                 kafka.wait_until(lambda gone=leader: kafka.leader("lines", 0) not in (None, gone))
                 _give(tmp_path, range(part * LINES // 3, (part + 1) * LINES // 3))
-                kafka.broker(leader).start()
+                kafka.broker(leader).restart()
             until(lambda: f"line {LINES - 1}" in _copied(tmp_path), "no last copy")
             assert worker.states() == ["RUNNING"] * 4
             assert worker.complaints("ERROR") == []

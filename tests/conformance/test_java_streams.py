@@ -76,7 +76,7 @@ def test_streams_counts_each_word_exactly_once_despite_broker_crashes(protocol: 
                 kafka.broker(leader).crash()
                 kafka.wait_until(lambda gone=leader: not _leads(kafka, gone))
                 _produce(kafka, range(part * LINES // 3, (part + 1) * LINES // 3))
-                kafka.broker(leader).start()
+                kafka.broker(leader).restart()
             _wait_for_counts(kafka, 3 * LINES)
             assert counter.errors == []
         found = _counts(kafka)

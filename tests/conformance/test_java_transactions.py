@@ -88,4 +88,4 @@ def _kill_the_coordinator(kafka: Cluster) -> None:
     busy = max((each for each in leaders if each is not None), key=leaders.count)
     kafka.broker(busy).crash()
     kafka.wait_until(lambda: busy not in [kafka.leader("out", index) for index in range(2)])
-    kafka.broker(busy).start()
+    kafka.broker(busy).restart()

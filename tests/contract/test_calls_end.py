@@ -113,7 +113,7 @@ async def test_calls_end_on_sockets(fault, victims):
 
 
 def test_every_method_that_can_wait_for_a_broker_is_called():
-    others = {"boot", "close", "kill", "next_change", "restore", "snapshot", "start"}
+    others = {"close", "kill", "next_change", "restore", "snapshot", "start"}
     waiting = {
         name
         for name, _ in inspect.getmembers(AsyncCluster, inspect.iscoroutinefunction)

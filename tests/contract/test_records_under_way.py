@@ -47,7 +47,7 @@ def harm_of_one_fault(kafka, topic, fault, acks):
         writing = pool.submit(write_until, stop, producer, topic, acknowledged)
         try:
             kafka.wait_until(lambda: len(acknowledged) > 200, 120)
-            getattr(kafka.broker(leader), fault)()
+            kafka.crash(leader, "power") if fault == "power" else getattr(kafka, fault)(leader)
         finally:
             stop.set()
         kafka.restart(leader)
@@ -60,7 +60,7 @@ def harm_of_one_fault(kafka, topic, fault, acks):
 
 @pytest.mark.parametrize(
     ("fault", "acks", "kind"),
-    [("stop", 1, "lost"), ("crash", 1, "lost"), ("power_off", 1, "lost"), ("crash", -1, "repeated")],
+    [("stop", 1, "lost"), ("crash", 1, "lost"), ("power", 1, "lost"), ("crash", -1, "repeated")],
 )
 def test_fault_of_the_leader_harms_an_unsafe_producer(transport, fault, acks, kind):
     with Cluster(2, controllers=1, transport=transport) as kafka:

@@ -57,7 +57,7 @@ async def observe(simulation):
     model = simulation.invariants.model
 
     async def announce_unclean_election():
-        await simulation.until(lambda: "clean" in model.image.topics)
+        await simulation.wait_until(lambda: "clean" in model.image.topics)
         model.unclean_asked[model.image.topics["clean"].topic_id, 0] = None
 
     scenario = observe_rules(simulation.bootstrap_servers, simulation.cluster)

@@ -48,7 +48,7 @@ def test_every_public_method_is_described(page: str, owner: str, kind: type) -> 
     missing = [
         name for name in reference.members(kind) if f"{owner}{name}" not in described and f"| `{name}` |" not in text
     ]
-    assert missing == (list(reference.FOR_SIMULATOR) if kind is AsyncCluster else [])
+    assert missing == []
 
 
 def test_every_public_name_of_the_simulator_is_described() -> None:

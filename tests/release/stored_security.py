@@ -14,8 +14,7 @@ import tempfile
 from pathlib import Path
 from typing import Any
 
-from minikafka.wire.versions import ApiKey
-
+from minikafka.core.wire.versions import ApiKey
 from tests.conformance.raw_client import RawClient
 from tests.support.patience import PATIENCE_S
 from tests.support.processes import HOST, BrokerProcess, free_ports

@@ -15,13 +15,11 @@ from minikafka.broker.requests.fault_rule import FaultRule
 from minikafka.broker.requests.request_parts import ResourceRef
 from minikafka.core.base.errors import ErrorCode
 from minikafka.core.wire.versions import ApiKey
-from minikafka.renamed_members import with_old_names
 
 # Requests that ask for topics or partitions without naming them all.
 _OPEN_ENDED = (ApiKey.METADATA, ApiKey.OFFSET_FETCH, ApiKey.DESCRIBE_TOPIC_PARTITIONS)
 
 
-@with_old_names
 class ActiveFault:
     """A fault rule of a running cluster. As a context manager, it removes the rule on exit.
 

@@ -269,8 +269,3 @@ class BrokerHandle:
     freeze_metadata = forward_with_broker_id(BrokerFaults.freeze_metadata)
     thaw_metadata = forward_with_broker_id(BrokerFaults.thaw_metadata)
     rotate_certificate = forward_with_broker_id(BrokerFaults.rotate_certificate)
-    start = restart
-
-    async def power_off(self) -> None:
-        """An alias of `crash("power")`."""
-        await self.crash("power")

@@ -67,7 +67,6 @@ from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.properties import client_properties_file
 from minikafka.core.wire.shapes import Shape, field_or_default
 from minikafka.core.wire.versions import ApiKey
-from minikafka.renamed_members import with_old_names
 
 if TYPE_CHECKING:
     from minikafka.cluster.client.client_security import ClientSecurity
@@ -79,7 +78,6 @@ TOPIC_TIMEOUT_S = 30.0
 _POLL_S = 0.05
 
 
-@with_old_names
 @with_argument_type_checks
 class ExistingCluster:
     """A running Kafka cluster, for synchronous tests.

@@ -7,10 +7,8 @@ from contextlib import AbstractContextManager, nullcontext
 from typing import Any, NamedTuple, NoReturn
 
 from minikafka.cluster.services.command_template import ClusterAccess
-from minikafka.renamed_members import with_old_names
 
 
-@with_old_names
 class ServiceHost(NamedTuple):
     """The cluster of a service, which is in this process or elsewhere.
 

@@ -18,7 +18,6 @@ from typing import NamedTuple
 
 from minikafka.core.base.errors import BrokerBug
 from minikafka.core.base.ids import NO_OFFSET, ZERO_ID, BrokerId, Offset
-from minikafka.renamed_members import with_old_names
 
 
 class Endpoint(NamedTuple):
@@ -29,7 +28,6 @@ class Endpoint(NamedTuple):
     port: int
 
 
-@with_old_names
 class Voter(NamedTuple):
     """A node with a vote.
 
@@ -51,7 +49,6 @@ class Voter(NamedTuple):
         )
 
 
-@with_old_names
 class VoterSet:
     """The voters of a quorum, by ascending id.
 

@@ -10,8 +10,6 @@ from __future__ import annotations
 from enum import IntEnum
 from typing import Self
 
-from minikafka.renamed_members import with_old_names
-
 _TO_CLIENTS = False
 _BETWEEN_BROKERS = True
 _NO_SASL = "only on listeners with SASL"
@@ -21,7 +19,6 @@ _TELEMETRY = "listed while there is a subscription of client metrics"
 _ANY_VERSION = "other versions get a response in version 0; the response header is always v0"
 
 
-@with_old_names
 class ApiKey(IntEnum):
     """The served APIs by Kafka's numbers, with their versions; all versions are inclusive.
 

@@ -16,7 +16,6 @@ from typing import TYPE_CHECKING, Any, Protocol, cast
 from weakref import WeakValueDictionary
 
 from minikafka.faults import Busy, ClockSkew, Crash, CrashMode, Endpoint, Exit, Pause, Restart, Resume, Signal
-from minikafka.renamed_members import with_old_names
 from minikafka.sim.engine.sim_errors import SimError
 
 if TYPE_CHECKING:
@@ -86,7 +85,6 @@ class PowerLoss(Protocol):
         ...
 
 
-@with_old_names
 class Incarnation:
     """One run of the process on a host, from its start to its end.
 

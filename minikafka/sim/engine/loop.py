@@ -24,7 +24,6 @@ from functools import partial
 from heapq import heapify, heappop, heappush
 from typing import Any, NoReturn
 
-from minikafka.renamed_members import with_old_names
 from minikafka.sim.engine.chance import SeededRandom
 from minikafka.sim.engine.futures import SimFuture, SimTask
 from minikafka.sim.engine.hosts import HOST, NS, Incarnation, SimHandle
@@ -51,7 +50,6 @@ of their process frees their garbage.
 DRIVER = "driver"
 
 
-@with_old_names
 class SimLoop(base_events.BaseEventLoop):
     """The event loop of one run.
 

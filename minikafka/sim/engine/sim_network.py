@@ -216,13 +216,8 @@ class SimNetwork:
             if source != target:
                 self.cuts[source, target] = None
 
-    def heal(self, a: Names | None = None, b: Names | None = None) -> None:
-        """Remove all cuts and delays. If you pass hosts, this method is an alias of `reconnect`."""
-        if a is None:
-            a, b = b, None
-        if a is not None:
-            self.reconnect(a, [host for pair in self.cuts for host in pair] if b is None else b)
-            return
+    def heal(self) -> None:
+        """Remove all cuts and delays."""
         self.publish(Heal(), "heal None None")
         self.cuts.clear()
         self._set_idle_timeout(0)

@@ -11,8 +11,6 @@ from itertools import zip_longest
 from struct import Struct
 from typing import NamedTuple
 
-from minikafka.renamed_members import with_old_names
-
 _HEAD = Struct(">QI")
 
 
@@ -36,7 +34,6 @@ class TraceEvent(NamedTuple):
         return f"{self.at_ns / 1e9:.6f} {self.kind} {self.text}{tail}"
 
 
-@with_old_names
 class Trace:
     """The events of one run.
 

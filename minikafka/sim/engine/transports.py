@@ -21,7 +21,6 @@ from collections.abc import Callable, Iterable
 from typing import TYPE_CHECKING, Any
 
 from minikafka.faults import DropIdle
-from minikafka.renamed_members import with_old_names
 from minikafka.sim.engine.hosts import NS, SimHandle
 from minikafka.sim.engine.servers import Address, FakeSocket
 
@@ -240,7 +239,6 @@ class Pipe:
             self._transmit(*segment)
 
 
-@with_old_names
 class SimTransport(transports._FlowControlMixin):  # type: ignore[name-defined,misc]
     """One end of a connection.
 

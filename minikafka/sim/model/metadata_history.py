@@ -16,7 +16,6 @@ from minikafka.core.metadata.image import MetadataImage
 from minikafka.core.metadata.image_parts import PartitionImage
 from minikafka.core.metadata.metadata_records import BrokerRegistered, MetadataRecord, PartitionChanged, decode_record
 from minikafka.core.quorum.batches import committed_batches
-from minikafka.renamed_members import with_old_names
 from minikafka.sim.model.partition_model import ClusterModel
 
 if TYPE_CHECKING:
@@ -55,7 +54,6 @@ class MetadataRecordEvent:
         return name, topic.partitions[number], changed.partitions[number]
 
 
-@with_old_names
 class MetadataHistory:
     """The committed metadata up to now.
 

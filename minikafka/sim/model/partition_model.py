@@ -22,7 +22,6 @@ from minikafka.core.base.ids import (
 )
 from minikafka.core.log.damage.holes import is_placeholder
 from minikafka.core.records.batch import Batch
-from minikafka.renamed_members import with_old_names
 from minikafka.sim.model.group_model import GroupModel
 from minikafka.sim.model.log_chains import BatchHashChain, DiskFiles, Entry
 from minikafka.sim.model.share_model import ShareModel
@@ -331,7 +330,6 @@ class PartitionModel:
         return lost
 
 
-@with_old_names
 class ClusterModel:
     """The state of all partitions, the newest committed metadata, and the running brokers.
 

@@ -18,7 +18,6 @@ from minikafka.broker.coordinators.group_registry import OFFSETS_TOPIC
 from minikafka.core.base.deferred import Deferred
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import BrokerId, LeaderEpoch, Offset, TopicPartition
-from minikafka.renamed_members import with_old_names
 from minikafka.sim.engine.sim_errors import SimError
 from minikafka.sim.model.group_model import OffsetsModel
 from minikafka.sim.model.log_chains import BatchHashChain, Entry, LogView
@@ -261,7 +260,6 @@ class TransactionEvent(NamedTuple):
     idle_ms: int = 0
 
 
-@with_old_names
 class ResponseEvent(msgspec.Struct, frozen=True):
     """A response that a broker is about to send."""
 
@@ -350,7 +348,6 @@ def register_check(name: str, hook: Hook, *api_keys: int) -> Callable[[Check], C
     return register
 
 
-@with_old_names
 class Invariants:
     """The checks of one run and the model that they use.
 

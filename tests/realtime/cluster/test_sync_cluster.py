@@ -24,7 +24,7 @@ def public_names(kind: type) -> dict[str, list[str]]:
 
 @pytest.mark.parametrize(("sync", "of"), [(Cluster, AsyncCluster), (SyncClient, Client)])
 def test_synchronous_classes_mirror_the_asynchronous_api(sync: type, of: type) -> None:
-    own_plumbing = {"next_change", "boot", "crashed"}
+    own_plumbing = {"next_change"}
     expected = {name: given for name, given in public_names(of).items() if name not in own_plumbing}
     assert public_names(sync) == expected
     given = [p for p in inspect.signature(of).parameters.values() if p.name != "hosting"]
@@ -111,7 +111,7 @@ async def test_broker_handle_calls_methods_overridden_in_a_cluster_subclass() ->
 
     handle = Recording().broker(2)
     await handle.crash()
-    await handle.power_off()
-    await handle.start()
+    await handle.crash("power")
+    await handle.restart()
     Blocking().broker(3).crash(mode="power")
     assert calls == [(2, "kill"), (2, "power"), (2,), (3, "power")]

@@ -126,7 +126,7 @@ def _overridden_calls() -> dict[str, Any]:
 
     found = {}
     with Subclass(1) as cluster:
-        for name in ("pause", "crash", "start", "power_off", "start", "stop"):
+        for name in ("pause", "crash", "restart", "stop"):
             getattr(cluster.broker(1), name)()
             found |= {name: calls.pop()} if calls else {}
     return found

@@ -98,7 +98,7 @@ def test_controlled_shutdown_moves_leadership_before_the_broker_exits() -> None:
         s.broker(2).host.on_crash.append(
             lambda: at_end.append((state(s), other.image.topics["t"].partitions[0].leader))
         )
-        await s.broker(2).shut_down()
+        await s.broker(2).stop()
         [(recorded, known)] = at_end
         assert (recorded.leader, recorded.isr, known) == (3, (3,), 3)
         s.broker(2).restart()
@@ -115,8 +115,8 @@ def test_follower_in_controlled_shutdown_stops_fetching_when_it_leaves_the_isr()
         await s.cluster.create_topic("led", partitions=3)  # without a leadership, it would exit at once
         s.network.set_link(1, 3, latency=0.1)
         replica = broker(s, 3).replicas.partition(T)
-        stopping = asyncio.create_task(s.broker(3).shut_down())
-        await s.until(lambda: 3 not in broker(s, 3).image.partition(T).isr)
+        stopping = asyncio.create_task(s.broker(3).stop())
+        await s.wait_until(lambda: 3 not in broker(s, 3).image.partition(T).isr)
         await s.cluster.client().produce("t", 0, [b"b"])
         await s.sleep(0.05)
         assert not stopping.done()
@@ -129,9 +129,9 @@ def test_follower_in_controlled_shutdown_stops_fetching_when_it_leaves_the_isr()
 def test_last_replica_shuts_down_promptly_and_leaves_the_partition_leaderless() -> None:
 
     async def scenario(s: Simulation) -> None:
-        await s.broker(2).shut_down()
+        await s.broker(2).stop()
         began = s.now
-        await s.broker(3).shut_down()
+        await s.broker(3).stop()
         assert s.now - began < 2
         assert (state(s).leader, state(s).isr, state(s).elr) == (NO_LEADER, (), (2, 3))
         s.broker(2).restart()
@@ -146,10 +146,10 @@ def test_cleanly_stopped_replica_is_elected_from_the_elr() -> None:
 
     async def scenario(s: Simulation) -> None:
         seen = at_registration(s)
-        await s.broker(2).shut_down()
-        await s.broker(3).shut_down()
+        await s.broker(2).stop()
+        await s.broker(3).stop()
         s.broker(2).restart()
-        await s.until(lambda: state(s).leader == 2)
+        await s.wait_until(lambda: state(s).leader == 2)
         assert [each.elr for each in seen] == [(2, 3)]
         assert (counts(s).unclean, counts(s).from_elr) == (0, 1)
         s.broker(3).restart()
@@ -164,7 +164,7 @@ def test_killed_broker_is_removed_from_the_elr_when_it_registers() -> None:
     async def scenario(s: Simulation) -> None:
         seen = at_registration(s)
         s.broker(3).crash("kill")
-        await s.until(lambda: state(s).elr == (3,))
+        await s.wait_until(lambda: state(s).elr == (3,))
         s.broker(3).restart()
         await s.converged()
         assert [(each.isr, each.elr) for each in seen] == [((2,), ())]
@@ -176,12 +176,12 @@ def test_killed_broker_is_removed_from_the_elr_when_it_registers() -> None:
 def test_crash_is_unclean_even_if_the_previous_shutdown_was_clean() -> None:
 
     async def scenario(s: Simulation) -> None:
-        await s.broker(3).shut_down()
+        await s.broker(3).stop()
         s.broker(3).restart()
         await s.converged()
         seen = at_registration(s)
         s.broker(3).crash("power")
-        await s.until(lambda: state(s).elr == (3,))
+        await s.wait_until(lambda: state(s).elr == (3,))
         s.broker(3).restart()
         await s.converged()
         assert [(each.isr, each.elr) for each in seen] == [((2,), ())]
@@ -193,15 +193,15 @@ def test_last_known_leader_is_elected_uncleanly_if_isr_and_elr_are_empty() -> No
 
     async def scenario(s: Simulation) -> None:
         s.broker(2).crash("kill")
-        await s.until(lambda: state(s).leader == 3)
+        await s.wait_until(lambda: state(s).leader == 3)
         s.broker(3).crash("kill")
-        await s.until(lambda: state(s).leader == NO_LEADER)
+        await s.wait_until(lambda: state(s).leader == NO_LEADER)
         s.broker(2).restart()
-        await s.until(lambda: state(s).elr == (3,))
+        await s.wait_until(lambda: state(s).elr == (3,))
         await s.sleep(3)
         assert state(s).leader == NO_LEADER
         s.broker(3).restart()
-        await s.until(lambda: state(s).leader == 3)
+        await s.wait_until(lambda: state(s).leader == 3)
         assert (counts(s).unclean, counts(s).from_elr) == (1, 0)
         await s.converged()
 
@@ -212,14 +212,14 @@ def test_records_truncated_after_an_unclean_election_are_counted_as_lost() -> No
 
     async def scenario(s: Simulation) -> None:
         s.broker(3).crash("kill")
-        await s.until(lambda: state(s).isr == (2,))
+        await s.wait_until(lambda: state(s).isr == (2,))
         await s.cluster.client().produce("t", 0, [b"b"])
         s.network.partition("b2", ["b1", "b3"])
-        await s.until(lambda: state(s).leader == NO_LEADER)
+        await s.wait_until(lambda: state(s).leader == NO_LEADER)
         s.broker(3).restart()
         model = s.invariants.model
         assert model.image is not None
-        await s.until(lambda: model.image is not None and model.image.is_broker_active(3))
+        await s.wait_until(lambda: model.image is not None and model.image.is_broker_active(3))
         model.unclean_asked[model.image.topics["t"].topic_id, 0] = None
         shape = {
             "election_type": int(ElectionType.UNCLEAN),

@@ -29,7 +29,7 @@ VALUE = bytes(10_000)
 
 async def produce(s: sim.Simulation, count: int) -> None:
     """Write numbered records, in order and as fast as the broker takes them."""
-    producer = AIOKafkaProducer(bootstrap_servers=s.bootstrap, client_id="shop", enable_idempotence=True)
+    producer = AIOKafkaProducer(bootstrap_servers=s.bootstrap_servers, client_id="shop", enable_idempotence=True)
     async with producer:
         for number in range(count):
             await producer.send("orders", b"%06d" % number + VALUE, partition=0)
@@ -64,7 +64,7 @@ async def test_consumer_runs_at_its_quota(s: sim.Simulation) -> None:
 
     async def consume() -> None:
         consumer = AIOKafkaConsumer(
-            bootstrap_servers=s.bootstrap,
+            bootstrap_servers=s.bootstrap_servers,
             client_id="mail",
             auto_offset_reset="earliest",
             max_partition_fetch_bytes=len(VALUE),
@@ -131,7 +131,7 @@ class Connection:
 async def test_connection_over_max_connections_waits_for_a_free_slot(s: sim.Simulation) -> None:
 
     async def work() -> list[str]:
-        first, second, third = [await Connection().open(s.bootstrap) for _ in range(3)]
+        first, second, third = [await Connection().open(s.bootstrap_servers) for _ in range(3)]
         seen = [await each.outcome() for each in (first, second, third)]
         first.close()
         await asyncio.sleep(1)
@@ -145,7 +145,7 @@ async def test_connections_over_the_creation_rate_quota_are_closed(s: sim.Simula
     await s.cluster.set_quotas(ip="", connection_creation_rate=1)
 
     async def work() -> list[str]:
-        return [await (await Connection().open(s.bootstrap)).outcome() for _ in range(12)]
+        return [await (await Connection().open(s.bootstrap_servers)).outcome() for _ in range(12)]
 
     seen = await s.host("shop").spawn(work())
     assert seen == ["answered"] * 10 + ["closed"] * 2
@@ -165,7 +165,7 @@ async def test_creating_partitions_too_quickly_is_refused(s: sim.Simulation) -> 
         return response.topics[0].error_code, response.throttle_time // timedelta(seconds=1)
 
     async def work() -> list[tuple[int, int]]:
-        first, second, third = s.bootstrap.split(",")
+        first, second, third = s.bootstrap_servers.split(",")
         seen = [await create(first, "a", 7), await create(second, "b", 7)]
         await asyncio.sleep(3)
         return [*seen, await create(third, "b", 7), await create(first, "c", 5)]
@@ -182,7 +182,7 @@ async def test_fetch_session_returns_throttled_records_in_a_later_response(s: si
     await s.cluster.set_quotas(client_id="shop", consumer_byte_rate=1_000)
 
     async def work() -> list[tuple[bool, bool]]:
-        connection, session, seen = await Connection().open(s.bootstrap), 0, []
+        connection, session, seen = await Connection().open(s.bootstrap_servers), 0, []
         for epoch in range(10):
             asked = FetchPartition(0, fetch_offset=epoch, max_bytes=4_000)
             topics = [FetchTopic("orders", None, [asked])] if epoch < 3 else []

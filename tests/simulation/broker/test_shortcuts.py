@@ -123,7 +123,7 @@ def test_voters_wait_for_their_former_leader_after_a_restart():
         began = s.now
         for broker in (2, 3):
             s.broker(broker).restart()
-        await s.until(lambda: s.cluster.overview().controller is not None)
+        await s.wait_until(lambda: s.cluster.overview().controller is not None)
         return s.now - began
 
     quick_s, kafka_s = outcomes(scenario)

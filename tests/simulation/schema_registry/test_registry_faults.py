@@ -92,11 +92,11 @@ def test_registry_gives_no_id_twice_while_its_topic_is_damaged(size: int | None,
         await s.converged()
         whole, last = s.broker(2), s.broker(3)
         for broker in (whole, last):
-            await broker.shut_down()
+            await broker.stop()
         name = f"_schemas-0/{0:020}.log"
         last.disk.rot(name, 70, 0) if size is None else last.disk.cut(name, size)
         last.restart()
-        await s.until(lambda: s.cluster.leader("_schemas", 0) == last.id)
+        await s.wait_until(lambda: s.cluster.leader("_schemas", 0) == last.id)
         ids += await s.host("registry").spawn(register(s, "2"))
         whole.restart()
         await s.converged()

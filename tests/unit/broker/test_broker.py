@@ -254,7 +254,7 @@ async def test_stopped_broker_rejects_a_second_stop_and_rejoins_the_isr_on_boot(
         assert cluster.isr("orders", 0) == {1}
         with pytest.raises(RuntimeError, match="not running"):
             await cluster.stop(2)
-        await cluster.boot(2)
+        await cluster.restart(2)
         await cluster.wait_until(lambda: cluster.isr("orders", 0) == {1, 2})
         counts = broker(cluster, 1).quorum.controller
         assert counts is not None

@@ -67,7 +67,6 @@ def test_plugin_imports_neither_brokers_nor_an_event_loop() -> None:
     ran = subprocess.run([sys.executable, "-c", code], capture_output=True, text=True, check=True)
     assert ran.stdout.split() == [
         "minikafka",
-        "minikafka.moved_modules",
         "minikafka.pytest_plugin",
         "minikafka.pytest_plugin.fixtures",
         "minikafka.pytest_plugin.names",

@@ -45,7 +45,7 @@ def test_runs_with_sasl_passwords_are_deterministic() -> None:
 @pytest.mark.parametrize("fault", [expired_tokens, ended_certificate])
 def test_clients_reconnect_after_an_expired_token_or_certificate_fault(fault: object) -> None:
     async def scenario(simulation: Simulation) -> None:
-        settings = {"bootstrap_servers": simulation.bootstrap, **simulation.logins.options()}
+        settings = {"bootstrap_servers": simulation.bootstrap_servers, **simulation.logins.options()}
         await send(simulation, **settings)
         lasting = asyncio.get_running_loop().create_task(fault(simulation, Random(1)))  # type: ignore[operator]
         await simulation.sleep(0.5)

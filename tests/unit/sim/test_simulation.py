@@ -7,7 +7,6 @@ from typing import Any
 
 import pytest
 
-from minikafka import sim
 from minikafka.cluster.client.connection import ClientConnection
 from minikafka.core.wire.versions import ApiKey
 from minikafka.sim.chaos import kill
@@ -47,7 +46,7 @@ def test_leader_that_dies_is_replaced_and_comes_back(mode: Any) -> None:
         if old == 1:  # the controller decides nothing while it is away
             await s.sleep(1)
             s.broker(old).restart()
-        await s.until(lambda: s.cluster.leader("t", 0) not in (old, None), timeout=60)
+        await s.wait_until(lambda: s.cluster.leader("t", 0) not in (old, None), timeout=60)
         await client.produce("t", 0, [b"meanwhile"])
         if not s.broker(old).up:
             s.broker(old).restart()
@@ -109,7 +108,7 @@ def test_unhandled_broker_exception_is_reported_as_violation_d3() -> None:
 def test_wait_timeout_reports_the_cluster_state() -> None:
     async def scenario(s: Simulation) -> None:
         s.broker(2).pause()
-        await s.until(lambda: False, timeout=5)
+        await s.wait_until(lambda: False, timeout=5)
 
     result = outcome(scenario)
     assert isinstance(result.error, TimeoutError)
@@ -195,7 +194,7 @@ def test_scheduled_calls_run_at_their_virtual_times() -> None:
         await s.sleep(6)
         assert not s.broker(2).up
         s.calm()
-        await s.until(lambda: s.broker(2).running)
+        await s.wait_until(lambda: s.broker(2).running)
         await s.sleep(10)
 
     result = outcome(scenario)
@@ -236,12 +235,3 @@ def test_timeline_shows_a_fault_by_its_short_description() -> None:
     result = run(scenario, seed=1)
     assert "FAULT broker 1 was killed (crash b1 kill)" in result.timeline(last=400)
     assert result.hash == run(scenario, seed=1, keep_trace=False).hash
-
-
-def test_heal_with_only_the_second_host_keeps_the_other_cuts():
-    async def scenario(s):
-        s.network.partition("b1", ["b2", "b3"])
-        s.network.heal(b="b2")
-        return sorted(s.network.cuts)
-
-    assert sim.run(scenario, seed=1).value == [("b1", "b3"), ("b3", "b1")]

@@ -185,7 +185,7 @@ class Brokers:
     def revive(self) -> None:
         """Start the one again that has been down for a while."""
         if self._down and time.monotonic() - self._since > DOWN_S:
-            self._kafka.broker(self._down).start()
+            self._kafka.broker(self._down).restart()
             self._down = 0
 
 

@@ -51,13 +51,13 @@ async def test_lagging_broker_catches_up_from_a_metadata_snapshot(transport: Tra
             await cluster.create_topic(f"meanwhile-{number}", partitions=3, replication_factor=2)
         assert all(start > 0 for start in starts(cluster).values())
         behind = cluster._nodes  # its log ends before those begin
-        await cluster.broker(follower).start()
+        await cluster.broker(follower).restart()
         await until(lambda: offset(cluster, follower) == max(offset(cluster, b) for b in behind))
         image = cluster._nodes[follower].broker.image
         assert list(image.topics) == ["before", *(f"meanwhile-{n}" for n in range(6))]
         # It is whole again: it may lead, and its own next start begins with its snapshot.
         await cluster.broker(follower).crash()
-        await cluster.broker(follower).start()
+        await cluster.broker(follower).restart()
         await until(lambda: "before" in cluster._nodes[follower].broker.image.topics)
 
 
@@ -68,7 +68,7 @@ async def test_voter_with_a_replaced_disk_must_be_removed_and_added_again() -> N
         broker = cluster.broker(2)
         await broker.crash()
         broker.replace_disk()
-        await broker.start()
+        await broker.restart()
         machine = cluster._nodes[2].broker.quorum.machine
         assert not machine.is_voter
         await until(lambda: "orders" in cluster._nodes[2].broker.image.topics)
@@ -182,6 +182,6 @@ def test_synchronous_cluster_adds_and_removes_voters() -> None:
         broker = cluster.broker(1)
         broker.stop()
         broker.replace_disk()
-        broker.start()
+        broker.restart()
         cluster.add_voter(1)
         assert cluster.voters == (1, 2, 3, 4)

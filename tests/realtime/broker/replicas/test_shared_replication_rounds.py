@@ -69,7 +69,7 @@ def test_each_request_has_its_own_round_if_a_client_could_tell(obstacle):
 
 
 @pytest.mark.wide
-@pytest.mark.parametrize("fault", ["pause", "isolate", "crash", "power_off"])
+@pytest.mark.parametrize("fault", ["pause", "isolate", "crash", "power"])
 def test_leader_appends_only_one_request_after_a_follower_has_failed(fault):
     config = {"broker.session.timeout.ms": 600_000}
     with Cluster(config=config) as kafka, connect(kafka) as client:
@@ -78,7 +78,7 @@ def test_leader_appends_only_one_request_after_a_follower_has_failed(fault):
             return kafka.describe("orders", 0).replica_states[1].log_end_offset
 
         before = leader_end()
-        getattr(kafka.broker(3), fault)()
+        kafka.crash(3, "power") if fault == "power" else getattr(kafka, fault)(3)
         client.write(produce() * 20)
         kafka.wait_until(lambda: leader_end() > before)
         assert leader_end() == before + 1

@@ -195,10 +195,10 @@ def test_synchronous_cluster_has_the_same_faults() -> None:
         leader = cluster.leader("orders", 0)
         assert leader == 2
         broker = cluster.broker(leader)
-        for end in (broker.crash, broker.power_off, broker.stop):
+        for end in (broker.crash, lambda: broker.crash("power"), broker.stop):
             end()
             cluster.wait_until(lambda: 2 not in cluster.isr("orders", 0))
-            broker.start()
+            broker.restart()
             cluster.wait_until(lambda: cluster.isr("orders", 0) == FULL)
         broker.pause()
         cluster.wait_until(lambda: 2 not in cluster.isr("orders", 0))

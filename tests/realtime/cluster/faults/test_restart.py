@@ -9,7 +9,7 @@ import pytest
 
 from minikafka import AsyncCluster, ErrorCode, KafkaError
 from minikafka.broker.net.network import Transport
-from minikafka.cluster.internals import broker_faults_of
+from minikafka.cluster.internals import broker_faults_of, brokers_of
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.log.clean_shutdown import delete_clean_shutdown_file
 from minikafka.faults import Restart
@@ -35,7 +35,7 @@ LED_BY = {1: 11, 2: 1, 3: 2}
 async def crash(cluster: AsyncCluster, broker: int) -> None:
     """Stop a broker abruptly: close its sockets without notifying the controller."""
     node = cluster._nodes[broker]
-    cluster.crashed(broker)
+    brokers_of(cluster).remove_killed_node(broker)
     node._environment.network.unregister(broker)
     for server in node._servers():
         await server.stop()
@@ -84,7 +84,7 @@ async def test_metadata_cannot_change_while_the_only_voter_is_down(transport: Tr
         with pytest.raises(KafkaError):
             await cluster.create_topic("late")
         assert offset(cluster, 2) == offset(cluster, 3) == stood
-        await cluster.boot(1)
+        await cluster.restart(1)
         await cluster.wait_until(lambda: whole(cluster))
         await cluster.create_topic("late")
         await client.produce("orders", 0, [b"after"])
@@ -106,7 +106,7 @@ async def test_another_voter_takes_over_from_a_crashed_controller(transport: Tra
         await client.produce("orders", 0, [b"without it"])
         controllers = [cluster._nodes[broker].broker.metadata.controller_id for broker in (2, 3)]
         assert controllers[0] == controllers[1] != 1
-        await cluster.boot(1)
+        await cluster.restart(1)
         await cluster.wait_until(lambda: whole(cluster))
         await cluster.wait_until(lambda: offset(cluster, 1) == offset(cluster, 2) == offset(cluster, 3))
         found = [record.value for record in cluster.records("orders")]
@@ -129,7 +129,7 @@ async def test_pending_produce_fails_when_its_broker_stops(close: bool) -> None:
             await waiting
         assert ended.value.code == ErrorCode.NETWORK_EXCEPTION
         cluster.network.heal()
-        cluster.crashed(2)
+        brokers_of(cluster).remove_killed_node(2)
 
 
 async def test_restarted_broker_does_not_lead_in_a_stale_epoch() -> None:

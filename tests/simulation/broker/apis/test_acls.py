@@ -48,7 +48,7 @@ async def deny(s: sim.Simulation, topic: str) -> None:
 
 async def write(s: sim.Simulation) -> None:
     """Write to all topics, also to those that are forbidden."""
-    producer = AIOKafkaProducer(bootstrap_servers=s.bootstrap, request_timeout_ms=3000)
+    producer = AIOKafkaProducer(bootstrap_servers=s.bootstrap_servers, request_timeout_ms=3000)
     async with producer:
         while True:
             for topic in TOPICS:
@@ -60,7 +60,7 @@ async def write(s: sim.Simulation) -> None:
 
 async def is_denied(s: sim.Simulation, topic: str) -> bool:
     """Return True if a new producer may not write to a topic."""
-    async with AIOKafkaProducer(bootstrap_servers=s.bootstrap) as producer:
+    async with AIOKafkaProducer(bootstrap_servers=s.bootstrap_servers) as producer:
         try:
             await producer.send_and_wait(topic, b"x")
         except TopicAuthorizationFailedError:

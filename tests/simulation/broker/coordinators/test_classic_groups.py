@@ -107,7 +107,7 @@ async def step(consumer: Any, ledger: Ledger) -> None:
 
 async def produce(s: sim.Simulation) -> None:
     """Write records over some seconds."""
-    producer = AIOKafkaProducer(bootstrap_servers=s.bootstrap, acks="all")
+    producer = AIOKafkaProducer(bootstrap_servers=s.bootstrap_servers, acks="all")
     await producer.start()
     for number in range(RECORDS):
         await producer.send_and_wait("orders", b"%d" % number, partition=number % PARTITIONS)
@@ -145,7 +145,7 @@ async def group_goes_on(s: sim.Simulation) -> Ledger:
     """Two members read what is produced while coordinators and members die."""
     ledger = Ledger()
     for number in range(2):
-        s.host(f"member-{number}").start(lambda number=number: member(s.bootstrap, ledger, number))
+        s.host(f"member-{number}").start(lambda number=number: member(s.bootstrap_servers, ledger, number))
     chaos = s.chaos(strike_coordinator, kill_member, every=(1, 5), until=16)
     await s.host("shop").spawn(produce(s))
     await chaos
@@ -154,7 +154,7 @@ async def group_goes_on(s: sim.Simulation) -> Ledger:
         partition: max(offset for each, offset in everything if each == partition) + 1
         for partition in range(PARTITIONS)
     }
-    await s.until(lambda: all(ledger.acknowledged.get(each, 0) >= end for each, end in ends.items()), timeout=240)
+    await s.wait_until(lambda: all(ledger.acknowledged.get(each, 0) >= end for each, end in ends.items()), timeout=240)
     assert everything <= set(ledger.read), sorted(everything - set(ledger.read))
     assert ledger.rebalances >= 2
     return ledger
@@ -188,7 +188,7 @@ async def hold_a_commit(s: sim.Simulation) -> None:
         if found is not None and leader is not None:
             s.cluster.network.partition({leader}, {1, 2, 3} - {leader})
             try:
-                await s.until(functools.partial(_holds, found), timeout=3)
+                await s.wait_until(functools.partial(_holds, found), timeout=3)
             except TimeoutError:
                 s.cluster.network.heal()
             else:
@@ -211,7 +211,7 @@ def strike(s: sim.Simulation) -> int:
 
 def start_member(s: sim.Simulation, ledger: Ledger, number: int) -> None:
     """Start a member on its own host."""
-    s.host(f"member-{number}").start(lambda: member(s.bootstrap, ledger, number))
+    s.host(f"member-{number}").start(lambda: member(s.bootstrap_servers, ledger, number))
 
 
 def all_owned(ledger: Ledger, members: int) -> bool:
@@ -226,7 +226,7 @@ def all_owned(ledger: Ledger, members: int) -> bool:
 async def test_rebalance_completes_after_the_coordinator_crashes_during_it(s: sim.Simulation) -> None:
     ledger = Ledger()
     start_member(s, ledger, 0)
-    await s.until(lambda: all_owned(ledger, 1), timeout=60)
+    await s.wait_until(lambda: all_owned(ledger, 1), timeout=60)
     start_member(s, ledger, 1)
 
     def rebalancing() -> bool:
@@ -234,12 +234,12 @@ async def test_rebalance_completes_after_the_coordinator_crashes_during_it(s: si
         group = None if found is None else found.run_read_operation(lambda groups: groups.classic_group("g"))
         return group is not None and group.state is GroupState.PREPARING_REBALANCE
 
-    await s.until(rebalancing, timeout=60)
+    await s.wait_until(rebalancing, timeout=60)
     struck = strike(s)
-    await s.until(lambda: all_owned(ledger, 2), timeout=120)
+    await s.wait_until(lambda: all_owned(ledger, 2), timeout=120)
     s.broker(struck).restart()
     await s.host("shop").spawn(produce(s))
-    await s.until(lambda: sum(ledger.acknowledged.values()) >= RECORDS, timeout=120)
+    await s.wait_until(lambda: sum(ledger.acknowledged.values()) >= RECORDS, timeout=120)
 
 
 @pytest.mark.long
@@ -247,16 +247,16 @@ async def test_rebalance_completes_after_the_coordinator_crashes_during_it(s: si
 async def test_committed_offsets_survive_a_coordinator_crash_during_a_commit(s: sim.Simulation) -> None:
     ledger = Ledger()
     start_member(s, ledger, 0)
-    await s.until(lambda: all_owned(ledger, 1), timeout=60)
+    await s.wait_until(lambda: all_owned(ledger, 1), timeout=60)
     producing = s.host("shop").spawn(produce(s))
-    await s.until(lambda: sum(ledger.acknowledged.values()) >= 5, timeout=60)
+    await s.wait_until(lambda: sum(ledger.acknowledged.values()) >= 5, timeout=60)
     await hold_a_commit(s)
     s.cluster.network.heal()
     struck = strike(s)
     await s.sleep(1)
     s.broker(struck).restart()
     await producing
-    await s.until(lambda: sum(ledger.acknowledged.values()) >= RECORDS, timeout=240)
+    await s.wait_until(lambda: sum(ledger.acknowledged.values()) >= RECORDS, timeout=240)
 
 
 @pytest.mark.long

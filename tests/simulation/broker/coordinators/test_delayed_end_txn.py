@@ -24,7 +24,7 @@ async def two_transactions(s: Simulation, version: int) -> tuple[ErrorCode, str]
     Returns:
         What the late end is answered, and how the abort went.
     """
-    producer = TransactionalProducer(s.bootstrap, "shop", ["t"], Random(1), version)
+    producer = TransactionalProducer(s.bootstrap_servers, "shop", ["t"], Random(1), version)
     await producer.init_producer_id(60_000)
     await producer.send_with_retries(producer.build_next_batch(TopicPartition("t", 0), [b"first"]))
     asked = await producer.end_transaction(committed=True)

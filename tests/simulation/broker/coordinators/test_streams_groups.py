@@ -57,11 +57,11 @@ async def test_streams_task_never_has_two_owners_despite_crashes(s: sim.Simulati
         draws = Random(s.rng.random())
         host = s.host(f"member-{number}")
         host.on_crash.append(lambda number=number: ledger.drop(number))
-        host.start(lambda number=number, draws=draws: streams_member(s.bootstrap, number, ledger, draws))
-    await s.until(lambda: len(ledger.owners) == 2 * PARTITIONS, timeout=60)
+        host.start(lambda number=number, draws=draws: streams_member(s.bootstrap_servers, number, ledger, draws))
+    await s.wait_until(lambda: len(ledger.owners) == 2 * PARTITIONS, timeout=60)
     await s.chaos(kill_coordinator, kill_member, every=(2, 10), until=90)
     assert ledger.conflicts == []
-    await s.until(
+    await s.wait_until(
         lambda: len(ledger.owners) == 2 * PARTITIONS and len(dict.fromkeys(ledger.owners.values())) == MEMBERS,
         timeout=120,
     )

@@ -99,7 +99,7 @@ class Watch:
 
 async def shop(s: Simulation, version: int) -> None:
     """Commit one transaction in both partitions, and another one."""
-    producer = TransactionalProducer(s.bootstrap, "shop", ["t"], Random(1), version)
+    producer = TransactionalProducer(s.bootstrap_servers, "shop", ["t"], Random(1), version)
     await producer.init_producer_id(60_000)
     for values in ([b"first"], [b"second"]):
         for place in PLACES:
@@ -121,9 +121,9 @@ def test_transaction_commits_despite_a_broker_crash_at_each_step_of_the_commit(
         watch = Watch(s, point, lambda: s.cluster.leader(topic, 0) or 1)
         await s.host("shop").spawn(shop(s, version))
         assert watch.hit
-        await s.until(lambda: all(broker.running for broker in s.brokers))
+        await s.wait_until(lambda: all(broker.running for broker in s.brokers))
         await s.converged()
-        await s.until(lambda: s.invariants.model.transactions.first_unfinished_transaction() is None)
+        await s.wait_until(lambda: s.invariants.model.transactions.first_unfinished_transaction() is None)
         found = []
         for topic, index in PLACES:
             leader = s.cluster.leader(topic, index)

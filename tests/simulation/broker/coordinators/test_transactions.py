@@ -34,7 +34,7 @@ async def started(s: sim.Simulation) -> AIOKafkaProducer:
     """Return a producer that has the transactional id, however often it has to ask."""
     while True:
         producer = AIOKafkaProducer(
-            bootstrap_servers=s.bootstrap,
+            bootstrap_servers=s.bootstrap_servers,
             transactional_id="shop",
             transaction_timeout_ms=5_000,
             request_timeout_ms=3_000,
@@ -93,7 +93,7 @@ async def read(s: sim.Simulation, partition: int) -> list[int]:
     """Return the transactions of one partition, as a reader of what is committed sees them."""
     place = TopicPartition("orders", partition)
     consumer = AIOKafkaConsumer(
-        bootstrap_servers=s.bootstrap, isolation_level="read_committed", auto_offset_reset="earliest"
+        bootstrap_servers=s.bootstrap_servers, isolation_level="read_committed", auto_offset_reset="earliest"
     )
     await consumer.start()
     consumer.assign([place])

@@ -32,7 +32,7 @@ def test_marker_that_was_committed_before_a_crash_stays_stable_above_the_stored_
         await s.cluster.wait_for_records(TOPIC, 1)
         await s.cluster.produce(TOPIC, bytes(200_000))
         replica = s.invariants.model.brokers[2].replicas.partition((TOPIC, 0))
-        await s.until(lambda: replica.log.high_watermark == 3)
+        await s.wait_until(lambda: replica.log.high_watermark == 3)
         replica.log.save_recovery_point()
         s.broker(3).crash()
         s.broker(2).crash()

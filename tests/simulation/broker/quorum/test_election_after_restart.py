@@ -30,7 +30,7 @@ def test_killed_cluster_elects_a_controller_on_restart_without_awaiting_a_timeou
         for broker in order:
             s.broker(broker).restart()
             await s.sleep(0.1)
-        await s.until(lambda: s.cluster.controller() is not None)
+        await s.wait_until(lambda: s.cluster.controller() is not None)
         return s.now - began
 
     result = run(scenario, seed=1, config=KAFKA, keep_trace=False)

@@ -89,7 +89,7 @@ async def ask_registry(s, method, path, body=None):
 
 async def write(s, day, acknowledged):
     """Commit records with an offset, abort others, and register a schema."""
-    async with AIOKafkaProducer(bootstrap_servers=s.bootstrap, transactional_id="t") as producer:
+    async with AIOKafkaProducer(bootstrap_servers=s.bootstrap_servers, transactional_id="t") as producer:
         for is_aborted in (True, False):
             await producer.begin_transaction()
             for number, (topic, index) in itertools.product(range(6), PARTITIONS):
@@ -160,7 +160,7 @@ async def start(s, broker, folder):
         follow_advice(f"{folder}/{str(refusal).partition('DamagedFile: ')[2]}", folder)
         fill(broker, read_folder(folder))
         broker.restart()
-        await s.until(lambda: broker.running)
+        await s.wait_until(lambda: broker.running)
 
 
 async def consume(client, topic, index):
@@ -187,7 +187,7 @@ def second_run(files, order, folder):
             if order and broker == order[1]:
                 await s.sleep(14)  # the session of the third broker expires
         nodes = brokers_of(s.cluster).nodes.values()
-        await s.until(lambda: all(node.broker.lifecycle.is_unfenced for node in nodes))
+        await s.wait_until(lambda: all(node.broker.lifecycle.is_unfenced for node in nodes))
         await s.cluster.wait_in_sync(timeout=60)
         await s.sleep(2)
         client = s.cluster.client()

@@ -44,7 +44,7 @@ class Latest:
 
 async def write(s: sim.Simulation, latest: Latest) -> None:
     """Set and delete keys for a while."""
-    producer = AIOKafkaProducer(bootstrap_servers=s.bootstrap, acks="all", request_timeout_ms=5_000)
+    producer = AIOKafkaProducer(bootstrap_servers=s.bootstrap_servers, acks="all", request_timeout_ms=5_000)
     await producer.start()
     number = 0
     while s.now < 30:

@@ -36,7 +36,7 @@ async def stopped(s: Simulation, replicas: list[int], **config: Any) -> list[Bro
     if config:
         await s.cluster.compact("t")
     for each in replicas:
-        await s.broker(each).shut_down()
+        await s.broker(each).stop()
     return [s.broker(each) for each in replicas]
 
 
@@ -67,7 +67,7 @@ def test_damaged_last_isr_member_is_repaired_from_its_followers(size: int | None
         *others, last = await stopped(s, [2, 3, 4])
         last.disk.rot(FILE, 3000, 0) if size is None else last.disk.cut(FILE, size)
         last.restart()
-        await s.until(lambda: s.cluster.leader("t", 0) == last.id)
+        await s.wait_until(lambda: s.cluster.leader("t", 0) == last.id)
         await s.sleep(15)
         await s.cluster.client().produce("t", 0, [b"later"])
         for broker in others:
@@ -90,13 +90,13 @@ def test_damage_to_one_partition_log_loses_no_record_of_another_partition(memory
             for value in VALUES:
                 await s.cluster.client().produce(topic, 0, [value])
         last, damaged = s.broker(2), s.broker(3)
-        await damaged.shut_down()
+        await damaged.stop()
         damaged.disk.rot(FILE.replace("t-0", "other-0"), damaged.disk.size(FILE) - 1, 0)
         for name in last.disk.list("other-0/"):
             last.disk.fsync(name)
         s.network.partition(last.host, damaged.host)
         damaged.restart()
-        await s.until(lambda: damaged.running)
+        await s.wait_until(lambda: damaged.running)
         last.crash("power")
         s.network.heal()
         last.restart()
@@ -202,7 +202,7 @@ def test_follower_with_a_damaged_range_and_missing_records_rejoins_the_isr() -> 
         s.invariants.model.on_disk_restored(follower.id)
         follower.disk.put("t-0/missing-records", b"t-0 has other files")
         await leader.reboot()
-        await s.until(lambda: s.cluster.leader("t", 0) == leader.id)
+        await s.wait_until(lambda: s.cluster.leader("t", 0) == leader.id)
         follower.restart()
         await s.sleep(20)
         assert s.cluster.describe("t", 0).isr == {2, 3}
@@ -218,7 +218,7 @@ def test_follower_logs_the_committed_offsets_that_it_truncates(said: pytest.LogC
     async def scenario(s: Simulation) -> None:
         follower, leader = await stopped(s, [2, 3])
         leader.restart()
-        await s.until(lambda: s.cluster.leader("t", 0) == leader.id)
+        await s.wait_until(lambda: s.cluster.leader("t", 0) == leader.id)
         leader.crash()
         leader.replace_disk()
         leader.restart()

@@ -22,7 +22,7 @@ async def stopped_without(s: Simulation, files: list[int], policy: str, replicas
         await s.cluster.compact("t")
     broker = s.broker(s.cluster.leader("t", 0))
     if clean:
-        await broker.shut_down()
+        await broker.stop()
     else:
         broker.crash()
     names = [name for name in broker.disk.list("t-0/") if name.endswith(".log")]

@@ -14,7 +14,7 @@ async def produce(s: sim.Simulation, count: int, *, idempotent: bool) -> None:
     """Write records from a host of their own, one after the other."""
 
     async def work() -> None:
-        producer = AIOKafkaProducer(bootstrap_servers=s.bootstrap, acks="all", enable_idempotence=idempotent)
+        producer = AIOKafkaProducer(bootstrap_servers=s.bootstrap_servers, acks="all", enable_idempotence=idempotent)
         async with producer:
             for number in range(count):
                 await producer.send_and_wait("orders", b"%d" % number)

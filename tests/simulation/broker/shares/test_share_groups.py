@@ -34,8 +34,8 @@ CONFIG = {
 
 async def produce(s: sim.Simulation, ledger: ShareLedger) -> None:
     """Write records over some seconds, once both members read."""
-    await s.until(lambda: ledger.reading >= 2, timeout=60)
-    producer = AIOKafkaProducer(bootstrap_servers=s.bootstrap, acks="all")
+    await s.wait_until(lambda: ledger.reading >= 2, timeout=60)
+    producer = AIOKafkaProducer(bootstrap_servers=s.bootstrap_servers, acks="all")
     await producer.start()
     for number in range(RECORDS):
         await producer.send_and_wait("orders", b"%d" % number, partition=0)
@@ -80,13 +80,13 @@ async def test_acknowledged_records_are_not_redelivered_after_crashes(s: sim.Sim
         draws = Random(s.rng.random())
         s.host(f"member-{number}").start(
             lambda number=number, draws=draws: share_member(
-                s.bootstrap, number, ledger, lambda: draws.random() < 0.3, LIMIT
+                s.bootstrap_servers, number, ledger, lambda: draws.random() < 0.3, LIMIT
             )
         )
     chaos = s.chaos(strike, kill_member, every=(1, 5), until=26)
     await s.host("shop").spawn(produce(s, ledger))
     await chaos
-    await s.until(lambda: len(ledger.accepted) >= RECORDS, timeout=240)
+    await s.wait_until(lambda: len(ledger.accepted) >= RECORDS, timeout=240)
     assert sum(ledger.delivered.values()) > RECORDS
 
 
@@ -104,7 +104,7 @@ async def configure(s: sim.Simulation) -> None:
     """Give group `g` a dead-letter topic before it has members."""
     config = {"name": "errors.deadletterqueue.topic.name", "config_operation": 0, "value": LETTERS}
     resource = {"resource_type": GROUP_RESOURCE, "resource_name": "g", "configs": [config]}
-    host, port = s.bootstrap.split(",")[0].rsplit(":", 1)
+    host, port = s.bootstrap_servers.split(",")[0].rsplit(":", 1)
     connection = await ClientConnection.open(host, int(port), "admin", 8.0)
     shape = {"resources": [resource], "validate_only": False}
     answer = await connection.request_from_fields(ApiKey.INCREMENTAL_ALTER_CONFIGS, shape)
@@ -114,8 +114,8 @@ async def configure(s: sim.Simulation) -> None:
 
 async def read_letters(s: sim.Simulation, wanted: set[int], found: dict[int, int]) -> None:
     """Read the dead-letter topic until it has all wanted records; count each."""
-    await s.until(lambda: s.cluster.leader(LETTERS, 0) is not None, timeout=60)
-    consumer = AIOKafkaConsumer(LETTERS, bootstrap_servers=s.bootstrap, auto_offset_reset="earliest")
+    await s.wait_until(lambda: s.cluster.leader(LETTERS, 0) is not None, timeout=60)
+    consumer = AIOKafkaConsumer(LETTERS, bootstrap_servers=s.bootstrap_servers, auto_offset_reset="earliest")
     await consumer.start()
     while not wanted <= found.keys():
         record = await consumer.getone()
@@ -139,14 +139,14 @@ async def test_rejected_records_reach_the_dead_letter_topic(s: sim.Simulation) -
         draws = Random(s.rng.random())
         s.host(f"member-{number}").start(
             lambda number=number, draws=draws: share_member(
-                s.bootstrap, number, ledger, lambda: draws.random() < 0.3, LIMIT, rejects=poisoned
+                s.bootstrap_servers, number, ledger, lambda: draws.random() < 0.3, LIMIT, rejects=poisoned
             )
         )
     chaos = s.chaos(strike, kill_member, every=(1, 5), until=26)
     await s.host("shop").spawn(produce(s, ledger))
     await chaos
     done = lambda: len(ledger.accepted) + len(ledger.rejected) >= RECORDS  # noqa: E731
-    await s.until(done, timeout=240)
+    await s.wait_until(done, timeout=240)
     found: dict[int, int] = {}
     await s.host("reader").spawn(read_letters(s, set(ledger.rejected), found))
     assert all(poisoned(offset) for offset in found)

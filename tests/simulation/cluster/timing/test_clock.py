@@ -50,9 +50,9 @@ def test_clock_advance_expires_dead_members_and_old_records_but_keeps_leaders(se
 
     async def scenario(s: sim.Simulation) -> None:
         for name in ("first", "second"):
-            s.host(name).start(lambda name=name: read(s.bootstrap, name))  # type: ignore[misc]
-        await s.until(lambda: bool(s.cluster.overview().topics.get(OFFSETS_TOPIC)))
-        await s.until(lambda: members(s) == ["first", "second"])
+            s.host(name).start(lambda name=name: read(s.bootstrap_servers, name))  # type: ignore[misc]
+        await s.wait_until(lambda: bool(s.cluster.overview().topics.get(OFFSETS_TOPIC)))
+        await s.wait_until(lambda: members(s) == ["first", "second"])
         await s.cluster.client().produce("orders", 0, [b"old"])
         before = epochs(s)
         await s.cluster.clock.advance(SESSION_S + 1)
@@ -65,7 +65,7 @@ def test_clock_advance_expires_dead_members_and_old_records_but_keeps_leaders(se
         assert [each.client_id for each in found.members.values()] == ["second"]
         assert s.cluster.records("orders") == []
         assert epochs(s) == before
-        await s.until(lambda: members(s) == ["second"])
+        await s.wait_until(lambda: members(s) == ["second"])
 
     result = sim.run(scenario, seed=seed, topics={"orders": 2}, config=CONFIG)
     assert result.error is None, result.text()

@@ -24,10 +24,11 @@ def test_fault_of_the_controller_fences_no_other_broker_whatever_its_duration(se
             partitions = cluster.overview().topics["witness"].partitions
             return [each.leader_epoch for each in partitions if victim not in each.replicas]
 
-        for fault in s.rng.sample(["pause", "isolate", "stop", "crash", "power_off"], 5):
+        for fault in s.rng.sample(["pause", "isolate", "stop", "crash", "power"], 5):
             victim = cluster.controller()
             before = epochs_of_others()
-            if injection := getattr(cluster.broker(victim), fault)():
+            broker = cluster.broker(victim)
+            if injection := broker.crash("power") if fault == "power" else getattr(broker, fault)():
                 await injection
             await s.sleep(s.rng.uniform(0.2, s.rng.choice([1, 4])))
             s.calm()

@@ -15,7 +15,7 @@ def test_two_leaders_in_one_epoch_violate_an_invariant() -> None:
         model = s.invariants.model
         log = model.brokers[leader].replicas.partition(("t", 0)).log
         model.get_or_create_partition(log).leaders[1] = leader
-        await s.broker(leader).shut_down()
+        await s.broker(leader).stop()
         await s.sleep(5)
 
     error = run(scenario, seed=1, topics={"t": 1}, keep_trace=False).error

@@ -15,11 +15,11 @@ ORDERS = 30
 async def every_order_has_an_invoice(s: sim.Simulation, *, remember_first: bool) -> None:
     """Sell, kill the worker now and then, and look at the invoices in the end."""
     worker = s.host("worker")
-    worker.start(lambda: run_worker(s.bootstrap, remember_first=remember_first))
+    worker.start(lambda: run_worker(s.bootstrap_servers, remember_first=remember_first))
     chaos = s.chaos(kill_worker, sim.reset, every=(0.5, 2), until=20)
     await s.host("shop").spawn(sell(s))
     await chaos
-    await s.until(lambda: len(invoiced(s)) >= ORDERS or s.now > 60, timeout=120)
+    await s.wait_until(lambda: len(invoiced(s)) >= ORDERS or s.now > 60, timeout=120)
     s.check(sim.no_acked_lost)
     missing = sorted({record.value for record in s.records("orders")} - invoiced(s))
     assert not missing, f"orders without an invoice: {missing}"
@@ -27,7 +27,7 @@ async def every_order_has_an_invoice(s: sim.Simulation, *, remember_first: bool)
 
 async def sell(s: sim.Simulation) -> None:
     """Take orders over some seconds."""
-    producer = AIOKafkaProducer(bootstrap_servers=s.bootstrap, acks="all")
+    producer = AIOKafkaProducer(bootstrap_servers=s.bootstrap_servers, acks="all")
     await producer.start()
     for number in range(ORDERS):
         await producer.send_and_wait("orders", f"order {number}".encode())

@@ -11,6 +11,7 @@ from msgspec.structs import replace
 
 from minikafka import AsyncCluster
 from minikafka.broker.net.network import Network
+from minikafka.cluster.internals import brokers_of
 from minikafka.cluster.listeners.cluster_listeners import ClusterListeners
 from minikafka.cluster.nodes.hosting import BrokerEnvironment
 from minikafka.cluster.nodes.local_hosting import LocalHosting
@@ -101,9 +102,9 @@ async def test_each_start_has_a_new_incarnation_id() -> None:
         for _ in range(2):
             node = cluster._nodes[2]
             await node.stop()
-            cluster.crashed(2)
-            cluster.crashed(2)
-            await cluster.boot(2)
+            brokers_of(cluster).remove_killed_node(2)
+            brokers_of(cluster).remove_killed_node(2)
+            await cluster.restart(2)
             drawn.append(cluster._nodes[2].broker.lifecycle.incarnation_id)
             assert cluster._nodes[2].port == port
         assert len(set(drawn)) == 3
@@ -114,4 +115,4 @@ async def test_boot_refuses_a_running_or_unknown_broker() -> None:
     async with AsyncCluster(1) as cluster:
         for broker, message in ((1, "broker 1 is running"), (2, "there is no broker 2")):
             with pytest.raises(RuntimeError, match=message):
-                await cluster.boot(broker)
+                await cluster.restart(broker)

@@ -131,7 +131,7 @@ def test_member_sends_a_full_heartbeat_to_a_new_coordinator() -> None:
         leader = simulation.cluster.leader("__consumer_offsets", 0)
         assert leader is not None
         simulation.broker(leader).crash()
-        await simulation.until(lambda: simulation.cluster.leader("__consumer_offsets", 0) not in (None, leader))
+        await simulation.wait_until(lambda: simulation.cluster.leader("__consumer_offsets", 0) not in (None, leader))
         await simulation.sleep(6)
         simulation.broker(leader).restart()
 

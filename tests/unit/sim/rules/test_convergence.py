@@ -90,7 +90,7 @@ def test_restarted_broker_that_has_not_registered_again_is_reported_as_violation
         s.broker(2).crash("kill")
         s.broker(2).restart()
         at_once = name(first_unmet_rule(s))
-        await s.until(lambda: s.broker(2).running)
+        await s.wait_until(lambda: s.broker(2).running)
         booted = name(first_unmet_rule(s))
         await s.converged()
         return at_once, booted
@@ -255,10 +255,10 @@ def test_corruption_missed_at_startup_is_repaired_in_the_background() -> None:
         await s.sleep(2)
         others = s.cluster.isr("t", 0) - {1, s.cluster.leader("t", 0)}
         follower = s.broker(min(others))
-        await follower.shut_down()
+        await follower.stop()
         follower.disk.rot("t-0/00000000000000000000.log", 900, 0)
         follower.restart()
-        await s.until(lambda: follower.running)
+        await s.wait_until(lambda: follower.running)
         assert check_disks_repaired(s) == f"broker {follower.id} has not repaired t-0/{0:020}.log"
         await s.sleep(5)
         assert (check_disks_repaired(s), follower.host.incarnation.number) == (None, 2)

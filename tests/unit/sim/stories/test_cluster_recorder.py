@@ -102,7 +102,7 @@ def test_new_leader_and_truncation_are_recorded() -> None:
         others = [broker.host for broker in s.brokers if broker.id != old]
         s.network.partition(s.broker(old).host, others)
         await s.cluster.client().produce("t", 0, [b"only here"], acks=1)
-        await s.until(lambda: s.cluster.leader("t", 0) not in (old, None), 120)
+        await s.wait_until(lambda: s.cluster.leader("t", 0) not in (old, None), 120)
         s.network.heal()
         await s.converged()
 
@@ -121,7 +121,7 @@ def test_broker_halt_is_recorded_with_its_reason() -> None:
     async def scenario(s: Simulation) -> None:
         s.broker(2).disk.fail_next("append", errno.ENOSPC)
         await s.cluster.client().produce("t", 0, [b"a"])
-        await s.until(lambda: not s.broker(2).up)
+        await s.wait_until(lambda: not s.broker(2).up)
         s.broker(2).restart()
         await s.converged()
 

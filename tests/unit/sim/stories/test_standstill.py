@@ -58,7 +58,7 @@ def test_report_on_a_leaderless_partition_names_the_replica_with_all_records() -
         leader = s.broker(state.leader)
         (follower,) = [s.broker(each) for each in state.replicas if each != leader.id]
         follower.crash()
-        await s.until(lambda: len(s.cluster.describe("t", 0).isr) == 1)
+        await s.wait_until(lambda: len(s.cluster.describe("t", 0).isr) == 1)
         leader.crash()
         follower.restart()
         await s.sleep(30)

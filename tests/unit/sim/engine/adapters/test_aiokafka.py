@@ -22,7 +22,7 @@ async def round_trip(simulation: Simulation) -> list[Any]:
     """Send with an idempotent producer, read with an assigned consumer, on a host of its own."""
 
     async def client() -> list[Any]:
-        bootstrap = simulation.bootstrap
+        bootstrap = simulation.bootstrap_servers
         producer = aiokafka.AIOKafkaProducer(bootstrap_servers=bootstrap, enable_idempotence=True, linger_ms=5)
         await producer.start()
         for number in range(100):
@@ -90,7 +90,7 @@ def test_unclosed_clients_do_not_warn_after_the_run(fails: bool) -> None:
     """The result keeps them until another test runs, in which pytest would show the warnings."""
 
     async def scenario(simulation: Simulation) -> object:
-        servers = simulation.bootstrap
+        servers = simulation.bootstrap_servers
         producer = aiokafka.AIOKafkaProducer(bootstrap_servers=servers)
         await producer.start()
         consumer = aiokafka.AIOKafkaConsumer("t", bootstrap_servers=servers)
