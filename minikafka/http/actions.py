@@ -28,7 +28,7 @@ def translate_cluster_errors(call: ApiRequest) -> Iterator[None]:
     except RuntimeError as error:
         # For example, the broker is down already, or it is up already.
         is_up = call.given.get("broker") in brokers_of(call.cluster).nodes
-        code = ErrorCode.DUPLICATE_BROKER_REGISTRATION if is_up else ErrorCode.BROKER_NOT_AVAILABLE
+        code = ErrorCode.INVALID_REQUEST if is_up else ErrorCode.BROKER_NOT_AVAILABLE
         raise HttpError(CONFLICT, code, str(error)) from error
     except UnknownEndpoint as error:
         raise HttpError(NOT_FOUND, ErrorCode.RESOURCE_NOT_FOUND, str(error)) from error

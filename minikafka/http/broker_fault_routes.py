@@ -101,7 +101,7 @@ def _web_console_actions_for_fault(fault_class: type[Fault]) -> Iterator[dict[st
 def _build_fault_route(fault_class: type[Fault]) -> Route:
     """Return the route of a fault: a broker's has a query, and any other has a body."""
     path = cli_command_for_method(fault_class.name)
-    handler = partial(_handle_fault_request, fault_class, {})
+    handler = partial(_handle_fault_request, fault_class)
     fields = _build_request_struct(fault_class)
     if issubclass(fault_class, BrokerFault):
         return _build_broker_route(path, fault_class.summary(), handler, fields or Fields)
@@ -152,17 +152,18 @@ def _build_request_struct(fault_class: type[Fault]) -> Any:
         for field, text in fault_class.arguments()
         if not (field.name == "broker" and issubclass(fault_class, BrokerFault))
     ]
-    name = "Cut" if fault_class.name == "partition" else fault_class.__name__  # a released name
     namespace = {"__doc__": fault_class.summary()}
-    return msgspec.defstruct(f"{name}Body", fields, bases=(Fields,), namespace=namespace) if fields else None
+    return (
+        msgspec.defstruct(f"{fault_class.__name__}Body", fields, bases=(Fields,), namespace=namespace)
+        if fields
+        else None
+    )
 
 
-async def _handle_fault_request(
-    fault_class: type[Fault], fixed_arguments: Mapping[str, Any], call: ApiRequest
-) -> dict[str, Any]:
+async def _handle_fault_request(fault_class: type[Fault], call: ApiRequest) -> dict[str, Any]:
     """Cause a fault; return the state of its broker, if it has one."""
     body = {} if call.body is None else structs.asdict(call.body)
-    values = {**call.given, **body, **fixed_arguments}
+    values = {**call.given, **body}
     if values.get("config") is not None:
         values["config"] = _parse_configs(values["config"])
     try:
@@ -252,10 +253,6 @@ FAULT_ROUTES = (
         LoadBalancerBody,
     ),
     _build_broker_route(
-        "kill", "An alias of crash.", partial(_handle_fault_request, Crash, {}), _build_request_struct(Crash)
-    ),
-    _build_broker_route("start", "An alias of restart.", partial(_handle_fault_request, Restart, {})),
-    _build_broker_route(
-        "power-off", "An alias of crash?mode=power.", partial(_handle_fault_request, Crash, {"mode": "power"})
+        "kill", "An alias of crash.", partial(_handle_fault_request, Crash), _build_request_struct(Crash)
     ),
 )

@@ -23,7 +23,7 @@ _PROCESS_FAULTS = (faults.Crash, faults.Exit, faults.Restart, faults.Pause, faul
 _INJECTION = "injection"
 """The kind for all other faults outside the network, because `fault` has always meant a network fault."""
 _ORDER = {"leader": 0, "replicas": 1, "isr": 2}
-"""The released order of the events for one change of a partition."""
+"""The order of the events for one change of a partition."""
 
 
 class HistoryTranslator:

@@ -43,7 +43,7 @@ CONFIG = {
 
 def broker_on(directory: Path, *arguments: str) -> BrokerProcess:
     """Start a broker with an authorizer."""
-    settings = [word for item in CONFIG.items() for word in ("--set", "{}={}".format(*item))]
+    settings = [word for item in CONFIG.items() for word in ("--config", "{}={}".format(*item))]
     voters = f"1@{HOST}:{free_ports(1)[0]}"
     return BrokerProcess(1, voters, *settings, *arguments, data=directory)
 
@@ -113,7 +113,7 @@ def write(archive: Path) -> None:
         root = Path(name)
         for user, snapshot_bytes in zip(USERS, (1, 1_000_000), strict=True):
             setting = f"metadata.log.max.record.bytes.between.snapshots={snapshot_bytes}"
-            with broker_on(root / "1", "--set", setting) as broker:
+            with broker_on(root / "1", "--config", setting) as broker:
                 bootstrap = broker.bootstrap()
                 with RawClient.to(bootstrap) as client:
                     store(client, user)

@@ -18,7 +18,7 @@ from minikafka.cli.arguments.parsing import parse_key_value_pairs
 from minikafka.cli.settings.deleting_configs import may_delete_data
 from minikafka.cli.terminal.failures import UsageFailed
 from minikafka.cluster.exposed_methods import WaitCall, cli_command_for_method
-from minikafka.faults import BrokerFault, Crash, Endpoint, Fault
+from minikafka.faults import BrokerFault, Endpoint, Fault
 
 if TYPE_CHECKING:
     from minikafka.cli.discovery.known_clusters import Effect
@@ -30,7 +30,6 @@ _WAIT_SECONDS = 600.0
 """More than the default of any wait."""
 _CONFIGS: Any = dict[str, Any] | None
 _NAMES: Any = list[str] | None
-_Power = Annotated[bool, typer.Option("--power", help="Also lose unflushed data; an alias of --mode power.")]
 
 
 def build_fault_command(fault_class: type[Fault], common: Sequence[Parameter]) -> Callable[..., int]:
@@ -43,7 +42,7 @@ def build_fault_command(fault_class: type[Fault], common: Sequence[Parameter]) -
     is_wait = issubclass(fault_class, WaitCall)
     words, common = (f"wait {verb}", common[:1]) if is_wait else (verb, common)
 
-    def run_fault_command(*, http: str | None, power: bool = False, **given: Any) -> int:
+    def run_fault_command(*, http: str | None, **given: Any) -> int:
         from minikafka.cli.control.running_cluster import inject_fault_over_http, wait_for_cluster_start
 
         timeout = given["timeout"]
@@ -54,7 +53,7 @@ def build_fault_command(fault_class: type[Fault], common: Sequence[Parameter]) -
                 given["timeout"] = round(timeout - waited_s, 3)
             timeout = HTTP_SECONDS + (_WAIT_SECONDS if timeout is None else max(timeout, 0))
         try:
-            values = _parse_fault_fields(fault_class, {**given, "mode": "power"} if power else given)
+            values = _parse_fault_fields(fault_class, given)
         except ValueError as error:
             raise UsageFailed(f"minikafka {words}", str(error)) from error
         effect: Effect = "reads" if is_wait else "destroys" if _may_destroy_data(verb, values) else "changes"
@@ -65,8 +64,6 @@ def build_fault_command(fault_class: type[Fault], common: Sequence[Parameter]) -
         return inject_fault_over_http(verb, http, timeout, path, None, effect)
 
     own = [_parameter_for_field(fault_class, field, text) for field, text in fault_class.arguments()]
-    if fault_class is Crash:
-        own.append(Parameter("power", Parameter.KEYWORD_ONLY, default=False, annotation=_Power))
     run_fault_command.__signature__ = Signature([*own, *common])  # type: ignore[attr-defined]  # for typer
     run_fault_command.__annotations__ = {parameter.name: parameter.annotation for parameter in (*own, *common)}
     run_fault_command.__doc__ = fault_class.summary()

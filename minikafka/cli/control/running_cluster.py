@@ -131,8 +131,7 @@ def print_cluster_status(url: str | None, timeout_s: float) -> int:
         _BROKER_COLUMNS: list(map(_broker_row, now.brokers)),
         ("controller", "state"): [(str(node["id"]), _mark_state(node)) for node in cluster.get("controllers", ())],
         ("partition", "leader", "epoch", "replicas", "isr", "high_watermark"): shown,
-        # Scripts search the piped lines for the name of a partition, and expect to find it once.
-        ("lost", "records", "offsets", "reason"): list(map(_loss_row, losses)) if is_stdout_terminal() else [],
+        ("lost", "records", "offsets", "reason"): list(map(_loss_row, losses)),
         ("group", "type", "state", "lag"): list(map(_group_row, now.groups)),
     }
     for columns, rows in tables.items():
@@ -145,8 +144,6 @@ def print_cluster_status(url: str | None, timeout_s: float) -> int:
         show_text(f"\nTo see {format_count(hidden, 'internal partition')} too, run: minikafka top --once --internal")
     if losses and is_stdout_terminal():
         show_text("\nTo see the lost records and their causes, run: minikafka lost")
-    elif losses:
-        print_to_stderr("minikafka status: records were lost; to see them and their causes, run: minikafka lost")
     if problem := cluster.get("quorum_problem"):
         print_to_stderr(Harm(f"minikafka status: {problem}"))
     if any(None in map(high_watermark, topic["partitions"]) for topic in now.topics if topic["name"] == _OFFSETS_TOPIC):

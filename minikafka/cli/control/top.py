@@ -1,31 +1,25 @@
 """`minikafka top`: a view of a running `minikafka up` that refreshes itself.
 
-A frame is a pure function of two snapshots: rates are the differences between them. A terminal gets
-`lay_out_dashboard`, and a pipe gets `render_dashboard`, whose layout scripts may rely on.
+A frame is a pure function of two snapshots: rates are the differences between them.
 """
 
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from contextlib import closing
 from dataclasses import dataclass
 from typing import Any
 
-from rich import box
-from rich.console import Console, Group, RenderableType
+from rich.console import Group, RenderableType
 from rich.live import Live
-from rich.table import Table
-from rich.text import Text
 
 from minikafka.cli.control.running_cluster import (
     Snapshot,
-    count_leaderless,
     describe_state,
     fetch_cluster_snapshot,
     format_lag,
     high_watermark,
-    total_lag,
 )
 from minikafka.cli.discovery.api_client import ApiClient
 from minikafka.cli.discovery.cluster_lookup import find_cluster_http_api
@@ -33,13 +27,11 @@ from minikafka.cli.terminal.output import is_stdout_terminal
 from minikafka.cli.terminal.running import run_until_signal
 from minikafka.cli.terminal.tables import Line, lay_out_fields, lay_out_table
 from minikafka.cli.terminal.text import Harm, Health, create_console, harm_if, highlight_line, wrap_line
-from minikafka.core.base.words import escape_control_characters, format_count
+from minikafka.core.base.words import format_count
 
 GROUPS_MAX = 8
 PARTITIONS_MIN = 3
 PIPE_WIDTH = 160
-# Lines besides rows: the head, the heads of two tables with their margins, the legend.
-OTHER_LINES = 13
 LEGEND = "1* leader   2 in sync   3-7 out of sync, 7 records behind   4x unavailable"
 
 _Table = tuple[Sequence[str], Sequence[Sequence[str]]]
@@ -57,38 +49,30 @@ async def _refresh_dashboard_periodically(api: ApiClient, interval_s: float, *, 
     console = create_console(width=None if is_stdout_terminal() else PIPE_WIDTH)
     now = fetch_cluster_snapshot(api, internal=internal)
     if once:
-        console.print(_draw_frame(console, None, now, rows=None), soft_wrap=is_stdout_terminal())
+        console.print(_draw_frame(None, now, console.width, None), soft_wrap=True)
         return 0
     with Live(console=console, screen=is_stdout_terminal(), auto_refresh=False) as live:
         before = None
         while True:
-            live.update(_draw_frame(console, before, now, rows=_max_partition_rows(console, now)), refresh=True)
+            live.update(_draw_frame(before, now, console.width, console.height), refresh=True)
             await asyncio.sleep(interval_s)
             # The requests block the loop, which has no other task.
             before, now = now, fetch_cluster_snapshot(api, internal=internal)
 
 
-def _max_partition_rows(console: Console, now: Snapshot) -> int:
-    taken = OTHER_LINES + len(now.brokers) + min(len(now.groups), GROUPS_MAX)
-    return max(PARTITIONS_MIN, console.size.height - taken)
-
-
-def _draw_frame(console: Console, before: Snapshot | None, now: Snapshot, *, rows: int | None) -> RenderableType:
-    if not is_stdout_terminal():
-        return render_dashboard(before, now, rows=rows)
-    height = None if rows is None else console.height
-    return Group(*map(highlight_line, lay_out_dashboard(before, now, console.width, height)))
+def _draw_frame(before: Snapshot | None, now: Snapshot, width: int, height: int | None) -> RenderableType:
+    return Group(*map(highlight_line, lay_out_dashboard(before, now, width, height)))
 
 
 def lay_out_dashboard(before: Snapshot | None, now: Snapshot, width: int, height: int | None) -> list[Line]:
-    """Return the lines for a terminal, with as many partitions as fit; all of them without a height."""
+    """Return the lines of a frame, with as many partitions as fit; all of them without a height."""
     partitions = sorted(_partition_rows_with_rates(before, now), key=_partition_sort_key)
     fields = {"state": describe_state(now), "brokers": now.cluster["bootstrap_servers"]}
     if problem := now.cluster.get("quorum_problem"):
         fields["quorum"] = Harm(problem)
     head = [*lay_out_fields(fields, width), *_lay_out_section(_broker_table(now), len(now.brokers), width)]
     legend = [[line] for line in wrap_line(f"  {LEGEND}", width, indent=2)] if partitions else []
-    groups = _lay_out_section(_group_table(now.groups, format_lag), len(now.groups), width)
+    groups = _lay_out_section(_group_table(now.groups), len(now.groups), width)
     shown = partitions[:height]
     while True:
         lines = [*head, *_lay_out_section(_partition_table(shown), len(partitions), width), *legend, *groups]
@@ -103,41 +87,6 @@ def _lay_out_section(table: _Table, total: int, width: int) -> list[Line]:
     if len(rows) < total:
         lines.append([f"  and {format_count(total - len(rows), f'more {columns[0]}')}"])
     return lines
-
-
-def render_dashboard(before: Snapshot | None, now: Snapshot, *, rows: int | None) -> RenderableType:
-    """Return the drawing of a snapshot for a pipe.
-
-    Args:
-        before: the previous snapshot, for rates.
-        rows: limit for partitions; None shows all.
-    """
-    lines = sorted(_partition_rows_with_rates(before, now), key=_partition_sort_key)
-    shown = lines[:rows]
-    parts: list[RenderableType] = [
-        _render_header(now),
-        _render_table(_broker_table(now)),
-        _render_table(_partition_table(shown)),
-    ]
-    if len(shown) < len(lines):
-        parts.append(Text(f"  and {len(lines) - len(shown)} more partitions"))
-    if now.groups:
-        parts.append(_render_table(_group_table(now.groups, _format_lag_for_pipe)))
-    if problem := now.cluster.get("quorum_problem"):
-        parts.insert(1, Text(escape_control_characters(problem)))
-    return Group(*parts, Text(f"  {LEGEND}"))
-
-
-def _render_header(now: Snapshot) -> Text:
-    cluster = now.cluster
-    controller = "none" if cluster["controller"] is None else cluster["controller"]
-    return Text(
-        f"minikafka  controller {controller}  {len(cluster['brokers_up'])} of {len(cluster['brokers'])} up"
-        f"  {cluster['partitions']} partitions  {cluster['under_replicated_partitions']} under-replicated"
-        f"  {count_leaderless(now)} leaderless\n{escape_control_characters(cluster['bootstrap_servers'])}",
-        no_wrap=True,
-        overflow="ellipsis",
-    )
 
 
 def _broker_table(now: Snapshot) -> _Table:
@@ -209,25 +158,9 @@ def _format_replicas(state: Mapping[str, Any]) -> str:
     return harm_if(len(state["isr"]) < len(state["replicas"]), " ".join(words))
 
 
-def _group_table(groups: Sequence[Mapping[str, Any]], lag_of: Callable[[Mapping[str, Any]], str]) -> _Table:
+def _group_table(groups: Sequence[Mapping[str, Any]]) -> _Table:
     rows = [
-        (group["group_id"], group["type"], group["state"], str(len(group["members"])), lag_of(group))
+        (group["group_id"], group["type"], group["state"], str(len(group["members"])), format_lag(group))
         for group in groups[:GROUPS_MAX]
     ]
     return ("group", "type", "state", "members", "lag"), rows
-
-
-def _format_lag_for_pipe(group: Mapping[str, Any]) -> str:
-    return "-" if total_lag(group) is None else format_lag(group)
-
-
-def _render_table(table: _Table) -> Table:
-    columns, rows = table
-    drawn = Table(box=box.SIMPLE_HEAD, pad_edge=False)
-    for column in columns:
-        right = column in ("leads", "epoch", "watermark", "per second", "members", "lag")
-        drawn.add_column(column, justify="right" if right else "left")
-    for row in rows:
-        # Text keeps rich from reading square brackets in names as markup.
-        drawn.add_row(*(Text(escape_control_characters(cell)) for cell in row))
-    return drawn

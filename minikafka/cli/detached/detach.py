@@ -125,8 +125,10 @@ def _find_running_cluster(state: ProjectState) -> RecordedCluster | None:
             return None
         cluster = state.cluster_if_ready()
         if cluster is not None and not state.stop_request.exists():
-            # A process whose folder is gone exits instead of answering. One of 0.5.0 never answers.
-            if cluster.installation is None or state.ask(None, _ANSWER_S) is not None:
+            if cluster.is_too_old_to_repair:
+                raise CommandFailed(COMMAND, "a much older minikafka runs this cluster; run `minikafka down` first")
+            # A process whose folder is gone exits instead of answering.
+            if state.ask(None, _ANSWER_S) is not None:
                 return cluster
             if state.is_cluster_running():
                 message = f"the cluster does not respond; kill process {cluster.process_id}"
@@ -221,7 +223,7 @@ def stop_background_cluster(timeout_s: float) -> int:
     was_running = state.is_cluster_running()
     stopped = state.cluster_if_ready()
     if (recorded := state.recorded_cluster()) and recorded.directory:
-        _remember_data_folder(state, recorded)  # an earlier release may have started it
+        _remember_data_folder(state, recorded)
     for _ in yield_elapsed_seconds_until_timeout(timeout_s):
         if not state.is_cluster_starting_or_running():
             break

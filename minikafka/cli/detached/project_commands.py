@@ -7,7 +7,6 @@ import sys
 from math import inf
 
 from minikafka.cli.detached.detach import describe_foreground_cluster
-from minikafka.cli.detached.earlier_releases import find_unreported_quorum_problem
 from minikafka.cli.discovery.project_state import (
     ProjectState,
     RecordedCluster,
@@ -59,7 +58,7 @@ def list_detached_clusters() -> int:
 
 
 def _describe_health(state: ProjectState, cluster: RecordedCluster) -> str:
-    if cluster.installation is None:
+    if cluster.is_too_old_to_repair:
         return "unknown: started by an older minikafka"
     try:
         health = state.ask(None, _ANSWER_S)
@@ -67,7 +66,7 @@ def _describe_health(state: ProjectState, cluster: RecordedCluster) -> str:
         return "exited"
     if health is None:
         return "not responding" if state.is_cluster_running() else "exited"
-    problems = health.error or ", ".join(health.problems) or find_unreported_quorum_problem(cluster)
+    problems = health.error or ", ".join(health.problems)
     return f"degraded: {problems}" if problems else "healthy"
 
 

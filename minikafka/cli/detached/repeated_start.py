@@ -9,13 +9,11 @@ from contextlib import suppress
 import psutil
 from msgspec.structs import replace
 
-from minikafka.cli.detached.earlier_releases import find_unreported_quorum_problem, repair_brokers_over_http
 from minikafka.cli.detached.former_ports import find_former_ports
 from minikafka.cli.detached.resolved_settings import (
     changed_settings,
     edited_topics_and_inputs,
     resolve_settings,
-    settings_of_running_cluster,
     with_topics_of_environment,
 )
 from minikafka.cli.discovery.project_state import ProjectState, RecordedCluster
@@ -51,8 +49,7 @@ def repair_or_prepare_restart(
     request = _keep_registry(cluster, request)
     with translate_option_errors(_COMMAND):
         wanted = resolve_settings(request)
-    present = settings_of_running_cluster(state, cluster)
-    changed = [] if present is None else changed_settings(present, wanted)
+    changed = changed_settings(cluster.settings, wanted)
     if changed == ["--brokers"] and _has_derived_broker_count(request, recorded_request(cluster)):
         del wanted[changed.pop()]
     has_same_folder = cluster.data_folder == wanted.get("--data", "")
@@ -64,7 +61,7 @@ def repair_or_prepare_restart(
     reason = f"{_RUNNING} with a different {', '.join(changed)}" if changed else _OUTDATED
     advice = _advise_replacement(cluster, request)
     if has_same_folder and (changed or is_outdated):
-        _refuse_harmful_restart(request, present, wanted, reason)
+        _refuse_harmful_restart(request, cluster.settings, wanted, reason)
         try:
             rehearse_restart(request.readable_options, _ports_of(cluster))
         except CommandFailed as error:
@@ -72,11 +69,10 @@ def repair_or_prepare_restart(
             raise type(error)(_COMMAND, request.restore_file_names(str(error))) from error
         print_to_stderr(f"{_COMMAND}: {reason}, so it restarts with its data")
         return replace(request, former_ports=find_former_ports(cluster, changed))
-    if changed or cluster.installation is None:
+    if changed:
         raise CommandFailed(_COMMAND, f"{reason}; {advice}")
     _repair(state, cluster, RepairRequest(with_topics_of_environment(request), wanted), advice)
-    # The process of 0.8.0 also records the edits that it has refused.
-    applied = cluster if is_outdated else state.recorded_cluster() or cluster
+    applied = state.recorded_cluster() or cluster
     # Scripts rely on this exit code to replace a cluster in memory.
     if not cluster.data_folder and (edited := edited_topics_and_inputs(applied.settings, wanted)):
         raise CommandFailed(_COMMAND, f"{_RUNNING} with a different {', '.join(edited)}; {advice}")
@@ -88,12 +84,6 @@ def _repair_with_present_settings(state: ProjectState, cluster: RecordedCluster,
     """Never restart: the variables and files of the cluster's options may have changed since."""
     request = recorded_request(cluster)
     advice = _advise_replacement(cluster, request)
-    if cluster.installation is None:
-        if cluster.http_url is not None and not repair_brokers_over_http(cluster.http_url, cluster.token):
-            raise CommandFailed(_COMMAND, f"the cluster is running, but a broker has not joined it; {advice}")
-        checked = "it was not checked" if cluster.http_url is None else "only its brokers were checked"
-        print_to_stderr(f"{_COMMAND}: {_OUTDATED}, so {checked}; {advice}")
-        return
     without_additions = replace(request, options=replace(request.options, topics=(), input=()))
     _repair(state, cluster, RepairRequest(without_additions, cluster.settings), advice)
     print_to_stderr(f"{_COMMAND}: {_OUTDATED}; {advice}" if is_outdated else f"{_COMMAND}: {_RUNNING}")
@@ -132,8 +122,6 @@ def _repair(state: ProjectState, cluster: RecordedCluster, request: RepairReques
         raise CommandFailed(_COMMAND, request.start.restore_file_names(health.error))
     if health.problems:
         raise CommandFailed(_COMMAND, f"the cluster is running, but {', '.join(health.problems)}; {advice}")
-    if problem := find_unreported_quorum_problem(cluster):
-        print_to_stderr(f"{_COMMAND}: {problem}")
 
 
 def _advise_replacement(cluster: RecordedCluster, request: StartRequest) -> str:
@@ -143,12 +131,12 @@ def _advise_replacement(cluster: RecordedCluster, request: StartRequest) -> str:
 
 
 def _refuse_harmful_restart(
-    request: StartRequest, present: dict[str, str] | None, wanted: dict[str, str], reason: str
+    request: StartRequest, present: dict[str, str], wanted: dict[str, str], reason: str
 ) -> None:
     """Raise `CommandFailed` if the folder rules the new settings out, or they may delete data."""
     fix = f"run: {chain_shell_commands('minikafka down', format_up_command(request.typed))}"
     # A config provider may have given the running cluster another value than it gives now.
-    if present is None or any("${" in value and _decides_on_deletion(name) for name, value in wanted.items()):
+    if any("${" in value and _decides_on_deletion(name) for name, value in wanted.items()):
         raise CommandFailed(
             _COMMAND,
             f"{reason}, and its current retention is unknown; a restart may delete old data, so "

@@ -8,18 +8,15 @@ import os
 from collections.abc import Mapping
 from contextlib import suppress
 
-import psutil
 from msgspec.structs import asdict, replace
 
 from minikafka.cli.arguments.parsing import parse_key_value_pairs, parse_topic
-from minikafka.cli.discovery.project_state import ProjectState, RecordedCluster
-from minikafka.cli.discovery.start_request import StartRequest, input_file_path, recorded_request
+from minikafka.cli.discovery.start_request import StartRequest, input_file_path
 from minikafka.cli.serving import up
 from minikafka.cli.settings.broker_settings import merge_broker_config_sources
 from minikafka.cli.settings.up_options import TOKEN_VARIABLE, flags_for_field
 from minikafka.cli.terminal.log_output import parse_log_level
 from minikafka.cluster.nodes.file_hosting import read_stored_cluster
-from minikafka.cluster.nodes.hosting import DataDirectoryRefused
 from minikafka.core.base.config_names import is_broker_config
 from minikafka.core.base.config_unused import configs_without_effect
 from minikafka.harness.image_variables import parse_container_environment
@@ -34,14 +31,14 @@ _READ_BY_UP = ("--", TOKEN_VARIABLE, "config.providers.", "advertised.port")
 """Settings that have an effect although they are not broker configs."""
 
 
-def resolve_settings(request: StartRequest, environment: Mapping[str, str] = os.environ) -> dict[str, str]:
+def resolve_settings(request: StartRequest) -> dict[str, str]:
     """Return what the options, files and variables amount to, by the names for messages.
 
     Raises:
         ValueError: an option or a file is invalid.
     """
-    options = with_topics_of_environment(request, environment).readable_options
-    image = parse_container_environment(environment) if options.from_env else None
+    options = with_topics_of_environment(request).readable_options
+    image = parse_container_environment(os.environ) if options.from_env else None
     config = merge_broker_config_sources(
         options.properties,
         parse_key_value_pairs("--config", options.config),
@@ -74,7 +71,7 @@ def resolve_settings(request: StartRequest, environment: Mapping[str, str] = os.
         and value not in (None, (), [])
         and value is not False
     }
-    settings[TOKEN_VARIABLE] = environment.get(TOKEN_VARIABLE, "")
+    settings[TOKEN_VARIABLE] = os.environ.get(TOKEN_VARIABLE, "")
     for text in options.topics:
         spec = parse_topic(text)
         shape = spec.partitions, spec.replication_factor, sorted(spec.config.items())
@@ -84,12 +81,12 @@ def resolve_settings(request: StartRequest, environment: Mapping[str, str] = os.
     return settings | config
 
 
-def with_topics_of_environment(request: StartRequest, environment: Mapping[str, str] = os.environ) -> StartRequest:
+def with_topics_of_environment(request: StartRequest) -> StartRequest:
     """Add a `--topic` for each topic of `KAFKA_CREATE_TOPICS`, because a running cluster has other variables."""
     options = request.options
     if not options.from_env:
         return request
-    image = parse_container_environment(environment)
+    image = parse_container_environment(os.environ)
     brokers = options.brokers or up.default_broker_count(options, image)
     added = (
         f"{spec.name}:{spec.partitions}:{spec.replication_factor}"
@@ -107,27 +104,6 @@ def topic_setting_name(text: str) -> str:
 def input_setting_name(text: str) -> str:
     """Return the name under which `resolve_settings` lists an `--input`."""
     return f"--input {text}"
-
-
-def settings_of_running_cluster(state: ProjectState, cluster: RecordedCluster) -> dict[str, str] | None:
-    """Return the settings with which a cluster runs; None if they cannot be known.
-
-    Release 0.5.0 recorded only the options. Its process still has the variables, but the content
-    of a properties file is known only if the file has not changed since the start.
-    """
-    if cluster.installation is not None:
-        return cluster.settings
-    request = recorded_request(cluster)
-    options = request.options
-    with suppress(OSError, ValueError, DataDirectoryRefused, psutil.Error):
-        if options.properties:
-            path = expand_home(options.properties)
-            started = state.run_lock.stat().st_mtime
-            if any(max(file.st_mtime, file.st_ctime) >= started for file in (os.stat(path), os.lstat(path))):
-                return None
-        variables = psutil.Process(cluster.process_id).environ() if options.from_env else {}
-        return resolve_settings(request, {**variables, TOKEN_VARIABLE: cluster.token or ""})
-    return None
 
 
 def _hash_file(path: str) -> str:
@@ -153,7 +129,7 @@ def edited_topics_and_inputs(running: Mapping[str, str], wanted: Mapping[str, st
 def _differs(name: str, running: Mapping[str, str], wanted: Mapping[str, str]) -> bool:
     """Compare a setting, which one side may state and the other may leave to its default."""
     if name == "--from-env" and name in running and name in wanted:
-        # Its last part lists the topics, which count as `--topic`. Records of earlier releases have it too.
+        # Its last part lists the topics, which count as `--topic`.
         return bool(ast.literal_eval(running[name])[:-1] != ast.literal_eval(wanted[name])[:-1])
     defaults = [_default_value(name, settings) for settings in (running, wanted)]
     values = [running.get(name, defaults[0]), wanted.get(name, defaults[1])]

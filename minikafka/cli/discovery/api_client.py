@@ -97,8 +97,5 @@ def _error_from_response(command: str, status: int, value: Any) -> CommandFailed
     error = value.get("error") if isinstance(value, dict) else None
     if not isinstance(error, dict):
         return ClusterUnreachable(command, f"the server answered with HTTP status {status}")
-    if error.get("name") == "DUPLICATE_BROKER_REGISTRATION":
-        # The API has released this name for "the broker is running", where it explains nothing.
-        return CommandFailed(command, f"{error.get('message')}; stop it first")
     failure = RouteUnknown if "there is no such path" in str(error.get("message")) else CommandFailed
     return failure(command, f"{error.get('name')}: {error.get('message')}")

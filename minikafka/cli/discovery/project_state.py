@@ -73,6 +73,11 @@ class RecordedCluster(Struct, frozen=True):
     is_foreground: bool = False
 
     @property
+    def is_too_old_to_repair(self) -> bool:
+        """True if the record lacks what `up --detach` compares. `down` can still stop such a cluster."""
+        return self.typed is None
+
+    @property
     def data_folder(self) -> str | None:
         """The absolute path of `--data`; None if the data is in memory."""
         data = self.options.get("data")

@@ -110,7 +110,7 @@ def options_besides_defaults(options: UpOptions) -> dict[str, Any]:
 def recorded_request(cluster: RecordedCluster) -> StartRequest:
     """Return the request with which a cluster was started."""
     options = msgspec.convert(cluster.options, UpOptions)
-    return StartRequest(options, typed=options_besides_defaults(options) if cluster.typed is None else cluster.typed)
+    return StartRequest(options, typed=cluster.typed or {})
 
 
 def format_up_command(typed: Mapping[str, Any]) -> str:

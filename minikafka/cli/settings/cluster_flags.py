@@ -34,9 +34,7 @@ def _make_typer_options_collector(
     fields = {field.name: field for field in structs.fields(options_class)}
     parameters = []
     for name, (spellings, kind, (text, metavar, least, most), title) in definitions.items():
-        # `broker` had only `--set` at first, so its help keeps that spelling in front.
-        flags = spellings[::-1] if options_class is BrokerArguments else spellings
-        option = typer.Option(*flags, metavar=metavar, help=text, min=least, max=most, rich_help_panel=title)
+        option = typer.Option(*spellings, metavar=metavar, help=text, min=least, max=most, rich_help_panel=title)
         shown, default = (list[str] | None, None) if kind is tuple else (kind | None, fields[name].default)
         annotation = Annotated[shown, option]  # type: ignore[valid-type]
         parameters.append(Parameter(name, Parameter.KEYWORD_ONLY, default=default, annotation=annotation))

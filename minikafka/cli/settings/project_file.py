@@ -82,8 +82,7 @@ def read_declared_options(path: Path) -> dict[str, Any]:
             if key not in _FIELDS:
                 raise ValueError(_describe_unknown_key(key, value))
             name = _FIELDS[key]
-            converted = _convert(key, name, value)
-            values[name] = values[name] + converted if name in values else converted  # `config` and `set`
+            values[name] = _convert(key, name, value)
     except ValueError as error:
         raise ValueError(f"{path}: {error}") from None
     return values

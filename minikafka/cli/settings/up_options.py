@@ -23,7 +23,6 @@ DOCKER_HOST_NAME = "host.docker.internal"
 
 _SPELLINGS = {
     "topics": ("--topic",),
-    "config": ("--config", "--set"),
     "import_from": ("--import",),
     "http_allowed_hosts": ("--http-allowed-host",),
     "users": ("--user",),

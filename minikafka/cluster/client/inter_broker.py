@@ -14,8 +14,7 @@ from minikafka.core.base.logs import BrokerLogger
 from minikafka.core.security.sasl.login_modules import login_module_class_name
 from minikafka.unpatched import asyncio
 
-# Logging configurations may use this released name.
-logger = BrokerLogger("minikafka.cluster.broker_links")
+logger = BrokerLogger(__name__)
 
 _MECHANISM = "sasl.mechanism.controller.protocol"
 _TIMEOUT_S = 10.0

@@ -92,9 +92,6 @@ def to_outgoing_records(
     if values is None and key is None:
         raise TypeError(f"{argument_name} must be a value or a list, not None; a tombstone needs key=")
     for_all = OutgoingRecord(_encode_value("key", key), None, _encode_headers(headers))
-    if isinstance(values, tuple) and hasattr(values, "_asdict"):
-        named = values._asdict()
-        return [_to_outgoing_record(argument_name, values if [*named] == ["key", "value"] else named, for_all)]
     if not _is_collection(values):
         return [_to_outgoing_record(argument_name, values, for_all)]
     items = list(cast("Iterable[object]", values))
@@ -111,9 +108,15 @@ def to_outgoing_records(
 def _is_collection(values: object) -> bool:
     if not isinstance(values, Iterable) or isinstance(values, (*_BYTES, str, UserString, Mapping, Enum)):
         return False
+    if _is_named_tuple(values):
+        return False
     # A model of pydantic iterates over its fields, and a data frame over its columns.
     is_data_frame = hasattr(values, "columns") and hasattr(values, "dtypes")
     return not (hasattr(values, "model_dump") or _is_pydantic_1_model(values) or is_data_frame)
+
+
+def _is_named_tuple(value: object) -> bool:
+    return isinstance(value, tuple) and hasattr(value, "_asdict")
 
 
 def _is_pydantic_1_model(value: object) -> bool:
@@ -144,8 +147,10 @@ def _to_outgoing_record(argument_name: str, record_or_value: object, shared_fiel
         value = record_or_value.value
         timestamp_ms = record_or_value.timestamp_ms
         headers = _encode_headers(record_or_value.headers) + headers
-    elif isinstance(record_or_value, tuple) and hasattr(record_or_value, "_asdict") and len(record_or_value) != 2:
-        value = record_or_value._asdict()
+    elif _is_named_tuple(record_or_value):
+        value = named = cast("NamedTuple", record_or_value)._asdict()
+        if named.keys() == {"key", "value"}:
+            key, value = named["key"], named["value"]
     elif isinstance(record_or_value, tuple):
         if len(record_or_value) != 2:
             raise TypeError(

@@ -243,7 +243,7 @@ class BrokerFaults:
 
     def _require_down(self, broker: int, known_brokers: Container[int]) -> None:
         if broker in self._brokers.nodes:
-            raise RuntimeError(f"broker {broker} is running")
+            raise RuntimeError(f"broker {broker} is running; stop it first")
         if broker not in known_brokers:
             raise RuntimeError(f"there is no broker {broker}")
 

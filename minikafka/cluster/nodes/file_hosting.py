@@ -36,8 +36,7 @@ from minikafka.system import close_locked, expand_home, fsync_directory, open_lo
 from minikafka.unpatched import asyncio
 from minikafka.unpatched.files import Path, os, remove_tree
 
-# Logging configurations may use this released name.
-logger = BrokerLogger("minikafka.cluster.file_hosting")
+logger = BrokerLogger(__name__)
 
 CLUSTER_FILE = "cluster.json"
 

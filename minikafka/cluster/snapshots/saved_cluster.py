@@ -6,7 +6,7 @@ from collections.abc import Collection, Mapping
 from typing import Any, TypeAlias
 
 from msgspec import Struct
-from msgspec.structs import asdict, replace
+from msgspec.structs import replace
 
 from minikafka.broker.connected_clients import ConnectedClients
 from minikafka.cluster.losses.cluster_losses import SavedLosses
@@ -67,36 +67,19 @@ class ClusterSnapshot(Struct, frozen=True, eq=False):
     It stays valid while the cluster changes, and can be restored any number of times.
     """
 
-    # The fields of `SavedCluster`, hidden from users and in the order of the released signature.
-    _brokers: tuple[int, ...]
-    _running: tuple[int, ...]
-    _registered: tuple[int, ...]
-    _hosting: LocalHosting
-    _disks: Disks
-    _image: MetadataImage
-    _voters: VoterSet
-    _given: Mapping[str, ConfigInput]
-    _configs: Mapping[int, BrokerConfig]
-    _members: Mapping[Member, int]
-    _clients: Collection[ConnectedClients]
-    _number: int = 0
-    _fault_count: int = -1
-    _marks: LogOffsetsByBroker = {}
-    _commit_points: CommitPoints = {}
-    _losses: Mapping[TopicPartition, Any] = {}  # `inspect.signature` could not resolve the names in `SavedLosses`
-    _registry_faults: frozenset[Fault] = frozenset()
+    _saved: SavedCluster
 
     __repr__ = object.__repr__
 
 
 def to_snapshot(saved: SavedCluster) -> ClusterSnapshot:
     """Return the opaque form that users get."""
-    return ClusterSnapshot(**{f"_{name}": value for name, value in asdict(saved).items()})
+    return ClusterSnapshot(saved)
 
 
 def from_snapshot(snapshot: ClusterSnapshot) -> SavedCluster:
     """Return the content of a snapshot."""
-    return SavedCluster(**{name[1:]: value for name, value in asdict(snapshot).items()})
+    return snapshot._saved  # noqa: SLF001 - hidden only from users
 
 
 def log_offsets_by_broker(nodes: Mapping[int, Node]) -> LogOffsetsByBroker:

@@ -7,7 +7,7 @@ from contextvars import ContextVar
 
 from minikafka.core.base.logs import BrokerLogger
 
-logger = BrokerLogger("minikafka.cluster.waits.waits")  # users filter by this released name
+logger = BrokerLogger(__name__)
 
 _TOLERATED = "--kafka-strict tolerates this doubt."
 _DOUBTS_MAX = 100

@@ -199,9 +199,9 @@ async def broker_state(api: Api, broker: int) -> str:
 @pytest.mark.parametrize(
     ("way_out", "down", "way_in"),
     [
-        ("crash", "down", "start"),
-        ("power-off", "down", "start"),
-        ("stop", "down", "start"),
+        ("crash", "down", "restart"),
+        ("crash?mode=power", "down", "restart"),
+        ("stop", "down", "restart"),
         ("pause", "paused", "resume"),
     ],
 )
@@ -213,7 +213,7 @@ async def test_broker_can_be_taken_down_and_brought_back_over_http(way_out: str,
         broken = fits(await api.post(f"/v1/brokers/{leader}/{way_out}"), _action(way_out))
         assert broken["state"] == down == await broker_state(api, leader)
         await api.cluster.wait_until(lambda: api.cluster.leader("orders", 0) not in (None, leader))
-        if way_in == "start":
+        if way_in == "restart":
             again = await api.post(f"/v1/brokers/{leader}/{way_out}")
             assert again.error == (409, "BROKER_NOT_AVAILABLE")
         fits(await api.post(f"/v1/brokers/{leader}/{way_in}"), _action(way_in))
@@ -222,15 +222,16 @@ async def test_broker_can_be_taken_down_and_brought_back_over_http(way_out: str,
 
 
 def _action(name: str) -> str:
-    return f"{name.replace('-', '_')}_broker"
+    return f"{name.partition('?')[0]}_broker"
 
 
 async def test_starting_a_running_broker_is_409_and_an_unknown_broker_is_404() -> None:
     async with serving(2) as api:
         assert (await api.post("/v1/brokers/9/crash")).error == (404, "BROKER_ID_NOT_REGISTERED")
         await api.post("/v1/brokers/2/crash")
-        both = await asyncio.gather(*(api.post("/v1/brokers/2/start") for _ in range(2)))
+        both = await asyncio.gather(*(api.post("/v1/brokers/2/restart") for _ in range(2)))
         assert sorted(each.status for each in both) == [200, 409]
+        assert (await api.post("/v1/brokers/2/restart")).error == (409, "INVALID_REQUEST")
 
 
 @pytest.mark.long

@@ -133,7 +133,7 @@ async def mended(api: Api) -> None:
     """Restart the broker, heal the links and recreate the known topic."""
     await api.post("/v1/network/heal")
     await api.post("/v1/brokers/1/resume")
-    await api.post("/v1/brokers/1/start")
+    await api.post("/v1/brokers/1/restart")
     await api.cluster.wait_until(lambda: api.cluster.controller() is not None)
     await api.post("/v1/topics", {"name": "orders"})
 

@@ -81,7 +81,7 @@ const writing = write(PHASE);
 await ask("POST", `/v1/brokers/${crashed}/crash`);
 await writing;
 await writeOn("crashed");
-await ask("POST", `/v1/brokers/${crashed}/start`);
+await ask("POST", `/v1/brokers/${crashed}/restart`);
 await writeOn("started");
 
 // The writes do not wait for the restarted broker, which may be the only follower that can be cut.

@@ -181,7 +181,7 @@ def test_one_damaged_file_loses_no_acknowledged_record(seed: int, tmp_path: Path
     *ports, voter_port = own_ports
     config = {**CONFIG, "min.insync.replicas": chosen.min_isr}
     config["transaction.state.log.min.isr"] = chosen.min_isr
-    settings = [word for item in config.items() for word in ("--set", "{}={}".format(*item))]
+    settings = [word for item in config.items() for word in ("--config", "{}={}".format(*item))]
     client = {
         "bootstrap.servers": f"{HOST}:{ports[0]}",
         "log_level": 0,

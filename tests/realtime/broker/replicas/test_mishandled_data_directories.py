@@ -33,7 +33,7 @@ class Brokers:
         voters = draws.choice(([0], REPLICAS))
         quorum = ",".join(f"{node}@{HOST}:{ports[4 + node]}" for node in voters)
         config = draws.choice(({}, {}, {"min.insync.replicas": 2}))
-        settings = [word for item in config.items() for word in ("--set", "{}={}".format(*item))]
+        settings = [word for item in config.items() for word in ("--config", "{}={}".format(*item))]
         print(voters, config)
         self.nodes = {
             node: stack.enter_context(BrokerProcess(node, quorum, *settings, port=ports[node], data=root / str(node)))

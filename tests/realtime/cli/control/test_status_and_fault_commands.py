@@ -55,7 +55,7 @@ def test_status_and_fault_commands_control_a_running_cluster(
         assert [line.split(" leader=")[0] for line in lines[3:]] == ["partition orders-0", "partition orders-1"]
         assert all("isr=1,2,3 high_watermark=0" in line for line in lines[3:])
         shown = said("top", "--once")
-        assert "3 of 3 up" in shown
+        assert "3 of 3 brokers up" in shown
         rows = [line.split()[0] for line in shown.splitlines() if "orders-" in line]
         assert rows == ["orders-0", "orders-1"]
         for verb, state in (
@@ -70,7 +70,7 @@ def test_status_and_fault_commands_control_a_running_cluster(
         assert said("faults") == said("faults", "list") == added
         assert said("faults", "add", "Prodce", "--drop", code=1).endswith("did you mean Produce?\n")
         assert said("faults", "clear") == said("faults", "list") == ""
-        assert said("crash", "2", "--power").startswith("broker 2 state=down ")
+        assert said("crash", "2", "--mode", "power").startswith("broker 2 state=down ")
         assert said("crash", "2", code=1) == ("minikafka crash: BROKER_NOT_AVAILABLE: broker 2 is not running\n")
         assert said("pause", "9", code=1) == (
             "minikafka pause: BROKER_ID_NOT_REGISTERED: there is no broker 9; the cluster has 1, 2, 3\n"

@@ -134,12 +134,12 @@ def test_command_outside_a_project_modifies_only_a_cluster_below_it_or_in_its_re
                     assert str(infra.folder) in place.run(line, "tea\n", code=int(not may_change))[1]
                 for line in ("topics alter orders --config retention.ms=-1", "topics empty orders"):
                     assert str(infra.folder) in place.run(line, code=int(not may_destroy))[1]
-            beside.run("crash 1 --power", code=1)
+            beside.run("crash 1 --mode power", code=1)
             assert orders(infra) == ["tea"]
 
 
 @pytest.mark.parametrize("source", ["option", "variable", "file"])
-def test_cluster_of_an_earlier_release_restarts_only_with_the_same_retention(source: str, shop: Project) -> None:
+def test_running_cluster_is_not_restarted_with_another_retention(source: str, shop: Project) -> None:
     properties = shop.folder / "server.properties"
 
     def up(retention_ms: int, code: int = 0) -> str:
@@ -150,12 +150,16 @@ def test_cluster_of_an_earlier_release_restarts_only_with_the_same_retention(sou
         return shop.run(f"{UP} --brokers 1 {options[source]}", code=code, KAFKA_LOG_RETENTION_MS=str(retention_ms))[1]
 
     up(-1)
-    shorten_record_as_in_release_0_5(shop)
-    assert "restarts with its data" in up(-1)
-    shorten_record_as_in_release_0_5(shop)
     assert "may delete old data" in up(1000, code=1)
     shop.run("crash 1")
     assert "repaired: broker 1 is down" in shop.run("up -d")[1]
+
+
+def test_cluster_with_a_very_old_record_must_be_stopped_first(shop: Project) -> None:
+    shop.up("--brokers 1")
+    shorten_record_as_in_release_0_5(shop)
+    assert "run `minikafka down` first" in shop.run("up -d", code=1)[1]
+    assert "stopped the cluster" in shop.run("down")[1]
 
 
 def test_start_that_would_fail_leaves_the_healthy_cluster_running(shop: Project) -> None:

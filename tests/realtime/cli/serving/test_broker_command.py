@@ -51,7 +51,7 @@ def test_signal_shuts_the_broker_down_cleanly(number: signal.Signals, tmp_path: 
 def test_broker_exits_with_an_error_if_it_cannot_register_in_time(refused: Refused) -> None:
     (port,) = free_ports(1)
     arguments = ("--voters", f"1@{HOST}:{port}", "--node-id", "7", "--listen", f"{HOST}:0")
-    timeout = ("--set", "initial.broker.registration.timeout.ms=300")
+    timeout = ("--config", "initial.broker.registration.timeout.ms=300")
     code, line = refused(*arguments, *timeout)
     assert code == 1
     assert line.startswith("minikafka broker: not registered within 0.3 s")

@@ -46,7 +46,7 @@ def brokers(tmp_path: Path) -> Iterator[dict[int, BrokerProcess]]:
     """Three brokers with files, the metadata quorum all of them."""
     ports = free_ports(6)
     voters = ",".join([f"{broker}@{HOST}:{ports[2 + broker]}" for broker in (1, 2, 3)])
-    settings = [word for item in CONFIG.items() for word in ("--set", "{}={}".format(*item))]
+    settings = [word for item in CONFIG.items() for word in ("--config", "{}={}".format(*item))]
     with ExitStack() as stack:
         yield {
             broker: stack.enter_context(

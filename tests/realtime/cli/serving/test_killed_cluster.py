@@ -24,7 +24,7 @@ PARTITIONS = 3
 IN_FLIGHT = 200
 OPTIONS = (
     *("--topic", f"orders:{PARTITIONS}:segment.bytes=1048576"),
-    *("--schema-registry-port", "0", "--set", "log.memory.max.bytes=1000000"),
+    *("--schema-registry-port", "0", "--config", "log.memory.max.bytes=1000000"),
 )
 
 

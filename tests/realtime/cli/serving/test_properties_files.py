@@ -140,10 +140,10 @@ def test_container_properties_advertise_internal_and_external_listeners(
 
 @pytest.mark.long
 def test_command_line_options_override_the_properties_file(tmp_path: Path) -> None:
-    """--port replaces both kinds of listeners, and --set is --config."""
+    """--port replaces both kinds of listeners."""
     port, quorum = free_ports(2)
     file = written(tmp_path / "server.properties", SERVER, port=port, quorum=quorum)
-    more = ("--port", "0", "--set", "num.partitions=3", "--http-port", "off")
+    more = ("--port", "0", "--config", "num.partitions=3", "--http-port", "off")
     with started("up", "--properties", file, *more) as (_, servers):
         assert re.fullmatch(r"(127\.0\.0\.1:\d+,?){3}", servers)
         assert str(port) not in servers

@@ -86,7 +86,7 @@ def test_child_of_run_consumes_records_preloaded_from_a_file_with_and_without_sa
     """Lines keep their order beyond one batch, and consumed records keep all that they have."""
     values = [f"value {number} ü" for number in range(12_000)]
     (tmp_path / "lines").write_text("\r\n".join(values), "utf-8-sig")
-    secured = ("--brokers", "1", "--security", "sasl_plaintext", "--set", "message.max.bytes=4000")
+    secured = ("--brokers", "1", "--security", "sasl_plaintext", "--config", "message.max.bytes=4000")
     done = run(*secured, "--input", f"orders=@{tmp_path / 'lines'}", "--", *CONSUME, "orders")
     assert (done.stderr, done.stdout.splitlines()) == ("", values)
     record = {

@@ -143,9 +143,7 @@ def test_command_prints_every_page_of_records_as_consume_does(capsys, monkeypatc
         lost = run("lost", "orders", "--format", "json").out.splitlines()
         assert lost == sorted(stored, key=lambda line: json.loads(line)["partition"])
         assert run("lost", code=1).out.count("lost 6,002 records at offsets 0 to 6001") == 2
-        status = run("status")
-        assert status.out.count("orders-1") == 1
-        assert "records were lost; to see them and their causes, run: minikafka lost" in status.err
+        assert "\nlost orders-1 records=6002 offsets=0-6001 reason=" in run("status").out
         assert "needs a topic" in run("lost", "--format", "json", code=2).err
         assert "there is no topic 'order'" in run("lost", "order", code=1).err
 

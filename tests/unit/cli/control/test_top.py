@@ -2,14 +2,11 @@
 
 from __future__ import annotations
 
-import io
 from collections.abc import Mapping
 from typing import Any
 
-from rich.console import Console
-
 from minikafka.cli.control.running_cluster import Snapshot
-from minikafka.cli.control.top import lay_out_dashboard, render_dashboard
+from minikafka.cli.control.top import lay_out_dashboard
 
 CLUSTER = {
     "bootstrap_servers": "127.0.0.1:9092",
@@ -43,11 +40,9 @@ def snapshot(seconds: float, *partitions: Mapping[str, Any], **more: Any) -> Sna
     return Snapshot(seconds, more.get("cluster", CLUSTER), BROKERS, topics, groups)
 
 
-def drawn(before: Snapshot | None, now: Snapshot, rows: int | None = None) -> list[str]:
+def drawn(before: Snapshot | None, now: Snapshot, height: int | None = None) -> list[str]:
     """Return the lines of a frame."""
-    file = io.StringIO()
-    Console(file=file, width=120).print(render_dashboard(before, now, rows=rows))
-    return [line.strip() for line in file.getvalue().splitlines() if line.strip()]
+    return ["".join(line).strip() for line in lay_out_dashboard(before, now, 120, height) if line]
 
 
 def line_of(lines: list[str], start: str) -> list[str]:
@@ -58,7 +53,7 @@ def line_of(lines: list[str], start: str) -> list[str]:
 
 def test_top_shows_a_cluster_summary_and_each_broker() -> None:
     lines = drawn(None, snapshot(0, partition(0, 5)))
-    assert "controller 1  2 of 3 up  2 partitions  1 under-replicated" in lines[0]
+    assert "degraded: 2 of 3 brokers up, 1 under-replicated partition" in lines[0]
     assert line_of(lines, "1") == ["1", "up,", "controller", "2", "h:9"]
     assert line_of(lines, "2")[:3] == ["2", "down,", "fenced"]
 
@@ -89,11 +84,11 @@ def test_unhealthy_partitions_are_listed_before_busy_ones() -> None:
     lines = drawn(before, now)
     order = [line.split()[0] for line in lines if line.startswith("orders-")]
     assert order == ["orders-3", "orders-2", "orders-1", "orders-0"]
-    few = drawn(before, now, rows=2)
+    few = drawn(before, now, height=5)
     assert [line for line in few if line.startswith("orders-")] == [
         line for line in lines if line.startswith("orders-")
-    ][:2]
-    assert "and 2 more partitions" in few[-2]
+    ][:3]
+    assert "and 1 more partition" in few[-2]
 
 
 def test_top_shows_group_lag_and_does_not_render_names_as_markup() -> None:
@@ -117,7 +112,7 @@ def test_lag_is_unknown_if_that_of_one_partition_is() -> None:
         "members": [],
         "offsets": [{"lag": 0}, {"lag": None}],
     }
-    assert line_of(drawn(None, snapshot(0, partition(0, 5), groups=[group])), "shop")[-1] == "-"
+    assert line_of(drawn(None, snapshot(0, partition(0, 5), groups=[group])), "shop")[-1] == "unknown"
 
 
 def test_frame_with_long_names_fits_the_terminal_and_cuts_none() -> None:
@@ -132,4 +127,4 @@ def test_frame_with_long_names_fits_the_terminal_and_cuts_none() -> None:
 
 def test_partitions_of_a_dead_leader_count_as_leaderless_before_an_election() -> None:
     brokers = [BROKERS[0], {**BROKERS[1], "fenced": False, "leads": 2}]
-    assert drawn(None, Snapshot(0, CLUSTER, brokers, [], []))[0].endswith("2 leaderless")
+    assert "2 leaderless partitions" in drawn(None, Snapshot(0, CLUSTER, brokers, [], []))[0]

@@ -13,7 +13,7 @@ LINES = [
     ["--from-env"],
     ["--node-id", "1", "--voters", "1@127.0.0.1:9093", "--data", "d"],
     ["--node-id=0", "--listen=127.0.0.1:0", "--broker-listen", "::1:9", "--cluster-id", "c"],
-    ["--set", "a=b=c", "--config=d=e", "--set", "f=g", "--advertised-host", "kafka.test"],
+    ["--config", "a=b=c", "--config=d=e", "--config", "f=g", "--advertised-host", "kafka.test"],
     ["--properties", "p", "--version=3.9", "--import", "x", "--import", "y"],
     ["--security", "sasl_ssl", "--user", "a=b", "--user=c=d", "--data", "d", "--data", "e"],
 ]

@@ -130,7 +130,7 @@ def test_unencodable_value_key_or_header_is_named_in_the_error(
 
 
 def test_named_tuple_is_produced_as_one_record() -> None:
-    """Alone, only the fields `key` and `value` make it a pair; in a list, any two fields do."""
+    """Only the fields `key` and `value` make it a pair, alone and in a list."""
 
     class Order(NamedTuple):
         id: int
@@ -145,8 +145,10 @@ def test_named_tuple_is_produced_as_one_record() -> None:
         Pair("c7", "tea"): OutgoingRecord(b"c7", b"tea"),
     }.items():
         assert to_outgoing_records("values", given, None, None) == [record]
+        assert to_outgoing_records("values", [given], None, None) == [record]
     wide = namedtuple("wide", "a b c")(1, 2, 3)
-    assert to_outgoing_records("values", [Order(1, "tea"), wide], None, None) == [
+    assert to_outgoing_records("values", [Order(1, "tea"), tuple(Order(1, "tea")), wide], None, None) == [
+        OutgoingRecord(None, b'{"id":1,"item":"tea"}'),
         OutgoingRecord(b"1", b"tea"),
         OutgoingRecord(None, b'{"a":1,"b":2,"c":3}'),
     ]
