@@ -53,6 +53,10 @@ class _ManagementCluster:
         """Return the bootstrap servers of a listener, comma separated."""
         return self._cluster.addresses(listener)
 
+    def leader(self, topic: str, partition: int, /) -> int | None:
+        """Return the id of a partition's leader; None if it has none."""
+        return self._cluster.leader(topic, partition)
+
     def client(self) -> Any:
         """Return a `Client` whose requests bypass faults and the request log."""
         return self._cluster.client(client_id=MANAGEMENT_CLIENT)

@@ -13,6 +13,7 @@ from typing import Any, Protocol, TypeVar
 import msgspec
 
 from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.metadata.image_parts import TOPIC_RESOURCE
 from minikafka.core.wire.shapes import build_request
 from minikafka.core.wire.versions import ApiKey
 from minikafka.schema_registry.errors import RegistryError
@@ -28,6 +29,7 @@ _ATTEMPT_S = 3.0
 _RETRY_S = 0.05
 _BYTES = 1 << 20
 _EARLIEST = -2
+_RETENTION_LIMITS = ("retention.ms", "retention.bytes")
 
 T = TypeVar("T")
 
@@ -45,6 +47,9 @@ class SchemaCluster(Protocol):
 
     def addresses(self, listener: str, /) -> str:
         """Return the addresses of a listener, comma separated."""
+
+    def leader(self, topic: str, partition: int, /) -> int | None:
+        """Return the id of a partition's leader; None if it has none."""
 
     def client(self) -> Any:
         """Return a `Client` of the cluster."""
@@ -87,15 +92,32 @@ class SchemaTopic:
         """Write records, and read them into the state.
 
         Raises:
-            RegistryError: the topic is not available, or a record is too large.
+            RegistryError: the topic is not available, its retention could delete the records, or one is too large.
         """
         encoded = [encode_record(record) for record in records]
 
         async def write() -> None:
             await self._cluster.client().produce(SCHEMAS_TOPIC, 0, encoded)
 
+        await self._retry(self._refuse_deleting_retention)
         await self._retry(write)
         await self.catch_up()
+
+    async def _refuse_deleting_retention(self) -> None:
+        """Check before each write, because anyone can create or alter the topic while the registry runs."""
+        leader = self._cluster.leader(SCHEMAS_TOPIC, 0)
+        if leader is None:
+            raise KafkaError(ErrorCode.LEADER_NOT_AVAILABLE)
+        names = ["cleanup.policy", *_RETENTION_LIMITS]
+        resource = {"resource_type": TOPIC_RESOURCE, "resource_name": SCHEMAS_TOPIC, "configuration_keys": names}
+        request = build_request(ApiKey.DESCRIBE_CONFIGS, 1, {"resources": [resource]})
+        (result,) = (await self._cluster.client().call(leader, ApiKey.DESCRIBE_CONFIGS, 1, request)).results
+        if result.error_code:
+            raise KafkaError(ErrorCode(result.error_code))
+        config = {entry.name: entry.value for entry in result.configs}
+        if "delete" in config["cleanup.policy"] and any(int(config[name]) >= 0 for name in _RETENTION_LIMITS):
+            problem = f"the retention of the topic {SCHEMAS_TOPIC} would delete the schemas"
+            raise RegistryError(50001, f"{problem}; give the topic the config cleanup.policy=compact")
 
     async def cluster_id(self) -> str:
         """Return the id of the Kafka cluster."""

@@ -79,6 +79,7 @@ async def test_registry_reads_a_trimmed_schemas_topic_from_its_log_start_offset(
         await cluster.client().produce("_schemas", 0, [(b"k", b"v")])
         await cluster.clock.advance(days=8)
         assert (await cluster.client().list_offsets("_schemas", 0, -2)).offset == 1
+        await cluster.set_config({"cleanup.policy": "compact"}, topic="_schemas")
         key = b'{"keytype":"DELETE_SUBJECT","subject":"a"}'
         await cluster.client().produce("_schemas", 0, [(key, b"{}")])
         url = f"{cluster.schema_registry_url}/subjects/a/versions"

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+from contextlib import nullcontext
 from typing import Any
 
 import pytest
@@ -28,7 +29,7 @@ class _Watched:
         return self
 
     def __getattr__(self, name: str) -> Any:
-        owner = self._cluster.client() if name in ("produce", "list_offsets") else self._cluster
+        owner = self._cluster.client() if name in ("produce", "list_offsets", "call") else self._cluster
         return getattr(owner, name)
 
     async def fetch(self, *place: Any, **options: Any) -> Any:
@@ -76,14 +77,37 @@ async def test_registry_state_follows_the_topic_after_a_snapshot_restore(saved: 
         assert topic.state.subjects_with_setting("MODE") == list(saved)
 
 
+@pytest.mark.parametrize(
+    ("broker_config", "topic_config", "is_safe"),
+    [
+        ({}, {}, False),
+        ({}, {"cleanup.policy": "compact,delete"}, False),
+        ({}, {"retention.ms": -1, "retention.bytes": 10**9}, False),
+        ({}, {"retention.ms": -1}, True),
+        ({"log.retention.hours": -1}, {}, True),
+        ({"log.cleanup.policy": "compact"}, {}, True),
+    ],
+)
+async def test_registry_writes_only_to_a_topic_whose_retention_deletes_nothing(
+    broker_config: dict[str, Any], topic_config: dict[str, Any], is_safe: bool
+) -> None:
+    async with AsyncCluster(1, broker_config) as cluster:
+        await cluster.create_topic("_schemas", config=topic_config)
+        with nullcontext() if is_safe else pytest.raises(RegistryError, match="policy=compact"):
+            await SchemaTopic(cluster).append(mode_of("a"))
+        assert len(cluster.records("_schemas")) == is_safe
+
+
 async def test_registry_keeps_its_schemas_if_retention_deletes_all_records() -> None:
     """Only a restarted registry lacks them."""
     async with AsyncCluster(1) as cluster:
-        await cluster.create_topic("_schemas")
         topic = SchemaTopic(cluster)
+        await topic.catch_up()
         await topic.append(mode_of("a"))
+        await cluster.set_config({"cleanup.policy": "delete"}, topic="_schemas")
         await cluster.clock.advance(days=8)
         assert (await cluster.client().list_offsets("_schemas", 0, -2)).offset == 1
+        await cluster.set_config({"cleanup.policy": "compact"}, topic="_schemas")
         await topic.catch_up()
         await topic.append(mode_of("b"))
         assert topic.state.subjects_with_setting("MODE") == ["a", "b"]
