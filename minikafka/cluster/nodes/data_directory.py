@@ -8,8 +8,8 @@ MetaPropertiesEnsemble, LogManager.lockLogDirs. KIP-858.
 from __future__ import annotations
 
 import errno
-from collections.abc import Callable
-from contextlib import closing
+from collections.abc import Callable, Iterator
+from contextlib import closing, contextmanager, suppress
 from typing import Self
 from uuid import UUID
 
@@ -22,18 +22,49 @@ from minikafka.core.log.fail_stop import FailStopStorage
 from minikafka.system import close_locked, fsync_directory, open_locked
 from minikafka.unpatched.files import Path, os
 
+RETENTION_FILE = "retention.json"
 _LOCK = ".lock"
 _META = "meta.properties"
 _CHECK_INTERVAL_S = 0.5
 _VERSION = "1"
 _KEYS = ("cluster.id", "node.id", "directory.id")
+_NOT_LOGS = (_LOCK, _META, f"{_META}.tmp", RETENTION_FILE, f".{RETENTION_FILE}")
+
+
+@contextmanager
+def refuse_directory_on_os_error(path: Path) -> Iterator[None]:
+    """Turn an error of the file system into `DataDirectoryRefused`."""
+    try:
+        yield
+    except OSError as error:
+        raise DataDirectoryRefused(f"cannot use {path}: {error.strerror or error}") from error
+
+
+def replace_file_durably(file: Path, content: bytes) -> None:
+    """Replace a small file, so that a power loss leaves the old or the new content."""
+    new = file.with_name(f".{file.name}")
+    with refuse_directory_on_os_error(file.parent):
+        with new.open("wb") as stream:
+            stream.write(content)
+            stream.flush()
+            os.fsync(stream.fileno())
+        new.replace(file)
+        fsync_directory(file.parent)
+
+
+def close_to_other_users(folder: Path) -> None:
+    """Make a folder private, because it has records and, in the metadata log, passwords."""
+    mode = folder.stat().st_mode
+    if mode & 0o077:
+        with suppress(OSError):  # a volume can belong to another user, or to a file system without modes
+            folder.chmod(mode & 0o7700)
 
 
 class DataDirectory:
     """A directory that belongs to one broker, locked until `close`.
 
     Args:
-        path: created if it does not exist.
+        path: created if it does not exist, and made private to its owner.
         cluster_id: id of the cluster that the broker joins; None takes the directory's.
         new_id: returns an id for a new directory.
         default_cluster_id: the cluster id for a new directory, if `cluster_id` is None.
@@ -66,7 +97,8 @@ class DataDirectory:
                 self.cluster_id = cluster_id or default_cluster_id
                 self.id = new_id()
                 self._format_directory(node_id)
-            self.storage = FileStorage(path, ignored=(_LOCK, _META, f"{_META}.tmp"))
+            close_to_other_users(path)
+            self.storage = FileStorage(path, ignored=_NOT_LOGS)
         except BaseException:
             close_locked(self._lock)
             raise

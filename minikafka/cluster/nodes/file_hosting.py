@@ -8,8 +8,8 @@ from __future__ import annotations
 
 import errno
 import math
-from collections.abc import AsyncIterator, Callable, Iterator
-from contextlib import asynccontextmanager, contextmanager
+from collections.abc import AsyncIterator, Callable
+from contextlib import asynccontextmanager
 from functools import partial
 from typing import Any
 from uuid import UUID
@@ -20,7 +20,12 @@ from msgspec.structs import replace
 from minikafka.broker.net.network import Network
 from minikafka.broker.own_tasks import create_own_task
 from minikafka.cluster.listeners.cluster_listeners import ClusterListeners
-from minikafka.cluster.nodes.data_directory import DataDirectory
+from minikafka.cluster.nodes.data_directory import (
+    DataDirectory,
+    close_to_other_users,
+    refuse_directory_on_os_error,
+    replace_file_durably,
+)
 from minikafka.cluster.nodes.file_storage import FileStorage
 from minikafka.cluster.nodes.hosting import BrokerEnvironment, DataDirectoryDamaged, DataDirectoryRefused, DirectoryIds
 from minikafka.cluster.nodes.local_hosting import Disks, LocalHosting
@@ -32,7 +37,7 @@ from minikafka.core.log.checkpoint import DamagedFile
 from minikafka.core.log.fail_stop import is_storage_error
 from minikafka.core.log.storage import MemoryStorage
 from minikafka.faults import Restart, named
-from minikafka.system import close_locked, expand_home, fsync_directory, open_locked
+from minikafka.system import close_locked, expand_home, open_locked
 from minikafka.unpatched import asyncio
 from minikafka.unpatched.files import Path, os, remove_tree
 
@@ -78,7 +83,7 @@ def read_stored_cluster(folder: str | Path) -> StoredCluster | None:
     """
     path = Path(expand_home(folder))
     file = path / CLUSTER_FILE
-    with _refuse_directory_on_os_error(path):
+    with refuse_directory_on_os_error(path):
         names = sorted(os.listdir(path)) if path.exists() else []
         if CLUSTER_FILE in names:
             try:
@@ -113,14 +118,6 @@ def require_broker_folders_and_logs(path: Path, stored: StoredCluster) -> None:
             f"{path} lacks all files named *.log, which contain the records: restore the "
             "files. If the folder comes from git, a .gitignore may have left them out"
         )
-
-
-@contextmanager
-def _refuse_directory_on_os_error(path: Path) -> Iterator[None]:
-    try:
-        yield
-    except OSError as error:
-        raise DataDirectoryRefused(f"cannot use {path}: {error.strerror or error}") from error
 
 
 class FileHosting(LocalHosting):
@@ -159,13 +156,14 @@ class FileHosting(LocalHosting):
         """
         path = self.path
         read_stored_cluster(path)  # leaves no lock file in a folder that is refused
-        with _refuse_directory_on_os_error(path):
+        with refuse_directory_on_os_error(path):
             path.mkdir(parents=True, exist_ok=True)
             self._lock = open_locked(path / ".lock")
         if self._lock is None:
             message = f"{path} is in use by another cluster: stop that one, or use another folder"
             raise DataDirectoryRefused(message)
         stored = read_stored_cluster(path)
+        close_to_other_users(path)
         if stored is None or not stored.runs:
             for broker in stored.node_ids if stored else ():
                 self._erase_directory(broker)
@@ -195,22 +193,15 @@ class FileHosting(LocalHosting):
     def write_cluster_file(self) -> None:
         """Replace `cluster.json` durably with `stored`."""
         stored = self.stored
-        new = self.path / f".{CLUSTER_FILE}"
         stored.last_broker = max(stored.last_broker, *stored.racks)
-        with _refuse_directory_on_os_error(self.path):
-            with new.open("wb") as file:
-                file.write(msgspec.json.format(msgspec.json.encode(stored)))
-                file.flush()
-                os.fsync(file.fileno())
-            new.replace(self.path / CLUSTER_FILE)
-            fsync_directory(self.path)
+        replace_file_durably(self.path / CLUSTER_FILE, msgspec.json.format(msgspec.json.encode(stored)))
 
     def raise_if_caused_by_storage(self, broker: int, error: BaseException) -> None:
         """Raise DataDirectoryRefused if its files are why a broker did not start."""
         if isinstance(error, DamagedFile):
             raise DataDirectoryDamaged(f"{self._folder(broker)}/{error}") from error
         if broker in self._failures:
-            with _refuse_directory_on_os_error(self._folder(broker)):
+            with refuse_directory_on_os_error(self._folder(broker)):
                 raise self._failures[broker]
 
     @asynccontextmanager
@@ -288,7 +279,7 @@ class FileHosting(LocalHosting):
         """Copy imported logs to the empty data directories."""
         for broker, source in disks.storages.items():
             target = self.storage(broker)
-            with _refuse_directory_on_os_error(self._folder(broker)):
+            with refuse_directory_on_os_error(self._folder(broker)):
                 for name in source.list(""):
                     target.append(name, b"".join(source.read(name, 0, source.size(name))))
                     target.fsync(name)
@@ -315,7 +306,7 @@ class FileHosting(LocalHosting):
             folder = self._folder(broker)
             cluster_id = self.stored.cluster_id
             new_id = id_if_empty or self._directories.directory_id(broker)
-            with _refuse_directory_on_os_error(folder):
+            with refuse_directory_on_os_error(folder):
                 self._open[broker] = DataDirectory(
                     folder, broker, cluster_id, new_id=lambda: new_id, default_cluster_id=cluster_id
                 )
@@ -329,7 +320,7 @@ class FileHosting(LocalHosting):
     def _erase_directory(self, broker: int) -> None:
         self._close_directory(broker)
         if self._folder(broker).exists():
-            with _refuse_directory_on_os_error(self._folder(broker)):
+            with refuse_directory_on_os_error(self._folder(broker)):
                 target = self._folder(broker).resolve()
                 remove_tree(target)
                 if self._folder(broker).is_symlink():
