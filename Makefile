@@ -46,7 +46,7 @@ types:
 	$(PY) -m mypy
 
 types-win32 types-darwin: types-%:
-	$(PY) -m mypy --platform $* --cache-dir .mypy_cache/$* minikafka
+	$(PY) -m mypy --platform $* --cache-dir .mypy_cache/$* minikafka tests/trials
 
 imports:
 	$(VENV)/bin/lint-imports

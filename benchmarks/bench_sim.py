@@ -25,6 +25,7 @@ from minikafka.sim.runner.job import Job, Report
 from minikafka.sim.runner.seed_runner import run_seeds
 from minikafka.sim.scenario import run
 from minikafka.sim.simulation import Simulation
+from tests.trials.commands import summary_line
 
 IDLE_S = 600.0
 
@@ -84,12 +85,12 @@ def measure_idle() -> list[float]:
 
 def measure_trials(seeds: int, jobs: int) -> dict[str, Any]:
     """Run trials of 60 virtual seconds and return what they took."""
-    job = Job("minikafka.selftest.trial:run_trial", {"seconds": 60.0})
+    job = Job("tests.trials.trial:run_trial", {"seconds": 60.0})
     began = time.perf_counter()
     reports = list(run_seeds(job, range(seeds), jobs=jobs))
     elapsed = time.perf_counter() - began
     return {
-        "violations": [report.summary_line() for report in reports if not report.ok],
+        "violations": [summary_line(report) for report in reports if not report.ok],
         "median_s": statistics.median(report.wall_s for report in reports),
         "mean_s": statistics.mean(report.wall_s for report in reports),
         "ops": statistics.median(report.ops for report in reports),

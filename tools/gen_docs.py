@@ -19,7 +19,7 @@ from minikafka.bench.matrix.page import render_page
 from minikafka.bench.matrix.results import results_from_json
 from minikafka.core.wire.releases import get_release
 from minikafka.core.wire.versions import ApiKey
-from minikafka.selftest.mutations.all_mutations import MUTATIONS
+from tests.trials.mutations.all_mutations import MUTATIONS
 from tools.coverage_page import coverage_document
 from tools.generated_tables import events_page, faults_page, options_page, routes_page
 from tools.mutation_scores import SearchResult, render_scores_document

@@ -12,9 +12,9 @@ from contextlib import closing
 from dataclasses import asdict, dataclass, replace
 from typing import Any, Literal, NamedTuple, TypeAlias, cast
 
-from minikafka.selftest.mutations.mutation import Mutation
 from minikafka.sim.runner.job import Job, Report
 from minikafka.sim.runner.seed_runner import run_seeds
+from tests.trials.mutations.mutation import Mutation
 
 Oracle: TypeAlias = Literal["rule", "liveness", "history", ""]
 """The kind of check that found a bug: a broker invariant, a time limit, or client history."""
@@ -140,19 +140,19 @@ def search_seeds_for_bug(mutation_id: str, mutation: Mutation, *, seeds_max: int
 
 
 def _build_trial_job(options: dict[str, Any]) -> Job:
-    return Job("minikafka.selftest.trial:run_trial", options, imports=("aiokafka",))
+    return Job("tests.trials.trial:run_trial", options, imports=("aiokafka",))
 
 
 _HEAD = """\
 # Planted bugs
 
-`tools/gen_docs.py` generates this page from `minikafka/selftest/mutations/` and `docs/maintainers/mutations.json`. Do not edit it.
+`tools/gen_docs.py` generates this page from `tests/trials/mutations/` and `docs/maintainers/mutations.json`. Do not edit it.
 
 A planted bug replaces one decision of a broker during a run, to test that an [invariant](invariants.md) detects it. `python tools/score_mutations.py`
 runs each bug in trials of {seconds:g} virtual seconds on the seeds 0, 1, 2 and so on, until an expected rule is violated, and writes the JSON file. The trials
 have the configs and faults that expose the bug. `tests/ablations/` repeats the seed with the earliest violation, with and without the bug.
 
-`python tools/score_mutations.py --list` prints each bug with its id, its effect and the rule that detects it. To run a bug yourself: `minikafka trials --seeds 0:200 --seconds {seconds:g} --mutate ID --stop-at-first`.
+`python tools/score_mutations.py --list` prints each bug with its id, its effect and the rule that detects it. To run a bug yourself: `python -m tests.trials sweep --seeds 0:200 --seconds {seconds:g} --mutate ID --stop-at-first`.
 
 **{caught} of {total} bugs are detected**{tier}. It takes {median} seed in the median and {most} at most. Invariants of the brokers detect {rule} bugs, time limits
 {liveness}, and the history of the clients {history}. A bug of tier 1 must be detected.

@@ -52,7 +52,7 @@ _SECTION = re.compile(r"^(Args|Attributes|Raises|Cancellation):(.*)$")
 _TITLES = {"Args": "Arguments", "Attributes": "Attributes", "Raises": "Raises"}
 _INTERNAL: Mapping[object, tuple[str, ...]] = {
     Client: ("view", "clock"),
-    sim.Simulation: ("alone", "logins", "random_faults"),
+    sim.Simulation: ("random_faults",),
     sim.Result: ("recorder",),
     SimDisk: ("is_edited", "losses", "on_loss"),
     Finding: ("marks", "fatal_s"),

@@ -16,7 +16,7 @@ import sys
 from dataclasses import replace
 from pathlib import Path
 
-from minikafka.selftest.mutations.all_mutations import MUTATIONS
+from tests.trials.mutations.all_mutations import MUTATIONS
 from tools.mutation_scores import SearchResult, render_scores_table, search_seeds_for_bug
 
 ROOT = Path(__file__).resolve().parent.parent

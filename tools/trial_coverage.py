@@ -20,8 +20,9 @@ from pathlib import Path
 from types import CodeType
 
 import minikafka
-from minikafka.selftest.profiles import PROFILES
-from minikafka.selftest.trial import run_trial
+from tests.trials.commands import summary_line
+from tests.trials.profiles import PROFILES
+from tests.trials.trial import run_trial
 
 PACKAGE = Path(minikafka.__file__).parent
 AREAS = {
@@ -54,7 +55,7 @@ def record(profiles: list[str], seeds: range, seconds: float) -> tuple[set[str],
             report = run_trial(seed, seconds=seconds, profile=profile)
             if not report.ok:
                 failed += 1
-                sys.stderr.write(f"{profile}: {report.summary_line()}\n")
+                sys.stderr.write(f"{profile}: {summary_line(report)}\n")
     monitoring.set_events(monitoring.COVERAGE_ID, 0)
     prefix = f"{PACKAGE}/"
     own = (each for each in executed if each[0].startswith(prefix))

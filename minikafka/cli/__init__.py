@@ -17,7 +17,7 @@ usage, and `main` turns it into a line on stderr and an exit code. `terminal/out
 on a terminal and writes plain lines to a pipe. It also escapes control characters, because clients
 choose many of the names that are printed. `arguments/` has the parsers that commands share.
 
-This package parses options and prints results. The work of `check`, `bench` and `trial`, whose
+This package parses options and prints results. The work of `check`, `bench` and `matrix`, whose
 commands are in `experiments/`, is in the packages below it, and none of those imports the command line.
 
 Start with `main` below and with `command_line.py`. Then read `serving/up.py`, a typical command, and

@@ -16,11 +16,10 @@ from minikafka.cli.control.fault_commands import HTTP_SECONDS, build_fault_comma
 from minikafka.cli.data.groups_options import groups_app
 from minikafka.cli.data.topics_options import Internal, TimeoutSeconds, TopicName, connection_options, topics_app
 from minikafka.cli.experiments.bench_options import bench_app
-from minikafka.cli.experiments.check_flags import Engine, Scheduler, check_application_under_faults
+from minikafka.cli.experiments.check_flags import check_application_under_faults
 from minikafka.cli.settings.cluster_flags import broker_options, cluster_options, up_options
 from minikafka.cli.settings.up_options import BrokerArguments, UpOptions
 from minikafka.cli.start import start_cluster
-from minikafka.cli.terminal.failures import UsageFailed
 from minikafka.cluster.exposed_methods import CLUSTER_CALLS, WAIT_CALLS, MethodCall, cli_command_for_method
 from minikafka.faults import BrokerFault, Fault, LeaderFault, LinkFault, RegistryFault, cluster_faults
 
@@ -42,7 +41,6 @@ wait_app = typer.Typer(
 app.add_typer(wait_app, name="wait")
 app.add_typer(bench_app, name="bench")
 
-_SEEDS_MAX = 2**63 - 1
 DEFAULT_SERVERS = "127.0.0.1:9092"
 _FAULT_COMMANDS = {cli_command_for_method(kind.name): kind for kind in (*cluster_faults(), *CLUSTER_CALLS)}
 
@@ -127,14 +125,6 @@ AffectsResponse = Annotated[
         "--after", help="Let the broker carry out the request first, and apply the fault only to its response."
     ),
 ]
-TimelineLines = Annotated[
-    int,
-    typer.Option(
-        metavar="LINES",
-        min=0,
-        help="If a correctness check fails, print this many of the last requests, responses and faults.",
-    ),
-]
 MatrixSeeds = Annotated[
     int,
     typer.Option(
@@ -143,34 +133,6 @@ MatrixSeeds = Annotated[
         help="Number of simulations for each combination of settings and fault. Unless "
         "this is 1, a combination that Kafka's rules predict to harm records gets up "
         "to 25 simulations to show that outcome.",
-    ),
-]
-InProcess = Annotated[
-    bool,
-    typer.Option(
-        "--in-process", help="Run in this process, so that you can use a debugger. The run may not be repeatable."
-    ),
-]
-Seconds = Annotated[float, typer.Option(min=0.1, help="Length of a run, in simulated seconds.")]
-Profile = Annotated[
-    str,
-    typer.Option(
-        metavar="NAME",
-        help="Kind of simulation. 'default' has random faults, 'calm' none and 'storm' "
-        "many; 'swarm' varies the cluster's size and settings. 'groups', 'streams', "
-        "'transactions', 'security' and 'admin' exercise that feature. 'disks' "
-        "damages stored data, 'files' reads records from disk, 'upkeep' runs "
-        "retention and compaction, 'late' delays metadata and transaction "
-        "markers, 'races' lets clients lose Kafka's races, 'fixture' has the short timeouts of the "
-        "pytest fixture, and 'kafka' turns off the brokers' shortcuts.",
-    ),
-]
-Mutate = Annotated[
-    str | None,
-    typer.Option(
-        metavar="NAME",
-        help="Enable a deliberate bug in the brokers, to test that the simulation detects "
-        "it. docs/maintainers/mutations.md shows how to list the names.",
     ),
 ]
 _DAILY = "Commands for daily work"
@@ -184,7 +146,6 @@ COMMANDS_BY_JOB = {
     _TESTS: ("check", "matrix", "bench"),
     "Work with a single broker and its files": ("broker", "recover"),
     _FAULTS: ("faults", "start", *_FAULT_COMMANDS),
-    "Test minikafka itself": ("trial", "trials"),
 }  # fmt: skip
 
 
@@ -621,97 +582,6 @@ def consume(
 
 
 # --- simulated clusters, and benchmarks -----------------------------------------------------
-
-
-@app.command("trial")
-def run_fault_simulation(
-    seed: Annotated[int, typer.Option(help="Random seed. The same seed repeats the same run.")],
-    seconds: Seconds = 60.0,
-    profile: Profile = "default",
-    mutate: Mutate = None,
-    as_json: Annotated[bool, typer.Option("--json", help="Print the report as JSON.")] = False,
-    in_process: InProcess = False,
-    timeline: TimelineLines = 0,
-    shrink: Annotated[
-        bool,
-        typer.Option("--shrink", help="If a correctness check fails, find a minimal set of faults that makes it fail."),
-    ] = False,
-    shrink_seconds: Annotated[
-        float,
-        typer.Option(min=0, metavar="SECONDS", help="Time limit for reducing a failed run to a minimal set of faults."),
-    ] = 60.0,
-    write: Annotated[
-        str | None,
-        typer.Option(
-            metavar="FILE",
-            help="If the run fails, write a pytest file that reproduces it with a minimal set of faults.",
-        ),
-    ] = None,
-    picture: Annotated[
-        str | None, typer.Option(metavar="FILE.html", help="Write a timeline of the run as an HTML page.")
-    ] = None,
-) -> int:
-    """Simulate a cluster with clients and random faults.
-
-    Exits with code 1 if the run violates one of Kafka's guarantees.
-    """
-    shrinks = shrink or write is not None
-    if shrinks and as_json:
-        raise UsageFailed("minikafka trial", "--shrink prints text: leave out --json")
-    from minikafka.cli.experiments.trial_commands import simulate_seed
-
-    return simulate_seed(
-        seed,
-        seconds=seconds,
-        profile=profile,
-        mutate=mutate,
-        as_json=as_json,
-        in_process=in_process,
-        timeline_lines=timeline,
-        shrink_s=shrink_seconds if shrinks else None,
-        write_to=write,
-        picture_file=picture,
-    )
-
-
-@app.command("trials")
-def run_fault_simulations(
-    seeds: Annotated[
-        str,
-        typer.Option(metavar="FIRST:END", help="Run one simulation for each random seed in this range, excluding END."),
-    ],
-    jobs: Annotated[
-        int | None, typer.Option(min=1, help="Number of simulations to run in parallel. Default: one per core.")
-    ] = None,
-    seconds: Seconds = 60.0,
-    profile: Profile = "default",
-    mutate: Mutate = None,
-    stop_at_first: Annotated[
-        bool, typer.Option("--stop-at-first", help="Stop at the first simulation that fails a correctness check.")
-    ] = False,
-    engine: Engine = None,
-    scheduler: Scheduler = None,
-) -> int:
-    """Run many simulations with random faults, and show how to replay each failure."""
-    first, colon, end = seeds.partition(":")
-    if not colon or not first.isdecimal() or not end.isdecimal() or int(first) >= int(end):
-        message = f"--seeds must look like FIRST:END, for example 0:100, not {seeds!r}"
-        raise UsageFailed("minikafka trials", message)
-    if int(end) - int(first) > _SEEDS_MAX:
-        raise UsageFailed("minikafka trials", f"--seeds can span at most {_SEEDS_MAX} seeds")
-    from minikafka.cli.experiments.engines import resolve_dask_scheduler
-    from minikafka.cli.experiments.trial_commands import simulate_seed_range
-
-    return simulate_seed_range(
-        int(first),
-        int(end),
-        seconds=seconds,
-        profile=profile,
-        mutate=mutate,
-        jobs=jobs,
-        stop_at_first=stop_at_first,
-        scheduler=resolve_dask_scheduler("minikafka trials", engine, scheduler),
-    )
 
 
 app.command("check", cls=CheckCommand, context_settings={"allow_extra_args": True})(check_application_under_faults)

@@ -6,7 +6,6 @@ import asyncio
 import platform
 import sys
 from collections.abc import Awaitable, Callable, Coroutine, Mapping, Sequence
-from contextlib import AbstractContextManager, nullcontext
 from functools import lru_cache, partial
 from importlib import import_module
 from importlib.metadata import PackageNotFoundError
@@ -68,7 +67,7 @@ _PRELOADED_VERSIONS: dict[ApiKey, tuple[int, ...]] = {
     ApiKey.BROKER_HEARTBEAT: (1,),
     ApiKey.ALLOCATE_PRODUCER_IDS: (0,),
 }
-"""The API versions that aiokafka, brokers and the clients of trials use in most runs.
+"""The API versions that aiokafka, brokers and our own clients use in most runs.
 
 Other versions are loaded on first use, which takes about 10 ms each.
 """
@@ -210,7 +209,6 @@ def run(
     replication_factor: int | None = None,
     time_limit_s: float | None = TIME_LIMIT_S,
     keep_trace: bool = True,
-    mutate: str | None = None,
     random_faults: bool = True,
     check_invariants: bool = True,
 ) -> Result:
@@ -234,7 +232,6 @@ def run(
         replication_factor: applies to `topics`; the default is 3, or all brokers if there are fewer.
         time_limit_s: virtual seconds until the run ends with `TimeLimit`; None for no limit.
         keep_trace: record the events for `Result.timeline`.
-        mutate: name of a planted bug (docs/maintainers/mutations.md).
         random_faults: if False, `Simulation.chaos` injects no faults, and only repairs yours.
         check_invariants: False skips the broker invariants, which is faster. Stories and
             `Simulation.acked` then have no records.
@@ -261,8 +258,7 @@ def run(
         await _start_cluster(simulation, topics or {}, replication_factor)
         return await _run_and_shut_down(scenario, runs[0], applications)
 
-    with _planted_bug_context(mutate):
-        return _simulate_to_result(main, seed=seed, keep_trace=keep_trace, time_limit_s=time_limit_s)
+    return _simulate_to_result(main, seed=seed, keep_trace=keep_trace, time_limit_s=time_limit_s)
 
 
 def _simulate_to_result(main: Callable[[list[FailedRun]], Coroutine[Any, Any, Any]], **options: Any) -> Result:
@@ -287,11 +283,6 @@ async def _run_and_shut_down(scenario: Scenario, run: FailedRun, applications: A
     run.capture_loss()  # for the picture
     await simulation.end()
     return value
-
-
-def _planted_bug_context(bug: str | None) -> AbstractContextManager[None]:
-    """Return the context in which the brokers have a planted bug, if one is named."""
-    return nullcontext() if bug is None else import_module("minikafka.selftest.mutations.all_mutations").mutated(bug)
 
 
 def _call_scenario(scenario: Scenario, simulation: Simulation) -> Awaitable[Any]:

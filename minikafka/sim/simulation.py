@@ -35,7 +35,6 @@ from minikafka.sim.engine.hosts import NS, Host
 from minikafka.sim.engine.loop import SimLoop
 from minikafka.sim.engine.sim_errors import SimError
 from minikafka.sim.engine.sim_network import SimNetwork
-from minikafka.sim.logins import Logins
 from minikafka.sim.model.log_chains import intact_end_offsets
 from minikafka.sim.rules.all_rules import ALL_RULES
 from minikafka.sim.rules.answer_rules import AckedRecords
@@ -243,11 +242,9 @@ class Simulation:
             default is 1.
         faults: number of faults that `chaos` has caused so far.
         operations: number of client operations that have ended; the scenario may count them.
-        alone: names of the current faults that exclude others of their kind.
         random_faults: False if `chaos` causes no faults, because the scenario causes its own.
         config: the configs of the brokers, as given.
         topics: the topics that existed at the start, as {name: number of partitions}.
-        logins: the OAuth tokens with which the clients of a trial log in.
     """
 
     def __init__(
@@ -270,7 +267,6 @@ class Simulation:
         self.faults = 0
         self.operations = 0
         self.down_at_once = 1
-        self.alone: dict[str, None] = {}
         self.random_faults = True
         self.config = dict(config or {})
         self.topics: dict[str, int] = {}
@@ -283,7 +279,6 @@ class Simulation:
             ),
             BrokerConfig.parse(first_broker_id(config), config).log_memory_max_bytes,
         )
-        self.logins = Logins(self.config, self.hosting.clock)
         self.invariants.model.disk_losses = lambda broker: self.hosting.disk(broker).losses
         self.cluster = AsyncCluster(
             brokers,

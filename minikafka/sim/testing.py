@@ -187,7 +187,6 @@ def test(
     races: bool = False,
     replication_factor: int | None = None,
     time_limit: float | None = 3_600.0,
-    mutate: str | None = None,
     random_faults: bool = True,
 ) -> Callable[[Scenario], Callable[[], None]]:
     """Turn the decorated `async def scenario(s: Simulation)` into a test.
@@ -208,7 +207,6 @@ def test(
         races: let clients lose the races that Kafka has without any fault; see `AsyncCluster`.
         replication_factor: applies to `topics`; the default is 3, or all brokers if there are fewer.
         time_limit: virtual seconds after which a run fails; None for no limit.
-        mutate: name of a planted bug (docs/maintainers/mutations.md), to see whether the test finds it.
         random_faults: if False, `Simulation.chaos` injects no faults, and only repairs yours.
 
     Raises:
@@ -229,7 +227,6 @@ def test(
             "races": races,
             "replication_factor": replication_factor,
             "time_limit_s": time_limit,
-            "mutate": mutate,
             "random_faults": random_faults,
         }
         return _make_test_function(scenario, SimTest(scenario, chosen, options))

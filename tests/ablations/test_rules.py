@@ -12,10 +12,10 @@ from collections.abc import Iterator
 
 import pytest
 
-from minikafka.selftest.mutations.all_mutations import MUTATIONS
 from tests.ablations.rules import ABLATIONS, EXPLORED
 from tests.support.ablation_runs import Case, Runs, recorded, search
 from tests.support.quorum_explorer import explore
+from tests.trials.mutations.all_mutations import MUTATIONS
 
 OFTEN_S_MAX = 65.0
 """Virtual seconds that a trial of the gate may take."""

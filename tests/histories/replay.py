@@ -12,6 +12,7 @@ from minikafka.faults import Restart
 from tests.histories.history import BROKER_CONFIG, BROKERS, PRODUCER, History, Run
 from tests.histories.load import run_in_virtual_time, run_load
 from tests.histories.player import Load, Player
+from tests.trials.planting import simulator_with_bug
 
 
 class OwnNodes:
@@ -64,7 +65,8 @@ def replay_in_virtual_time(history: History, seed: int = 0, mutate: str | None =
         return await Player(history, OwnNodes(simulation.cluster)).play(load)
 
     options = _cluster_options(history)
-    result = sim.run(scenario, seed=seed, mutate=mutate, keep_trace=False, check_invariants=False, **options)
+    with simulator_with_bug(mutate):
+        result = sim.run(scenario, seed=seed, keep_trace=False, check_invariants=False, **options)
     if result.error is not None:
         raise result.error
     result.value.has_substitute_client = history.client != "aiokafka"

@@ -7,11 +7,11 @@ from pathlib import Path
 
 import pytest
 
-from minikafka.selftest.mutations.all_mutations import MUTATIONS
 from minikafka.sim.rules.invariants import REGISTERED
 from tests.ablations.rules import ABLATIONS, EXPLORED, FOLDERS, rule_id, stated_rules
 from tests.house.tree import ROOT, functions, modules, parsed, plant
 from tests.support.rules_off import BY_BUG, BY_TEST, rules_shown
+from tests.trials.mutations.all_mutations import MUTATIONS
 
 INVARIANT = re.compile(r"^\| ([A-Z]\d+) \|", re.MULTILINE)
 
@@ -36,7 +36,7 @@ def violated_invariants(root: Path) -> set[str]:
     """Return the invariants that a test violates, according to its name, or that a planted bug violates."""
     named = {
         rule
-        for path in modules(root, "tests/unit/sim", "tests/unit/selftest")
+        for path in modules(root, "tests/unit/sim", "tests/unit/trials")
         for function in functions(parsed(path))
         if function.name.startswith("test_")
         for rule in rules_shown(function.name)

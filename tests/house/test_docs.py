@@ -95,7 +95,7 @@ def glossary_identifiers(text: str) -> list[str]:
 
 def unused_words(root: Path) -> list[str]:
     """Return the identifiers that the glossary defines and no code uses."""
-    code = "\n".join(path.read_text("utf-8") for path in modules(root, "minikafka"))
+    code = "\n".join(path.read_text("utf-8") for path in modules(root, "minikafka", "tests/trials"))
     words = set(re.findall(r"\w+", code))
     text = (root / "docs" / "maintainers" / "glossary.md").read_text("utf-8")
     return [f"{name}: defined, not used" for name in glossary_identifiers(text) if name not in words]

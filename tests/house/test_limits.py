@@ -26,6 +26,7 @@ def replaced_limits(root: Path) -> list[str]:
     return [
         f"{path.relative_to(root)}:{node.lineno}: {argument.value}"
         for path in modules(root, "tests")
+        if not path.is_relative_to(root / "tests" / "trials")  # a profile reaches rare paths with small portions
         if re.search(r"setattr|patch", path.read_text("utf-8"))
         for node in ast.walk(parsed(path))
         if isinstance(node, ast.Call)

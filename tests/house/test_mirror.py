@@ -9,6 +9,11 @@ import pytest
 from tests.house.tree import ROOT, modules, plant
 
 
+def code_folder(root: Path, tests: Path) -> Path:
+    """Return the folder of the code that a folder of tests mirrors. Only the trials are outside the package."""
+    return root / ("tests" if tests.parts[:1] == ("trials",) else "minikafka") / tests
+
+
 def stray_unit_tests(root: Path) -> list[str]:
     """Return the unit tests that belong to no module or folder of the package.
 
@@ -18,7 +23,7 @@ def stray_unit_tests(root: Path) -> list[str]:
     for path in modules(root, "tests/unit"):
         if not path.name.startswith("test_"):
             continue
-        folder = root / "minikafka" / path.parent.relative_to(root / "tests" / "unit")
+        folder = code_folder(root, path.parent.relative_to(root / "tests" / "unit"))
         subject = path.stem.removeprefix("test_")
         names = {module.stem for module in folder.glob("*.py")} | {folder.name}
         if not any(subject == name or subject.startswith(f"{name}_") for name in names):
@@ -35,9 +40,7 @@ def stray_scenario_tests(root: Path) -> list[str]:
     for tier in ("realtime", "simulation"):
         for path in modules(root, f"tests/{tier}"):
             folder = path.parent.relative_to(root / "tests" / tier)
-            has_subject = folder == Path("examples") or (
-                folder.name and any((root / "minikafka" / folder).glob("*.py"))
-            )
+            has_subject = folder == Path("examples") or (folder.name and any(code_folder(root, folder).glob("*.py")))
             if path.name.startswith("test_") and not has_subject:
                 complaints.append(f"{path.relative_to(root)}: move it to the folder of the code that it tests")
     return complaints

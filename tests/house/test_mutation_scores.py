@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from minikafka.selftest.mutations.mutation import Mutation
 from minikafka.sim.runner.job import Report
+from tests.trials.mutations.mutation import Mutation
 from tools.mutation_scores import (
     RecordedSeed,
     SearchResult,

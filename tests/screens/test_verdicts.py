@@ -1,4 +1,4 @@
-"""The screens of `check`, `matrix` and `trials`. They run in virtual time, so only the real time varies."""
+"""The screens of `check`, `matrix` and the trials. They run in virtual time, so only the real time varies."""
 
 import json
 import re
@@ -87,9 +87,11 @@ def test_matrix_shows_its_table_and_no_log_of_a_broker(terminal: Terminal) -> No
 
 
 def test_trials_keep_the_command_of_a_violation_whole_above_the_bar(terminal: Terminal) -> None:
-    screen = terminal.run("minikafka trials --seeds 0:100 --seconds 5 --mutate M30 --jobs 1 --stop-at-first", 1, 50)
+    screen = terminal.run(
+        "python -m tests.trials sweep --seeds 0:100 --seconds 5 --mutate M30 --jobs 1 --stop-at-first", 1, 50
+    )
     (too_wide,) = (line for line in screen.written_lines if len(line) > 50)
-    assert re.fullmatch(r" +minikafka trial --seed \d+ --seconds 5 --mutate M30", too_wide)
+    assert re.fullmatch(r" +python -m tests.trials one --seed \d+ --seconds 5 --mutate M30", too_wide)
     assert has_visible_bar(screen)
 
 
@@ -97,7 +99,6 @@ def test_trials_keep_the_command_of_a_violation_whole_above_the_bar(terminal: Te
     "command",
     [
         f"check billing:main {OPTIONS} --at-least-once",
-        "trial --seed 7 --seconds 1",
         "matrix --row acks=1 --fault kill --seed 0",
     ],
 )

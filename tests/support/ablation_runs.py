@@ -8,16 +8,16 @@ from collections.abc import Iterator
 from contextlib import closing
 from typing import NamedTuple
 
-from minikafka.selftest.mutations.all_mutations import MUTATIONS
-from minikafka.selftest.trial import run_trial
 from minikafka.sim.runner.job import Job, Report
 from minikafka.sim.runner.seed_runner import run_seeds
 from tests.house.tree import ROOT
+from tests.trials.mutations.all_mutations import MUTATIONS
+from tests.trials.trial import run_trial
 from tools.mutation_scores import SECONDS, RecordedSeed, SearchResult, find_bug_in_reports
 
 __all__ = ["Case", "Runs", "recorded", "run_case", "search"]
 
-_TRIAL = "minikafka.selftest.trial:run_trial"
+_TRIAL = "tests.trials.trial:run_trial"
 _LATER_S = 0.5
 """Virtual seconds that a replay may take longer than what was recorded."""
 _SEARCHED_S = 45.0

@@ -12,8 +12,8 @@ from collections.abc import Iterable
 
 from minikafka.core.base.errors import BrokerBug, KafkaError
 from minikafka.core.quorum.machine import QuorumMachine
-from minikafka.selftest.mutations.all_mutations import mutated
 from tests.support.quorum_net import QuorumNet
+from tests.trials.mutations.all_mutations import mutated
 
 __all__ = ["explore", "misfortune", "upheaval"]
 

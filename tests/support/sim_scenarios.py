@@ -7,6 +7,7 @@ from contextlib import suppress
 
 from minikafka import sim
 from minikafka.core.base.errors import KafkaError
+from tests.trials.mutations.all_mutations import mutated
 
 __all__ = ["commits_on_restart", "evens_only", "keeps_torn_batches", "leaks", "passes", "reaches_some"]
 
@@ -42,29 +43,30 @@ async def reaches_some(s: sim.Simulation) -> None:
         sim.sometimes(True, "a late minute")
 
 
-@sim.test(seeds=[73], brokers=1, topics={"orders": 1}, mutate="M40")
-async def keeps_torn_batches(s: sim.Simulation) -> None:
+@sim.test(seeds=[73], brokers=1, topics={"orders": 1})
+async def keeps_torn_batches(s: sim.Simulation, bug: str | None = "M40") -> None:
     """Write while the broker fails. The planted bug shows after a power loss only."""
     faults = s.chaos(sim.pause, sim.clock_skew, sim.power_loss, every=(0.5, 2.5), until=30)
     client = s.cluster.client()
-    while not faults.done():
-        with suppress(KafkaError):
-            await client.produce("orders", 0, [b"paid"])
-        await s.sleep(0.1)
+    with mutated(bug):
+        while not faults.done():
+            with suppress(KafkaError):
+                await client.produce("orders", 0, [b"paid"])
+            await s.sleep(0.1)
 
 
 @sim.test(
     seeds=[2],
     topics={"orders": 1},
     config={"broker.heartbeat.interval.ms": 500, "broker.session.timeout.ms": 2_000},
-    mutate="M30",
 )
-async def commits_on_restart(s: sim.Simulation) -> None:
+async def commits_on_restart(s: sim.Simulation, bug: str | None = "M30") -> None:
     """Write during hundreds of faults. The planted bug shows after one of the few kills."""
     harmless = [sim.clock_skew, sim.slow_link, sim.refuse, sim.slow_disk] * 50
     faults = s.chaos(*harmless, sim.kill, every=(0.1, 0.5), until=300)
     client = s.cluster.client()
-    while not faults.done():
-        with suppress(KafkaError):
-            await client.produce("orders", 0, [b"paid"])
-        await s.sleep(0.2)
+    with mutated(bug):
+        while not faults.done():
+            with suppress(KafkaError):
+                await client.produce("orders", 0, [b"paid"])
+            await s.sleep(0.2)

@@ -9,8 +9,8 @@ from typing import Any
 from minikafka.core.base.ids import format_base64_uuid
 from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
-from minikafka.selftest.workloads.heartbeats import Heartbeats
 from minikafka.sim.clients.coordinator_link import CoordinatorLink
+from tests.trials.workloads.heartbeats import Heartbeats
 
 __all__ = ["TaskLedger", "streams_member"]
 

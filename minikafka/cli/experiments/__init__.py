@@ -1,1 +1,1 @@
-"""The commands that run a workload and report on it: `check`, `bench`, `matrix`, `trial` and `trials`."""
+"""The commands that run a workload and report on it: `check`, `bench` and `matrix`."""

@@ -2,13 +2,17 @@
 
 from __future__ import annotations
 
-from collections.abc import Generator, Sequence
+from collections.abc import Generator, Iterator, Sequence
+from contextlib import contextmanager
+from importlib.util import find_spec
 
-from minikafka.cli.terminal.failures import UsageFailed
-from minikafka.sim.runner.job import Job, Report
-from minikafka.sim.runner.seed_runner import run_seeds
+from minikafka.cli.terminal.failures import CommandFailed, UsageFailed
+from minikafka.core.base.extras import install_instruction
+from minikafka.sim.runner.job import Job, JobRefused, Report
+from minikafka.sim.runner.seed_runner import WorkerFailed, run_seeds
 
 ENGINES = ("local", "dask")
+CLIENTS = "aiokafka"
 
 
 def resolve_dask_scheduler(command: str, engine: str | None, scheduler: str | None) -> str | None:
@@ -38,3 +42,17 @@ def run_seeds_on_engine(
     from minikafka.sim.runner.dask_seeds import run_seeds_on_dask
 
     return run_seeds_on_dask(job, seeds, scheduler)
+
+
+@contextmanager
+def translate_simulation_errors(command: str) -> Iterator[None]:
+    """Require the client of simulations, and turn errors of workers into those of a command."""
+    if find_spec(CLIENTS) is None:
+        message = f"{CLIENTS} is not installed; {install_instruction('sim')}"
+        raise CommandFailed(command, message)
+    try:
+        yield
+    except JobRefused as error:
+        raise UsageFailed(command, str(error)) from error
+    except WorkerFailed as error:
+        raise CommandFailed(command, str(error)) from error

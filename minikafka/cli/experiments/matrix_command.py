@@ -9,7 +9,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from minikafka.cli.arguments.parsing import check_output_path
-from minikafka.cli.experiments.trial_commands import CLIENTS, translate_simulation_errors
+from minikafka.cli.experiments.engines import CLIENTS, translate_simulation_errors
 from minikafka.cli.terminal.failures import CommandFailed, UsageFailed, suppress_closed_pipe, translate_errors
 from minikafka.cli.terminal.output import (
     is_stdout_terminal,

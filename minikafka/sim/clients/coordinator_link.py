@@ -1,4 +1,4 @@
-"""Connections to group and transaction coordinators, for a trial's own clients.
+"""Connections to group and transaction coordinators, for the simulator's own clients.
 
 Counterpart: CoordinatorRequestManager of the Java client.
 """

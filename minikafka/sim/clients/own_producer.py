@@ -1,4 +1,4 @@
-"""A trial's transactional producer for both versions of transactions (KIP-98, KIP-890).
+"""The simulator's transactional producer for both versions of transactions (KIP-98, KIP-890).
 
 No Python client supports the newer version yet. This producer can also send old requests again,
 as a network may do. Counterpart: TransactionManager of the Java client.

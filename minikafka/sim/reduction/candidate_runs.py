@@ -104,16 +104,6 @@ class CandidateRuns:
                 return index, report
         return None
 
-    def candidate_passes(self, source: str) -> bool:
-        """Return True if a test passes. Runs the test even if the budget is used up."""
-        number = self._enqueue_candidate(source)
-        while number not in self._reports:
-            report = next(self._running, None)
-            if report is None:  # Ctrl-C has ended the runs
-                return False
-            self._reports[report.seed] = report
-        return self._reports[number].ok
-
     def _drop_queued_candidates(self) -> None:
         """Drop the candidates that have not started, because a smaller one has failed."""
         waiting = self._numbers.waiting

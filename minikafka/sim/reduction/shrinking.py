@@ -1,4 +1,4 @@
-"""Shrinks a failing run: fewer faults, then fewer clients and configs, then round numbers."""
+"""Shrinks a failing run: fewer faults, then round numbers, then a simpler test."""
 
 from __future__ import annotations
 
@@ -7,7 +7,6 @@ from collections.abc import Callable, Mapping, Sequence
 from contextlib import closing
 from dataclasses import asdict, replace
 from itertools import pairwise
-from math import ceil, inf
 from pathlib import Path
 from typing import Any, NamedTuple, TypeAlias, TypeVar
 
@@ -34,15 +33,6 @@ _DIGITS = (0, 1, 2, 3)
 """Decimal places of the numbers in a test, the fewest first."""
 _OTHER_SEEDS = 2
 """How many seeds are tried for the last few faults, besides the run's own."""
-_PATIENCE_S = 60.0
-"""Virtual seconds in which a cluster without faults recovers. Longer waits make runs slow."""
-_PARTS = (16, 8, 4, 2)
-"""Divisors of a run's duration that are tried, to make the run shorter."""
-_END_S = 1.0
-"""Virtual seconds for which clients go on after the last fault, or after the violation."""
-
-
-_WITHOUT_BUG = "Without `mutate`, which plants a bug, the test passes."
 
 
 def minimize_failing_items(items: Sequence[T], first_failing: FirstFailing[T]) -> Sequence[T]:
@@ -188,9 +178,6 @@ def shrink_failing_run(
                 )
             is_complete = search.shrink_within_budget(edits)
             test = replace(search.best, why=search.report.sentence)
-            cluster = {name: value for name, value in test.cluster.items() if name != "mutate"}
-            if cluster != test.cluster and runs.candidate_passes(replace(test, cluster=cluster).render_source()):
-                test = replace(test, why=f"{test.why}\n\n{_WITHOUT_BUG}")
             return ShrinkResult(test, search.report, len(faults), runs.used_run_count, is_complete)
 
 
@@ -220,7 +207,7 @@ class _SmallestTestSearch:
     def reproduces_with(self, faults: tuple[RecordedFaultRun, ...]) -> bool:
         """Return True if the run fails alike with the calls of its faults."""
         whole = replace(self.best, faults=faults)
-        return self._adopt_first_failing([*self._shortened_tests(whole), whole]) is not None
+        return self._adopt_first_failing([*whole.shortened(self.report.virtual_s), whole]) is not None
 
     def shrink_within_budget(self, edits: Sequence[Edit]) -> bool:
         """Look for smaller tests; return False if the budget or Ctrl-C has ended the search."""
@@ -229,11 +216,11 @@ class _SmallestTestSearch:
             self._minimize_fault_groups([(fault,) for fault in self.best.faults])
             self._adopt_first_failing([_round_fault_times_and_arguments(self.best, digits) for digits in _DIGITS])
             self._apply_edits_that_keep_failure(edits)
-            if self.best.clients:
+            if self.best.may_drop_configs:
                 self._minimize_config()
             self._minimize_fault_groups([(fault,) for fault in self.best.faults], other_seeds=_OTHER_SEEDS)
             self._minimize_fault_groups([(fault,) for fault in _split_into_single_steps(self.best.faults)])
-            self._adopt_first_failing(self._shortened_tests(self.best))
+            self._adopt_first_failing(self.best.shortened(self.report.virtual_s))
         except (Exhausted, KeyboardInterrupt):
             return False
         return True
@@ -267,22 +254,6 @@ class _SmallestTestSearch:
         self.best = tests[index]
         return index
 
-    def _shortened_tests(self, test: GeneratedTest) -> list[GeneratedTest]:
-        """Return tests that end soon after the failure, the shortest one first."""
-        failed_s = self.report.virtual_s
-        seconds = test.clients.get("seconds")
-        if seconds is None:
-            faults = [fault for fault in test.faults if fault.steps[0].seconds < failed_s]
-            return [replace(test, faults=tuple(faults))]
-        if failed_s < seconds:
-            return [_truncate_test(test, ceil(failed_s + _END_S))]
-        # The checks at the end of the run found the failure, so it may have begun at any time.
-        last_s = max((step.seconds for step in test.faults_in_time_order), default=0.0)
-        ends = {ceil(seconds / part) for part in _PARTS} | {ceil(last_s + _END_S)}
-        if min(failed_s - seconds, test.clients.get("patience_s", inf)) > _PATIENCE_S:
-            test = replace(test, clients={**test.clients, "patience_s": _PATIENCE_S})
-        return [_truncate_test(test, end) for end in sorted(ends) if end < seconds]
-
     def _apply_edits_that_keep_failure(self, edits: Sequence[Edit]) -> None:
         """Apply each edit after which the run still fails alike."""
         while edits:
@@ -304,12 +275,6 @@ class _SmallestTestSearch:
     def _copy_best_test_with_config(self, items: Sequence[tuple[str, object]]) -> GeneratedTest:
         others = {name: value for name, value in self.best.cluster.items() if name != "config"}
         return replace(self.best, cluster={**others, "config": dict(items)} if items else others)
-
-
-def _truncate_test(test: GeneratedTest, seconds: int) -> GeneratedTest:
-    """Return the test with clients that end sooner, without the faults after that."""
-    faults = tuple(fault for fault in test.faults if fault.steps[0].seconds < seconds)
-    return replace(test, clients={**test.clients, "seconds": seconds}, faults=faults)
 
 
 def _group_by_kind(faults: Sequence[RecordedFaultRun]) -> list[tuple[RecordedFaultRun, ...]]:
@@ -378,17 +343,15 @@ def shrink_scenario(
     cluster["random_faults"] = False
     location = scenario.__module__, scenario.__qualname__
     frame = GeneratedTest(failed.seed, cluster, (), scenario=location)
-    return shrink_and_report(job, failed, frame, (), seconds=seconds, write_to=write_to)
-
-
-def shrink_and_report(
-    job: Job, failed: Report, base_test: GeneratedTest, edits: Sequence[Edit], *, seconds: float, write_to: str | None
-) -> str:
-    """Shrink a failed run, write its test if a file is given, and return the text about it."""
     try:
-        result = shrink_failing_run(job, failed, base_test, edits=edits, budget=Budget(seconds))
+        result = shrink_failing_run(job, failed, frame, budget=Budget(seconds))
     except NotRepeated as problem:
         return f"not shrunk: {problem}"
+    return report_shrunk_run(result, write_to)
+
+
+def report_shrunk_run(result: ShrinkResult, write_to: str | None) -> str:
+    """Write the test of a shrunk run if a file is given, and return the text about it."""
     if write_to is None:
         return result.summary()
     try:

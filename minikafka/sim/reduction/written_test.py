@@ -1,13 +1,13 @@
-"""A failing run as a pytest file: the cluster, the faults as calls, and the clients."""
+"""A failing run as a pytest file: the cluster, the faults as calls, and the scenario."""
 
 from __future__ import annotations
 
 import json
 import math
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
-from dataclasses import MISSING, dataclass, field, fields, is_dataclass
+from dataclasses import MISSING, dataclass, fields, is_dataclass, replace
 from textwrap import wrap
-from typing import Any, NamedTuple, TypeAlias
+from typing import Any, ClassVar, NamedTuple, Self, TypeAlias
 
 from msgspec import structs
 
@@ -16,10 +16,9 @@ from minikafka.sim.reduction.recorded_faults import FaultFunctionCall, RecordedF
 
 WIDTH = 88
 _INDENT = "    "
-Edit: TypeAlias = Callable[["GeneratedTest"], "GeneratedTest | None"]
-"""Returns a simpler test, or None if there is nothing to simplify."""
+Edit: TypeAlias = Callable[[Any], "GeneratedTest | None"]
+"""Takes a test and returns a simpler one, or None if there is nothing to simplify."""
 
-_CLIENTS = "minikafka.selftest.trial_clients"
 _ABOUT_LINES = 4
 """The most lines that describe the failure, so that a test file stays short."""
 
@@ -110,24 +109,12 @@ def _wrap_lines(source: _Source, before: str, after: str, depth: int) -> list[st
     return [first, *body, last]
 
 
-def referenced_dataclasses(values: Iterable[object]) -> list[type]:
-    """Return the dataclasses that the source of these values names."""
-    types: dict[type, None] = {}
-    for value in values:
-        if is_dataclass(value) and not isinstance(value, type):
-            types[type(value)] = None
-        elif isinstance(value, (list, tuple)):
-            types.update(dict.fromkeys(referenced_dataclasses(value)))
-    return list(types)
-
-
 @dataclass(frozen=True)
 class GeneratedTest:
     """The content of a generated test file.
 
     Args:
         cluster: arguments of `sim.test` besides the seed.
-        clients: arguments of `run_clients`; empty if the test has a scenario of its own.
         scenario: module and name of a `sim.test` whose scenario runs.
         why: the failure, as text.
     """
@@ -135,9 +122,11 @@ class GeneratedTest:
     seed: int
     cluster: Mapping[str, Any]
     faults: tuple[RecordedFaultRun, ...]
-    clients: Mapping[str, Any] = field(default_factory=dict)
-    scenario: tuple[str, str] | None = None
+    scenario: tuple[str, str]
     why: str = ""
+
+    may_drop_configs: ClassVar[bool] = False
+    """False if the search must keep the configs, because the scenario may rely on them."""
 
     @property
     def faults_in_time_order(self) -> list[TimedFault]:
@@ -148,7 +137,14 @@ class GeneratedTest:
     @property
     def imported_modules(self) -> list[str]:
         """The modules of minikafka that the file imports in any case."""
-        return ["minikafka.sim.testing", *([_CLIENTS] if self.clients else [])]
+        return ["minikafka.sim.testing"]
+
+    def shortened(self, failed_s: float) -> list[Self]:
+        """Return tests that end soon after a failure at this virtual time, the shortest one first."""
+        return [self._with_faults_before(failed_s)]
+
+    def _with_faults_before(self, seconds: float) -> Self:
+        return replace(self, faults=tuple(fault for fault in self.faults if fault.steps[0].seconds < seconds))
 
     def render_source(self, *, time_limit_s: float | None = None) -> str:
         """Return the text of the file.
@@ -165,7 +161,7 @@ class GeneratedTest:
             *self._import_lines(),
             "",
             "",
-            *format_source(SourceCall("sim.test", (), options), prefix="@"),
+            *self._decorator_lines(options),
             f"async def {self.name}(s: sim.Simulation) -> None:",
             *(
                 line
@@ -200,18 +196,14 @@ class GeneratedTest:
         def add_import(module: str, name: str) -> None:
             names.setdefault(module, {})[name] = None
 
-        if self.clients:
-            add_import(_CLIENTS, "run_clients")
-        for kind in referenced_dataclasses(self.clients.values()):
-            add_import(kind.__module__, kind.__name__)
+        for module, name in self._scenario_imports():
+            add_import(module, name)
         for step in self.faults_in_time_order:
             if isinstance(step.fault, FaultFunctionCall):
                 add_import(step.fault.module, step.fault.function)
                 add_import("random", "Random")
             else:
                 add_import("minikafka", "faults")
-        if self.scenario is not None:
-            add_import(self.scenario[0], f"{self.scenario[1]} as original")
         if "random" in names:
             yield "from random import Random"
             yield ""
@@ -219,10 +211,14 @@ class GeneratedTest:
             if module != "random":
                 yield f"from {module} import {', '.join(sorted(names[module]))}"
 
+    def _scenario_imports(self) -> list[tuple[str, str]]:
+        return [(self.scenario[0], f"{self.scenario[1]} as original")]
+
+    def _decorator_lines(self, options: Mapping[str, Any]) -> list[str]:
+        return format_source(SourceCall("sim.test", (), options), prefix="@")
+
     def _scenario_lines(self) -> list[str]:
-        if self.scenario is not None:
-            return ["    await original.simulation.scenario(s)"]
-        return format_source(SourceCall("run_clients", (SourceName("s"),), self.clients), prefix="await ", depth=1)
+        return ["    await original.simulation.scenario(s)"]
 
 
 def _build_fault_call_source(step: TimedFault) -> SourceCall:

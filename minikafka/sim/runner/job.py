@@ -144,24 +144,13 @@ class Report:
         """`ok`, or `violation:` and the names."""
         return "ok" if self.ok else "violation:" + ",".join(self.violations)
 
-    def summary_line(self) -> str:
-        """Return the report in one line, as `minikafka trial` prints it last."""
-        return (
-            f"trial seed={self.seed} verdict={self.verdict} hash={self.hash} "
-            f"virtual_s={self.virtual_s:.1f} wall_s={self.wall_s:.2f} ops={self.ops} "
-            f"faults={self.faults}"
-        )
-
     def format_versions(self) -> str:
         """Return the versions in one line, e.g. `python 3.11.7, aiokafka 0.14.0`."""
         return ", ".join(f"{name} {number}" for name, number in self.versions.items())
 
     def as_dict(self) -> dict[str, Any]:
         """Return the report as a dict for JSON."""
-        fields = asdict(self)
-        if not self.doubts:
-            del fields["doubts"]  # `minikafka trial --json` prints the result, and has none
-        return {**fields, "verdict": self.verdict}
+        return {**asdict(self), "verdict": self.verdict}
 
     @classmethod
     def from_dict(cls, data: dict[str, Any]) -> Report:

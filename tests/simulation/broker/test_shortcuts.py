@@ -237,5 +237,5 @@ def test_removed_replica_stays_eligible_and_can_lose_records_if_it_is_added_agai
 
 @pytest.mark.long
 def test_trials_without_shortcuts_violate_no_invariant():
-    job = Job("minikafka.selftest.trial:run_trial", {"profile": "kafka", "seconds": 15})
+    job = Job("tests.trials.trial:run_trial", {"profile": "kafka", "seconds": 15})
     assert [report.verdict for report in run_seeds(job, range(2))] == ["ok", "ok"]

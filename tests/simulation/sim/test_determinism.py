@@ -20,7 +20,7 @@ ALL_SEEDS = range(100)
 
 def hashes(seeds: range, seconds: float) -> dict[int, str]:
     """Return the hash of each seed, each run in a process of its own."""
-    job = Job("minikafka.selftest.trial:run_trial", {"seconds": seconds})
+    job = Job("tests.trials.trial:run_trial", {"seconds": seconds})
     return {report.seed: report.hash for report in run_seeds(job, seeds)}
 
 
@@ -48,9 +48,9 @@ def test_seed_gives_the_same_trace_hash_in_a_different_process(monkeypatch: pyte
 
 @pytest.mark.long
 def test_in_process_run_has_the_same_hash_as_a_worker_run() -> None:
-    arguments = ["trial", "--seed", "3", "--seconds", str(GATE_S), "--json", "--in-process"]
+    arguments = ["one", "--seed", "3", "--seconds", str(GATE_S), "--json", "--in-process"]
     done = subprocess.run(
-        [sys.executable, "-m", "minikafka", *arguments],
+        [sys.executable, "-m", "tests.trials", *arguments],
         capture_output=True,
         text=True,
         check=True,

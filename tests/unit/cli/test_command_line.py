@@ -11,7 +11,6 @@ from minikafka import __version__
 from minikafka.cli import main
 from minikafka.cli.command_line import COMMANDS_BY_JOB
 from minikafka.cli.typer_runner import build_commands
-from minikafka.selftest.profiles import PROFILES
 
 BROKER = ("broker", "--node-id", "1", "--voters")
 FAILOVER = ("bench", "failover")
@@ -26,7 +25,6 @@ FAILOVER = ("bench", "failover")
         (["up", "--brokers", "10001", "--port", "65535"], "minikafka up: Invalid value"),
         (["up", "--controllers", "10001", "--port", "65535"], "minikafka up: Invalid value"),
         (["matrix", "--seeds", str(2**62)], "minikafka matrix: "),
-        (["trials", "--seeds", f"0:{10**30}"], "minikafka trials: --seeds can span"),
         (["up", "--brokers", "x"], "minikafka up: "),
         (["up", "--port", "65536"], "minikafka up: "),
         (["up", "--port", "65534"], "minikafka up: "),
@@ -85,14 +83,6 @@ FAILOVER = ("bench", "failover")
             ["check", "json:loads", "--config", "min.insync.replica=1"],
             "minikafka check: --config: Kafka has no min.insync.replica (did you mean min.insync.r",
         ),
-        (
-            ["trial", "--seed", "0", "--write", "/no such directory/test_a.py"],
-            "minikafka trial: --write must be a file in an existing directory, not /no such",
-        ),
-        (
-            ["trials", "--seeds", "0:1", "--scheduler", "localhost"],
-            "minikafka trials: --scheduler must look like HOST:PORT, not 'localhost'",
-        ),
         (["topics"], "minikafka topics: "),
         (["topics", "list", "-b", "a b"], "minikafka topics list: the host of a bootstrap serv"),
         (["topics", "list", "-b", "host:x"], "minikafka topics list: "),
@@ -128,13 +118,6 @@ def test_help_shows_no_type_for_flags(capsys: pytest.CaptureFixture[str]) -> Non
     printed = capsys.readouterr().out
     assert "--drop" in printed
     assert "bool" not in printed.lower()
-
-
-def test_trial_help_lists_every_simulation_profile(capsys: pytest.CaptureFixture[str]) -> None:
-    """The command line imports no simulator, so the names are written twice."""
-    assert main(["trial", "--help"]) == 0
-    words = set(re.findall(r"\w+", capsys.readouterr().out))
-    assert set(PROFILES) <= words
 
 
 @pytest.mark.realtime
@@ -181,7 +164,7 @@ def test_help_groups_commands_by_purpose(capsys: pytest.CaptureFixture[str]) -> 
     assert "\nCommands:" not in text
     places = [text.index(title) for title in COMMANDS_BY_JOB]
     assert places == sorted(places)
-    assert places[-1] < text.index(" trials ")
+    assert places[-1] < text.index(" isolate ")
 
 
 @pytest.mark.long

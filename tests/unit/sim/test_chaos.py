@@ -11,18 +11,18 @@ from typing import Any
 import aiokafka  # noqa: F401 - clients are plugged where they are loaded before the run
 import pytest
 
-from minikafka.selftest.faults import group as group_faults
-from minikafka.selftest.faults.all_kinds import KINDS
-from minikafka.selftest.faults.group import GROUP_KINDS
-from minikafka.selftest.faults.rare import late_marker
-from minikafka.selftest.faults.rare_group import RARE_GROUP_KINDS
-from minikafka.selftest.faults.transaction import TRANSACTION_KINDS
-from minikafka.selftest.profiles import APPLIED, CONSUMER_TIMES, LEDGER, GroupPlan, TransactionPlan
-from minikafka.selftest.workloads.group_workload import GroupWorkload
-from minikafka.selftest.workloads.transaction_workload import TransactionWorkload
 from minikafka.sim.chaos import ALL_KINDS
 from minikafka.sim.scenario import run
 from minikafka.sim.simulation import Simulation
+from tests.trials.faults import group as group_faults
+from tests.trials.faults.all_kinds import KINDS
+from tests.trials.faults.group import GROUP_KINDS
+from tests.trials.faults.rare import late_marker
+from tests.trials.faults.rare_group import RARE_GROUP_KINDS
+from tests.trials.faults.transaction import TRANSACTION_KINDS
+from tests.trials.profiles import APPLIED, CONSUMER_TIMES, LEDGER, GroupPlan, TransactionPlan
+from tests.trials.workloads.group_workload import GroupWorkload
+from tests.trials.workloads.transaction_workload import TransactionWorkload
 
 pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("buried")]
 

@@ -12,7 +12,7 @@ pytestmark = pytest.mark.realtime
 PROGRAM = """
 import sys
 from minikafka.sim.scenario import warm_up_simulator
-from minikafka.selftest.trial import run_trial
+from tests.trials.trial import run_trial
 from minikafka.core.wire.schemas import request_class, response_class
 
 def schemas():

@@ -23,7 +23,7 @@ pytestmark = [pytest.mark.client, pytest.mark.slow, pytest.mark.long]
 PROGRAM = str(ROOT / "tests" / "support" / "program_with_mistake.py")
 CHECK = ["check", "--topic=orders", "--episode=kill-after-commit", "--json"]
 CHECK += ["--before=mkdir shop{run}", "--after=rmdir shop{run}"]
-TRIALS = ["trials", "--seeds=0:4", "--seconds=5"]
+TRIALS = ["sweep", "--seeds=0:4", "--seconds=5"]
 BENCH = ["bench", "run", "acks.toml", "--virtual"]
 EXPERIMENT = """
 seconds = 30
@@ -68,7 +68,8 @@ def run_and_kill(
     dask: DaskProcesses, arguments: list[str], module: str, folder: Path, *, kills_scheduler: bool = False
 ) -> tuple[int, str, str]:
     """Kill a busy worker or the scheduler during a command, and wait for that worker's descendants to exit."""
-    command = [sys.executable, "-m", "minikafka", *arguments, "--engine", "dask", "--scheduler", dask.address]
+    program = "tests.trials" if arguments is TRIALS else "minikafka"
+    command = [sys.executable, "-m", program, *arguments, "--engine", "dask", "--scheduler", dask.address]
     if arguments is CHECK:
         command += ["--", sys.executable, PROGRAM, "commit-first"]
     with subprocess.Popen(command, cwd=folder, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True) as process:

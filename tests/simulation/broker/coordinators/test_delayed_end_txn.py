@@ -10,10 +10,10 @@ from minikafka.cluster.client.errors import ConnectionLost
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.transactions.metadata import V2
-from minikafka.selftest.workloads.transaction_ledger import committed_values
 from minikafka.sim.clients.own_producer import TransactionalProducer
 from minikafka.sim.scenario import run
 from minikafka.sim.simulation import Simulation
+from tests.trials.workloads.transaction_ledger import committed_values
 
 CONFIG = {"transaction.state.log.num.partitions": 1}
 

@@ -14,11 +14,11 @@ from minikafka.core.records.record_parser import decode_records
 from minikafka.core.records.transaction_markers import decode_marker
 from minikafka.core.transactions.metadata import V2, TransactionState
 from minikafka.core.transactions.transaction_records import decode_transaction
-from minikafka.selftest.workloads.transaction_ledger import committed_values
 from minikafka.sim.clients.own_producer import TransactionalProducer
 from minikafka.sim.rules.invariants import ReplicaEvent, TransactionEvent
 from minikafka.sim.scenario import run
 from minikafka.sim.simulation import Simulation
+from tests.trials.workloads.transaction_ledger import committed_values
 
 CONFIG = {
     "broker.session.timeout.ms": 2_000,

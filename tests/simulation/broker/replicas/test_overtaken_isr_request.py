@@ -3,8 +3,8 @@
 import pytest
 
 from minikafka import sim
-from minikafka.selftest.faults.replication import find_controller_host
 from minikafka.sim.placed_topic import create_topic_on_brokers
+from tests.trials.faults.replication import find_controller_host
 
 pytestmark = pytest.mark.long
 

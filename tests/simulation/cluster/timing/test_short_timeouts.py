@@ -43,5 +43,5 @@ def test_fault_of_the_controller_fences_no_other_broker_whatever_its_duration(se
 
 @pytest.mark.long
 def test_trials_with_short_timeouts_violate_no_invariant():
-    job = Job("minikafka.selftest.trial:run_trial", {"profile": "fixture", "seconds": 15})
+    job = Job("tests.trials.trial:run_trial", {"profile": "fixture", "seconds": 15})
     assert [report.verdict for report in run_seeds(job, range(2))] == ["ok", "ok"]

@@ -9,8 +9,8 @@ from minikafka.cluster.internals import brokers_of
 from minikafka.core.base.events import IsrChanged, LeaderChanged, LogTruncated, PartitionAdded
 from minikafka.core.metadata.metadata_records import PartitionChanged, PartitionCreated, TopicCreated, decode_record
 from minikafka.core.quorum.batches import committed_batches
-from minikafka.selftest.profiles import PROFILES
-from minikafka.selftest.trial import Trial, run_trial
+from tests.trials.profiles import PROFILES
+from tests.trials.trial import Trial, run_trial
 
 pytest.importorskip("aiokafka")
 

@@ -36,8 +36,7 @@ def source() -> str:
     return "\n".join(
         path.read_text("utf-8")
         for path in package.rglob("*.py")
-        if path.name not in DEFINITIONS + OF_CLIENTS
-        and path.relative_to(package).parts[0] not in ("sim", "bench", "selftest")
+        if path.name not in DEFINITIONS + OF_CLIENTS and path.relative_to(package).parts[0] not in ("sim", "bench")
     )
 
 

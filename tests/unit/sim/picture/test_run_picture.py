@@ -9,12 +9,12 @@ from typing import Any
 
 import pytest
 
-from minikafka.cli import main
 from minikafka.core.base.ids import TopicPartition
 from minikafka.faults import Crash, Heal
 from minikafka.sim.picture.run_picture import render_run_as_html
 from minikafka.sim.stories.cluster_recorder import ClusterStep, build_fault_step
 from tests.support import sim_scenarios
+from tests.trials.command_line import main
 
 ORDERS = TopicPartition("orders", 0)
 OTHER = TopicPartition("__consumer_offsets", 3)
@@ -76,7 +76,7 @@ def test_html_diagram_escapes_user_text_and_loads_no_external_resources() -> Non
 def test_picture_option_of_trial_command_and_sim_test_writes_an_html_diagram(
     tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    trial = ["trial", "--seed=1", "--seconds=1", "--profile=calm"]
+    trial = ["one", "--seed=1", "--seconds=1", "--profile=calm"]
     file = tmp_path / "trial.html"
     assert main([*trial, f"--picture={file}"]) == 0
     assert "The picture of seed 1 is in" in capsys.readouterr().err

@@ -10,9 +10,9 @@ import pytest
 
 from minikafka import sim
 from minikafka.faults import Crash, NetworkPartition, Restart
-from minikafka.selftest.faults.quorum import changed_voters
 from minikafka.sim.reduction.recorded_faults import FaultFunctionCall, RecordedFaultRun, record_faults
 from minikafka.sim.scenario import Result, run
+from tests.trials.faults.quorum import changed_voters
 
 
 def result(*kinds: Callable[..., Any], until: float = 3.0) -> Result:

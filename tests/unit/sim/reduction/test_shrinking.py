@@ -38,6 +38,11 @@ def written_test(file: Path) -> Any:
     return vars(module)[test]
 
 
+def without_bug(source: str) -> str:
+    """Return a written test whose scenario runs without its planted bug."""
+    return source.replace("original.simulation.scenario(s)", "original.simulation.scenario(s, bug=None)")
+
+
 def test_shrinking_keeps_only_the_fault_that_makes_the_test_fail(tmp_path: Path) -> None:
     """The planted bug shows after a power loss. Without the bug, the written test passes."""
     file = tmp_path / "test_written.py"
@@ -49,7 +54,7 @@ def test_shrinking_keeps_only_the_fault_that_makes_the_test_fail(tmp_path: Path)
     assert f"pytest {file}" in text
     with pytest.raises(SimTestFailed, match="violation:S2"):
         written_test(file)()
-    file.write_text(file.read_text().replace('mutate="M40"', "mutate=None"))
+    file.write_text(without_bug(file.read_text()))
     written_test(file)()
 
 
@@ -58,7 +63,7 @@ def test_shrinking_limited_to_four_runs_gives_the_same_test_serially_and_in_para
     scenario: Any = sim_scenarios.keeps_torn_batches
     job = scenario.simulation.build_worker_job()
     failed = report(job, 73)
-    options = {"brokers": 1, "topics": {"orders": 1}, "mutate": "M40", "random_faults": False}
+    options = {"brokers": 1, "topics": {"orders": 1}, "random_faults": False}
     place = sim_scenarios.__name__, "keeps_torn_batches"
     frame = GeneratedTest(73, options, (), scenario=place)
     one, other = (shrink_failing_run(job, failed, frame, budget=Budget(600, runs=4), jobs=jobs) for jobs in (1, 2))
@@ -70,7 +75,9 @@ def test_shrinking_limited_to_four_runs_gives_the_same_test_serially_and_in_para
 def test_shrinking_reports_a_failure_that_it_cannot_reproduce() -> None:
     job = Job("tests.support.trial_targets:steady", {"bad": [7]})
     with pytest.raises(NotRepeated, match="seed 7 does not fail in the same way"):
-        shrink_failing_run(job, report(job, 7), GeneratedTest(7, {"brokers": 1}, (), {"seconds": 1}))
+        shrink_failing_run(
+            job, report(job, 7), GeneratedTest(7, {"brokers": 1}, (), (sim_scenarios.__name__, "passes"))
+        )
 
 
 @pytest.mark.nightly
@@ -84,5 +91,5 @@ def test_shrinking_reduces_hundreds_of_faults_to_five(tmp_path: Path) -> None:
     assert len(file.read_text().splitlines()) <= 60
     with pytest.raises(SimTestFailed, match="violation:R7"):
         written_test(file)()
-    file.write_text(file.read_text().replace('mutate="M30"', "mutate=None"))
+    file.write_text(without_bug(file.read_text()))
     written_test(file)()

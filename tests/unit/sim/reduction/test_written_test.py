@@ -46,13 +46,11 @@ async def test_seed_5(s: sim.Simulation) -> None:
 
 def test_long_failure_message_is_wrapped_and_truncated() -> None:
     """The docstring has at most four lines for the failure, and further paragraphs."""
-    source = GeneratedTest(1, {}, (), {"seconds": 3}, why="word " * 200 + "\n\nMore.").render_source()
+    source = GeneratedTest(1, {}, (), ("m", "f"), why="word " * 200 + "\n\nMore.").render_source()
     lines = source.splitlines()
     assert lines[0].startswith('"""Seed 1 fails: word')
     assert lines[4:7] == ["", "More.", '"""']
     assert max(map(len, lines)) <= 88
-    assert "from minikafka.selftest.trial_clients import run_clients" in lines
-    assert lines[-1] == "    await run_clients(s, seconds=3)"
 
 
 def test_generated_source_is_valid_for_any_failure_text() -> None:

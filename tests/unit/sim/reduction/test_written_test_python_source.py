@@ -6,8 +6,8 @@ import ast
 
 import pytest
 
-from minikafka.selftest.profiles import GroupPlan, TransactionPlan
-from minikafka.sim.reduction.written_test import SourceCall, SourceName, format_source, referenced_dataclasses
+from minikafka.sim.reduction.written_test import SourceCall, SourceName, format_source
+from tests.trials.profiles import TransactionPlan
 
 LONG = {f"some.config.of.a.broker.{number}": number for number in range(4)}
 
@@ -41,8 +41,3 @@ def test_long_call_is_wrapped_as_a_formatter_does() -> None:
     assert isinstance(parsed, ast.Expr)
     assert isinstance(parsed.value, ast.Call)
     assert ast.literal_eval(parsed.value.keywords[0].value) == LONG
-
-
-def test_dataclass_types_in_nested_lists_are_collected_for_import() -> None:
-    group = GroupPlan("g0", 2, "range", by_hand=True, static=False, rebalance_ms=3_000)
-    assert referenced_dataclasses([1, [group, group], TransactionPlan(1, 1, 0, 1)]) == [GroupPlan, TransactionPlan]

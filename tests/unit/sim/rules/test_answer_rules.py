@@ -5,11 +5,11 @@ from __future__ import annotations
 import pytest
 
 from minikafka.core.wire.versions import ApiKey
-from minikafka.selftest.mutations.all_mutations import mutated
 from minikafka.sim.model.partition_model import PartitionModel
 from minikafka.sim.rules.invariants import ResponseEvent
 from minikafka.sim.simulation import Simulation
 from tests.support.rule_runs import broken
+from tests.trials.mutations.all_mutations import mutated
 
 
 def expected(simulation: Simulation) -> PartitionModel:

@@ -13,8 +13,6 @@ from msgspec.structs import replace
 
 from minikafka.broker.partition import Partition
 from minikafka.core.log.log_memory import DamagedRecords
-from minikafka.selftest.profiles import PROFILES
-from minikafka.selftest.trial import Trial, draw_trial
 from minikafka.sim.model.log_chains import Entry
 from minikafka.sim.rules.convergence import (
     STEPS_PER_S_MAX,
@@ -25,6 +23,8 @@ from minikafka.sim.rules.convergence import (
 )
 from minikafka.sim.scenario import run
 from minikafka.sim.simulation import Simulation
+from tests.trials.profiles import PROFILES
+from tests.trials.trial import Trial, draw_trial
 
 CONFIG = {"broker.session.timeout.ms": 2_000, "broker.heartbeat.interval.ms": 500}
 

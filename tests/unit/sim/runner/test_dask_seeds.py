@@ -20,6 +20,7 @@ from minikafka.sim.runner.job import Job, JobRefused
 from minikafka.sim.runner.seed_runner import WorkerFailed, run_seeds
 from tests.house.tree import ROOT
 from tests.support.dask_cluster import ignore_sockets_of_dask, local_dask
+from tests.trials.command_line import main as trials_main
 
 pytestmark = [pytest.mark.realtime, ignore_sockets_of_dask]
 
@@ -74,8 +75,8 @@ def test_write_on_a_lost_connection_to_the_scheduler_logs_no_traceback(
 
 @pytest.mark.long
 def test_trials_command_runs_on_dask(scheduler: str, capsys: pytest.CaptureFixture[str]) -> None:
-    arguments = ["trials", "--seeds", "0:2", "--seconds", "1", "--profile", "calm"]
-    assert main([*arguments, "--engine", "dask", "--scheduler", scheduler]) == 0
+    arguments = ["sweep", "--seeds", "0:2", "--seconds", "1", "--profile", "calm"]
+    assert trials_main([*arguments, "--engine", "dask", "--scheduler", scheduler]) == 0
     assert capsys.readouterr().out.startswith("trials seeds=2 ok=2 violations=0")
 
 
@@ -116,7 +117,7 @@ def test_invalid_job_is_rejected_on_dask(scheduler: str) -> None:
 def test_invalid_engine_or_scheduler_option_fails_with_a_message_saying_what_to_fix(
     options: list[str], message: str, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    assert main(["trials", "--seeds", "0:1", *options]) != 0
+    assert trials_main(["sweep", "--seeds", "0:1", *options]) != 0
     assert message in capsys.readouterr().err
 
 
@@ -125,7 +126,7 @@ def test_error_names_an_unreachable_dask_scheduler(capsys: pytest.CaptureFixture
     with socket.socket() as bound:
         bound.bind(("127.0.0.1", 0))
         address = f"127.0.0.1:{bound.getsockname()[1]}"
-        assert main(["trials", "--seeds", "0:1", "--scheduler", address]) != 0
+        assert trials_main(["sweep", "--seeds", "0:1", "--scheduler", address]) != 0
     message = capsys.readouterr().err
     assert f"no Dask scheduler answers at {address}" in message
     assert "Timed out trying to connect" in message
@@ -135,7 +136,7 @@ def test_error_names_an_unreachable_dask_scheduler(capsys: pytest.CaptureFixture
 def test_command_times_out_if_the_dask_scheduler_accepts_but_never_responds() -> None:
     with socket.create_server(("127.0.0.1", 0)) as server:
         address = f"127.0.0.1:{server.getsockname()[1]}"
-        command = [sys.executable, "-m", "minikafka", "trials", "--seeds", "0:1", "--scheduler", address]
+        command = [sys.executable, "-m", "tests.trials", "sweep", "--seeds", "0:1", "--scheduler", address]
         done = subprocess.run(command, capture_output=True, text=True, timeout=120, check=False)
     assert done.returncode != 0
     assert f"no Dask scheduler answers at {address}: the server accepts connections" in done.stderr

@@ -35,13 +35,6 @@ def test_run_verdict_names_the_violated_invariant() -> None:
     assert not broken.ok
 
 
-def test_report_summary_line_has_the_documented_format() -> None:
-    report = Report(7, "0123456789abcdef", virtual_s=60.04, wall_s=0.712, ops=2113, faults=34)
-    assert report.summary_line() == (
-        "trial seed=7 verdict=ok hash=0123456789abcdef virtual_s=60.0 wall_s=0.71 ops=2113 faults=34"
-    )
-
-
 def test_report_lists_python_and_library_versions_on_one_line() -> None:
     """A replay needs them besides the seed."""
     report = Report(1, versions={"python": "3.11.7", "aiokafka": "0.14.0"})
