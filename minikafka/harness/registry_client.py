@@ -13,6 +13,7 @@ from minikafka.harness.user_files import InvalidInput
 from minikafka.schema_registry.record_decoding import Decoder, PayloadWithSchemaId, build_payload_decoder
 from minikafka.schema_registry.schema_limits import enforce_work_limit
 from minikafka.schema_registry.whole_schema import SchemaWithReferences
+from minikafka.schema_registry.write_rules import find_write_rule
 
 HEADER_BYTES = 5
 _REFERENCES_MAX = 1_000
@@ -123,7 +124,8 @@ class RegistryClient:
 
         await fetch_references(schema.get("references"))
         kind = schema.get("schemaType", "AVRO")
-        return SchemaWithReferences(schema.get("id", 0), kind, schema["schema"], tuple(texts.items()))
+        rule = find_write_rule(schema.get("ruleSet"), schema.get("metadata"), [schema["schema"], *texts.values()])
+        return SchemaWithReferences(schema.get("id", 0), kind, schema["schema"], tuple(texts.items()), rule)
 
     async def _get_or_none(self, path: str) -> dict[str, Any] | None:
         status, answer = await self._verify_cluster_and_request(path)

@@ -78,10 +78,15 @@ def build_payload_encoder(
         decimal_texts: the caller announces its `guess`. Without it, the encoder makes no guess.
 
     Raises:
-        ValueError: the schema is invalid or has no such message, or a package is missing.
+        ValueError: the schema is invalid, has no such message or has a rule that changes records, or a package is missing.
     """
     if protobuf_message is not None and schema.schema_type != "PROTOBUF":
         raise ValueError(f"only Protobuf has messages: leave out {protobuf_message}")
+    if schema.write_rule is not None:
+        raise ValueError(
+            f"schema {schema.id} has the rule {schema.write_rule}, which minikafka cannot apply, so the record would "
+            "be stored unprotected; write it with a serializer that executes the rule"
+        )
     try:
         if schema.schema_type == "PROTOBUF":
             write = _protobuf_writer(schema, protobuf_message)

@@ -24,12 +24,14 @@ class SchemaWithReferences(NamedTuple):
 
     Attributes:
         references: names and texts of all schemas that it needs; each follows those that it needs.
+        write_rule: the name of a rule with which serializers change a record; see `find_write_rule`.
     """
 
     id: int
     schema_type: str
     text: str
     references: tuple[tuple[str, str], ...] = ()
+    write_rule: str | None = None
 
     def avro_type(self) -> AvroType:
         """Return the type of an Avro schema."""

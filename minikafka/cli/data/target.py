@@ -14,6 +14,7 @@ from minikafka.cli.discovery.known_clusters import (
     advise_start,
     find_owner_of_brokers,
     refuse_cluster_of_other_project,
+    refuse_to_destroy_in_unknown_cluster,
 )
 from minikafka.cli.terminal.failures import INTERRUPTED, ClusterUnreachable, translate_errors
 from minikafka.cli.terminal.running import run_until_signal
@@ -125,6 +126,8 @@ def _require_own_cluster(command: str, cluster: RemoteCluster, addresses: Cluste
     owner = addresses.recorded or find_owner_of_brokers(cluster.cluster_id, _advertised_addresses(cluster))
     if owner is not None:
         refuse_cluster_of_other_project(command, owner, "--bootstrap-server", effect)
+    elif effect == "destroys" and addresses.declared is not None and (broker := addresses.declared.broker):
+        refuse_to_destroy_in_unknown_cluster(command, broker, "--bootstrap-server", broker)
 
 
 def _advertised_addresses(cluster: RemoteCluster) -> str:

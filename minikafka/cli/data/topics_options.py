@@ -17,9 +17,8 @@ BootstrapServers = Annotated[
         "--bootstrap-server",
         "-b",
         metavar="HOST:PORT,...",
-        envvar="MINIKAFKA_BOOTSTRAP_SERVERS",
-        help="Brokers of any Kafka cluster. Default: those in --command-config, then the "
-        "cluster of this project, or without one 127.0.0.1:9092.",
+        help="Brokers of any Kafka cluster. Default: those in --command-config, then MINIKAFKA_BOOTSTRAP_SERVERS, "
+        "then the cluster of this project, or without one 127.0.0.1:9092.",
     ),
 ]
 CommandConfig = Annotated[
@@ -27,8 +26,7 @@ CommandConfig = Annotated[
     typer.Option(
         "--command-config",
         metavar="FILE",
-        envvar="MINIKAFKA_COMMAND_CONFIG",
-        help="Properties file with Java client settings for TLS and SASL.",
+        help="Properties file with Java client settings for TLS and SASL. Default: MINIKAFKA_COMMAND_CONFIG.",
     ),
 ]
 TimeoutSeconds = Annotated[

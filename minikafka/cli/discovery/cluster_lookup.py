@@ -1,12 +1,13 @@
 """Finds the brokers, the HTTP API and the schema registry of the one cluster that a command uses.
 
-The first of these sources that names a cluster decides: the options, the environment, the
-running cluster of this project, and the addresses of its project file, or else the default ones. An
+The first of these sources that names a cluster decides: the options and the file that they name, the environment,
+the running cluster of this project, and the addresses of its project file, or else the default ones. An
 address that this source lacks is taken from another source only if it belongs to the same cluster.
 
 A command that changes something never uses a cluster that is known to be an unrelated project's,
 and never chooses between the project file's cluster and another one of the project at the default
-address, unless an option or a variable names it.
+address, unless an option or a variable names it. Any cluster can be at the address of a project file, so
+a command destroys data there only if the cluster is known to be the project's.
 """
 
 from __future__ import annotations
@@ -31,6 +32,7 @@ from minikafka.cli.discovery.known_clusters import (
     has_default_http_api,
     known_clusters,
     refuse_cluster_of_other_project,
+    refuse_to_destroy_in_unknown_cluster,
     share_a_broker,
 )
 from minikafka.cli.discovery.project_search import find_project_file
@@ -82,22 +84,24 @@ def find_cluster_addresses(
     """Return the cluster of a command that uses Kafka's protocol.
 
     Args:
-        servers: the addresses from the option or its variable, as is `command_config`.
+        servers: the addresses from the command line, as is `command_config`.
 
     Raises:
         ValueError: the file or an address is invalid.
         CommandFailed: the cluster that a source names does not run.
     """
-    security = _load_client_security(command_config)
+    security = _load_client_security(command_config or os.environ.get(CONFIG_VARIABLE) or None)
     settings = {} if security is None else security.settings
+    of_file = settings.get("bootstrap.servers")
+    of_environment = os.environ.get(BROKERS_VARIABLE) or None
     if servers is None:
-        servers = settings.get("bootstrap.servers")
+        # What the user has typed outranks a variable, which they may have forgotten.
+        servers = (of_file or of_environment) if command_config else (of_environment or of_file)
     registry = os.environ.get(REGISTRY_VARIABLE) or None
     if servers is not None:
-        of_environment = os.environ.get(BROKERS_VARIABLE)
         if of_environment and not share_a_broker(servers, of_environment):
             registry = None
-        elif settings.get("bootstrap.servers") == servers:
+        if of_file == servers:
             registry = registry or settings.get("schema.registry.url")
         recorded = find_recorded_cluster(servers)
     elif url := os.environ.get(HTTP_VARIABLE):
@@ -293,8 +297,11 @@ def _find_declared_http_api(
     if described is None:
         problem = f"{url} is not the HTTP API of brokers at {declared.broker}"
         raise ClusterUnreachable(command, f"{problem}; {advise_start('--http')}")
-    if effect != "reads" and (owner := find_owner_of_brokers(described["cluster_id"], described["bootstrap_servers"])):
-        refuse_cluster_of_other_project(command, owner, "--http", effect)
+    if effect != "reads":
+        if owner := find_owner_of_brokers(described["cluster_id"], described["bootstrap_servers"]):
+            refuse_cluster_of_other_project(command, owner, "--http", effect)
+        elif effect == "destroys":
+            refuse_to_destroy_in_unknown_cluster(command, declared.broker, "--http", url)
     return ApiClient(command, url, timeout_s)
 
 

@@ -116,6 +116,20 @@ def refuse_cluster_of_other_project(
     print_to_stderr(f"{command}: using the cluster of {cluster.directory}")
 
 
+def refuse_to_destroy_in_unknown_cluster(command: str, broker: str, option: AddressOption, address: str) -> None:
+    """Raise `CommandFailed` unless the cluster at the project file's `broker` was started in this project.
+
+    Args:
+        address: the value of `option` that names the cluster.
+    """
+    if not any(share_a_broker(broker, cluster.bootstrap_servers) for cluster in foreground_clusters(option, 0)):
+        raise CommandFailed(
+            command,
+            "this project has no running cluster, and the one at its address was started elsewhere; "
+            f"to delete data in that cluster anyway, add: {join_shell_command([option, address])}",
+        )
+
+
 def _is_related_to(directory: str, effect: Effect) -> bool:
     """Return True if we are above a directory or in its repository; to destroy, both must hold."""
     folders = folders_up_to_repository_root()

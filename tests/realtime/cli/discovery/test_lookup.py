@@ -67,6 +67,37 @@ def test_cli_refuses_the_default_http_api_and_registry_if_they_serve_another_clu
     assert subjects(default.schema_registry_url) == ["own-value"]
 
 
+def test_typed_file_outranks_the_variable_which_outranks_the_file_of_a_variable(
+    default: Cluster, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    file = tmp_path / "other.properties"
+    monkeypatch.setenv("MINIKAFKA_BOOTSTRAP_SERVERS", default.bootstrap_servers)
+    with Cluster(1) as other:
+        file.write_text(f"bootstrap.servers={other.bootstrap_servers}")
+        typed = ("--command-config", str(file))
+        assert main(["topics", "create", "of-file", *typed]) == 0
+        assert main(["topics", "create", "of-option", *typed, "-b", default.bootstrap_servers]) == 0
+        monkeypatch.setenv("MINIKAFKA_COMMAND_CONFIG", str(file))
+        assert main(["topics", "create", "of-variable"]) == 0
+        assert list(other.overview().topics) == ["of-file"]
+    assert {"of-option", "of-variable"} <= default.overview().topics.keys()
+
+
+def test_project_destroys_nothing_in_a_foreign_cluster_at_its_address_until_that_is_named(
+    default: Cluster, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+) -> None:
+    (tmp_path / "minikafka.toml").write_text(f"[up]\nport = {port_of(default)}")
+    monkeypatch.chdir(tmp_path)
+    default.produce("orders", "tea")
+    for words in (["crash", "1", "--mode", "power"], ["topics", "empty", "orders"], ["topics", "delete", "orders"]):
+        assert main(words) == 1
+        message = capsys.readouterr().err
+        assert "was started elsewhere" in message
+    assert len(default.records("orders")) == 1
+    assert main([*words, *message.partition("add: ")[2].split()]) == 0
+    assert "orders" not in default.overview().topics
+
+
 def test_brokers_and_registry_are_discovered_from_the_http_url_in_the_environment(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -29,7 +29,7 @@ STATES = (
     ("0", "killed"),
 )
 """The port that a project declares, and the state of its cluster."""
-IN_THE_GATE = (("foreground", "default", "stopped"), ("foreign broker", "0", "foreground"))
+IN_THE_GATE = (("foreground", "default", "stopped"), ("foreign broker", "0", "foreground"), ("foreign broker", "default", "stopped"))
 
 
 def table_rows() -> Iterator[object]:
@@ -102,12 +102,13 @@ def test_commands_use_the_cluster_that_the_project_file_names(
     # A broker of unknown origin at the declared address may be the project's own container.
     is_unknown = neighbour == "foreign broker" or (port, neighbour) == ("no file", "foreground")
     changes_neighbour = reads_neighbour and is_unknown
+    destroys_neighbour = changes_neighbour and port == "no file"
     assert seen == {
         "topics": "orders\n" if is_running else "of-shop\norders\n" if reads_neighbour else None,
-        "deletes": is_running or changes_neighbour,
+        "deletes": is_running or destroys_neighbour,
         "injects": is_running or changes_neighbour,
         "is listed": is_running,
-        "neighbour keeps its topic": not changes_neighbour,
+        "neighbour keeps its topic": not destroys_neighbour,
         "neighbour has a fault": changes_neighbour,
     }
 
