@@ -389,7 +389,6 @@ app.command("kill", help="An alias of crash.", hidden=True)(
 )
 for _wait in WAIT_CALLS:
     wait_app.command(cli_command_for_method(_wait.name))(build_fault_command(_wait, _HTTP_OPTIONS))
-    wait_app.command(_wait.name, hidden=True)(build_fault_command(_wait, _HTTP_OPTIONS))
 
 
 @faults_app.callback()
@@ -425,11 +424,11 @@ def faults_add(
         str | None, typer.Option(metavar="NAME", help="Respond with this error, for example NOT_LEADER_OR_FOLLOWER.")
     ] = None,
     drop: Annotated[bool, typer.Option("--drop", help="Close the connection instead of responding.")] = False,
-    delay: Annotated[
+    delay_ms: Annotated[
         int | None, typer.Option(min=1, metavar="MS", help="Delay the request by MS milliseconds.")
     ] = None,
     hold: Annotated[bool, typer.Option("--hold", help="Delay the request until the fault is removed.")] = False,
-    throttle: Annotated[
+    throttle_ms: Annotated[
         int | None, typer.Option(min=1, metavar="MS", help="Throttle the client for MS milliseconds.")
     ] = None,
     after: AffectsResponse = False,
@@ -441,7 +440,7 @@ def faults_add(
     group: Annotated[str | None, typer.Option(help="Apply the fault only to requests for this group.")] = None,
     client_id: Annotated[str | None, typer.Option(help="Affect only clients with this client.id.")] = None,
     times: Annotated[int | None, typer.Option(min=1, help="Number of requests to affect. Default: no limit.")] = None,
-    chance: Chance = None,
+    chance_percent: Chance = None,
     http: HttpUrl = None,
     timeout: TimeoutSeconds = HTTP_SECONDS,
 ) -> int:
@@ -449,10 +448,10 @@ def faults_add(
     from minikafka.cli.control import running_cluster
 
     rule = {
-        "api": api, "error": error, "drop": drop, "delay_ms": delay, "hold": hold,
-        "throttle_ms": throttle, "after": after, "topic": topic, "partition": partition,
+        "api": api, "error": error, "drop": drop, "delay_ms": delay_ms, "hold": hold,
+        "throttle_ms": throttle_ms, "after": after, "topic": topic, "partition": partition,
         "broker": broker, "group": group, "client_id": client_id, "times": times,
-        "chance_percent": chance,
+        "chance_percent": chance_percent,
     }  # fmt: skip
     return running_cluster.run_faults_command("add", http, timeout, rule)
 

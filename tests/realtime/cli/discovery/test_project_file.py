@@ -29,7 +29,11 @@ STATES = (
     ("0", "killed"),
 )
 """The port that a project declares, and the state of its cluster."""
-IN_THE_GATE = (("foreground", "default", "stopped"), ("foreign broker", "0", "foreground"), ("foreign broker", "default", "stopped"))
+IN_THE_GATE = (
+    ("foreground", "default", "stopped"),
+    ("foreign broker", "0", "foreground"),
+    ("foreign broker", "default", "stopped"),
+)
 
 
 def table_rows() -> Iterator[object]:
