@@ -34,6 +34,7 @@ from minikafka.schema_registry.schema_topic import SCHEMAS_TOPIC, SchemaTopic
 from minikafka.schema_registry.state import RegistryState
 from minikafka.schema_registry.subject_names import DEFAULT_CONTEXT
 from minikafka.schema_registry.whole_schema import SchemaWithReferences
+from minikafka.schema_registry.write_rules import find_write_rule
 
 T = TypeVar("T")
 
@@ -172,7 +173,8 @@ class RecordSchemas:
 
 def _schema_with_references(state: RegistryState, schema: StoredSchema) -> SchemaWithReferences:
     references = SchemaReader(state).referenced_texts(schema)
-    return SchemaWithReferences(schema.id, schema.schema_type, schema.schema, tuple(references.items()))
+    rule = find_write_rule(schema.rule_set, schema.metadata, [schema.schema, *references.values()])
+    return SchemaWithReferences(schema.id, schema.schema_type, schema.schema, tuple(references.items()), rule)
 
 
 def _require_version(state: RegistryState, subject: str, version: int | None) -> StoredSchema:

@@ -82,11 +82,7 @@ def build_payload_encoder(
     """
     if protobuf_message is not None and schema.schema_type != "PROTOBUF":
         raise ValueError(f"only Protobuf has messages: leave out {protobuf_message}")
-    if schema.write_rule is not None:
-        raise ValueError(
-            f"schema {schema.id} has the rule {schema.write_rule}, which minikafka cannot apply, so the record would "
-            "be stored unprotected; write it with a serializer that executes the rule"
-        )
+    _refuse_write_rule(schema)
     try:
         if schema.schema_type == "PROTOBUF":
             write = _protobuf_writer(schema, protobuf_message)
@@ -376,6 +372,14 @@ def _encode_signed(number: int, size: int | None = None) -> bytes:
 
 
 # --- Protobuf and JSON Schema ------------------------------------------------------------------
+
+
+def _refuse_write_rule(schema: SchemaWithReferences) -> None:
+    if schema.write_rule is not None:
+        raise ValueError(
+            f"schema {schema.id} has the rule {schema.write_rule}, which minikafka cannot apply; "
+            "write the record with a serializer that executes the rule"
+        )
 
 
 def _protobuf_writer(schema: SchemaWithReferences, message: str | None) -> Callable[[Any], bytes]:

@@ -88,6 +88,7 @@ def test_project_destroys_nothing_in_a_foreign_cluster_at_its_address_until_that
 ) -> None:
     (tmp_path / "minikafka.toml").write_text(f"[up]\nport = {port_of(default)}")
     monkeypatch.chdir(tmp_path)
+    default.create_topic("orders")
     default.produce("orders", "tea")
     for words in (["crash", "1", "--mode", "power"], ["topics", "empty", "orders"], ["topics", "delete", "orders"]):
         assert main(words) == 1
