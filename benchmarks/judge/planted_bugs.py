@@ -40,9 +40,7 @@ BUGS = {
     "one dead letter hides every loss": PlantedBug(
         "judging/run_findings.py", "short = None if name in dead_lettered else", "short = None if dead_lettered else"
     ),
-    "one repeat hides lost state": PlantedBug(
-        "judging/run_findings.py", 'anomaly.name != "duplicated" for', "True for"
-    ),
+    "one repeat hides lost state": PlantedBug("judging/run_findings.py", 'anomaly.name != "repeated" for', "True for"),
     "usual dead letters excuse wrong totals": PlantedBug(
         "judging/run_findings.py", "count - self._baseline.dead_letter_count", "count"
     ),
@@ -79,7 +77,7 @@ BUGS = {
         "judging/application_anomalies.py", "AnomalyCause.ANSWERED_EARLY if is_request else None", "None"
     ),
     "every anomaly but a loss is a repeat": PlantedBug(
-        "judging/findings.py", 'self.anomaly == "duplicated" or', 'self.anomaly != "lost" or'
+        "judging/findings.py", 'self.kind == "repeated" or', 'self.kind != "lost" or'
     ),
     "at-least-once accepts losses": PlantedBug(
         "judging/findings.py", "return self.is_repeat and (duplicate_tolerance", "return (duplicate_tolerance"

@@ -218,21 +218,6 @@ class AnomalyCause(StrEnum):
         "if the program takes up claimed records again after a time, shorten that time",
     )
 
-    # Released names of causes that are now part of another one.
-    COMMIT_FIRST = COMMITTED_EARLY
-    NOT_AWAITED = COMMITTED_EARLY
-    AUTO_COMMIT = COMMITTED_BY_TIMER
-    COMMIT_AT_END = NOT_FLUSHED
-    WRITE_DROPPED = ERROR_SWALLOWED
-    SKIPPED_AFTER_ERROR = ERROR_SWALLOWED
-    ERROR_UNSEEN = ERROR_SWALLOWED
-    WENT_ON = ERROR_SWALLOWED
-    NO_GROUP = SKIPPED
-    BEHIND_END = SOUGHT_BACK
-    SENT_TWICE = SENT_AGAIN
-    REBALANCED = READ_AGAIN
-    FORGOTTEN = COMMIT_LATE
-
     def __new__(cls, sentence: str, *_: str) -> AnomalyCause:
         """Make the sentence the value, by which JSON and pickle identify the cause."""
         cause = str.__new__(cls, sentence)

@@ -403,9 +403,9 @@ class ProgramCheck:
         for finding in findings:
             if finding.is_accepted(self._options.duplicate_tolerance):
                 continue
-            if finding.anomaly == "stuck":
+            if finding.kind == "stuck":
                 remarks.append(f"the check stopped waiting; if the program retries later, {fix}")
-            elif finding.anomaly == "lost" and has_store:
+            elif finding.kind == "lost" and has_store:
                 remarks.append(f"if the program takes up unfinished records after some time, {fix}")
             elif finding.cause is AnomalyCause.FROM_BEGINNING and usage.groups and not usage.commits:
                 remarks.append(f"the check saw no commit; if the program commits rarely, {fix}")

@@ -49,10 +49,10 @@ def run_application(seed: int, trace_file: str | None = None, *, setup: Mapping[
     anomaly, cause, records = {
         "reader": ("aborted-read", AnomalyCause.READ_ABORTED, 2),
         "skipper": ("lost", AnomalyCause.SKIPPED, 1),
-        "repeater": ("duplicated", AnomalyCause.COMMIT_LATE, 1),
+        "repeater": ("repeated", AnomalyCause.COMMIT_LATE, 1),
     }.get(name, ("lost", AnomalyCause.COMMITTED_EARLY, 2))
     if name == "skipper" and "settings" in setup:  # it has no group
-        repeat = Finding("duplicated", "order-1", seed, [], AnomalyCause.FROM_BEGINNING, [])
+        repeat = Finding("repeated", "order-1", seed, [], AnomalyCause.FROM_BEGINNING, [])
         return _report(seed, RunOutcome(["a kill"], [repeat]))
     story = ["it was", "and is not"][: 3 - seed // 2]
     finding = Finding(anomaly, f"order-{seed}", seed, story, cause, ["one", "another"], records)

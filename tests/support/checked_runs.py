@@ -96,6 +96,6 @@ def all_found(enough: Mapping[str, Found | None], runs: int) -> dict[str, Found]
             assert report.ok, report.text
             for each in json.loads(report.text)["findings"]:
                 cause = next(cause for cause in AnomalyCause if cause.sentence == each["cause"])
-                found[applications[report.seed // RUNS_MAX]].add((each["anomaly"], cause))
+                found[applications[report.seed // RUNS_MAX]].add((each["kind"], cause))
                 assert len(each["story"]) <= STORY_LINES_MAX, each["story"]
     return found

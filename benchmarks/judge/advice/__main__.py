@@ -23,7 +23,7 @@ def main() -> int:
 
     def is_cured(name: str) -> bool:
         trial = try_first_cure(SERVICES[name], given.python)
-        print(f"{name}: {trial.outcome}\n  Why: {trial.cause}\n  Cure: {trial.cure}", flush=True)
+        print(f"{name}: {trial.outcome}\n  Why: {trial.cause}\n  Fix: {trial.cure}", flush=True)
         return trial.outcome == CURED
 
     with ThreadPoolExecutor(given.parallel) as pool:

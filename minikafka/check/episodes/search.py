@@ -110,7 +110,7 @@ class EpisodeSearch:
     def _should_run_episode(self, episode: Episode) -> bool:
         """Return False for a generated episode if some of its faults already leave results out."""
         for earlier, outcome in self.outcomes.items() if episode.is_generated else ():
-            harms = [f for f in outcome.findings if f.anomaly in ("lost", "stuck")]
+            harms = [f for f in outcome.findings if f.kind in ("lost", "stuck")]
             faults = set(outcome.report.faults) - {CONFIRMING_KILL}
             is_early = any(f.cause in EARLY_COMMITS and AnomalyCause.DROPPED not in f.alternative_causes for f in harms)
             is_implied = is_early or faults <= set(episode.fault_descriptions)
@@ -133,10 +133,10 @@ class EpisodeSearch:
         losing_faults = [
             self._faults_as_seen_by_program(episode)
             for episode in self.outcomes
-            if any(finding.anomaly == "lost" for finding in self._findings_that_fail_check(episode))
+            if any(finding.kind == "lost" for finding in self._findings_that_fail_check(episode))
         ]
         for episode, outcome in list(self.outcomes.items()):
-            is_stall = {finding.anomaly for finding in outcome.findings if not finding.is_repeat} == {"stuck"}
+            is_stall = {finding.kind for finding in outcome.findings if not finding.is_repeat} == {"stuck"}
             faults = self._faults_as_seen_by_program(episode)
             if is_stall and episode.is_generated and any(map(faults.issuperset, losing_faults)):
                 del self.outcomes[episode]
@@ -163,7 +163,7 @@ class EpisodeSearch:
             own = [replace(f, seed=episode.seed) for f in findings if f.episode == episode.name]
             if episode.first_fault_name in ("bad-record", "abort-input"):
                 # The additional record has results of its own, and changes offsets and totals.
-                own = [finding for finding in own if finding.anomaly != "different"]
+                own = [finding for finding in own if finding.kind != "different"]
             if not (own or report.can_show_loss):
                 report.faults = []
                 report.not_covered = (
@@ -193,8 +193,8 @@ class EpisodeSearch:
 
     def _announce_new_findings(self, episode: Episode) -> None:
         for finding in self._findings_that_fail_check(episode):
-            if (finding.anomaly, finding.cause) not in self._announced:
-                self._announced.add((finding.anomaly, finding.cause))
+            if (finding.kind, finding.cause) not in self._announced:
+                self._announced.add((finding.kind, finding.cause))
                 text = f"{finding.title}; for its story, add --episode {episode.name}"
                 self._progress.announce_finding(self._options.make_password_masker()(text))
 

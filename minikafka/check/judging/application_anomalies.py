@@ -27,7 +27,7 @@ class ApplicationAnomaly(NamedTuple):
     """One record with an anomaly.
 
     Args:
-        name: `lost`, `duplicated`, `reordered`, `aborted-read` or `stuck`.
+        name: `lost`, `repeated`, `reordered`, `aborted-read` or `stuck`.
         record: name of the input record.
         commit: the commit after which the record was not delivered again.
         other: a step of another record that shows the cause.
@@ -57,7 +57,7 @@ def find_anomalies(run: ApplicationRun) -> list[ApplicationAnomaly]:
         elif stored < expected:
             anomalies.append(finder.explain_missing_result(record))
         elif stored > expected > 0:
-            anomalies.append(ApplicationAnomaly("duplicated", record, finder.cause_of_duplicate(record)))
+            anomalies.append(ApplicationAnomaly("repeated", record, finder.cause_of_duplicate(record)))
     return anomalies + list(finder.find_reordered_results())
 
 
@@ -423,7 +423,7 @@ class _AnomalyCauseFinder:
         if sent and len(self._run.outputs[record]) > len(sent):
             is_renumbered = usage.idempotent and not usage.sees_calls
             return AnomalyCause.RENUMBERED if is_renumbered else AnomalyCause.RETRY
-        episode, end_s = self._run.find_episode_causing_anomaly("duplicated", record)
+        episode, end_s = self._run.find_episode_causing_anomaly("repeated", record)
         pairs = [pair for pair in pairwise(received) if episode.began_s <= pair[1].at_s <= end_s]
         if not pairs:
             # Only deliveries from input topics are steps, so one from a retry topic cannot be ruled out.
@@ -489,7 +489,7 @@ class _AnomalyCauseFinder:
         if self._is_commit_off_by_one(position):
             return AnomalyCause.ONE_BEHIND
         signals = _steps_between(self._by_kind["signalled"], self._process_start_time_of(end), end.at_s)
-        since_s = self._run.find_episode_causing_anomaly("duplicated", self._record_at[position])[0].began_s
+        since_s = self._run.find_episode_causing_anomaly("repeated", self._record_at[position])[0].began_s
         setbacks = [step for kind in ("failed", "refused", "disrupted") for step in self._by_kind[kind]]
         is_stopped = end.clean and signals and not _steps_between(setbacks, since_s, end.at_s)
         return AnomalyCause.UNCOMMITTED_AT_STOP if is_stopped else AnomalyCause.COMMIT_LATE

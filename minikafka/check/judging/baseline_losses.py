@@ -123,5 +123,5 @@ def _findings_for_gaps(run: ObservedRun, gaps: Sequence[Gap], baseline: Baseline
     return [
         replace(finding, cures=_CURES) if finding.cause in unspecific else finding
         for finding in compare_run_with_baseline(run, expected, name, 0)
-        if finding.anomaly == "lost"
+        if finding.kind == "lost"
     ]

@@ -15,23 +15,20 @@ from minikafka.core.base.words import format_count, format_list
 _WORDS = {
     "lost": "lost",
     "different": "different",
-    "duplicated": "repeated",
+    "repeated": "repeated",
     "aborted-read": "read from aborted transactions",
     "reordered": "reordered",
     "stuck": "never processed",
 }
-"""The anomalies, worst first, with their names in the summary."""
+"""The kinds of findings, worst first, with their words in the summary."""
 _RULES = {
     "lost": "each committed record has its result",
     "different": "results have the same values as without faults",
-    "duplicated": "each record has its result only once",
+    "repeated": "each record has its result only once",
     "aborted-read": "aborted records have no result",
     "reordered": "results keep their order",
     "stuck": "each record is processed in the end",
 }
-FIX_LABEL = "Fix"
-PIPED_FIX_LABEL = "Cure"
-"""Scripts may look for this label in the text of a verdict."""
 
 
 class TriedCure(Struct, frozen=True):
@@ -47,10 +44,10 @@ class TriedCure(Struct, frozen=True):
 
 
 class Finding(Struct, frozen=True):
-    """All anomalies with the same name and cause, and the history of one affected record.
+    """All anomalies of the same kind and cause, and the history of one affected record.
 
     Args:
-        anomaly: the kind of anomaly, for example `lost`.
+        kind: `lost`, `different`, `repeated`, `aborted-read`, `reordered` or `stuck`.
         record: the record that the story is about, or a result that no record explains.
         seed: the seed of the run that the story comes from.
         story: the record's history as lines of text, oldest event first.
@@ -71,7 +68,7 @@ class Finding(Struct, frozen=True):
         has_kept_running: True if one of the records was lost without a kill or another exit.
     """
 
-    anomaly: str
+    kind: str
     record: str
     seed: int
     story: Sequence[str]
@@ -93,12 +90,12 @@ class Finding(Struct, frozen=True):
     @property
     def merge_key(self) -> tuple[str, str, bool]:
         """The key by which findings are merged in a verdict."""
-        return self.anomaly, self.cause, self.is_avoidable
+        return self.kind, self.cause, self.is_avoidable
 
     @property
     def violated_rule(self) -> str:
         """The rule that the application broke."""
-        return _RULES[self.anomaly]
+        return _RULES[self.kind]
 
     @property
     def episode_or_seed_labels(self) -> Sequence[str]:
@@ -113,7 +110,7 @@ class Finding(Struct, frozen=True):
     @property
     def is_repeat(self) -> bool:
         """True if the finding comes from duplicate processing, which `--at-least-once` accepts."""
-        return self.anomaly == "duplicated" or self.cause is AnomalyCause.COUNTED_TWICE
+        return self.kind == "repeated" or self.cause is AnomalyCause.COUNTED_TWICE
 
     @property
     def title(self) -> str:
@@ -122,12 +119,11 @@ class Finding(Struct, frozen=True):
         origin = format_list(faults) if faults else self.episode or f"seed {self.seed}"
         if CONFIRMING_KILL in self.faults:
             origin = f"{origin if faults else 'an early commit'}, confirmed by a kill"
-        return f"{_WORDS[self.anomaly].capitalize()}: {self.record} ({origin})"
+        return f"{_WORDS[self.kind].capitalize()}: {self.record} ({origin})"
 
     def as_dict(self) -> dict[str, Any]:
         """Return the finding as it is printed with --json."""
         fields: dict[str, Any] = to_builtins(self)
-        fields["kind"] = "repeated" if self.anomaly == "duplicated" else self.anomaly
         fields["rule"] = self.violated_rule
         hidden = ["marks", "fatal_s", "output", "alternative_causes", "has_kept_running"]
         if not self.episode:
@@ -164,18 +160,16 @@ def merge_findings(findings: Iterable[Finding]) -> list[Finding]:
         for same in by_identity.values()
     ]
     order = list(_WORDS)
-    return sorted(
-        merged, key=lambda finding: (not finding.is_avoidable, order.index(finding.anomaly), -finding.records)
-    )
+    return sorted(merged, key=lambda finding: (not finding.is_avoidable, order.index(finding.kind), -finding.records))
 
 
 def summarize_findings(findings: Sequence[Finding], *, unit: str | None = "run") -> str:
     """Return e.g. `3 records lost in 2 runs`; without a unit, only the records are counted."""
     parts = []
-    for anomaly, word in _WORDS.items():
-        same = [finding for finding in findings if finding.anomaly == anomaly]
+    for kind, word in _WORDS.items():
+        same = [finding for finding in findings if finding.kind == kind]
         if same:
-            noun = "result" if anomaly == "different" else "record"
+            noun = "result" if kind == "different" else "record"
             records = format_count(sum(finding.records for finding in same), noun)
             count = len({label for finding in same for label in finding.episode_or_seed_labels})
             parts.append(f"{records} {word}" + (f" in {format_count(count, unit)}" if unit else ""))
@@ -184,18 +178,15 @@ def summarize_findings(findings: Sequence[Finding], *, unit: str | None = "run")
 
 def format_finding(finding: Finding, replay_command: str) -> str:
     """Return the title and the story of a finding, followed by its `labelled_cause_and_fixes`."""
-    labelled = labelled_cause_and_fixes(finding, replay_command, fix_label=PIPED_FIX_LABEL)
-    advice = (f"{label}: {text}" for label, text in labelled)
+    advice = (f"{label}: {text}" for label, text in labelled_cause_and_fixes(finding, replay_command))
     return "\n".join([finding.title, *finding.story, *advice])
 
 
-def labelled_cause_and_fixes(
-    finding: Finding, replay_command: str, *, fix_label: str = FIX_LABEL
-) -> Iterator[tuple[str, str]]:
+def labelled_cause_and_fixes(finding: Finding, replay_command: str) -> Iterator[tuple[str, str]]:
     """Yield the cause, the cures and the command that repeats the run, each with its label."""
     yield "Why", finding.cause
     for number, cure in enumerate(finding.cures):
-        yield "  or" if number else fix_label, cure
+        yield "  or" if number else "Fix", cure
     if finding.tried is not None:
         runs = format_count(finding.tried.runs, "run")
         yield "Tried", f"with {finding.tried.settings}, it did not happen in {runs}"

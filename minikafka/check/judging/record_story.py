@@ -43,7 +43,7 @@ _SENTENCES = {
 _ENDINGS = {
     "lost": "{record} has no result",
     "stuck": "{record} has no result, and {name} did nothing more",
-    "duplicated": "{record} has {count} results: {positions}",
+    "repeated": "{record} has {count} results: {positions}",
     "aborted-read": "{record} has a result, although its transaction was aborted",
     "reordered": "{record} has its result after that of a later record",
 }

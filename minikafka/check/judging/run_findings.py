@@ -30,7 +30,7 @@ EXAMPLES = 2
 MARKS_MAX = 1_500
 
 _OF_RESULT = ("sent", "acknowledged", "refused", "unconfirmed")
-_FATAL = {"lost": ("answered", 0), "duplicated": ("sent", 1)}
+_FATAL = {"lost": ("answered", 0), "repeated": ("sent", 1)}
 _FAULTS = ("signalled", "killed", "stopped", "rebalanced", "fault", "failed", "event", "disrupted")
 
 
@@ -123,7 +123,7 @@ class _BaselineComparer:
         anomalies = [a for a in anomalies if baseline.keeps_order or a.name != "reordered"]
         yield from map(self._finding_for_record, anomalies)
         # A missing or aborted record changes the totals, and explains them.
-        if baseline.has_only_log_sinks or any(anomaly.name != "duplicated" for anomaly in anomalies):
+        if baseline.has_only_log_sinks or any(anomaly.name != "repeated" for anomaly in anomalies):
             return
         if self._new_dead_letter_count() or baseline.counts.keys() - self._run.inputs.keys():
             return  # a request that was not accepted changes the totals, too
@@ -202,7 +202,7 @@ class _BaselineComparer:
             )
         if copies:
             yield self._finding_for_results_without_input_record(
-                "duplicated", AnomalyCause.SENT_AGAIN, copies, "is repeated"
+                "repeated", AnomalyCause.SENT_AGAIN, copies, "is repeated"
             )
 
     def _cause_of_missing_results(self, missing: Sequence[AppResult]) -> AnomalyCause:
@@ -222,7 +222,7 @@ class _BaselineComparer:
         """
         steps = self._assigned.steps
         received = self._steps_of_record(anomaly.record, "received")
-        if anomaly.name == "duplicated":
+        if anomaly.name == "repeated":
             return len(received) > 1 or anomaly.cause is AnomalyCause.RETRY
         later = steps[steps.index(received[0]) :] if received else []
         return not received or any(step.kind in (*_FAULTS, "refused") for step in later)
@@ -332,9 +332,9 @@ class _BaselineComparer:
 
     def _is_duplicate_avoidable(self, repeat: Finding) -> bool:
         """Return True if no fault that took place excuses a repeat."""
-        episode, until_s = self._assigned.find_episode_causing_anomaly(repeat.anomaly, repeat.record)
+        episode, until_s = self._assigned.find_episode_causing_anomaly(repeat.kind, repeat.record)
         since_s = episode.began_s
-        if repeat.anomaly == "duplicated" and (sent := self._steps_of_record(repeat.record, "sent")):
+        if repeat.kind == "repeated" and (sent := self._steps_of_record(repeat.record, "sent")):
             since_s = min(since_s, sent[0].at_s)
             if self._baseline.usage.sees_calls:  # a simulated run has several faults
                 since_s = sent[0].at_s
@@ -343,7 +343,7 @@ class _BaselineComparer:
             since_s = min(since_s, stored[0].at_s)
         if repeat.cause is AnomalyCause.RETRY:
             return False  # its producer is not idempotent
-        is_of_record = repeat.anomaly == "duplicated" and repeat.record in self._run.inputs
+        is_of_record = repeat.kind == "repeated" and repeat.record in self._run.inputs
         record = repeat.record if is_of_record else ""
         is_excused = self._assigned.are_duplicates_unavoidable(since_s, until_s, record)
         return repeat.cause in ALWAYS_AVOIDABLE or not is_excused

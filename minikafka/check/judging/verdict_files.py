@@ -98,7 +98,7 @@ def _render_junit(title: str, outcome: Verdict | CheckImpossible) -> str:
             findings = [finding for finding in outcome.findings if labels & set(finding.episode_or_seed_labels)]
             test_case = add_test_case(name)
             if findings:
-                failure = SubElement(test_case, "failure", message=findings[0].cause, type=findings[0].anomaly)
+                failure = SubElement(test_case, "failure", message=findings[0].cause, type=findings[0].kind)
                 failure.text = "\n\n".join(map(outcome.story, findings))
         for name, why in outcome.not_covered.items():
             SubElement(add_test_case(name), "skipped", message=why)
@@ -154,7 +154,7 @@ def _render_sections(verdict: Verdict) -> Iterator[Markup]:
     runs = []
     for label, faults in verdict.faults_by_episode_or_seed.items():
         links = [
-            html_element("a", f"badge {'bad' if f in verdict.findings else 'warn'}", f.anomaly, href=f"#finding-{n}")
+            html_element("a", f"badge {'bad' if f in verdict.findings else 'warn'}", f.kind, href=f"#finding-{n}")
             for n, f in enumerate(findings, 1)
             if label in f.episode_or_seed_labels
         ]

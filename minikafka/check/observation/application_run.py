@@ -265,7 +265,7 @@ class ApplicationRun:
         if anomaly in ("reordered", "aborted-read"):
             stored_s = next((step.at_s for step in self.steps if record in step.records), inf)
         for episode, end_s in zip(episodes, ends, strict=True):
-            if stored_s < end_s or (anomaly == "duplicated" and record in episode.repeated):
+            if stored_s < end_s or (anomaly == "repeated" and record in episode.repeated):
                 return episode, end_s
         return episodes[-1], inf
 

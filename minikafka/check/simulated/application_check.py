@@ -175,7 +175,7 @@ class ApplicationCheck:
                 for text in outcome.remarks:
                     self._obstacles.setdefault(text, f"with seed {report.seed}")
                 run_causes = {
-                    (finding.anomaly, finding.cause)
+                    (finding.kind, finding.cause)
                     for finding in outcome.findings
                     if not finding.is_accepted(self._options.duplicate_tolerance)
                 }
@@ -201,7 +201,7 @@ class ApplicationCheck:
         known = {other.merge_key for run in self._runs for other in run.findings}
 
         def refutes_settings(other: Finding) -> bool:
-            is_same = other.anomaly == finding.anomaly and are_causes_related(other.cause, finding.cause)
+            is_same = other.kind == finding.kind and are_causes_related(other.cause, finding.cause)
             return is_same or (other.is_repeat and other.is_avoidable and other.merge_key not in known)
 
         with closing(self._run_seeds_in_workers("run_application", seeds, settings=settings)) as reports:

@@ -16,7 +16,6 @@ from typing import Any
 from minikafka.check.check_impossible import CheckImpossible
 from minikafka.check.check_options import PAIR_OPTIONS, PROJECT_FILE, CheckOptions, read_options
 from minikafka.check.checking import CheckInterrupted, run_check_and_write_reports
-from minikafka.check.judging.findings import FIX_LABEL, PIPED_FIX_LABEL
 from minikafka.check.judging.verdict import Progress, Verdict
 from minikafka.cli.experiments.check_screen import fit_verdict_to_screen
 from minikafka.cli.experiments.engines import resolve_dask_scheduler
@@ -89,10 +88,8 @@ def _print_verdict(verdict: Verdict, *, as_json: bool, explain: bool) -> None:
     if verdict.findings or not verdict.interrupted:
         mark = Harm if verdict.findings else Health
         marked |= {line: mark(line) for line in (verdict.summary, verdict.conclusion)}
-    if not is_stdout_terminal():
+    if explain or not is_stdout_terminal():
         lines = verdict.text(explain=explain).split("\n")
-    elif explain:
-        lines = verdict.text(explain=True).replace(f"\n{PIPED_FIX_LABEL}: ", f"\n{FIX_LABEL}: ").split("\n")
     else:
         lines = fit_verdict_to_screen(verdict, terminal_width(sys.stdout))
     for line in lines:

@@ -25,7 +25,7 @@ def test_check_detects_the_topics_of_a_program_and_reports_its_loss(capsys: pyte
     assert main(["check", "--records", "12", "--seed", "0", "--json", *program]) == 1
     found = json.loads(capsys.readouterr().out)
     assert found["runs"] == 1
-    assert [each["anomaly"] for each in found["findings"]] == ["lost"]
+    assert [each["kind"] for each in found["findings"]] == ["lost"]
 
 
 @pytest.mark.wide

@@ -26,8 +26,8 @@ PYTHON = (sys.executable, str(ROOT / "tests" / "support" / "program_with_mistake
 OTHER = (sys.executable, str(ROOT / "tests" / "support" / "service_with_mistake.py"))
 NODE = ROOT / "tests" / "support" / "node" / "orders.mjs"
 MODULES = ROOT / "build" / "node" / "node_modules"
-LATE = {("duplicated", AnomalyCause.COMMIT_LATE)}
-REPEATS = LATE | {("duplicated", AnomalyCause.READ_AGAIN)}
+LATE = {("repeated", AnomalyCause.COMMIT_LATE)}
+REPEATS = LATE | {("repeated", AnomalyCause.READ_AGAIN)}
 
 
 def found(command: Iterable[str], **options: Any) -> set[tuple[str, AnomalyCause]]:
@@ -37,14 +37,14 @@ def found(command: Iterable[str], **options: Any) -> set[tuple[str, AnomalyCause
     findings = run_check_and_write_reports(read_options(None, given)).findings
     assert all(len(each.story) <= STORY_LINES_MAX for each in findings)
     causes = {cause.sentence: cause for cause in AnomalyCause}
-    return {(each.anomaly, causes[each.cause]) for each in findings}
+    return {(each.kind, causes[each.cause]) for each in findings}
 
 
 MISTAKES: dict[str, Any] = {
     "commit-first": ({"fault": "kill"}, ("lost", AnomalyCause.COMMITTED_EARLY)),
     "auto-commit": ({"fault": "kill", "seed": 3}, ("lost", AnomalyCause.COMMITTED_EARLY)),
     "no-flush": ({"fault": "stop"}, ("lost", AnomalyCause.NOT_FLUSHED)),
-    "no-idempotence": ({"fault": "lose-response"}, ("duplicated", AnomalyCause.RETRY)),
+    "no-idempotence": ({"fault": "lose-response"}, ("repeated", AnomalyCause.RETRY)),
     "read-uncommitted": ({"fault": "abort-input"}, ("aborted-read", AnomalyCause.READ_ABORTED)),
     "prints": ({"fault": "kill"}, ("lost", AnomalyCause.COMMITTED_EARLY)),
 }
@@ -77,7 +77,7 @@ def test_check_reports_no_loss_for_a_correct_program() -> None:
     options = {"program": [*PYTHON, "none"], "topic": "orders", "repeats": "unavoidable"}
     verdict = run_check_and_write_reports(read_options(None, options))
     assert not verdict.findings, verdict.text()
-    assert LATE <= {(finding.anomaly, finding.cause) for finding in verdict.accepted} <= REPEATS
+    assert LATE <= {(finding.kind, finding.cause) for finding in verdict.accepted} <= REPEATS
     assert len(verdict.episodes) > verdict.runs
 
 
@@ -102,7 +102,7 @@ def test_fault_scenario_exposes_a_bug_in_the_programs_error_handling(design, epi
     options = {"topic": "orders:1", "results": "http", "env": "URL={http}", "jobs": 1}
     options |= {"program": [*BUSY, design, "{dir}"], "episode": episode, "repeats": "any"}
     verdict = run_check_and_write_reports(read_options(None, options))
-    assert {finding.anomaly for finding in verdict.findings} == ({"lost"} if loses else set())
+    assert {finding.kind for finding in verdict.findings} == ({"lost"} if loses else set())
     if design.endswith("-when-revoked"):
         assert [finding.cause for finding in verdict.findings] == [AnomalyCause.DROPPED]
     if episode == "store-down":
@@ -123,7 +123,7 @@ def test_fault_scenario_exposes_a_bug_in_the_programs_error_handling(design, epi
         (
             "impatient",
             {"episode": "slow-coordinator", "repeats": "unavoidable"},
-            ("duplicated", AnomalyCause.SOUGHT_BACK),
+            ("repeated", AnomalyCause.SOUGHT_BACK),
         ),
         pytest.param(
             "retries-endlessly",
@@ -418,7 +418,7 @@ def node_program(tmp_path: Path) -> list[str]:
         ("commit-first", "kill-after-commit", ("lost", AnomalyCause.COMMITTED_EARLY)),
         ("auto-commit", "kill-before-result", ("lost", AnomalyCause.COMMITTED_EARLY)),
         ("no-flush", "stop", ("lost", AnomalyCause.NOT_FLUSHED)),
-        ("no-idempotence", "lose-response", ("duplicated", AnomalyCause.RETRY)),
+        ("no-idempotence", "lose-response", ("repeated", AnomalyCause.RETRY)),
     ],
 )
 @pytest.mark.long

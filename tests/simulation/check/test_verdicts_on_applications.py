@@ -20,17 +20,17 @@ FAULTY = "tests.support.faulty_apps"
 CORRECT = "tests.support.correct_apps"
 TOPICS = "tests.support.topic_apps"
 RUNS = 24
-AT_LEAST_ONCE: Found = {("duplicated", AnomalyCause.COMMIT_LATE), ("duplicated", AnomalyCause.READ_AGAIN)}
+AT_LEAST_ONCE: Found = {("repeated", AnomalyCause.COMMIT_LATE), ("repeated", AnomalyCause.READ_AGAIN)}
 """What a kill or a rebalance between result and commit does to all without transactions."""
 
 MISTAKES: dict[str, Found] = {
     "commits_first": {("lost", AnomalyCause.COMMITTED_EARLY)},
     "commits_automatically": {("lost", AnomalyCause.COMMITTED_BY_TIMER)},
-    "retries_without_idempotence": {("duplicated", AnomalyCause.RETRY)},
+    "retries_without_idempotence": {("repeated", AnomalyCause.RETRY)},
     "reads_uncommitted": {("aborted-read", AnomalyCause.READ_ABORTED)},
     "loses_buffer": {("lost", AnomalyCause.NOT_FLUSHED)},
     "seeks_after_rebalance": {("lost", AnomalyCause.SOUGHT_PAST)},
-    "deduplicates_in_memory": {("duplicated", AnomalyCause.COMMIT_LATE)},
+    "deduplicates_in_memory": {("repeated", AnomalyCause.COMMIT_LATE)},
     "waits_for_the_leader_only": {("lost", AnomalyCause.RESULT_VANISHED)},
     "waits_for_no_broker": {("lost", AnomalyCause.NOT_ACKNOWLEDGED)},
     "fires_and_forgets": {("lost", AnomalyCause.COMMITTED_EARLY), ("lost", AnomalyCause.ERROR_SWALLOWED)},
@@ -41,10 +41,10 @@ MISTAKES: dict[str, Found] = {
     "stops_silently": {("stuck", AnomalyCause.NOT_REACHED)},
 }
 ALSO: dict[str, Found] = {
-    "commits_wrong_partition": {("duplicated", AnomalyCause.SOUGHT_BACK)},
+    "commits_wrong_partition": {("repeated", AnomalyCause.SOUGHT_BACK)},
     "fires_and_forgets": {("lost", AnomalyCause.SEQUENCE_GAP)},
     "never_flushes": {("lost", AnomalyCause.NOT_FLUSHED), ("lost", AnomalyCause.SEQUENCE_GAP)},
-    "waits_for_the_leader_only": {("duplicated", AnomalyCause.RETRY)},
+    "waits_for_the_leader_only": {("repeated", AnomalyCause.RETRY)},
 }
 """What else the mistake causes."""
 

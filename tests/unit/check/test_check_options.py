@@ -94,8 +94,8 @@ def test_malformed_or_conflicting_proxy_http_request_and_output_options_are_reje
         read_options(None, {"program": ["worker"], **given})
 
 
-@pytest.mark.parametrize("name", ["power", "power-loss", "Power_Loss"])
-def test_power_loss_is_an_alias_of_the_power_fault(name: str) -> None:
+@pytest.mark.parametrize("name", ["power", " Power"])
+def test_name_of_a_fault_ignores_case_and_spaces(name: str) -> None:
     assert read_options("shop", {"fault": name}).faults == ["power"]
     assert "power" not in read_options("shop", {"skip_fault": [name]}).faults
 

@@ -111,7 +111,7 @@ async def test_ignored_error_gets_one_story_even_if_held_writes_time_out():
 async def test_stall_is_left_out_only_if_the_same_faults_also_lose_a_record(stalls, anomalies):
     loses = {stalls: AnomalyCause.NOT_REACHED, "refuse": AnomalyCause.ERROR_SWALLOWED}
     search, _ = await search_with(list(loses), loses=loses)
-    assert {f.anomaly for run in search.finished_episodes_with_findings() for f in run.findings} == anomalies
+    assert {f.kind for run in search.finished_episodes_with_findings() for f in run.findings} == anomalies
 
 
 TIMER = {"kill-before-result": AnomalyCause.COMMITTED_EARLY}

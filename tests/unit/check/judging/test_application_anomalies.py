@@ -124,7 +124,7 @@ def test_repeat_is_not_blamed_on_a_resend_if_a_retry_topic_may_have_delivered_th
     ]
     outputs = {"order-1": [RESULT, OTHER]}
     run = ApplicationRun(given, {"order-1": FIRST}, outputs, usage=KafkaUsage(fetched=fetched))
-    assert causes(run) == [("duplicated", "order-1", cause)]
+    assert causes(run) == [("repeated", "order-1", cause)]
 
 
 def test_unprocessed_uncommitted_record_is_reported_as_stuck() -> None:
@@ -152,7 +152,7 @@ def test_cause_of_a_duplicate_is_inferred_from_the_steps_of_the_run(
     """Two results come from the producer, from the application or from a second delivery."""
     outputs = {"order-1": [RESULT, OTHER], "order-2": [RESULT]}
     run = ApplicationRun(steps(*given), INPUTS, outputs)
-    assert causes(run) == [("duplicated", "order-1", cause)]
+    assert causes(run) == [("repeated", "order-1", cause)]
 
 
 KILLED, SIGNALLED = ("killed", None), ("signalled", None)
@@ -182,14 +182,14 @@ def test_duplicate_from_a_missing_or_off_by_one_commit_is_not_blamed_on_a_proces
     ]
     outputs = {"order-1": [RESULT, OTHER], "order-2": [RESULT]}
     run = ApplicationRun(given, INPUTS, outputs, usage=KafkaUsage(sees_calls=False))
-    assert causes(run) == [("duplicated", "order-1", cause)]
+    assert causes(run) == [("repeated", "order-1", cause)]
 
 
 def test_duplicate_after_a_restart_is_blamed_on_in_memory_deduplication() -> None:
     given = steps(RECEIVED, SENT, ("killed", None), ("resumed", 0), RECEIVED, SENT)
     outputs = {"order-1": [RESULT, OTHER], "order-2": [RESULT]}
     run = ApplicationRun(given, INPUTS, outputs, usage=KafkaUsage(ignores_copies=True))
-    assert causes(run) == [("duplicated", "order-1", AnomalyCause.COMMIT_LATE)]
+    assert causes(run) == [("repeated", "order-1", AnomalyCause.COMMIT_LATE)]
 
 
 def test_result_of_an_aborted_record_is_reported_as_an_aborted_read() -> None:
@@ -323,7 +323,7 @@ def test_program_that_exits_with_code_0_has_gone_on_only_if_it_finished_a_later_
     ("after_restart", "outputs", "anomaly"),
     [
         ([("began", 2)], {"order-1": [RESULT]}, ("lost", "order-2")),
-        ([RECEIVED, SENT], {"order-1": [RESULT, OTHER], "order-2": [OTHER]}, ("duplicated", "order-1")),
+        ([RECEIVED, SENT], {"order-1": [RESULT, OTHER], "order-2": [OTHER]}, ("repeated", "order-1")),
     ],
 )
 def test_consumer_that_commits_but_never_reads_its_offsets_is_not_said_to_have_none(after_restart, outputs, anomaly):

@@ -68,7 +68,7 @@ async def settle(first, *bursts, again=None, given=None, options=OPTIONS):
 async def test_gap_that_recurs_with_one_way_of_feeding_is_a_loss(first, burst, record, how):
     with pytest.raises(LostWithoutFaults, match=how) as raised:
         await settle(first, burst)
-    assert [(finding.anomaly, finding.record) for finding in raised.value.findings] == [("lost", record)]
+    assert [(finding.kind, finding.record) for finding in raised.value.findings] == [("lost", record)]
 
 
 async def test_loss_among_the_further_records_is_found():

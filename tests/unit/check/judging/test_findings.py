@@ -18,11 +18,11 @@ def found(seed: int, anomaly: str, record: str, *story: str, records: int = 1) -
 def test_anomalies_with_the_same_cause_merge_into_one_finding_with_the_shortest_example() -> None:
     """The worst anomaly comes first, however few records have it."""
     first = found(7, "lost", "order-1", "a", "b", records=2)
-    repeated = found(7, "duplicated", "order-3", "c", records=9)
+    repeated = found(7, "repeated", "order-3", "c", records=9)
     merged = merge_findings([repeated, first, found(5, "lost", "order-2", "d")])
-    assert [(each.anomaly, each.record, each.seed) for each in merged] == [
+    assert [(each.kind, each.record, each.seed) for each in merged] == [
         ("lost", "order-2", 5),
-        ("duplicated", "order-3", 7),
+        ("repeated", "order-3", 7),
     ]
     assert (merged[0].records, merged[0].seeds) == (3, [5, 7])
     assert summarize_findings(merged) == ("3 records lost in 2 runs, 9 records repeated in 1 run")
@@ -36,7 +36,7 @@ def test_finding_text_gives_the_cause_the_fixes_and_the_replay_command() -> None
         "a",
         "b",
         "Why: stuck for a reason.",
-        "Cure: one",
+        "Fix: one",
         "  or: another",
         "Again: check 'my app' --seed 7",
     ]

@@ -34,7 +34,7 @@ def judged(faulty: ObservedRun, *calm: ObservedRun, **options: Any) -> list[tupl
     assert not compare_run_with_baseline(calm[-1], baseline, "worker", 0)
     causes = {cause.sentence: cause.name for cause in AnomalyCause}
     return [
-        (each.anomaly, each.record, causes[each.cause])
+        (each.kind, each.record, causes[each.cause])
         for each in compare_run_with_baseline(faulty, baseline, "worker", 1)
     ]
 

@@ -72,7 +72,7 @@ def test_reordering_is_reported_only_if_the_program_keeps_order_without_faults(i
     )
     runs = [calm, backwards if is_parallel else calm]
     baseline = derive_baseline(options_of("commit-last"), ["orders"], runs)
-    found = [each.anomaly for each in compare_run_with_baseline(backwards, baseline, "worker", 0)]
+    found = [each.kind for each in compare_run_with_baseline(backwards, baseline, "worker", 0)]
     assert found == ([] if is_parallel else ["reordered"])
     assert any("order of the results" in each for each in baseline.remarks) == is_parallel
 

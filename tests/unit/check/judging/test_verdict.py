@@ -30,7 +30,7 @@ def test_report_starts_with_the_fault_free_run_and_ends_with_the_outcome() -> No
 
 
 @pytest.mark.parametrize(
-    ("anomaly", "cause"), [("duplicated", AnomalyCause.COMMIT_LATE), ("different", AnomalyCause.COUNTED_TWICE)]
+    ("anomaly", "cause"), [("repeated", AnomalyCause.COMMIT_LATE), ("different", AnomalyCause.COUNTED_TWICE)]
 )
 def test_at_least_once_check_passes_with_duplicates_and_mentions_them(anomaly: str, cause: AnomalyCause) -> None:
     """It never says that nothing was repeated, and it accepts no loss."""
@@ -41,7 +41,7 @@ def test_at_least_once_check_passes_with_duplicates_and_mentions_them(anomaly: s
     assert "nothing lost; --at-least-once accepts 1 " in accepted.summary
     assert "nothing repeated" not in accepted.text()
     both = verdict(repeat, Finding("lost", "order-2", 0, [], "why", []), at_least_once=True)
-    assert [each.anomaly for each in both.findings] == ["lost"]
+    assert [each.kind for each in both.findings] == ["lost"]
     assert "nothing" not in both.summary
 
 
@@ -59,20 +59,16 @@ def test_program_output_in_a_finding_has_passwords_masked_and_is_omitted_from_js
     assert not {"output", "fatal_s", "marks"} & found.findings[0].as_dict().keys()
 
 
-@pytest.mark.parametrize(("anomaly", "kind"), [("duplicated", "repeated"), ("lost", "lost")])
-def test_finding_json_labels_a_duplicate_as_repeated_and_keeps_the_legacy_anomaly_field(
-    anomaly: str, kind: str
-) -> None:
-    """The released key keeps its value."""
-    fields = Finding(anomaly, "order-1", 0, [], "why", []).as_dict()
-    assert (fields["kind"], fields["anomaly"]) == (kind, anomaly)
+def test_finding_has_the_same_kind_in_python_and_in_json() -> None:
+    finding = Finding("repeated", "order-1", 0, [], AnomalyCause.COMMIT_LATE, [])
+    assert finding.as_dict()["kind"] == finding.kind == "repeated"
 
 
 @pytest.mark.parametrize(("repeats", "failing"), [("none", 2), ("unavoidable", 1), ("any", 0)])
 def test_report_shows_the_event_history_of_avoidable_duplicates_but_not_of_unavoidable_ones(repeats, failing):
     findings = [
-        Finding("duplicated", "order-1", 0, ["a bug"], AnomalyCause.READ_AGAIN, []),
-        Finding("duplicated", "order-2", 0, ["bad luck"], AnomalyCause.COMMIT_LATE, [], is_avoidable=False),
+        Finding("repeated", "order-1", 0, ["a bug"], AnomalyCause.READ_AGAIN, []),
+        Finding("repeated", "order-2", 0, ["bad luck"], AnomalyCause.COMMIT_LATE, [], is_avoidable=False),
     ]
     options = CheckOptions(program=("worker",), repeats=repeats)
     judged = build_verdict(options, "", [JudgedRun(0, ["a kill"], findings)], [], {})

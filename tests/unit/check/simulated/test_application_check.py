@@ -24,7 +24,7 @@ def test_failed_check_raises_an_error_with_the_events_behind_the_bug() -> None:
     again = "minikafka check shop:main --topic orders:2 --records 47 --output invoices --seed 1"
     assert f"Again: {again}\n" in str(failure.value)
     assert isinstance(failure.value, sim.ApplicationFailed)
-    assert [each.anomaly for each in failure.value.findings] == ["lost"]
+    assert [each.kind for each in failure.value.findings] == ["lost"]
 
 
 def test_correct_application_passes_the_check() -> None:

@@ -39,7 +39,7 @@ def test_finding_is_printed_with_its_replay_command(capsys: pytest.CaptureFixtur
         "it was",
         "and is not",
         "Why: the offset was committed before a result was written.",
-        "Cure: one",
+        "Fix: one",
         "  or: another",
         "Again: minikafka check shop:main --topic orders:2 --output invoices --seed 1",
         "",
@@ -75,7 +75,6 @@ def test_json_option_prints_the_verdict_as_one_object(capsys: pytest.CaptureFixt
         "runs": 1,
         "findings": [
             {
-                "anomaly": "lost",
                 "kind": "lost",
                 "record": "order-3",
                 "seed": 3,

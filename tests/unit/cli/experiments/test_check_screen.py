@@ -19,7 +19,7 @@ BAD_RECORD = (
 )
 IGNORED = "the values of created_at are not compared: they differ between the runs without faults [varying]"
 STEPS = {2: "worker got an error", 9: "worker committed offset 8", 13: "worker was killed"}
-KINDS = ["lost", "different", "duplicated", "reordered", "stuck"]
+KINDS = ["lost", "different", "repeated", "reordered", "stuck"]
 
 
 def finding(kind: str, cause: AnomalyCause) -> Finding:
