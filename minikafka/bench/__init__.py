@@ -2,8 +2,9 @@
 
 An experiment is a TOML file that describes a cluster, its load and its faults. The built-in
 benchmarks in `built_in/` are such files too, so all of them measure in the same way. `file/`
-expands a file's sweep into one `Experiment` for each row, `run/` runs a row, and `report/`
-draws the results. Each row runs in its own process, so that it cannot affect the next row.
+expands a file's sweep into one `Experiment` for each row, `sweep_run.py` schedules the rows,
+`run/` runs one of them, `sweep_results.py` assembles the results, and `report/` draws them.
+Each row runs in its own process, so that it cannot affect the next row.
 
 In real time, each client is also a process: it does not share the GIL with the brokers, and it
 can be killed. In virtual time, the same client code runs on a simulated host. Producers send on

@@ -12,7 +12,7 @@ from minikafka.bench.results import ExperimentRow, GroupFigures, Latency, WriteF
 from minikafka.broker.requests.protocol_names import did_you_mean
 
 _OF_ALL = ("seconds", "stored", "records_per_s", "longest_pause_s", "isr_min")
-_OF_FAULTS = ("new_leader_s", "new_controller_s", "next_write_s", "recovered_s")
+_OF_FAULTS = ("new_leader_s", "new_controller_s", "next_write_s", "outages_without_writes", "recovered_s")
 _OF_COMMANDS = ("processed", "records_per_s", "longest_pause_s", "lag", "lag_max", "caught_up_s")
 _OF_PRODUCERS, _OF_GROUPS = (
     [
@@ -124,18 +124,18 @@ def _default_columns(experiment: Experiment, known: list[str]) -> dict[str, str]
     columns = {
         "acknowledged": "acknowledged",
         "lost": "lost",
-        "stored twice": "duplicated",
+        "duplicates": "duplicated",
         "out of order": "reordered",
     }
     if "lost" not in known:
         columns["stored"] = "stored"
     if experiment.producers:
         columns["longest pause (s)"] = "longest_pause_s"
-    columns |= {"median (ms)": "latency_ms.p50", "99 % (ms)": "latency_ms.p99"}
+    columns |= {"median (ms)": "latency_ms.p50", "p99 (ms)": "latency_ms.p99"}
     for group in (plan.group for plan in experiment.consumers):
         columns[f"{group}: pause (s)"] = f"groups.{group}.longest_pause_s"
         columns[f"{group}: repeated"] = f"groups.{group}.repeated"
-        columns[f"{group}: most lag"] = f"groups.{group}.lag_max"
+        columns[f"{group}: max lag"] = f"groups.{group}.lag_max"
     return {title: path for title, path in columns.items() if path in known}
 
 

@@ -270,14 +270,14 @@ class ExperimentRow(WriteFigures, kw_only=True):
             was no election, or if a fault lasted longer than that without getting its election.
         new_controller_s: the same for the controller.
         next_write_s: the longest time from a fault to `FaultSpan.resumed_s`.
+        outages_without_writes: the faults that took brokers out of the cluster, and have no `FaultSpan.resumed_s`
+            although enough in-sync replicas remained.
         controllers: the ids of the dedicated controllers.
         recovered_s: the time of the last fault or repair, or of the last ISR change after it.
         stalls: the longest ones, at most 20 of writes and 20 of each group, in the order of time.
         not_covered: the reason for each fault of the file that did not take place.
         conditions: the settings that a reader needs to judge the figures, in sentences.
         notes: limits of the measurement, for example that the load generator was too slow.
-        timing_note: says if the figures depend on a fault's exact moment. It is not among the notes, because
-            programs distrust a run that has one.
         unmet: a sentence for each line of `[expect]` that does not hold.
         violations: outcomes that Kafka rules out for the settings.
         lower_bounds: the paths of the figures that the end of the load, or the repair after it, has cut short.
@@ -297,6 +297,7 @@ class ExperimentRow(WriteFigures, kw_only=True):
     new_leader_s: float | None = None
     new_controller_s: float | None = None
     next_write_s: float | None = None
+    outages_without_writes: int | None = None
     recovered_s: float | None = None
     producers: dict[str, WriteFigures] = {}
     groups: dict[str, GroupFigures] = {}
@@ -318,12 +319,6 @@ class ExperimentRow(WriteFigures, kw_only=True):
     repaired_s: float | None = None
     sentence_parts: list[str] = []
     explanations: list[Explanation] = []
-    timing_note: str = ""
-
-    @property
-    def shown_notes(self) -> list[str]:
-        """The notes that a terminal and a report show."""
-        return [*self.notes, self.timing_note] if self.timing_note else self.notes
 
     def keep_explanations(self, texts: Iterable[str | Explanation]) -> list[str]:
         """Remember the brief forms of some texts, and return their full forms."""

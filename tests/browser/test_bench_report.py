@@ -161,12 +161,12 @@ def test_check_report_highlights_the_event_that_caused_the_bug_and_lists_its_run
 
 
 def test_table_of_a_sweep_with_ranges_and_lower_bounds_fits_1200_pixels(page: Any, show: Show) -> None:
-    titles = ["acknowledged", "longest pause (s)", "median (ms)", "99 % (ms)", "billing: pause (s)"]
-    titles += ["billing: repeated", "billing: most lag", "failed"]
+    titles = ["acknowledged", "longest pause (s)", "median (ms)", "p99 (ms)", "billing: pause (s)"]
+    titles += ["billing: repeated", "billing: max lag", "failed"]
     rows = [paused_row(4.2, lost=7), paused_row(0.3, rate=200)]
     for number, row in enumerate(rows):
         row.setting = {"replica.lag.time.max.ms": f"{number}0000"}
-        row.figures = dict.fromkeys(["lost", "stored twice", "out of order"], "0")
+        row.figures = dict.fromkeys(["lost", "duplicates", "out of order"], "0")
         row.figures |= dict.fromkeys(titles, f"at least 2540{number} (25390 to 25420)")
     page.set_viewport_size({"width": 1200, "height": 800})
     show(results_of(*rows))

@@ -20,7 +20,7 @@ from msgspec.structs import replace
 
 from minikafka.bench.comparison import compare_rows
 from minikafka.bench.results import Comparison, ExperimentResults
-from minikafka.cli.experiments.bench import OutputOptions, RunOptions, run_experiment_file
+from minikafka.bench.sweep_run import RunOptions, SweepRun
 from tests.conformance.kafka import ApacheKafka
 
 FALSE_CLAIMS_MAX = 5
@@ -108,7 +108,7 @@ PAIRS = {
     "idempotence": Pair(
         "producers.config.enable.idempotence",
         [False, True],
-        "stored twice",
+        "duplicates",
         "lower",
         f'seconds = 4\n{PRODUCER}{FAULT}do = "lose_response"\napi = "Produce"\n',
     ),
@@ -127,9 +127,9 @@ ON_KAFKA = ("linger", "replica lag", "fetch size")
 def run(pair: Pair, changes: dict[str, Any], *, is_virtual: bool = True) -> ExperimentResults:
     """Run the file of a pair five times for each row."""
     with tempfile.TemporaryDirectory() as folder:
-        file = Path(folder, "pair.toml")
-        file.write_text(f"runs = 5\n{pair.file}", "utf-8")
-        results = run_experiment_file("judge", file, changes, OutputOptions(), RunOptions(is_virtual))
+        sweep = SweepRun(f"runs = 5\n{pair.file}", Path(folder, "pair.toml"), changes, RunOptions(is_virtual))
+        sweep.run_all()
+    results = sweep.assemble_results()
     if results.failure:
         sys.exit(results.failure)
     return results

@@ -6,7 +6,7 @@ from collections.abc import Sequence
 
 from minikafka.bench.comparison import summarize_figure
 from minikafka.bench.report import curves
-from minikafka.bench.report.labels import row_names, shared_settings_text, shown_title, text_width, truncate_to_width
+from minikafka.bench.report.labels import row_names, shared_settings_text, text_width, truncate_to_width
 from minikafka.bench.report.shown_rows import rows_to_show
 from minikafka.bench.report.timeline import STYLE, Timeline
 from minikafka.bench.results import ExperimentResults
@@ -89,7 +89,7 @@ def render_bar_chart(results: ExperimentResults, figure: str, path: str) -> str:
         )
         parts.append(html_element("g", "", *bar))
     legend = "red: records were lost" if any(row.lost for row in rows) else ""
-    subtitle = "; ".join(filter(None, (shown_title(figure, results), legend, shared_settings_text(rows))))
+    subtitle = "; ".join(filter(None, (figure, legend, shared_settings_text(rows))))
     return _render_svg(results.title, subtitle, bottom + 36, parts)
 
 

@@ -7,7 +7,7 @@ from collections.abc import Iterator, Sequence
 from itertools import pairwise
 from typing import NamedTuple
 
-from minikafka.bench.report.labels import shown_title, text_width, truncate_to_width
+from minikafka.bench.report.labels import text_width, truncate_to_width
 from minikafka.bench.results import ExperimentResults, FigureRange, RowSummary
 from minikafka.harness.axes import Axis, format_number, linear_axis
 from minikafka.harness.page import Markup, html_element, join_markup
@@ -71,7 +71,6 @@ class Curves:
     """
 
     def __init__(self, results: ExperimentResults, key_index: int) -> None:
-        self._results = results
         summaries = results.summaries
         first = summaries[0]
         key = list(first.settings)[key_index]
@@ -147,13 +146,13 @@ class Curves:
         if len(self._lines) > len(_LINES):
             yield f"Only the first {len(_LINES)} of {len(self._lines)} lines are drawn."
         if steady:
-            figures = "; ".join(f"{shown_title(title, self._results)} {text}" for title, text in steady.items())
+            figures = "; ".join(f"{title} {text}" for title, text in steady.items())
             yield f"The same in all runs: {figures}."
 
     def _draw_panel(self, title: str, axis: Axis, width: int) -> Iterator[Markup]:
         length = width - _LEFT - _RIGHT
         bottom = _TOP + _PLOT_HEIGHT
-        yield html_element("text", "head", truncate_to_width(shown_title(title, self._results), width - 12), x=0, y=16)
+        yield html_element("text", "head", truncate_to_width(title, width - 12), x=0, y=16)
         for tick in axis.ticks:
             y = _y_of(axis, tick)
             yield html_element("line", "grid", x1=_LEFT - 8, x2=_LEFT + length + 8, y1=y, y2=y)

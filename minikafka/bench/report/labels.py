@@ -2,38 +2,19 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Mapping, Sequence
 from unicodedata import east_asian_width
 
-from minikafka.bench.file.built_in_files import built_in_experiment_files
-from minikafka.bench.results import ExperimentResults, ExperimentRow
+from minikafka.bench.results import ExperimentRow
 
 _CHARACTER_WIDTH = 7.2
-_USUAL_TITLES = {
-    "stored twice": "duplicates",
-    "99 % (ms)": "p99 (ms)",
-    "99 % of writes within (ms)": "p99 write (ms)",
-    "partitions that stood still": "revoked partitions",
-    "most lag": "max lag",
-}
 
 
-def shown_title(title: str, results: ExperimentResults) -> str:
-    """Return the title of a figure for a terminal or a page. JSON and pipes keep the released titles.
-
-    A title that the user has written stays as it is.
-
-    >>> shown_title("billing: most lag", ExperimentResults("What is lost?", "loss", []))
-    'billing: max lag'
-    """
-    built_in = built_in_experiment_files().get(results.benchmark)
-    is_built_in = built_in is not None and built_in.read_text("utf-8") == results.source
-    own_texts = results.changes if is_built_in else [results.source, *results.changes]
-    if any(re.search(rf"""{re.escape(title)}["']?\s*=""", text) for text in own_texts):
-        return title
-    group, separator, own = title.rpartition(": ")
-    return group + separator + _USUAL_TITLES.get(own, own)
+def format_settings_as_prefix(setting: Mapping[str, str]) -> str:
+    """Return the label before a sentence about a row."""
+    if not setting:
+        return ""
+    return ", ".join(f"{name}={value}" for name, value in setting.items()) + ": "
 
 
 def varying_titles(settings: Sequence[Mapping[str, str]]) -> list[str]:

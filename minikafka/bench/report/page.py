@@ -7,7 +7,7 @@ from functools import cache, partial
 
 from minikafka.bench.comparison import describe_comparisons
 from minikafka.bench.report import curves
-from minikafka.bench.report.labels import row_names, shared_settings_text, shown_title, varying_titles
+from minikafka.bench.report.labels import row_names, shared_settings_text, varying_titles
 from minikafka.bench.report.shown_rows import RANGES_TEXT, rows_to_show, shared_texts
 from minikafka.bench.report.timeline import STYLE, Timeline, format_length_of_pause
 from minikafka.bench.results import ExperimentResults, ExperimentRow, RowStory
@@ -59,7 +59,7 @@ def render_results_page(results: ExperimentResults) -> str:
         *(html_element("p", "warn", condition) for condition in conditions),
         *(html_element("p", "bad", problem) for problem in (results.failure, *results.left_behind) if problem),
         *_render_verdict(rows),
-        *_render_results_table(results, rows),
+        *_render_results_table(rows),
         *([html_element("p", "dim", f"{RANGES_TEXT} The badges are those of the worst run.")] if has_runs else []),
         *_render_comparisons(results),
         html_element("h2", "", "The worst run of each row, over time" if has_runs else "Over time"),
@@ -114,15 +114,15 @@ def _render_verdict(rows: Sequence[ExperimentRow]) -> Iterator[Markup]:
             yield html_element("p", "bad verdict", html_element("b", "", f"{text} is in {where}."))
 
 
-def _render_results_table(results: ExperimentResults, rows: Sequence[ExperimentRow]) -> Iterator[Markup]:
+def _render_results_table(rows: Sequence[ExperimentRow]) -> Iterator[Markup]:
     """Yield the table, and below it the figures and the notes that several rows all share."""
     settings = varying_titles([row.setting for row in rows])
-    shared_notes = shared_texts([row.shown_notes for row in rows]) if len(rows) > 1 else []
+    shared_notes = shared_texts([row.notes for row in rows]) if len(rows) > 1 else []
     figures = list(dict.fromkeys(title for row in rows for title in row.figures))
     steady = [title for title in figures if len(rows) > 1 and len({row.figures.get(title) for row in rows}) == 1]
     figures = [title for title in figures if title not in steady]
     head = [html_element("th", "", title) for title in ("row", *settings, "records")]
-    head += [html_element("th", "number", shown_title(title, results)) for title in figures]
+    head += [html_element("th", "number", title) for title in figures]
     bodies = []
     for number, row in enumerate(rows, 1):
         cells = [html_element("td", "", html_element("a", "", str(number), href=f"#row-{number}"))]
@@ -134,14 +134,14 @@ def _render_results_table(results: ExperimentResults, rows: Sequence[ExperimentR
             *(html_element("div", "bad", f"Kafka rules this out: {e}") for e in row.violations),
             *(html_element("div", "bad", f"Not as expected: {unmet}") for unmet in row.unmet),
             *(html_element("div", "warn", f"Not covered: {n}, because {why}.") for n, why in row.not_covered.items()),
-            *(html_element("div", "", f"Note: {note}") for note in row.shown_notes if note not in shared_notes),
+            *(html_element("div", "", f"Note: {note}") for note in row.notes if note not in shared_notes),
         ]
         below = html_element("td", "", html_element("div", "remarks", *remarks), colspan=len(head))
         bodies.append(html_element("tbody", "", html_element("tr", "", *cells), html_element("tr", "", below)))
     titles = html_element("thead", "", html_element("tr", "", *head))
     yield html_element("div", "panel wide", html_element("table", "results", titles, *bodies))
     if steady:
-        values = "; ".join(f"{shown_title(title, results)} {rows[0].figures[title]}" for title in steady)
+        values = "; ".join(f"{title} {rows[0].figures[title]}" for title in steady)
         yield html_element("p", "steady", f"The same in all rows: {values}.")
     yield from (html_element("p", "", f"Note for all rows: {note}") for note in shared_notes)
 

@@ -39,7 +39,7 @@ _OUTCOMES = {
     "skipped": "Group {} skipped records",
     "repeated": "Group {} processed records again",
 }
-_VIOLATIONS = {"lost-write": "an acknowledged record was lost", "not-resumed": "writes did not resume during the fault"}
+_VIOLATIONS = {"lost-write": "an acknowledged record was lost"}
 
 
 class Statement(NamedTuple):
@@ -137,7 +137,7 @@ def _notes(run: ExperimentRow) -> Iterator[Statement]:
     yield from (Statement(f"Not covered: {name}, because {why}.") for name, why in run.not_covered.items())
     yield from (Statement(each.brief, each.cure) for each in run.explanations if each.kind == "warning")
     briefs = {each.text: Statement(each.brief, each.cure) for each in run.explanations}
-    yield from (briefs.get(text, Statement(text)) for text in (*run.shown_notes, *run.conditions))
+    yield from (briefs.get(text, Statement(text)) for text in (*run.notes, *run.conditions))
 
 
 def _merge(

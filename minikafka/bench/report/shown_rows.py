@@ -70,7 +70,6 @@ def _condense(summary: RowSummary, runs: Sequence[ExperimentRow]) -> ExperimentR
         not_covered={f"{name} in run {run.run}": why for run in runs for name, why in run.not_covered.items()},
         conditions=list(dict.fromkeys(text for run in runs for text in run.conditions)),
         notes=[*worst.notes, *_notes_of_other_runs(worst, runs)],
-        timing_note=next((run.timing_note for run in (worst, *runs) if run.timing_note), ""),
     )
 
 

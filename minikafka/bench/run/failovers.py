@@ -10,6 +10,7 @@ import math
 from collections.abc import Collection, Iterable
 from dataclasses import dataclass, field
 
+from minikafka.bench.run.causes import Observations
 from minikafka.bench.run.cluster_watch import ClusterMonitor
 from minikafka.bench.run.connectivity import Connectivity, InjectedFault
 from minikafka.bench.run.fault_history import FaultHistory
@@ -26,17 +27,22 @@ class _Failover:
     """What has to happen after a fault.
 
     Attributes:
-        is_certain: False for a bad link with which every broker can keep its roles.
+        out: the brokers that it took out of the cluster.
         led: the former leaders of the partitions that may need a new one.
         controller: the controller, if the fault took it out.
         unwritten: the partitions without an acknowledgement since the elections.
     """
 
     injected: InjectedFault
-    is_certain: bool = False
+    out: Collection[int] = ()
     led: dict[TopicPartition, int] = field(default_factory=dict)
     controller: int | None = None
     unwritten: set[TopicPartition] = field(default_factory=set)
+
+    @property
+    def is_certain(self) -> bool:
+        """False for a bad link with which every broker can keep its roles."""
+        return bool(self.out)
 
 
 class Failovers:
@@ -66,7 +72,7 @@ class Failovers:
         controller = monitor.controller if monitor.controller in out else None
         span.led_s = None if led else span.at_s
         span.controlled_s = span.at_s if controller is None else None
-        failover = _Failover(injected, bool(out), led, controller, {partition for _, partition in self._ledger.streams})
+        failover = _Failover(injected, out, led, controller, {partition for _, partition in self._ledger.streams})
         self._all.append(failover)
         self._pending.append(failover)
 
@@ -85,6 +91,22 @@ class Failovers:
         return _longest_time_s(leaders, end_s), None if any(
             map(self._saw_controller_late, depositions)
         ) else controller_s
+
+    def count_outages_without_writes(self, observations: Observations) -> int | None:
+        """Count the faults that took brokers out and stopped writes, although enough in-sync replicas remained.
+
+        Return None if no client reports its writes.
+        """
+        partitions = {partition for _, partition in self._ledger.streams}
+
+        def leaves_enough_replicas(failover: _Failover, partition: TopicPartition) -> bool:
+            at_s = failover.injected.span.at_s
+            remaining = set(observations.leader_and_isr_at(partition, at_s).isr).difference(failover.out)
+            return len(remaining) >= observations.min_isr_at(partition, at_s)
+
+        stopped = (each for each in self._all if each.is_certain and each.injected.span.resumed_s is None)
+        count = sum(all(leaves_enough_replicas(each, partition) for partition in partitions) for each in stopped)
+        return count if partitions else None
 
     def _saw_controller_late(self, injected: InjectedFault) -> bool:
         """Return True if a new controller had changed a partition long before any broker named it.

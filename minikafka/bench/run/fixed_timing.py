@@ -44,8 +44,8 @@ def describe_fixed_timing(
     faults: Sequence[InjectedFault],
     clients: Mapping[str, ClientPlan],
     broker_configs: Mapping[str, str],
-) -> str:
-    """Return a note if the cost of a fault depends on its moment, and the file does not vary that moment; else "".
+) -> Iterator[str]:
+    """Yield a note if the cost of a fault depends on its moment, and the file does not vary that moment.
 
     Args:
         clients: the plan of each client, by its client id.
@@ -53,14 +53,14 @@ def describe_fixed_timing(
     periods = [*_commit_periods(experiment, faults, clients), *_detection_periods(row, faults, broker_configs)]
     fixed = [period for period in periods if not _is_varied(period, experiment, faults)]
     if not fixed:
-        return ""
+        return
     events = format_list(dict.fromkeys(period.events for period in fixed))
     if all(period.is_shifted_by_runs or period.fault.has_random_time for period in fixed):
         advice = "To vary it, add --runs 5."
     else:
         advice = "To vary it, give the fault a range such as after = [10, 15], and use at least 5 runs."
     verb = "depend" if any(period.is_known for period in fixed) else "may depend"
-    return f"The figures {verb} on the fault's exact moment between {events}. {advice}"
+    yield f"The figures {verb} on the fault's exact moment between {events}. {advice}"
 
 
 def _is_varied(period: _Period, experiment: Experiment, faults: Sequence[InjectedFault]) -> bool:

@@ -203,9 +203,11 @@ class _ExperimentRun:
         row = build_result_row(experiment, ledger, states, end_s, roles, self._faults.spans, lower_bounds)
         row.repaired_s = min((each.repaired_s or end_s for each in repaired), default=None)
         row.new_leader_s, row.new_controller_s = self._faults.failovers.longest_times_s(end_s)
+        row.outages_without_writes = self._faults.failovers.count_outages_without_writes(observations)
         row.controllers = self._monitor.dedicated_controllers
         row.not_covered = self._faults.skipped_fault_reasons()
         row.conditions = row.keep_explanations(self._conditions)
+        plans = {name: client.plan for name, client in self._load.clients.items()}
         notes: list[str | Explanation] = [
             *lower_bounds.describe(),
             *describe_risks(experiment, row, observations),
@@ -216,10 +218,9 @@ class _ExperimentRun:
             *self._notes,
             *describe_unused_settings(experiment),
             *describe_differences(experiment, row, history),
+            *describe_fixed_timing(experiment, row, history.faults, plans, self._broker_configs),
         ]
         row.notes = row.keep_explanations(notes)
-        plans = {name: client.plan for name, client in self._load.clients.items()}
-        row.timing_note = describe_fixed_timing(experiment, row, history.faults, plans, self._broker_configs)
         self._explain(row, states, observations)
         return row
 

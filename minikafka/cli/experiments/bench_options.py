@@ -145,12 +145,8 @@ def bench_run(
     """
     from pathlib import Path
 
-    from minikafka.cli.experiments.bench import (
-        OutputOptions,
-        RunOptions,
-        print_results_and_write_reports,
-        run_experiment_file,
-    )
+    from minikafka.bench.sweep_run import RunOptions
+    from minikafka.cli.experiments.bench import OutputOptions, print_results_and_write_reports, run_experiment_file
     from minikafka.cli.experiments.bench_built_in import parse_set_options
     from minikafka.cli.experiments.engines import resolve_dask_scheduler
     from minikafka.cli.terminal.failures import translate_errors
@@ -193,7 +189,8 @@ def _built_in_experiment_runner(
     explain: Explain = False,
 ) -> Callable[[str, dict[str, Any]], int]:
     """Return a function that runs the built-in experiment of a name with its own flags."""
-    from minikafka.cli.experiments.bench import OutputOptions, RunOptions
+    from minikafka.bench.sweep_run import RunOptions
+    from minikafka.cli.experiments.bench import OutputOptions
     from minikafka.cli.experiments.bench_built_in import run_built_in_experiment
 
     output = OutputOptions(json_file, report, chart, explain)

@@ -3,17 +3,14 @@
 from __future__ import annotations
 
 import re
-import sys
-from collections.abc import Iterable, Iterator, Mapping, Sequence
-
-from msgspec.structs import replace
+from collections.abc import Iterable, Iterator, Sequence
 
 from minikafka.bench.comparison import describe_comparisons, describe_comparisons_briefly, summarize_figure
-from minikafka.bench.report.labels import shown_title, varying_titles
+from minikafka.bench.report.labels import format_settings_as_prefix, varying_titles
 from minikafka.bench.report.short_form import Statement, build_short_form, further_columns, is_harm
 from minikafka.bench.report.shown_rows import RANGES_TEXT, rows_to_show, shared_texts
 from minikafka.bench.results import ExperimentResults, ExperimentRow, FigureRange
-from minikafka.cli.terminal.output import is_stdout_terminal, print_to_stderr, show_lines, show_table, show_text
+from minikafka.cli.terminal.output import is_stdout_terminal, show_lines, show_table, show_text
 from minikafka.cli.terminal.text import Harm, Heading, printable
 from minikafka.core.base.words import escape_control_characters
 
@@ -31,13 +28,6 @@ _Column = tuple[str, list[str]]
 """A title, and a cell for each row."""
 
 
-def format_settings_as_prefix(setting: Mapping[str, str]) -> str:
-    """Return the label before a sentence about a row."""
-    if not setting:
-        return ""
-    return ", ".join(f"{name}={value}" for name, value in setting.items()) + ": "
-
-
 def print_results(results: ExperimentResults, *, explains: bool = False, text_columns: Sequence[str] = ()) -> None:
     """Print a table and sentences. A pipe gets every column, separated by tabs.
 
@@ -47,7 +37,6 @@ def print_results(results: ExperimentResults, *, explains: bool = False, text_co
     """
     if not is_stdout_terminal():
         show_lines(_lines_for_pipe(results))
-        _print_timing_notes_to_stderr(results)
         return
     _show_columns(results, results.title, list(_main_columns(results, text_columns)))
     if explains:
@@ -76,17 +65,8 @@ def _lines_for_pipe(results: ExperimentResults) -> Iterator[str]:
         yield from ("", *describe_comparisons(results.comparisons), results.comparison_method)
 
 
-def _print_timing_notes_to_stderr(results: ExperimentResults) -> None:
-    sys.stdout.flush()  # in a log of both streams, the notes follow the table
-    rows = rows_to_show(results)
-    is_shared = len({row.timing_note for row in rows}) == 1
-    for label, row in [("", rows[0])] if is_shared else zip(_labels(rows), rows, strict=True):
-        if row.timing_note:
-            print_to_stderr(printable(label + row.timing_note))
-
-
 def _show_explanations(results: ExperimentResults) -> None:
-    rows = [replace(row, notes=row.shown_notes) for row in rows_to_show(results)]
+    rows = rows_to_show(results)
     for name in dict.fromkeys(name for row in rows for name in row.groups):
         columns = [(title, _cells(results, f"groups.{name}.{path}")) for title, path in _GROUP_COLUMNS.items()]
         show_text("")
@@ -143,7 +123,7 @@ def _main_columns(results: ExperimentResults, text_columns: Sequence[str]) -> It
     summaries = results.summaries
     for title in dict.fromkeys(title for summary in summaries for title in summary.figures):
         cells = [_cell(summary.figures[title]) if title in summary.figures else "-" for summary in summaries]
-        yield shown_title(title, results), cells
+        yield title, cells
     for title in text_columns:
         yield title, [_group_digits(results.rows[summary.rows[0]].figures[title]) for summary in summaries]
     for path, title in further_columns(results).items():

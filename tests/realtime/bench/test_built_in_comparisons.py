@@ -60,7 +60,7 @@ def test_eager_rebalance_pauses_more_partitions_than_the_consumer_protocol(tmp_p
     pytest.importorskip("confluent_kafka")
     found = rows(tmp_path, "rebalance", "--protocol=eager,consumer")
     assert all(float(row["figures"]["new member works after (s)"]) > 0 for row in found)
-    assert [row["figures"]["partitions that stood still"] for row in found] == ["6", "2"]
+    assert [row["figures"]["revoked partitions"] for row in found] == ["6", "2"]
 
 
 @pytest.mark.long

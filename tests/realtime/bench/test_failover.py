@@ -7,7 +7,7 @@ import pytest
 
 from minikafka.cli import main
 
-CLIENTS = {"aiokafka": "aiokafka", "confluent": "confluent_kafka", "kafka-python": "kafka"}
+CLIENTS = {"aiokafka": "aiokafka", "confluent-kafka": "confluent_kafka", "kafka-python": "kafka"}
 TARGETS = ("leader", "controller", "both")
 pytestmark = [pytest.mark.client, pytest.mark.slow]
 
@@ -44,25 +44,25 @@ def test_run_on_sockets_shows_the_loss_with_acks_1_or_warns_that_its_counts_can_
     assert every["lost"] == 0
     for row in (one, every):
         assert row["acknowledged"] > 100
-        assert row["failover_s"][0] > 0.3
-        assert row["unavailable_s"][0] > 0.3
-        assert {"p50", "before", "during"} <= set(row["latency_ms"])
-        assert set(row["latency_by_phase_ms"]) <= {"before", "during", "after"}
+        assert row["new_leader_s"] > 0.3
+        assert row["longest_pause_s"] > 0.3
+        assert {"before", "during"} <= set(row["latency_by_phase_ms"]) <= {"before", "during", "after"}
 
 
 def check(failover, fault, target, client, *options, virtual=False):
     """Strike once: nothing acknowledged is lost, and writes go on as soon as they can."""
     (row,) = failover(client, "--acks=all", f"--fault={fault}", f"--target={target}", *options, virtual=virtual)
-    assert (row["lost"], row["violations"]) == (0, [])
-    (led_s,), (controlled_s,) = row["failover_s"], row["controller_s"]
-    assert (led_s > 0) == (target in ("leader", "both"))
-    assert (controlled_s > 0) == (target in ("controller", "both"))
+    assert (row["lost"], row["violations"], row["outages_without_writes"]) == (0, [], 0)
+    (outage,) = (fault for fault in row["faults"] if fault["is_outage"])
+    assert outage["resumed_s"] is not None
+    assert (outage["led_s"] > outage["at_s"]) == (target in ("leader", "both"))
+    assert (outage["controlled_s"] > outage["at_s"]) == (target in ("controller", "both"))
 
 
 @pytest.mark.long
 @pytest.mark.parametrize(
     ("fault", "target", "client", "virtual"),
-    [("kill", "both", "confluent", False), ("cut", "controller", "aiokafka", True)],
+    [("kill", "both", "confluent-kafka", False), ("isolate", "controller", "aiokafka", True)],
 )
 def test_writes_resume_after_leader_and_controller_failover(failover, fault, target, client, virtual):
     check(failover, fault, target, client, virtual=virtual)
@@ -95,19 +95,10 @@ def test_controller_failure_does_not_shrink_the_partition_leaders_isr(failover, 
 
 
 @pytest.mark.long
-def test_json_report_shows_no_injected_follower_lag_if_the_fault_cuts_the_followers_off(failover, tmp_path):
+def test_followers_get_no_lag_if_the_fault_cuts_them_off(failover):
     """The followers of a leader that is alone are cut off, not delayed."""
-    failover("aiokafka", "--fault=alone", "--acks=1", "--lag=150", virtual=True)
-    assert json.loads((tmp_path / "o.json").read_text("utf-8"))["lag_ms"] == 0
-
-
-@pytest.mark.long
-def test_cut_fault_is_an_alias_of_the_isolate_fault(failover):
-    """Both names cause the same fault, and a row has the name that the user gave."""
-    options = ("--fault=isolate,cut", "--acks=all", "--lag=0")
-    rows = failover("aiokafka", *options, virtual=True)
-    assert [row["setting"]["fault"] for row in rows] == ["isolate", "cut"]
-    assert all("isolate" in [span["do"] for span in row["faults"]] for row in rows)
+    (row,) = failover("aiokafka", "--fault=alone", "--acks=1", "--lag=150", virtual=True)
+    assert "set_link" not in [span["do"] for span in row["faults"]]
 
 
 @pytest.mark.long
@@ -115,11 +106,10 @@ def test_min_insync_replicas_given_with_the_config_option_overrides_the_benchmar
     """`--config` is not overridden by the default of `--min-insync-replicas`."""
     options = ("--fault=pause", "--acks=all", "--lag=0", "--config=min.insync.replicas=1")
     (row,) = failover("aiokafka", *options, virtual=True)
-    assert row["setting"]["min_insync_replicas"] == 1
+    assert row["setting"]["min.insync.replicas"] == "1"
 
 
 def test_failover_benchmark_prints_a_table_and_writes_a_json_report_and_an_svg_chart(failover, tmp_path, capsys):
-    """A pipe gets plain lines; the JSON has the keys of earlier releases."""
     options = ("--fault=pause", "--idempotence=on", "--config=broker.session.timeout.ms=1500")
     # With some seeds, the client waits for the paused broker twice, and a `send` times out.
     options += ("--seed=1",)
@@ -130,8 +120,7 @@ def test_failover_benchmark_prints_a_table_and_writes_a_json_report_and_an_svg_c
     assert line.split("\t")[:6] == ["all", "2", "off", "pause", "leader", "aiokafka"]
     assert sentence.startswith("No acknowledged record was lost.")
     assert printed.err == ""
-    assert (row["lost"], row["duplicated"], row["setting"]["acks"]) == (0, 0, -1)
-    assert len(row["spans"]) == 1
+    assert (row["lost"], row["duplicated"], row["setting"]["acks"]) == (0, 0, "all")
     ElementTree.fromstring((tmp_path / "o.svg").read_text("utf-8"))
 
 
@@ -148,3 +137,51 @@ def test_unclean_benchmark_shows_the_trade_off_after_a_kill_and_explains_why_a_p
     else:
         assert safe["lost"] > 0
     assert any("--fault kill" in note for note in safe["notes"]) == (not options)
+
+
+@pytest.fixture
+def command_and_copy(tmp_path, capsys):
+    """Return a function that runs a built-in experiment and a copy of its file, and checks that they agree."""
+    pytest.importorskip("aiokafka")
+
+    def run(name, *settings):
+        assert main(["bench", "show", name]) == 0
+        copy = tmp_path / f"{name}.toml"
+        copy.write_text(capsys.readouterr().out, "utf-8")
+        file = tmp_path / "o.json"
+        options = ["--virtual", f"--json={file}", *(f"--set={each}" for each in ("producers.rate=20", *settings))]
+        outcomes = []
+        for command in ([name], ["run", str(copy)]):
+            code = main(["bench", *command, *options])
+            results = json.loads(file.read_text("utf-8"))
+            del results["changes"]  # a command lists the values of its own options too
+            outcomes.append((code, results["rows"], results, capsys.readouterr()))
+        assert outcomes[0] == outcomes[1]
+        return outcomes[0][:2]
+
+    return run
+
+
+@pytest.mark.long
+def test_copy_of_unclean_gives_the_results_of_the_command(command_and_copy):
+    code, rows = command_and_copy("unclean")
+    assert (code, len(rows)) == (0, 2)
+
+
+@pytest.mark.long
+@pytest.mark.parametrize(
+    ("setting", "outages"),
+    [
+        ("cluster.config.min.insync.replicas=2", 2),
+        ("cluster.config.min.insync.replicas=3", 0),
+        ("topics.orders.config.min.insync.replicas=3", 0),
+    ],
+)
+def test_failover_and_its_copy_fail_if_writes_do_not_resume_although_enough_replicas_remain(
+    command_and_copy, setting, outages
+):
+    """Each pause is over before the controller can notice it."""
+    short = ("fault=pause", "faults.strike.seconds=0.3", "faults.lag.repeat=0", "rounds=2")
+    code, (row,) = command_and_copy("failover", "producers.config.acks=all", *short, setting)
+    assert row["outages_without_writes"] == outages
+    assert code == len(row["unmet"]) == int(outages > 0)

@@ -36,8 +36,7 @@ faults = [{{ {fault} }}]
 
 def notes(row):
     prefix = "The figures depend on the fault's exact moment between "
-    assert not any("exact moment" in note for note in row.notes)
-    return [row.timing_note.removeprefix(prefix)] if row.timing_note else []
+    return [note.removeprefix(prefix) for note in row.notes if "exact moment" in note]
 
 
 @pytest.mark.wide

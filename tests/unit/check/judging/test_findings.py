@@ -51,6 +51,6 @@ def test_cause_prints_as_a_sentence_and_round_trips_through_json(name: str) -> N
     assert msgspec.json.decode(msgspec.json.encode(finding), type=Finding).cause is cause
 
 
-def test_only_the_released_names_of_merged_causes_share_a_sentence() -> None:
+def test_no_two_causes_share_a_sentence() -> None:
     """Two causes with one sentence would silently be one member."""
-    assert len(AnomalyCause.__members__) - len(AnomalyCause) == 13
+    assert len(AnomalyCause.__members__) == len(AnomalyCause)

@@ -61,12 +61,12 @@ class Drawing:
             longest_pause_s=float(next(self.numbers)),
             lower_bounds=["longest_pause_s" for _ in self.rarely()],
             unmet=[text() for _ in self.rarely()],
-            violations=["not-resumed" for _ in self.rarely()],
+            violations=["lost-write" for _ in self.rarely()],
             not_covered={text(): text() for _ in self.rarely()},
             conditions=[text() for _ in self.rarely()],
             notes=[text() for _ in self.rarely()],
         )
-        self.required += ["writes did not resume" for _ in run.violations]
+        self.required += ["an acknowledged record was lost" for _ in run.violations]
         run.causes = [OutcomeCause("lost", "failover", text(), cure=text(), records=1) for _ in range(run.lost % 3)]
         run.notes += run.keep_explanations(Explanation("note", "A long note.", text(), text()) for _ in self.rarely())
         warnings = [Explanation("warning", "A long warning.", text()) for _ in self.rarely()]
@@ -101,12 +101,11 @@ def test_terminal_summary_hides_no_harm_warning_or_chosen_column(show, seed):
         assert "No acknowledged record was lost" not in words
 
 
-def test_timing_note_is_shown_on_a_terminal_and_goes_to_stderr_beside_a_pipe(show, capsys):
+def test_note_is_part_of_every_layout(show, capsys):
     results = Drawing(0).results
-    piped = show(results, is_terminal=False)
-    results.rows[-1].timing_note = "Vary-the-moment."
-    assert show(results, is_terminal=False) == piped
-    assert re.fullmatch(r"acks=.*: Vary-the-moment\.\n", capsys.readouterr().err)
+    results.rows[-1].notes.append("Vary-the-moment.")
+    assert "Vary-the-moment." in show(results, is_terminal=False)
+    assert capsys.readouterr().err == ""
     assert "Vary-the-moment." in show(results)
     assert "Vary-the-moment." in show(results, explains=True)
 
