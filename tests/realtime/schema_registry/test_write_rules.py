@@ -48,7 +48,7 @@ def test_command_and_http_refuse_a_schema_that_encrypts_a_field(tmp_path, monkey
             monkeypatch.setattr(sys, "stdin", io.TextIOWrapper(io.BytesIO(b'{"iban": "XX00"}')))
             assert main(["produce", "customers", "--schema", name]) != 0
             assert "rule 'hide' (ENCRYPT)" in capsys.readouterr().err
-        body = {"records": [{"value": '{"iban": "XX00"}'}], "value_schema": {"subject": "customers-value"}}
-        answer = http.post(f"{server.url}/v1/topics/customers/partitions/0/records", json=body)
+        body = {"value": '{"iban": "XX00"}', "value_schema": {"subject": "customers-value"}}
+        answer = http.post(f"{server.url}/v1/topics/customers/records", json=body)
         assert "rule 'hide' (ENCRYPT)" in answer.text
         assert kafka.records("customers") == []
