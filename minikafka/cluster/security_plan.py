@@ -3,14 +3,16 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
-from functools import partial
+from functools import cached_property, partial
 from typing import TYPE_CHECKING, Any
 
 from msgspec.structs import replace
 
+from minikafka.broker.net.listening import is_beyond_loopback
 from minikafka.broker.net.network import Transport
 from minikafka.cluster.brokers import NOT_STARTED, Brokers
 from minikafka.cluster.listeners.cluster_listeners import ClusterListeners
+from minikafka.cluster.runtime.seed_and_clock import fresh_seed
 from minikafka.core.base.addresses import ClientListener
 from minikafka.core.base.arguments import with_argument_type_checks
 from minikafka.core.base.config import ConfigError, format_config_value
@@ -63,14 +65,12 @@ class SecurityPlan:
         self._kept: SharedCertificates | None = None
         self.warnings: Sequence[str] = ()
         link = None
-        if brokers.is_simulated:
-            listeners = _without_tls(listeners)
-        elif transport == "tcp" and "controller.listener.names" in user_config:
+        brokers.listeners = listeners = _without_tls(listeners) if brokers.is_simulated else listeners
+        has_link = transport == "tcp" and not brokers.is_simulated
+        if has_link and "controller.listener.names" in user_config:
             from minikafka.core.base.config_listeners import secured_controller_listener
 
-            first = brokers.configs[listeners.first_id]
-            link = secured_controller_listener(first.explicit, listeners.first[0].host)
-        brokers.listeners = listeners
+            link = secured_controller_listener(brokers.configs[listeners.first_id].explicit, brokers.link_host)
         is_plain = link is None and all(listener.protocol == "PLAINTEXT" for listener in listeners.first)
         if is_plain and users is None and not has_security_config(user_config):
             return
@@ -79,11 +79,16 @@ class SecurityPlan:
 
         texts = {name: format_config_value(value) for name, value in user_config.items()}
         security = ClusterSecurity(
-            listeners.first, texts, users, self._persistent_certificates_loader(), link=link, release=brokers.release
+            listeners.first,
+            texts,
+            users,
+            self._persistent_certificates_loader(),
+            link=link,
+            release=brokers.release,
+            is_simulated=brokers.is_simulated,
         )
-        if not brokers.is_simulated:
-            self.warnings = security.warnings
-        elif any(_is_remote_jwks_config(name, text) for name, text in texts.items()):
+        self.warnings = security.warnings
+        if brokers.is_simulated and any(_is_remote_jwks_config(name, text) for name, text in texts.items()):
             raise ConfigError(
                 "simulated brokers cannot reach an OAuth provider: "
                 "sasl.oauthbearer.jwks.endpoint.url must begin with file:"
@@ -92,8 +97,21 @@ class SecurityPlan:
             from minikafka.cluster.security.secured_node import SecuredNode
 
             self._security = security
+            if has_link:
+                self._protect_link(security)
             brokers.override_configs(security.configs)
             brokers.new_node = partial(SecuredNode, security)
+
+    def _protect_link(self, security: ClusterSecurity) -> None:
+        from minikafka.cluster.security.broker_link import is_link_mapped, protect_link_in_one_process
+
+        host = self._brokers.link_host
+        if self.requires_login and not is_link_mapped(security.given):
+            protect_link_in_one_process(security, host)
+        elif security.link is not None and host != security.listeners[0].host:
+            # The user's certificate names the host for clients, and need not name loopback.
+            name = security.configs_of(security.link).listener_prefixed_name("ssl.endpoint.identification.algorithm")
+            security.configs[name] = ""
 
     def _persistent_certificates_loader(self) -> Callable[[], GeneratedCertificates] | None:
         """Return the source of certificates that clients still trust after a start with `data`."""
@@ -122,6 +140,30 @@ class SecurityPlan:
         """True if a listener has TLS or SASL."""
         return self._security is not None
 
+    @property
+    def requires_login(self) -> bool:
+        """True if the clients of a listener must log in. All other ports of the cluster then need a login, too."""
+        return self._security is not None and any(map(self._security.requires_login, self._security.listeners))
+
+    @cached_property
+    def token(self) -> str | None:
+        """The token of the HTTP API and the registry if the user gives none; None unless clients must log in."""
+        return fresh_seed() if self.requires_login else None
+
+    def logins_for_registry(self, addresses: Sequence[str]) -> tuple[Mapping[str, str], str | None]:
+        """Return the passwords by user, and the token, of which a registry on these addresses requires one."""
+        security = self._security
+        if security is None or self._brokers.is_simulated or not any(map(is_beyond_loopback, addresses)):
+            return {}, None
+        passwords = {
+            user: password
+            for listener in reversed(security.listeners)
+            for users in reversed(security.passwords_by_mechanism(listener).values())
+            for user, password in users.items()
+            if ":" not in user  # basic authentication cannot express such a name
+        }
+        return passwords, self.token
+
     def inter_broker_connection_opener(self) -> Opener | None:
         """Return how brokers open connections to each other; None is plaintext."""
         if self._security is None or self._security.link is None:
@@ -131,12 +173,12 @@ class SecurityPlan:
         return InterBrokerConnector(self._security).open_stream
 
     async def create_users(self) -> None:
-        """Store the credentials of the cluster's users in its metadata."""
-        if self._security is not None and self._security.scram_users:
-            from minikafka.cluster.security.scram_users import create_scram_users
+        """Store the credentials of the cluster's users in its metadata, in place of those of earlier starts."""
+        if self._security is not None and self._security.logins:
+            from minikafka.cluster.security.scram_users import store_scram_users
 
             chance = self._brokers.seeds.new_generator("scram-salt")
-            await create_scram_users(self._brokers.view, self._security.scram_users, chance)
+            await store_scram_users(self._brokers.view, self._security.scram_users, chance)
 
     @property
     def ca_file(self) -> str:

@@ -138,15 +138,8 @@ class StandaloneSecurity:
         is_open = [listener.protocol == "PLAINTEXT" for listener in options.listeners] or [True]
         if link is None and all(is_open) and options.users:
             raise ConfigError("--user needs a listener with SASL: add --security sasl_plaintext")
-        if link is None:
-            _refuse_anonymous_brokers(options.config)
-        if link is None and (not any(is_open) or options.config.get("authorizer.class.name")):
-            self.warnings.append(
-                f"the controller listener {format_host_port(*bound)} has no TLS and SASL, and a client "
-                "there can read and change everything; give it SASL_SSL with "
-                "controller.listener.names and listener.security.protocol.map"
-            )
-        if link is None and all(is_open) and not has_security_config(options.config):
+        has_configs = has_security_config(options.config) or authorizer_config(options.config) is not None
+        if link is None and all(is_open) and not has_configs:
             return
         try:
             self._set_up_security(options, link and replace(link, advertised_host=advertised[0]))
@@ -159,6 +152,7 @@ class StandaloneSecurity:
 
     def _set_up_security(self, options: StandaloneOptions, inter_broker_listener: ClientListener | None) -> None:
         from minikafka.cluster.client.inter_broker import InterBrokerConnector
+        from minikafka.cluster.security.broker_link import inherit_link_from_clients, is_link_mapped
         from minikafka.cluster.security.cluster_security import ClusterSecurity
         from minikafka.cluster.security.run_certificates import SharedCertificates
 
@@ -174,7 +168,20 @@ class StandaloneSecurity:
             release=options.release,
         )
         self.warnings += self.cluster.warnings
-        self.opener = None if inter_broker_listener is None else InterBrokerConnector(self.cluster)
+        bound, advertised = _inter_broker_bind_and_advertised_addresses(options)
+        if options.listeners and not is_link_mapped(options.config):
+            is_alone = list(options.voters) == [options.node_id]
+            inherit_link_from_clients(self.cluster, bound[0], advertised[0], is_alone=is_alone)
+        if self.cluster.link is not None:
+            self.opener = InterBrokerConnector(self.cluster)
+            return
+        _refuse_anonymous_brokers(options.config)
+        if any(each.protocol != "PLAINTEXT" for each in options.listeners) or authorizer_config(options.config):
+            self.warnings.append(
+                f"the controller listener {format_host_port(*bound)} has no TLS and SASL, and a client "
+                "there can read and change everything; give it SASL_SSL with "
+                "controller.listener.names and listener.security.protocol.map"
+            )
 
     def save_certificate_authority(self) -> None:
         """Store the certificate authority in the data directory, if the broker has both."""
@@ -318,6 +325,8 @@ class StandaloneBroker:
             OSError: an address cannot be bound; call `stop` to release the others.
             DataDirectoryRefused: a file in the data directory is damaged.
         """
+        # The credentials of an earlier start must be gone before a client can use them.
+        self._node.refuses_clients = self._has_sasl
         try:
             await self._node.start()
         except DamagedFile as error:
@@ -343,6 +352,7 @@ class StandaloneBroker:
             TimeoutError: not within `initial.broker.registration.timeout.ms`; the message has
                 the reason.
             DataDirectoryRefused: the data directory has failed meanwhile.
+            OSError: a port for clients was taken meanwhile.
         """
         timeout_s = self._node.config.initial_broker_registration_timeout_ms / 1000
         loop = asyncio.get_running_loop()
@@ -364,20 +374,24 @@ class StandaloneBroker:
         except TimeoutError as error:
             raise TimeoutError(f"not registered within {timeout_s:g} s{self.registration_problem}") from error
         self.security.save_certificate_authority()
-        await self._create_users()
+        if self._has_sasl:
+            await self._store_users()
+            await self._node.run_in_broker_context(self._node.admit_clients())
         for note in describe_overridden_configs(self._node.broker, self.options.config):
             logger.warning("%s", note)
 
-    async def _create_users(self) -> None:
-        """Store the credentials of users who have none yet."""
-        known = {user for user, _ in self._node.broker.image.scram_credentials}
-        users = {} if self.security.cluster is None else self.security.cluster.scram_users
-        missing = {user: password for user, password in users.items() if user not in known}
-        if missing:
-            from minikafka.cluster.security.scram_users import create_scram_users
+    @property
+    def _has_sasl(self) -> bool:
+        return self.security.cluster is not None and bool(self.security.cluster.logins)
 
-            view = ClusterView({self.options.node_id: self._node})
-            await create_scram_users(view, missing, Seeds(fresh_seed()).new_generator("scram-salt"))
+    async def _store_users(self) -> None:
+        """Store the credentials of this start's users, in place of those of earlier starts."""
+        from minikafka.cluster.security.scram_users import store_scram_users
+
+        assert self.security.cluster is not None
+        view = ClusterView({self.options.node_id: self._node})
+        salts = Seeds(fresh_seed()).new_generator("scram-salt")
+        await store_scram_users(view, self.security.cluster.scram_users, salts, keeps_changed_passwords=True)
 
     @property
     def registration_problem(self) -> str:

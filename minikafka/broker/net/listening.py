@@ -145,6 +145,20 @@ def is_this_machine(host: str) -> bool:
     return True
 
 
+def is_beyond_loopback(host: str) -> bool:
+    """Return True if other machines can reach a listener on a host name or an address."""
+    from minikafka.broker.net.http.guard import is_loopback
+
+    if host in EVERY_INTERFACE:
+        return True
+    if is_loopback(host):
+        return False
+    try:
+        return not all(is_loopback(str(address[0])) for *_, address in socket.getaddrinfo(host, None))
+    except (OSError, UnicodeError):
+        return False  # the start fails, because it cannot listen there
+
+
 def _bind_host(host: str, addresses: list[str], port: int) -> list[socket.socket]:
     if host in ("", "::"):
         return [bind_all_interfaces(port)]

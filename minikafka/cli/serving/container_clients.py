@@ -101,7 +101,7 @@ def listener_configs(options: UpOptions, config: Mapping[str, str], port: int) -
     if "controller" in config.get("process.roles", ""):
         listeners += [f"{name}://{_LOOPBACK}:0" for name in controllers]
     protocols = [
-        *(f"{name}:PLAINTEXT" for name in controllers),
+        *(f"{name}:{protocol}" for name in controllers),
         *config.get("listener.security.protocol.map", "").split(","),
         f"{protocol}:{protocol}",
         f"{LISTENER}:{protocol}",

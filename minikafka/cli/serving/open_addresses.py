@@ -3,18 +3,16 @@
 from __future__ import annotations
 
 import os
-import socket
 from collections.abc import Iterator, Mapping, Sequence
 
-from minikafka.broker.net.http.guard import is_loopback
-from minikafka.broker.net.listening import is_this_machine
+from minikafka.broker.net.listening import is_beyond_loopback, is_this_machine
 from minikafka.cli.settings.broker_settings import show_warnings
 from minikafka.cli.settings.up_options import TOKEN_VARIABLE, UpOptions
 from minikafka.cluster.cluster import AsyncCluster
-from minikafka.cluster.internals import brokers_of, schema_registry_of
+from minikafka.cluster.internals import brokers_of, schema_registry_of, security_of
 from minikafka.core.base.addresses import EVERY_INTERFACE, ClientListener
-from minikafka.core.base.config_listeners import secured_controller_listener
 
+_PROTECTED = "a password protects it"
 _UNPROTECTED = "no password protects it"
 
 
@@ -23,7 +21,7 @@ def warn_about_open_addresses(cluster: AsyncCluster, options: UpOptions) -> None
     notes = [
         f"other machines can reach {server} on {_format_address(host, ports)}; {protection}"
         for server, host, ports, protection in (*_broker_servers(cluster, options), *_http_servers(cluster, options))
-        if _is_beyond_loopback(host)
+        if is_beyond_loopback(host)
     ]
     show_warnings(options.command, notes)
 
@@ -35,21 +33,18 @@ def _broker_servers(cluster: AsyncCluster, options: UpOptions) -> Iterator[tuple
     for same_name in zip(*map(brokers.listeners.for_broker, cluster.brokers), strict=True):
         listener = same_name[0]
         name = f"the listener {listener.name}"
-        protection = _describe_protection(listener, config, options)
+        protection = _describe_protection(listener, config)
         yield name, listener.host, [each.port for each in same_name], protection
         advertised = listener.advertised_listener
         # `forward_advertised_ports` opens these.
         if options.from_env and advertised.port != listener.port and is_this_machine(advertised.host):
             yield name, advertised.host, [each.advertised_listener.port for each in same_name], protection
-    if options.transport == "tcp":
-        host = brokers.listeners.first[0].host
-        link = secured_controller_listener(config, host)
-        protection = _UNPROTECTED if link is None else _describe_protection(link, config, options)
-        yield "the listener for other brokers", host, [0], protection
 
 
 def _http_servers(cluster: AsyncCluster, options: UpOptions) -> Iterator[tuple[str, str, list[int], str]]:
-    protection = f"the password in {TOKEN_VARIABLE} protects it" if os.environ.get(TOKEN_VARIABLE) else _UNPROTECTED
+    protection = _PROTECTED if security_of(cluster).requires_login else _UNPROTECTED
+    if os.environ.get(TOKEN_VARIABLE):
+        protection = f"the password in {TOKEN_VARIABLE} protects it"
     http_port = (options.http_port or "").strip().lower()
     if http_port != "off":
         yield "the HTTP API", options.http_host, [int(http_port)] if http_port else [], protection
@@ -59,10 +54,9 @@ def _http_servers(cluster: AsyncCluster, options: UpOptions) -> Iterator[tuple[s
             yield "the schema registry", host, [] if registry_port is None else [registry_port], protection
 
 
-def _describe_protection(listener: ClientListener, config: Mapping[str, str], options: UpOptions) -> str:
+def _describe_protection(listener: ClientListener, config: Mapping[str, str]) -> str:
     if listener.protocol.startswith("SASL"):
-        has_default_user = options.security and not options.users
-        return "a password protects it" + (", but the default one is public" if has_default_user else "")
+        return _PROTECTED
     client_auth = config.get(f"listener.name.{listener.name.lower()}.ssl.client.auth", config.get("ssl.client.auth"))
     if listener.protocol == "SSL" and (client_auth or "").strip().lower() == "required":
         return f"{_UNPROTECTED}, but clients need a certificate"
@@ -77,14 +71,3 @@ def _format_address(host: str, ports: Sequence[int]) -> str:
     if not ports[0]:
         return f"{place}, at any free port"
     return f"{place}, at port{'s' if len(ports) > 1 else ''} {', '.join(map(str, ports))}"
-
-
-def _is_beyond_loopback(host: str) -> bool:
-    if host in EVERY_INTERFACE:
-        return True
-    if is_loopback(host):
-        return False
-    try:
-        return not all(is_loopback(str(address[0])) for *_, address in socket.getaddrinfo(host, None))
-    except (OSError, UnicodeError):
-        return False  # the start fails, because it cannot listen there

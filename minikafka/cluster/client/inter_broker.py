@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from minikafka.cluster.client.connection import ClientConnection, ClientLogin, password_login
 from minikafka.cluster.client.errors import ConnectionLost, TlsRefused
+from minikafka.cluster.security.broker_link import LINK_MECHANISM
 from minikafka.cluster.security.cluster_security import ClusterSecurity
 from minikafka.core.base.config import ConfigError
 from minikafka.core.base.errors import KafkaError
@@ -16,7 +17,6 @@ from minikafka.unpatched import asyncio
 
 logger = BrokerLogger(__name__)
 
-_MECHANISM = "sasl.mechanism.controller.protocol"
 _TIMEOUT_S = 10.0
 _REPORTED_MAX = 100
 
@@ -62,11 +62,11 @@ def _broker_login(security: ClusterSecurity) -> ClientLogin:
     configs = security.configs_of(security.link)
     modules = security.logins[security.link.name].modules
     usable = [name for name in modules if name != "OAUTHBEARER"]
-    given = (configs.get_text(_MECHANISM) or "").strip() if configs.is_set(_MECHANISM) else None
+    given = (configs.get_text(LINK_MECHANISM) or "").strip() if configs.is_set(LINK_MECHANISM) else None
     mechanism = given or next(iter(usable), "PLAIN")
     if mechanism not in usable:
         raise ConfigError(
-            f"{_MECHANISM} must be PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512, and be in the "
+            f"{LINK_MECHANISM} must be PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512, and be in the "
             f"sasl.enabled.mechanisms of the listener {security.link.name}; it is {given or 'not set'}"
         )
     module = modules[mechanism]

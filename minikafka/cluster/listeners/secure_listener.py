@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import re
 import weakref
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Collection, Mapping
 from functools import partial
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
 
 from minikafka.broker.broker import Broker
 from minikafka.broker.net.connection import Connection, FrameHandler, ResponseSlot
@@ -76,8 +76,10 @@ class SecureListener:
         handler: receives the requests of authenticated clients.
         rng: draws nonces of SASL.
         link_users: for the listener for brokers, the passwords of SCRAM by name; otherwise None.
+        is_private: only brokers can log in, so their requests need no permission.
 
     Attributes:
+        certified_names: the common names that a client's certificate may have; None accepts all.
         handler: receives all frames of the listener.
         certificate_has_expired: True closes new connections, as clients do if the certificate has
             expired.
@@ -90,8 +92,11 @@ class SecureListener:
         handler: FrameHandler,
         rng: Generator,
         link_users: Mapping[str, str] | None = None,
+        *,
+        is_private: bool = False,
     ) -> None:
-        if link_users is not None:
+        self.certified_names: Collection[str] | None = None
+        if link_users is not None and not is_private:
             handler = _ClusterActionFilter(broker, handler)
         self._ignored: list[str] = []
         self._listener = listener
@@ -190,6 +195,9 @@ class SecureListener:
         certificate = tls.getpeercert(binary_form=True)
         if certificate is None or self._listener.protocol != "SSL":
             return
+        if self.certified_names is not None and _common_name(tls) not in self.certified_names:
+            connection.close_for_client_error(f"its certificate is for {_common_name(tls)!r}, who is not a user here")
+            return
         from minikafka.core.security.tls.certificate_names import (
             NoMatchingRule,
             apply_principal_mapping_rules,
@@ -203,6 +211,11 @@ class SecureListener:
             connection.close_for_client_error(str(error))
         else:
             connection.session = Session(Principal(name))
+
+
+def _common_name(tls: ssl.SSLObject) -> str | None:
+    subject: Any = (tls.getpeercert() or {}).get("subject", ())
+    return next((value for part in subject for name, value in part if name == "commonName"), None)
 
 
 def _modified_time_ns(path: str | None) -> int:

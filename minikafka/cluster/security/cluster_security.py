@@ -11,14 +11,15 @@ from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
 
-from minikafka.broker.net.http.guard import is_loopback
+from minikafka.broker.net.listening import is_beyond_loopback
 from minikafka.cluster.runtime.seed_and_clock import wall_ms
 from minikafka.cluster.security.client_settings import ConnectionDetails
 from minikafka.cluster.security.listener_logins import DEFAULT_USERS, ListenerLogins, LoginPlan
 from minikafka.cluster.security.unenforced_configs import refuse_unenforced_configs, unused_security_configs
 from minikafka.core.base.addresses import EVERY_INTERFACE, ClientListener
 from minikafka.core.base.arguments import require_one_of
-from minikafka.core.base.config import NEWEST_RELEASE
+from minikafka.core.base.config import NEWEST_RELEASE, ConfigError
+from minikafka.core.base.config_authorizer import authorizer_config
 from minikafka.core.base.config_own import JAAS_FILE
 from minikafka.core.security.listener_configs import MECHANISMS, ListenerConfigs
 from minikafka.core.security.tls.certificate_names import check_principal_mapping_rules
@@ -43,9 +44,15 @@ class ClusterSecurity:
         user_config: the configs of the cluster.
         users: passwords by name. None is `DEFAULT_USERS`, unless the configs name logins.
         certificates: returns the certificates to use; the default are those of this process.
-        link: the listener for brokers, if it has a port and TLS or SASL.
+        link: the listener for brokers, if it has a port and the configs give it TLS or SASL.
+            Otherwise `broker_link.py` can add one.
+        is_simulated: the listeners have no real addresses.
 
     Attributes:
+        given: `user_config`.
+        is_link_private: nothing but a broker can log in to `link`.
+        certified_names: the common names that a listener accepts in certificates, by its name. The
+            authority outlasts a start, so its signature alone would admit the users of earlier ones.
         configs: the security configs by Kafka's names; they replace the given ones.
         users: the given ones or the default one.
         scram_users: `users` and the brokers' own logins; empty if no listener has SASL.
@@ -55,7 +62,7 @@ class ClusterSecurity:
             cluster has a keystore of its own, or no TLS.
 
     Raises:
-        ConfigError: a config is invalid, or cannot be enforced.
+        ConfigError: a config is invalid or cannot be enforced, or other machines can reach the default user.
         ValueError: `users` is empty, or no listener has users.
     """
 
@@ -68,12 +75,17 @@ class ClusterSecurity:
         *,
         link: ClientListener | None = None,
         release: str = NEWEST_RELEASE,
+        is_simulated: bool = False,
     ) -> None:
-        self._given = user_config
+        self.listeners = listeners
+        self.given = user_config
         self._certificates = certificates
         self._made: GeneratedCertificates | None = None
         self._plan = LoginPlan(user_config, users)
         self.link = link
+        self.is_link_private = False
+        self.certified_names: dict[str, tuple[str, ...]] = {}
+        self._with_generated_keystore: set[str] = set()
         self.configs: dict[str, str] = {}
         self.logins: dict[str, ListenerLogins] = {}
         self.ca_file: Path | None = None
@@ -92,15 +104,82 @@ class ClusterSecurity:
                 self._configure_listener_certificates(listener)
         self.users = self._plan.users
         self.scram_users = self._plan.scram_users if self.logins else {}
-        self.warnings = self._security_config_warnings(opened)
+        self._require_certificate_on_link()
+        for listener in () if is_simulated else opened:
+            self.refuse_exposed_default_user(listener)
+        self.warnings = [] if is_simulated else self._security_config_warnings(opened)
+
+    def requires_login(self, listener: ClientListener) -> bool:
+        """Return True if the clients of a listener need a password, a token or a certificate."""
+        if listener.protocol != "SSL":
+            return listener.protocol != "PLAINTEXT"
+        wanted = self.configs_of(listener).ssl_client_auth("SSL")
+        return wanted == "required" or (wanted == "requested" and authorizer_config(self.given) is not None)
+
+    def passwords_by_mechanism(self, listener: ClientListener) -> dict[str, Mapping[str, str]]:
+        """Return the passwords, by user, for each mechanism of a listener that checks passwords."""
+        logins = self.logins.get(listener.name)
+        if logins is None:
+            return {}
+        return {name: self._passwords_by_user(logins, name) for name in logins.modules if name != _OAUTH}
+
+    def refuse_exposed_default_user(self, listener: ClientListener) -> None:
+        """Raise ConfigError if other machines could log in with the password that the manual prints."""
+        if self._plan.has_default_users and self.passwords_by_mechanism(listener) and is_beyond_loopback(listener.host):
+            raise ConfigError(
+                f"other machines can reach the listener {listener.name}, and the password of the default user app "
+                "is public: name your own users with --user NAME=PASSWORD, or users= in Python"
+            )
+
+    def copy_tls_configs(self, model: ClientListener, link: ClientListener) -> None:
+        """Give the listener for brokers the TLS configs of a listener for clients, unless it has its own."""
+        source = self.configs_of(model).listener_prefixed_name("ssl.")
+        target = self.configs_of(link).listener_prefixed_name("ssl.")
+        copied = {
+            target + name.removeprefix(source): text
+            for name, text in {**self.given, **self.configs}.items()
+            if name.startswith(source)
+        }
+        if self.has_generated_keystore(model):
+            assert self._made is not None
+            self._with_generated_keystore.add(link.name)
+            # Brokers must trust each other, even if the user's truststore has only the clients' authority.
+            copied |= {
+                f"{target}keystore.location": str(self._made.broker_pem_file(_certificate_hosts(link))),
+                f"{target}truststore.location": str(self._made.ca_file),
+                f"{target}truststore.certificates": "",
+            }
+        self.configs |= {name: text for name, text in copied.items() if name not in self.given}
+
+    def admit_only_brokers_by_certificate(self) -> None:
+        """Make the listener for brokers require one of the certificates that were generated for them."""
+        from minikafka.cluster.security.run_certificates import BROKER_NAME
+
+        assert self.link is not None
+        self.configs[self.configs_of(self.link).listener_prefixed_name(_CLIENT_AUTH)] = "required"
+        self.certified_names[self.link.name] = (BROKER_NAME,)
+        self.is_link_private = BROKER_NAME not in self._certified
+
+    def _require_certificate_on_link(self) -> None:
+        """Close a listener for brokers with TLS, on which neither a login nor an authorizer would stop a client."""
+        link = self.link
+        if link is None or link.protocol != "SSL" or not any(map(self.requires_login, self.listeners)):
+            return
+        configs = self.configs_of(link)
+        if configs.is_set(_CLIENT_AUTH) or authorizer_config(self.given) is not None:
+            return
+        if self.has_generated_keystore(link):
+            self.admit_only_brokers_by_certificate()
+        else:
+            self.configs[configs.listener_prefixed_name(_CLIENT_AUTH)] = "required"
 
     def configs_of(self, listener: ClientListener) -> ListenerConfigs:
         """Return the given and the added configs of a listener."""
-        return ListenerConfigs(listener.name, (self.configs, self._given))
+        return ListenerConfigs(listener.name, (self.configs, self.given))
 
     def has_generated_keystore(self, listener: ClientListener) -> bool:
         """Return True if the certificate of a listener is from the authority in `ca_file`."""
-        return self.configs_of(listener).listener_prefixed_name(_KEYS[0]) in self.configs
+        return listener.name in self._with_generated_keystore
 
     def issue_key_and_certificate(self, listener: ClientListener, *, expired: bool, trusted: bool) -> bytes:
         """Return a new key with its certificate for a listener; see `issue_broker_pem`.
@@ -205,7 +284,7 @@ class ClusterSecurity:
         return access
 
     def _configure_listener_certificates(self, listener: ClientListener) -> None:
-        configs = ListenerConfigs(listener.name, (self._given,))
+        configs = ListenerConfigs(listener.name, (self.given,))
         if listener.protocol == "SSL":
             check_principal_mapping_rules(configs.get_text("ssl.principal.mapping.rules") or "DEFAULT")
         if self._certified and listener is not self.link and not configs.is_set(_CLIENT_AUTH):
@@ -216,18 +295,21 @@ class ClusterSecurity:
 
         made = self._made = self._made or (self._certificates or process_wide_certificates)()
         self.ca_file = made.ca_file
+        self._with_generated_keystore.add(listener.name)
         added = {
             "ssl.keystore.location": str(made.broker_pem_file(_certificate_hosts(listener))),
             "ssl.keystore.type": "PEM",
         }
         if not any(map(configs.is_set, _TRUSTED)):
             added |= {"ssl.truststore.location": str(made.ca_file), "ssl.truststore.type": "PEM"}
+            if self._certified and listener is not self.link:
+                self.certified_names[listener.name] = self._certified
         self.configs |= {configs.listener_prefixed_name(name): text for name, text in added.items()}
 
     def _security_config_warnings(self, listeners: tuple[ClientListener, ...]) -> list[str]:
         warnings = []
         mechanisms = {name: logins.modules for name, logins in self.logins.items()}
-        unread = unused_security_configs(self._given, listeners, mechanisms)
+        unread = unused_security_configs(self.given, listeners, mechanisms)
         unread = [name for name in unread if not (name == JAAS_FILE and self._plan.uses_file)]
         if unread:
             opened = ", ".join(f"{listener.name}:{listener.protocol}" for listener in listeners)
@@ -240,21 +322,12 @@ class ClusterSecurity:
             if logins is not None and logins.lacking:
                 lacking = ", ".join(logins.lacking)
                 warnings.append(f"the listener {listener.name} does not offer {lacking}, which minikafka lacks")
-            if logins is not None and not is_loopback(listener.host):
-                warnings += self._network_exposure_warnings(listener, logins)
-        return warnings
-
-    def _network_exposure_warnings(self, listener: ClientListener, logins: ListenerLogins) -> list[str]:
-        """Return the warnings for a listener that other machines can reach."""
-        begin = f"other machines can reach the listener {listener.name}, and log in"
-        warnings = []
-        if self._plan.has_default_users and any(mechanism != _OAUTH for mechanism in logins.modules):
-            warnings.append(f"{begin} as the default user app; name your own with --user or users=")
-        if _OAUTH in logins.modules and not logins.is_signed:
-            warnings.append(
-                f"{begin} as any user with an unsigned token; set sasl.enabled.mechanisms "
-                f"without {_OAUTH}, or set sasl.oauthbearer.jwks.endpoint.url"
-            )
+            has_unsigned_tokens = logins is not None and _OAUTH in logins.modules and not logins.is_signed
+            if has_unsigned_tokens and is_beyond_loopback(listener.host):
+                warnings.append(
+                    f"other machines can reach the listener {listener.name}, and log in as any user with an unsigned "
+                    f"token; set sasl.enabled.mechanisms without {_OAUTH}, or set sasl.oauthbearer.jwks.endpoint.url"
+                )
         return warnings
 
 

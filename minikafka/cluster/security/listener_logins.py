@@ -1,6 +1,7 @@
 """Decides which mechanisms and users the listeners with SASL have.
 
-The default user exists only if the configs name no user, no JAAS file and no key set. Counterpart:
+The default user exists only if the configs name no user, no JAAS file and no key set. Its password is
+public, so only then do listeners also accept unsigned OAuth tokens without being asked to. Counterpart:
 JaasContext.loadServerContext.
 """
 
@@ -123,7 +124,7 @@ class LoginPlan:
         """Return the mechanisms that are set, or else those that have logins."""
         if configs.is_set(_ENABLED):
             return configs.get_list(_ENABLED)
-        if not self._names_logins:
+        if self.has_default_users:
             self.configs[_ENABLED] = ",".join(MECHANISMS)
             return MECHANISMS
         mechanisms = [

@@ -22,6 +22,8 @@ from minikafka.unpatched.files import Path, make_private_directory, os, remove_t
 
 CLIENT_NAME = "minikafka-client"
 """The common name in the certificate for clients."""
+BROKER_NAME = "minikafka"
+"""The common name in the certificates for brokers."""
 _SECRET = "ca-key.pem"
 _ATTEMPTS_MAX = 100
 
@@ -88,7 +90,7 @@ class GeneratedCertificates:
         """Return a new key and its certificate as PEM; another authority signs an untrusted one."""
         authority = self._authority if trusted else type(self._authority)(wall_ms() / 1000)
         valid_for = timedelta(-1 if expired else 365)
-        return authority.issue_key_and_certificate("minikafka", sorted(hosts), valid_for=valid_for)
+        return authority.issue_key_and_certificate(BROKER_NAME, sorted(hosts), valid_for=valid_for)
 
 
 def _write_secret(path: Path, data: bytes) -> None:

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
 from typing import Any
 
 from minikafka.broker.net.socket_server import Server
@@ -19,15 +18,20 @@ class SecuredNode(Node):
     """
 
     def __init__(self, security: ClusterSecurity, *arguments: Any, **named: Any) -> None:
-        self._link = security.link
-        self._link_users: Mapping[str, str] = security.scram_users
+        self._security = security
         super().__init__(*arguments, **named)
+        for listener in self._secure_listeners:
+            listener.certified_names = security.certified_names.get(listener.name)
 
     def _make_server(self, listener: ClientListener | None) -> Server:
         server = super()._make_server(listener)
-        if listener is None and self._link is not None:
-            chance = self._seeds.new_generator(f"sasl-{self._link.name}")
-            protection = SecureListener(self._link, lambda: self.broker, server.handler, chance, self._link_users)
+        security = self._security
+        if listener is None and (link := security.link) is not None:
+            chance = self._seeds.new_generator(f"sasl-{link.name}")
+            users = security.scram_users
+            protection = SecureListener(
+                link, lambda: self.broker, server.handler, chance, users, is_private=security.is_link_private
+            )
             server.set_handler_and_security(protection.handler, protection)
             self._secure_listeners.append(protection)
         return server

@@ -26,6 +26,7 @@ def clusters() -> object:
     config = {
         "listeners": "SSL://127.0.0.1:0,SASL_PLAINTEXT://127.0.0.1:0,SASL_SSL://127.0.0.1:0",
         "inter.broker.listener.name": "SSL",
+        "sasl.enabled.mechanisms": ",".join(SASL),
     }
     with Cluster(2, config, users=USERS) as cluster:
         cluster.create_topic("orders")

@@ -33,13 +33,8 @@ def notes_for(line: str, capsys: pytest.CaptureFixture[str]) -> list[str]:
             "--host 0.0.0.0 --port 0 --security sasl_plaintext --user ann=pw --transport tcp --schema-registry-port 81",
             [
                 f"listener SASL_PLAINTEXT {ALL} any free port; a password protects it",
-                f"listener for other brokers {ALL} any free port; {OPEN}",
-                f"schema registry {ALL} port 81; {OPEN}",
+                f"schema registry {ALL} port 81; a password protects it",
             ],
-        ),
-        (
-            "--host 0.0.0.0 --port 0 --security sasl_plaintext",
-            [f"listener SASL_PLAINTEXT {ALL} any free port; a password protects it, but the default one is public"],
         ),
         ("--containers kafka.test --host 0.0.0.0 --brokers 1", [f"listener CONTAINERS {ALL} port 19092; {OPEN}"]),
     ],

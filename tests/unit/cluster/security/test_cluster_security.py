@@ -60,6 +60,7 @@ def works(settings: dict[str, Any]) -> bool:
         (SCRAM, None),
         (SCRAM | {f"{OWN}{ENABLED}": "SCRAM-SHA-512"}, None),
         ({ENABLED: "SCRAM-SHA-256"}, {"audit": "x"}),
+        ({}, {"shop": "x"}),
     ],
 )
 def test_configured_users_replace_the_default_ones(config: Any, users: Any) -> None:
@@ -150,14 +151,51 @@ def test_invalid_or_unsupported_tls_config_raises_a_config_error_at_cluster_star
         ({"listener.name.x.ssl.client.auth": "required"}, {"security": "ssl"}, "nothing.*name.x"),
         ({"super.users": "User:a"}, {}, "nothing.*super.users"),
         ({ENABLED: "GSSAPI,PLAIN"}, {"security": "sasl_ssl"}, "does not offer GSSAPI"),
-        ({ENABLED: "PLAIN"}, {"security": "sasl_ssl", "host": "::"}, "as the default user"),
-        ({}, {"security": "sasl_ssl", "host": "", "users": {"a": "b"}}, "an unsigned token"),
+        ({ENABLED: "OAUTHBEARER"}, {"security": "sasl_ssl", "host": ""}, "an unsigned token"),
     ],
 )
 def test_ineffective_security_setting_gives_a_warning(config: Any, arguments: Any, line: str) -> None:
     """The cluster is not started, so it opens no port."""
     with pytest.warns(ConfigWarning, match=line):
         AsyncCluster(1, config, **arguments)
+
+
+@pytest.mark.parametrize(
+    ("config", "arguments"),
+    [
+        ({}, {"security": "sasl_plaintext", "host": "0.0.0.0"}),
+        ({ENABLED: "SCRAM-SHA-256"}, {"security": "sasl_ssl", "host": "::"}),
+        ({"listeners": "PLAINTEXT://127.0.0.1:0,SASL_PLAINTEXT://:0"}, {}),
+    ],
+)
+def test_default_user_is_refused_beyond_loopback(config: Any, arguments: Any) -> None:
+    """The clusters are not started, so they open no port."""
+    with pytest.raises(ConfigError, match="default user app is public: name your own users with --user"):
+        AsyncCluster(1, config, **arguments)
+    AsyncCluster(1, config, users={"app": "secret"}, **arguments)
+
+
+@pytest.mark.parametrize(
+    "config", [{ENABLED: "PLAIN,OAUTHBEARER"}, {f"{OWN}oauthbearer.sasl.jaas.config": f"{OAUTH_MODULE} required;"}]
+)
+def test_named_users_have_oauth_if_a_config_asks_for_it(config: Any) -> None:
+    with Cluster(1, config, security="sasl_plaintext", users={"shop": "x"}) as cluster:
+        assert works(cluster.client_settings("java", mechanism="OAUTHBEARER"))
+        assert works(cluster.client_settings("java", mechanism="PLAIN"))
+
+
+def test_certificate_of_a_user_of_an_earlier_start_is_refused(tmp_path: Path) -> None:
+    """The folder keeps the authority that signed it."""
+    kept = {}
+    with Cluster(1, security="ssl", users={"shop": "", "audit": ""}, data=tmp_path / "data") as cluster:
+        for user in ("shop", "audit"):
+            kept[user] = tmp_path / f"{user}.pem"
+            kept[user].write_bytes(
+                Path(cluster.client_settings("java", user=user)["ssl.keystore.location"]).read_bytes()
+            )
+    with Cluster(1, security="ssl", users={"shop": ""}, data=tmp_path / "data") as cluster:
+        settings = cluster.client_settings("java")
+        assert [user for user in kept if works(settings | {"ssl.keystore.location": str(kept[user])})] == ["shop"]
 
 
 def test_each_user_has_a_certificate() -> None:
