@@ -25,7 +25,7 @@ _CODE_IN_HELP = re.compile(r"`[^`]+`|--[a-z-]+|\b[A-Z]+_[A-Z_]*\*?|\S+=\S*[\w}]|
 FAULTS_PAGE = """\
 # Reference: faults
 
-Made from `minikafka/faults.py` by `tools/gen_docs.py`; do not edit. [Faults](../guides/faults.md) explains how to use these.
+Made from `minikafka/faults/` by `tools/gen_docs.py`; do not edit. [Faults](../guides/faults.md) explains how to use these.
 
 Each method links to its full description. All routes use POST. Routes under `/v1/brokers` take their arguments in the query string, and the
 others take a JSON body. `minikafka COMMAND --help` lists the arguments of a command.

@@ -13,8 +13,8 @@ from minikafka.bench.experiment import ClusterPlan, FaultStep
 from minikafka.cluster.cluster import AsyncCluster
 from minikafka.core.base.config import format_config_value
 from minikafka.core.base.words import format_list
-from minikafka.fault_effect import Effect, Quota
 from minikafka.faults import Endpoint, Fault, NetworkPartition, Reassign, SetLink, cluster_faults, named
+from minikafka.faults.effect import Effect, Quota
 
 _CALLS = {
     "fail_next": "the brokers were set to refuse requests",

@@ -9,7 +9,7 @@ Commands reach a cluster in three ways. Those in `serving/` start one in this pr
 `detached/` in the background, both with the options in `settings/`. `topics`, `groups`, `produce`
 and `consume`, in `data/`, use Kafka's protocol, so they work with any Kafka. `status` and the fault
 commands, in `control/`, call the HTTP API of a running `minikafka up`. The fault commands are derived
-from `minikafka/faults.py`, as the routes are, so that both offer the same faults. `discovery/`
+from `minikafka/faults/`, as the routes are, so that both offer the same faults. `discovery/`
 decides which cluster a command talks to.
 
 A command reports an expected failure by raising `CommandFailed`, or `UsageFailed` for invalid

@@ -2,7 +2,7 @@
 
 Each route is one `Route` value with its parameters, body and response. Routing, validation and
 the OpenAPI document are all derived from these values, so they cannot disagree. The routes for
-broker and link faults are in turn derived from `minikafka/faults.py`. Handlers act through
+broker and link faults are in turn derived from `minikafka/faults/`. Handlers act through
 `AsyncCluster` and its client, and through `cluster/internals.py` where those are not enough.
 
 The event feed passes on the cluster's history, and polls only the offsets of partitions. Handlers

@@ -1,4 +1,4 @@
-"""Only `minikafka/system.py` asks which system runs it."""
+"""Only `minikafka/system/` asks which system runs it."""
 
 from __future__ import annotations
 
@@ -17,11 +17,11 @@ OF_A_SYSTEM = re.compile(
 
 
 def questions_about_the_system(root: Path) -> list[str]:
-    """Return what other modules of the package should get from `minikafka/system.py`."""
+    """Return what other modules of the package should get from `minikafka/system/`."""
     return [
         f"{path.relative_to(root)}: {found.strip()}"
         for path in modules(root, "minikafka")
-        if path != root / "minikafka" / "system.py"
+        if path.parent != root / "minikafka" / "system"
         for found in OF_A_SYSTEM.findall(path.read_text("utf-8"))
     ]
 
@@ -33,7 +33,7 @@ def test_only_the_system_module_checks_the_platform() -> None:
 
 @pytest.mark.parametrize("text", ["    import fcntl\n", "linux = sys.platform == 'linux'\n"])
 def test_platform_check_outside_the_system_module_is_reported(text: str, tmp_path: Path) -> None:
-    plant(tmp_path, "minikafka/system.py", text)
+    plant(tmp_path, "minikafka/system/files.py", text)
     assert len(questions_about_the_system(plant(tmp_path, "minikafka/a.py", text))) == 1
 
 

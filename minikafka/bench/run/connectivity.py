@@ -13,8 +13,8 @@ from itertools import product
 from typing import Any
 
 from minikafka.bench.results import FaultSpan
-from minikafka.fault_effect import Effect, Endpoint
 from minikafka.faults import Fault
+from minikafka.faults.effect import Effect, Endpoint
 
 
 @dataclass(eq=False)

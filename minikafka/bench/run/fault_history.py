@@ -7,7 +7,7 @@ from bisect import bisect_right
 from collections.abc import Iterable, Iterator, Sequence
 
 from minikafka.bench.run.connectivity import Connectivity, InjectedFault
-from minikafka.fault_effect import Endpoint
+from minikafka.faults.effect import Endpoint
 
 _RETRANSMISSION_MAX_S = 120.0  # the longest retransmission timeout of TCP on Linux
 

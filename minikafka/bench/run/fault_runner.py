@@ -39,8 +39,8 @@ from minikafka.bench.run.undo_log import UndoLog
 from minikafka.core.base.errors import KafkaError
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.base.seeds import Seeds
-from minikafka.fault_effect import Effect
 from minikafka.faults import BrokerFault, Fault
+from minikafka.faults.effect import Effect
 
 _POLL_S = 0.02
 

@@ -15,6 +15,7 @@ from typing import TYPE_CHECKING
 from msgspec import Struct
 
 from minikafka.cli.arguments.parsing import parse_choice, parse_key_value_pairs
+from minikafka.cli.data.record_writer import LineNotWritten, NumberedRecord, RecordWriter
 from minikafka.cli.data.stdin_lines import read_numbered_lines
 from minikafka.cli.data.target import ClusterClients, ConnectionOptions
 from minikafka.cli.terminal.failures import CommandFailed, translate_errors
@@ -28,7 +29,6 @@ from minikafka.core.base.errors import KafkaError
 from minikafka.core.base.words import format_count
 from minikafka.core.records.compressors import Codec
 from minikafka.harness.record_reader import CSV_NOTE, has_csv_header, is_topic_dump, looks_like_record, parse_record
-from minikafka.harness.record_writer import LineNotWritten, NumberedRecord, RecordWriter
 from minikafka.harness.user_files import InvalidInput
 
 if TYPE_CHECKING:

@@ -33,7 +33,7 @@ async def connect(servers: str | None, security: ClientSecurity | None, timeout_
                 return cluster
             await cluster.close()
     if servers is None and any(name.startswith("KAFKA_") for name in os.environ):
-        from minikafka.harness.container_address import find_container_address
+        from minikafka.cli.discovery.container_address import find_container_address
 
         servers = find_container_address()
     return await RemoteCluster.connect(candidates[0] if servers is None else servers, timeout_s, security)

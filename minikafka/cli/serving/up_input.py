@@ -8,13 +8,13 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from minikafka.cli.arguments.parsing import TopicSpec
+from minikafka.cli.data.record_writer import NumberedRecord, RecordWriter
 from minikafka.cluster.client.values import OutgoingRecord
 from minikafka.cluster.cluster import AsyncCluster
 from minikafka.cluster.internals import admin_of, metadata_image_of
 from minikafka.cluster.views.partition_state import Record
 from minikafka.harness.input_sources import InputSource, RecordMaker, read_input_option
 from minikafka.harness.record_reader import InputRecord
-from minikafka.harness.record_writer import NumberedRecord, RecordWriter
 
 RECORDS = 50
 """The number of records from a template."""

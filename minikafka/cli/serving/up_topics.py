@@ -10,13 +10,13 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from minikafka.cli.arguments.parsing import TopicSpec, parse_topic
+from minikafka.cli.data.record_writer import LineNotWritten
 from minikafka.cli.serving.stored_topic_notes import StoredTopicNotes
 from minikafka.cli.settings.up_options import UpOptions
 from minikafka.cli.terminal.failures import CommandFailed
 from minikafka.cluster.cluster import AsyncCluster
 from minikafka.cluster.internals import brokers_of, metadata_image_of
 from minikafka.core.base.errors import KafkaError
-from minikafka.harness.record_writer import LineNotWritten
 
 if TYPE_CHECKING:
     from minikafka.cli.serving.up_input import StartInput

@@ -8,8 +8,8 @@ from minikafka.bench.fault_kinds import CLIENT_FAULTS, FAULT_KINDS
 from minikafka.bench.figures import unmet_expectations
 from minikafka.bench.run.cluster_watch import ClusterMonitor
 from minikafka.bench.run.row_run import run_virtually
-from minikafka.fault_effect import CLIENTS, Effect, Links
 from minikafka.faults import BrokerFault, LinkFault
+from minikafka.faults.effect import CLIENTS, Effect, Links
 from tests.support.experiment_event_truth import PHASES, EventTruth, explained_seconds
 from tests.support.experiment_table import BROKER_ROLES, CLIENT_KINDS, CLIENT_ROLES, ROWS, ROWS_BY_NAME, Row, file_of
 from tests.support.experiment_truth import Truth, experiment_of

@@ -92,6 +92,6 @@ socket.socket.shutdown = shutdown
 socket.socket.proto = 0  # so asyncio sets no TCP_NODELAY (CPython gh-148783)
 psutil.net_connections = net_connections
 resource.setrlimit(resource.RLIMIT_NOFILE, (256, resource.getrlimit(resource.RLIMIT_NOFILE)[1]))
-system.IS_LINUX = False
+system.IS_LINUX = system.forking.IS_LINUX = system.processes.IS_LINUX = False
 # Otherwise pytest warns that the package of its plugin was imported before it.
 minikafka.__doc__ += "PYTEST_DONT_REWRITE"

@@ -15,13 +15,13 @@ import pytest
 
 from minikafka import Cluster
 from minikafka.cli import main
+from minikafka.cli.discovery.container_address import find_container_address
 from minikafka.cli.serving import container
 from minikafka.cli.settings.up_options import UpOptions
 from minikafka.cli.terminal.failures import UsageFailed
 from minikafka.core.base.errors import ErrorCode
 from minikafka.core.wire.shapes import build_request
 from minikafka.core.wire.versions import ApiKey
-from minikafka.harness.container_address import find_container_address
 from minikafka.harness.image_variables import parse_container_environment
 from tests.support.processes import free_ports
 from tests.support.projects import Project, private_network

@@ -76,9 +76,9 @@ def test_quoted_command_line_is_split_by_the_shell_into_the_original_arguments()
 def test_paths_of_windows_keep_their_backslashes(monkeypatch: pytest.MonkeyPatch) -> None:
     """Elsewhere a backslash escapes the next character."""
     line = r'bin\shop "a b" #1'
-    monkeypatch.setattr(system, "IS_WINDOWS", False)
+    monkeypatch.setattr(system.commands, "IS_WINDOWS", False)
     assert system.split_command(line) == ["binshop", "a b", "#1"]
-    monkeypatch.setattr(system, "IS_WINDOWS", True)
+    monkeypatch.setattr(system.commands, "IS_WINDOWS", True)
     assert system.split_command(line) == [r"bin\shop", "a b", "#1"]
 
 
@@ -95,21 +95,21 @@ def test_suggested_delete_command_removes_its_files_when_run_in_a_shell(tmp_path
 
 def test_windows_delete_command_uses_del_and_backslashes(monkeypatch: pytest.MonkeyPatch) -> None:
     """It has the form that cmd.exe and PowerShell share."""
-    monkeypatch.setattr(system, "IS_WINDOWS", True)
+    monkeypatch.setattr(system.commands, "IS_WINDOWS", True)
     assert system.shell_command_to_delete(["x-0/a", "x-0/b"]) == r"del .\x-0\a, .\x-0\b"
 
 
 def test_windows_changes_the_directory_with_a_separate_command_that_also_changes_the_drive(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    monkeypatch.setattr(system, "IS_WINDOWS", True)
+    monkeypatch.setattr(system.commands, "IS_WINDOWS", True)
     advice = system.shell_command_in_directory(r"D:\my shop", "minikafka down")
     assert advice == r'pushd "D:\my shop" and then: minikafka down'
 
 
 def test_windows_finds_a_program_as_its_shell_does(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """In the folder and on the PATH of the new process. `npm` itself is a script for Unix."""
-    monkeypatch.setattr(system, "IS_WINDOWS", True)
+    monkeypatch.setattr(system.commands, "IS_WINDOWS", True)
     (tmp_path / "bin").mkdir()
     for name in ("bin/npm", "bin/npm.cmd", "shop.exe"):
         (tmp_path / name).touch()

@@ -1,0 +1,95 @@
+"""Faults of simulated disks."""
+
+from __future__ import annotations
+
+import errno
+from typing import Any
+
+from minikafka.faults.machines import (
+    BrokerFault,
+)
+from minikafka.faults.wording import format_seconds
+
+
+class DiskFault(BrokerFault, frozen=True):
+    """A fault of the disk of a simulated broker."""
+
+    needs_simulation = True
+
+    def _affected_host_or_disk(self, target: Any) -> Any:
+        return super()._affected_host_or_disk(target).disk
+
+
+class FailNext(DiskFault, frozen=True):
+    """Make the next call of a disk operation fail."""
+
+    name = "fail_next"
+    operation: str
+    code: int = errno.EIO
+
+    def __str__(self) -> str:
+        return f"the disk of {self._broker_name} was set to fail at its next {self.operation}"
+
+
+class SlowFsync(DiskFault, frozen=True):
+    """Delay each fsync."""
+
+    name = "slow_fsync"
+    least: float
+    greatest: float
+
+    def __str__(self) -> str:
+        return f"each fsync of {self._broker_name} took up to {format_seconds(self.greatest)}"
+
+
+class Mend(DiskFault, frozen=True):
+    """Remove a disk's failures and delays."""
+
+    name = "mend"
+
+    def __str__(self) -> str:
+        return f"the disk of {self._broker_name} was repaired"
+
+
+class Rot(DiskFault, frozen=True):
+    """Flip one bit of a file."""
+
+    name = "rot"
+    file: str
+    position: int
+    bit: int
+
+    def __str__(self) -> str:
+        return f"a bit flipped in byte {self.position} of {self.file} on {self._broker_name}"
+
+
+class CutFile(DiskFault, frozen=True):
+    """Keep only the first bytes of a file."""
+
+    name = "cut"
+    file: str
+    size: int
+
+    def __str__(self) -> str:
+        return f"{self.file} on {self._broker_name} was cut to {self.size} bytes"
+
+
+class LoseFile(DiskFault, frozen=True):
+    """Delete a file."""
+
+    name = "lose"
+    file: str
+
+    def __str__(self) -> str:
+        return f"{self.file} on {self._broker_name} was deleted"
+
+
+class PutFile(DiskFault, frozen=True):
+    """Write a file, as a user would."""
+
+    name = "put"
+    file: str
+    data: bytes
+
+    def __str__(self) -> str:
+        return f"{self.file} on {self._broker_name} was overwritten"

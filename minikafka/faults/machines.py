@@ -1,0 +1,280 @@
+"""Faults of a broker's process or machine."""
+
+from __future__ import annotations
+
+from typing import Any, Literal, TypeAlias
+
+from msgspec import structs
+
+from minikafka.faults.effect import Effect, Endpoint
+from minikafka.faults.fault import Fault, require_number_in_range, validate_and_lowercase_choice
+from minikafka.faults.wording import format_seconds, listed, named
+
+CrashMode: TypeAlias = Literal["kill", "power"]
+"""`kill`: the process ends, its kernel closes the connections, and written data stays. `power`:
+peers receive nothing more, and the disk loses data that was not flushed."""
+
+
+class BrokerFault(Fault, frozen=True):
+    """A fault of one broker. In a simulation, `broker` may also be the name of another host."""
+
+    path = "/v1/brokers/{broker}"
+    broker: Endpoint
+
+    def apply(self, target: Any) -> Any:
+        """Call the method of `target.broker(id)`."""
+        return getattr(self._affected_host_or_disk(target), self.name)(*structs.astuple(self)[1:])
+
+    def _affected_host_or_disk(self, target: Any) -> Any:
+        return (target.host if isinstance(self.broker, str) else target.broker)(self.broker)
+
+    @property
+    def _broker_name(self) -> str:
+        return named(self.endpoints)
+
+
+class Stop(BrokerFault, frozen=True):
+    """Shut a broker down cleanly."""
+
+    name = "stop"
+    repair = "restart"
+
+    def effect(self) -> Effect:
+        """Stop the process after it has handed its roles over."""
+        return Effect(stops=self.endpoints, is_orderly=True)
+
+    def __str__(self) -> str:
+        return f"{self._broker_name} began to shut down"
+
+
+class Crash(BrokerFault, frozen=True):
+    """Kill a broker as SIGKILL does, or cut its power.
+
+    Args:
+        mode: "kill" keeps the broker's stored data; "power" loses its unflushed data.
+    """
+
+    name = "crash"
+    repair = "restart"
+    mode: CrashMode = "kill"
+
+    def __post_init__(self) -> None:
+        validate_and_lowercase_choice(self, "mode", CrashMode)
+
+    def effect(self) -> Effect:
+        """Stop the process. Without power, no kernel closes its connections."""
+        is_power = self.mode == "power"
+        return Effect(stops=self.endpoints, is_silent=is_power, loses_unflushed_data=is_power)
+
+    def __str__(self) -> str:
+        return f"{self._broker_name} {'lost power' if self.mode == 'power' else 'was killed'}"
+
+
+class Restart(BrokerFault, frozen=True):
+    """Start a broker that is down, with its stored data.
+
+    Args:
+        port: listen for clients on this port; 0 picks a free port.
+        version: emulate this release of Apache Kafka, for example 4.0.
+        config: broker configs to change.
+    """
+
+    name = "restart"
+    port: int | None = None
+    version: str | float | None = None
+    config: dict[str, Any] | None = None
+
+    def apply(self, target: Any) -> Any:
+        """Call `restart` with the changes; the host of a client takes none."""
+        changes = list(structs.asdict(self).items())[1:]
+        return self._affected_host_or_disk(target).restart(
+            **{name: value for name, value in changes if value is not None}
+        )
+
+    def effect(self) -> Effect:
+        """Start the process."""
+        return Effect(starts=self.endpoints)
+
+    def __str__(self) -> str:
+        words = [f"{self._broker_name} was started again"]
+        if self.port is not None:
+            words.append(f"on port {self.port}" if self.port else "on another port")
+        if self.version is not None:
+            words.append(f"as Kafka {self.version}")
+        if self.config:
+            # The values may be passwords.
+            words.append(f"with another {listed(list(self.config))}")
+        return " ".join(words)
+
+
+class Pause(BrokerFault, frozen=True):
+    """Freeze a broker as SIGSTOP does.
+
+    Args:
+        seconds: length of the pause; the default is until `resume`.
+    """
+
+    name = "pause"
+    repair = "resume"
+    seconds: float | None = None
+
+    def __post_init__(self) -> None:
+        require_number_in_range("seconds", self.seconds)
+
+    def effect(self) -> Effect:
+        """Stop the process, and leave its connections open."""
+        return Effect(stops=self.endpoints, is_frozen=True, is_silent=True)
+
+    def __str__(self) -> str:
+        length = "" if self.seconds is None else f" for {format_seconds(self.seconds)}"
+        return f"{self._broker_name} was paused{length}"
+
+
+class Resume(BrokerFault, frozen=True):
+    """Resume a paused broker."""
+
+    name = "resume"
+
+    def __str__(self) -> str:
+        return f"{self._broker_name} continued"
+
+
+class Isolate(BrokerFault, frozen=True):
+    """Cut a broker off from all other brokers; clients stay connected."""
+
+    name = "isolate"
+    repair = "heal"
+
+    def effect(self) -> Effect:
+        """Cut the links to all other nodes."""
+        return Effect(isolates=self.endpoints)
+
+    def __str__(self) -> str:
+        return f"{self._broker_name} was cut off from all other brokers"
+
+
+class ReplaceDisk(BrokerFault, frozen=True):
+    """Replace a stopped broker's disk with an empty one."""
+
+    name = "replace_disk"
+
+    def effect(self) -> Effect:
+        """Lose the broker's data."""
+        return Effect(wipes=self.endpoints)
+
+    def __str__(self) -> str:
+        return f"{self._broker_name} got an empty disk"
+
+
+class FreezeMetadata(BrokerFault, frozen=True):
+    """Make a broker serve stale metadata to clients."""
+
+    name = "freeze_metadata"
+    repair = "thaw_metadata"
+
+    def effect(self) -> Effect:
+        """Keep the broker's metadata as it is."""
+        return Effect(freezes_metadata=self.endpoints)
+
+    def __str__(self) -> str:
+        return f"{self._broker_name} began to send stale metadata"
+
+
+class ThawMetadata(BrokerFault, frozen=True):
+    """Make a broker serve current metadata again."""
+
+    name = "thaw_metadata"
+
+    def __str__(self) -> str:
+        return f"{self._broker_name} sent current metadata again"
+
+
+class RotateCertificate(BrokerFault, frozen=True):
+    """Replace a broker's TLS certificate for new connections.
+
+    Args:
+        expired: issue an expired certificate.
+        trusted: sign the certificate with the cluster's CA, instead of an unknown CA.
+    """
+
+    name = "rotate_certificate"
+    needs_sockets = True
+    expired: bool = False
+    trusted: bool = True
+
+    def apply(self, target: Any) -> Any:
+        """Call the method of `target.broker(id)`."""
+        return self._affected_host_or_disk(target).rotate_certificate(expired=self.expired, trusted=self.trusted)
+
+    def effect(self) -> Effect:
+        """Refuse new connections until the broker has a valid certificate."""
+        return Effect(accepts=self.endpoints) if self.trusted and not self.expired else Effect(refuses=self.endpoints)
+
+    def __str__(self) -> str:
+        issuer = "" if self.trusted else " from an unknown authority"
+        return f"{self._broker_name} got {'an expired' if self.expired else 'a new'} certificate{issuer}"
+
+
+class ClockSkew(BrokerFault, frozen=True):
+    """Set the wall clock of a machine ahead, or back."""
+
+    name = "clock_skew"
+    needs_simulation = True
+    seconds: float
+
+    def __str__(self) -> str:
+        how = f"{format_seconds(abs(self.seconds))} {'ahead' if self.seconds > 0 else 'back'}"
+        return f"the clock of {self._broker_name} was set {how if self.seconds else 'right'}"
+
+
+class Busy(BrokerFault, frozen=True):
+    """Slow down a fraction of a process's callbacks."""
+
+    name = "busy"
+    needs_simulation = True
+    seconds: float
+    part: float = 0.05
+
+    def __str__(self) -> str:
+        return f"steps of {self._broker_name} took up to {format_seconds(self.seconds)}"
+
+
+class Signal(BrokerFault, frozen=True):
+    """Run a process's signal handler."""
+
+    name = "signal"
+    needs_simulation = True
+    number: int
+
+    def __str__(self) -> str:
+        return f"{self._broker_name} got signal {self.number}"
+
+
+class BrokerEvent(BrokerFault, frozen=True):
+    """An event that a fault causes in a simulated broker. It cannot be applied."""
+
+    needs_simulation = True
+    reason: str = ""
+
+    def apply(self, target: Any) -> Any:
+        """Raise TypeError."""
+        raise TypeError(f"{self!r} is the outcome of a fault: apply that fault instead")
+
+
+class Exit(BrokerEvent, frozen=True):
+    """A broker's process exited: after a shutdown, or because of a failed disk."""
+
+    name = "exit"
+
+    def __str__(self) -> str:
+        how = f"halted, because its disk failed: {self.reason}" if self.reason else "shut down"
+        return f"{self._broker_name} {how}"
+
+
+class FailedStart(BrokerEvent, frozen=True):
+    """A broker could not start."""
+
+    name = "failed_start"
+
+    def __str__(self) -> str:
+        return f"{self._broker_name} could not start: {self.reason}"
