@@ -12,6 +12,7 @@ from typing import Any
 
 import msgspec
 
+from minikafka import __version__
 from minikafka.bench.results import ExperimentResults
 from minikafka.bench.sweep_run import RunOptions, SweepRun
 from minikafka.cli.arguments.parsing import check_output_path
@@ -54,7 +55,7 @@ def run_experiment_file(
         except KeyboardInterrupt:
             signals.append(signal.SIGINT)
             sweep.mark_interrupted()
-    results = sweep.assemble_results()
+    results = sweep.assemble_results(__version__)
     results.signal = int(next(iter(signals), 0))
     return results
 
