@@ -21,6 +21,7 @@ from minikafka.broker.net.network import Network
 from minikafka.cluster.nodes.data_directory import DataDirectory
 from minikafka.cluster.nodes.hosting import BrokerEnvironment, DataDirectoryRefused, host_memory_limit_bytes
 from minikafka.cluster.nodes.node import Node
+from minikafka.cluster.nodes.retention_note import RetentionNote
 from minikafka.cluster.runtime.seed_and_clock import fresh_seed, wall_ms
 from minikafka.cluster.stored_notes import describe_overridden_configs
 from minikafka.cluster.views.observe import ClusterView
@@ -214,6 +215,7 @@ class StandaloneBroker:
         self.failed: asyncio.Future[None] = loop.create_future()
         self.security = StandaloneSecurity(options)
         self._directory: DataDirectory | None = None
+        self._retention: RetentionNote | None = None
         try:
             self._node = self._make_node(loop)
         except BaseException:
@@ -239,11 +241,18 @@ class StandaloneBroker:
             )
             cluster_id = self._directory.cluster_id
             storage = self._directory.create_fail_stop_storage(loop, self._on_disk_failure)
-        if options.import_from and not storage.list(""):
+        is_new = not storage.list("")
+        if options.import_from and is_new:
+            from minikafka.cluster.importing.importer import IMPORT_CONFIG
+
+            config = config.with_overrides({**IMPORT_CONFIG, **config.explicit})
             self._import_logs(storage, config, cluster_id)
         elif options.import_from:
             message = "nothing is imported, because %s has logs: to import again, use a new directory"
             logger.warning(message, options.data)
+        if options.data is not None:
+            self._retention = RetentionNote(options.data, config.explicit, is_new=is_new)
+            config = config.with_overrides(self._retention.inherited)
         new_node: Callable[..., Node] = Node
         if security is not None:
             from minikafka.cluster.security.secured_node import SecuredNode
@@ -362,7 +371,7 @@ class StandaloneBroker:
             deadline_ms = clock.monotonic_ms() + int(timeout_s * 1000)
             if not await metadata.wait_for_controller(deadline_ms):
                 raise TimeoutError(f"the voters elected no controller within {timeout_s:g} s")
-            self.security.save_certificate_authority()
+            self._save_settings()
             return
         registered = loop.create_task(self._node.wait_until_ready(loop.time() + timeout_s))
         self.failed.add_done_callback(lambda _: registered.cancel())
@@ -373,12 +382,17 @@ class StandaloneBroker:
             raise
         except TimeoutError as error:
             raise TimeoutError(f"not registered within {timeout_s:g} s{self.registration_problem}") from error
-        self.security.save_certificate_authority()
+        self._save_settings()
         if self._has_sasl:
             await self._store_users()
             await self._node.run_in_broker_context(self._node.admit_clients())
         for note in describe_overridden_configs(self._node.broker, self.options.config):
             logger.warning("%s", note)
+
+    def _save_settings(self) -> None:
+        self.security.save_certificate_authority()
+        if self._retention is not None:
+            self._retention.save()
 
     @property
     def _has_sasl(self) -> bool:

@@ -1,4 +1,4 @@
-"""Explains where stored data overrides the options of a later start, or is about to expire."""
+"""Explains where stored data overrides the options of a later start."""
 
 from __future__ import annotations
 
@@ -8,7 +8,6 @@ from typing import TYPE_CHECKING
 from minikafka.broker.broker import Broker
 from minikafka.core.base.config import BROKER_KEYS, format_config_value
 from minikafka.core.base.config_keys import ConfigInput
-from minikafka.core.log.partition_log import PartitionLog
 from minikafka.core.metadata.image_parts import BROKER_RESOURCE
 
 if TYPE_CHECKING:
@@ -20,7 +19,6 @@ _INTERNAL_TOPICS = {
     "share.coordinator.state.topic": "__share_group_state",
 }
 """By the prefix of the configs with which they are created."""
-_NAMES_MAX = 3
 
 
 def describe_overridden_configs(broker: Broker, config_names: Collection[str]) -> Iterator[str]:
@@ -51,48 +49,6 @@ def describe_overridden_configs(broker: Broker, config_names: Collection[str]) -
                         f"the config {name} has no effect, because {topic} was created with "
                         f"{count}. Only a cluster in a new folder takes another value"
                     )
-
-
-def describe_expired_data(brokers: Collection[Broker]) -> Iterator[str]:
-    """Yield a line about the partitions, and one about the offsets, that have outlived retention."""
-    topics: set[str] = set()
-    groups: set[str] = set()
-    for broker in brokers:
-        now_ms = broker.clock.wall_ms()
-        for partition in broker.replicas:
-            if partition.leader is not None and _has_expired(partition.log, now_ms):
-                topics.add(partition.topic_partition.topic)
-        oldest_ms = now_ms - broker.config.offsets_retention_minutes * 60_000
-        for runner in broker.groups.all_runners():
-            for (group, _), offset in runner.coordinator.all_offsets().items():
-                if offset.commit_timestamp_ms <= oldest_ms:
-                    groups.add(group)
-    if topics:
-        yield (
-            f"retention is about to delete the old records of {_format_names(topics)}. To keep them, "
-            "stop the cluster now, and start it with the config log.retention.ms=-1. A topic's "
-            "own retention.ms takes precedence"
-        )
-    if groups:
-        yield (
-            f"the old committed offsets of {_format_names(groups)} expire unless the group gets a "
-            "member. To keep them, start the cluster with the config "
-            f"offsets.retention.minutes={2**31 - 1}"
-        )
-
-
-def _has_expired(log: PartitionLog, now_ms: int) -> bool:
-    """Return True if the next check of retention leaves no record."""
-    if not log.size_bytes or not log.config.has_delete_policy:
-        return False
-    age_ms = now_ms - max(segment.largest_timestamp_ms for segment in log.segments if segment.size)
-    return 0 <= log.config.retention_ms < age_ms
-
-
-def _format_names(names: Collection[str]) -> str:
-    more = len(names) - _NAMES_MAX
-    shown = ", ".join(map(repr, sorted(names)[:_NAMES_MAX]))
-    return f"{shown} and {more} more" if more > 0 else shown
 
 
 def describe_stored_topic_mismatch(

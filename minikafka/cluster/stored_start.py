@@ -9,7 +9,7 @@ from minikafka.cluster.brokers import Brokers
 from minikafka.cluster.nodes.file_hosting import read_stored_cluster
 from minikafka.cluster.nodes.hosting import DataDirectoryDamaged, DataDirectoryRefused
 from minikafka.cluster.nodes.node import Node
-from minikafka.cluster.stored_notes import describe_expired_data, describe_overridden_configs
+from minikafka.cluster.stored_notes import describe_overridden_configs
 from minikafka.cluster.views.quorum_health import describe_lost_majority
 from minikafka.cluster.waits.waits import Waits
 from minikafka.core.base.logs import BrokerLogger
@@ -76,7 +76,7 @@ def _lost_votes(brokers: Brokers, voters: VoterSet) -> list[int]:
 
 
 async def wait_for_replicas(brokers: Brokers, waits: Waits) -> None:
-    """Wait until the partitions can be used. A slow replica catches up while they are in use.
+    """Wait until the partitions and groups can be used. A slow replica catches up while they are in use.
 
     Raises:
         TimeoutError: a broker is still comparing or copying a log.
@@ -95,6 +95,9 @@ async def wait_for_replicas(brokers: Brokers, waits: Waits) -> None:
         node.broker.metadata.starting_brokers.clear()
     with suppress(TimeoutError):
         await waits.wait_until(lambda: _are_running_replicas_in_sync(brokers), CATCH_UP_S)
+    runners = [runner for node in brokers.nodes.values() for runner in node.broker.groups.all_runners()]
+    with suppress(TimeoutError):
+        await waits.wait_until(lambda: not any(runner.loading for runner in runners), CATCH_UP_S)
 
 
 def _logs_in_comparison(brokers: Brokers) -> Iterator[str]:
@@ -117,14 +120,8 @@ def _are_running_replicas_in_sync(brokers: Brokers) -> bool:
     )
 
 
-async def warn_of_overridden_configs_and_expired_data(
-    brokers: Brokers, waits: Waits, config_names: Collection[str]
-) -> None:
-    """Log which of the user's configs have no effect, and what is about to expire."""
-    running = [node.broker for node in brokers.nodes.values()]
-    runners = [runner for broker in running for runner in broker.groups.all_runners()]
-    with suppress(TimeoutError):
-        await waits.wait_until(lambda: not any(runner.loading for runner in runners), CATCH_UP_S)
-    notes = [note for broker in running for note in describe_overridden_configs(broker, config_names)]
-    for note in dict.fromkeys([*notes, *describe_expired_data(running)]):
+def warn_of_overridden_configs(brokers: Brokers, config_names: Collection[str]) -> None:
+    """Log which of the user's configs have no effect."""
+    notes = (note for node in brokers.nodes.values() for note in describe_overridden_configs(node.broker, config_names))
+    for note in dict.fromkeys(notes):
         logger.warning("%s", note)

@@ -5,13 +5,10 @@ import re
 import shutil
 import subprocess
 import sys
-from contextlib import closing
 
 import pytest
-from confluent_kafka import Consumer, TopicPartition
 
 from minikafka import Cluster
-from minikafka.cluster import brokers
 from tests.support.logs import own_messages
 from tests.support.mishaps import empty
 from tests.support.patience import PATIENCE_S, until
@@ -208,30 +205,6 @@ def test_restart_warns_about_options_that_stored_data_overrides(tmp_path, caplog
     with Cluster(data=tmp_path, config={**config, "offsets.topic.num.partitions": 7}):
         [note] = own_messages(caplog)
     assert "__consumer_offsets was created with 5" in note
-
-
-@pytest.mark.long
-def test_restart_after_ten_days_logs_the_retention_configs_that_keep_records_and_offsets(tmp_path, caplog, monkeypatch):
-    """The test passes the configs that the notes name, and lets the brokers check often."""
-
-    def group(cluster):
-        return closing(Consumer({"bootstrap.servers": cluster.bootstrap_servers, "group.id": "g"}))
-
-    filled(tmp_path)
-    with Cluster(data=tmp_path) as cluster, group(cluster) as consumer:
-        consumer.commit(offsets=[TopicPartition("orders", 0, 1)], asynchronous=False)
-    today_ms = brokers.wall_ms
-    monkeypatch.setattr(brokers, "wall_ms", lambda: today_ms() + 10 * 86_400_000)
-    with Cluster(data=tmp_path):
-        advised = dict(re.findall(r"the config ([a-z.]+)=(-?\d+)", caplog.text))
-    assert advised.keys() == {"log.retention.ms", "offsets.retention.minutes"}
-    caplog.clear()
-    often = {"offsets.retention.check.interval.ms": 1, "log.retention.check.interval.ms": 1}
-    config = {**advised, **often, "log.initial.task.delay.ms": 0}
-    with Cluster(data=tmp_path, config=config) as cluster, group(cluster) as consumer:
-        assert consumer.committed([TopicPartition("orders", 0)])[0].offset == 1
-        assert len(cluster.records("orders")) == 1
-    assert not own_messages(caplog)
 
 
 def test_existing_data_in_a_folder_named_tilde_still_opens(tmp_path, monkeypatch):

@@ -1,0 +1,112 @@
+"""A data folder keeps its retention from one start to the next, and is private to its owner."""
+
+import json
+import stat
+import sys
+from contextlib import closing
+
+import pytest
+from confluent_kafka import Consumer, TopicPartition
+
+from minikafka import Cluster
+from minikafka.cluster import brokers
+from minikafka.cluster.nodes.hosting import DataDirectoryRefused
+from minikafka.cluster.nodes.retention_note import RetentionNote
+from minikafka.cluster.standalone import StandaloneBroker, StandaloneOptions
+from tests.support.logs import own_messages
+from tests.support.patience import PATIENCE_S
+from tests.support.processes import free_ports
+
+KEEP = {"log.retention.ms": "-1", "offsets.retention.minutes": "2147483647"}
+OFTEN = {"offsets.retention.check.interval.ms": 20, "log.retention.check.interval.ms": 20}
+
+
+def group(cluster):
+    return closing(Consumer({"bootstrap.servers": cluster.bootstrap_servers, "group.id": "g"}))
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("is_of_earlier_release", [False, True])
+def test_old_records_and_offsets_stay_until_a_start_gives_a_retention(
+    tmp_path, caplog, monkeypatch, is_of_earlier_release
+):
+    with Cluster(1, KEEP, data=tmp_path, topics={"orders": 1, "brief": {"retention.ms": 86_400_000}}) as cluster:
+        for topic in ("orders", "brief"):
+            cluster.produce(topic, b"tea")
+        with group(cluster) as consumer:
+            consumer.commit(offsets=[TopicPartition("orders", 0, 1)], asynchronous=False)
+    if is_of_earlier_release:
+        (tmp_path / "retention.json").unlink()
+    today_ms = brokers.wall_ms
+    monkeypatch.setattr(brokers, "wall_ms", lambda: today_ms() + 10 * 86_400_000)
+    for config in ({**OFTEN, "log.initial.task.delay.ms": 0}, {}):
+        with Cluster(1, config, data=tmp_path) as cluster, group(cluster) as consumer:
+            cluster.wait_until(lambda: not cluster.records("brief"), timeout=PATIENCE_S)  # retention has run
+            assert consumer.committed([TopicPartition("orders", 0)])[0].offset == 1
+            assert len(cluster.records("orders")) == 1
+    assert len(own_messages(caplog)) == is_of_earlier_release
+    with Cluster(1, {"log.retention.hours": 168}, data=tmp_path) as cluster:
+        cluster.wait_until(lambda: not cluster.records("orders"), timeout=PATIENCE_S)
+
+
+def test_failed_start_leaves_the_retention_as_it_was(tmp_path):
+    with Cluster(1, KEEP, data=tmp_path, topics=["orders"]):
+        pass
+    with pytest.raises(ValueError, match="orders"):
+        Cluster(1, {"log.retention.ms": 1000}, data=tmp_path, topics={"orders": 2}).start()
+    assert json.loads((tmp_path / "retention.json").read_bytes()) == KEEP
+
+
+@pytest.mark.parametrize(
+    ("starts", "inherited"),
+    [
+        ([{}, {}], {}),
+        ([{"log.cleanup.policy": "compact", "num.partitions": 3}, {}, {}], {"log.cleanup.policy": "compact"}),
+        ([{"replica.comparison.enable": False}, {}], {}),
+        ([{"log.retention.ms": -1}, {"log.retention.minutes": 5}, {}], {"log.retention.minutes": "5"}),
+        ([{"log.retention.hours": 1}, {"log.retention.ms": -1}, {"log.retention.hours": 1}], {}),
+        ([{"log.retention.hours": 1, "log.retention.ms": -1}, {"log.retention.hours": 1}], {"log.retention.ms": "-1"}),
+    ],
+)
+def test_start_inherits_the_retention_configs_for_which_it_has_no_other_value(tmp_path, starts, inherited):
+    for number, config in enumerate(starts):
+        note = RetentionNote(tmp_path, config, is_new=not number)
+        note.save()
+    assert note.inherited == inherited
+
+
+@pytest.mark.parametrize("content", [b"", b"\xff", b'{"log.retention.ms": "soon"}', b'{"listeners": "PLAINTEXT://:1"}'])
+def test_damaged_note_is_refused_instead_of_falling_back_to_the_defaults(tmp_path, content):
+    (tmp_path / "retention.json").write_bytes(content)
+    with pytest.raises(DataDirectoryRefused, match=r"is damaged.*Delete it"):
+        RetentionNote(tmp_path, {}, is_new=False)
+
+
+async def test_single_broker_remembers_its_retention(tmp_path):
+    voters = {1: ("127.0.0.1", *free_ports(1))}
+
+    async def retention_ms(config):
+        broker = StandaloneBroker(StandaloneOptions(1, voters, ("127.0.0.1", 0), data=tmp_path, config=config))
+        try:
+            await broker.start()
+            await broker.ready()
+            return broker.node.broker.image.topic_config("orders").retention_ms
+        finally:
+            await broker.stop()
+
+    assert await retention_ms({"log.retention.minutes": "1"}) == await retention_ms({}) == 60_000
+    (tmp_path / "retention.json").unlink()
+    assert await retention_ms({}) == -1
+
+
+@pytest.mark.skipif(sys.platform == "win32", reason="needs the modes of POSIX")
+def test_start_makes_the_folder_private_but_leaves_a_refused_one_alone(tmp_path):
+    data, other = tmp_path / "data", tmp_path / "other"
+    for folder in (data, other):
+        folder.mkdir()
+        folder.chmod(0o755)
+    (other / "notes.txt").touch()
+    with Cluster(1, data=data), pytest.raises(DataDirectoryRefused):
+        Cluster(1, data=other).start()
+    modes = [stat.S_IMODE(folder.stat().st_mode) for folder in (data, data / "broker-1", other)]
+    assert modes == [0o700, 0o700, 0o755]
