@@ -64,6 +64,7 @@ class SecurityPlan:
         self._security: ClusterSecurity | None = None
         self._kept: SharedCertificates | None = None
         self.warnings: Sequence[str] = ()
+        self.unread_configs: Sequence[str] = ()
         link = None
         brokers.listeners = listeners = _without_tls(listeners) if brokers.is_simulated else listeners
         has_link = transport == "tcp" and not brokers.is_simulated
@@ -88,6 +89,7 @@ class SecurityPlan:
             is_simulated=brokers.is_simulated,
         )
         self.warnings = security.warnings
+        self.unread_configs = security.unread_configs
         if brokers.is_simulated and any(_is_remote_jwks_config(name, text) for name, text in texts.items()):
             raise ConfigError(
                 "simulated brokers cannot reach an OAuth provider: "

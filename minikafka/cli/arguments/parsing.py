@@ -53,7 +53,8 @@ def parse_key_value_pairs(option: str, items: Sequence[str], metavar: str = "KEY
     for item in items:
         key, equals, value = item.partition("=")
         if not equals or not key.strip():
-            raise ValueError(f"{option} must look like {metavar}, not {item!r}")
+            shown = re.sub(r"(?s)(?<=[\s:=]).+", "…", item)  # the value may be a password from a file
+            raise ValueError(f"{option} must look like {metavar}, not {shown!r}")
         pairs[key.strip()] = value
     return pairs
 

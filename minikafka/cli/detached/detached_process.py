@@ -67,6 +67,7 @@ def _serve_detached_cluster() -> int:
             before_start=partial(ports.apply_to_brokers, options),
             up_command=format_up_command(request.typed),
             keep_notes=notes.append,
+            typed=request.typed,
         )
         code = run_until_signal(run_while_condition_holds(should_keep_running, serving))
     _log_event("the cluster has stopped")

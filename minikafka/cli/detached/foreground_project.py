@@ -47,7 +47,8 @@ def run_project_in_foreground(request: StartRequest, folder: Path) -> int:
             work = serve_in_foreground
         else:
             work = partial(_serve_with_record, state, request)
-        return run_until_signal(serve_cluster(request.options, work, before_start=partial(_warn_if_open, request)))
+        before_start = partial(_warn_if_open, request)
+        return run_until_signal(serve_cluster(request.options, work, before_start=before_start, typed=request.typed))
 
 
 def _mark_other_ports(options: UpOptions) -> str:

@@ -19,7 +19,7 @@ from minikafka.cli.detached.resolved_settings import (
 from minikafka.cli.discovery.project_state import ProjectState, RecordedCluster
 from minikafka.cli.discovery.start_request import RepairRequest, StartRequest, format_up_command, recorded_request
 from minikafka.cli.serving.installation import installation_fingerprint
-from minikafka.cli.serving.up import translate_option_errors
+from minikafka.cli.serving.up import refuse_harmful_configs, translate_option_errors
 from minikafka.cli.serving.up_rehearsal import rehearse_restart
 from minikafka.cli.settings.deleting_configs import may_delete_data
 from minikafka.cli.terminal.failures import CommandFailed
@@ -48,6 +48,7 @@ def repair_or_prepare_restart(
         return None
     request = _keep_registry(cluster, request)
     with translate_option_errors(_COMMAND):
+        refuse_harmful_configs(request.options)
         wanted = resolve_settings(request)
     changed = changed_settings(cluster.settings, wanted)
     if changed == ["--brokers"] and _has_derived_broker_count(request, recorded_request(cluster)):
@@ -149,7 +150,8 @@ def _refuse_harmful_restart(
             f"{reason}, and a data folder keeps its first {fixed[0]}; undo that change, or run "
             "minikafka down and start with another --data",
         )
-    if any(map(_decides_on_deletion, changed)):
+    # The folder keeps a config that is left out in force.
+    if any(_decides_on_deletion(name) for name in changed if name in wanted):
         raise CommandFailed(_COMMAND, f"{reason}; the change may delete old data, so to apply it, {fix}")
 
 

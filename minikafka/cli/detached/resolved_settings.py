@@ -14,6 +14,7 @@ from minikafka.cli.arguments.parsing import parse_key_value_pairs, parse_topic
 from minikafka.cli.discovery.start_request import StartRequest, input_file_path
 from minikafka.cli.serving import up
 from minikafka.cli.settings.broker_settings import merge_broker_config_sources
+from minikafka.cli.settings.typed_configs import LOG_DIR_CONFIGS
 from minikafka.cli.settings.up_options import TOKEN_VARIABLE, flags_for_field
 from minikafka.cli.terminal.log_output import parse_log_level
 from minikafka.cluster.nodes.file_hosting import read_stored_cluster
@@ -149,4 +150,4 @@ def _default_value(name: str, settings: Mapping[str, str]) -> str | None:
 def _has_effect(name: str) -> bool:
     if name.startswith(_READ_BY_UP):
         return True
-    return is_broker_config(name) and not configs_without_effect([name]) and name not in up.LOG_DIR_CONFIGS
+    return is_broker_config(name) and not configs_without_effect([name]) and name not in LOG_DIR_CONFIGS

@@ -13,16 +13,20 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
+from msgspec.structs import asdict
+
 from minikafka.cli.arguments.parsing import parse_address, parse_key_value_pairs, parse_voters
+from minikafka.cli.serving.printed_login import PrintedLogin
 from minikafka.cli.settings.broker_settings import (
-    format_client_security_properties,
     merge_broker_config_sources,
     read_container_settings,
     show_warnings,
     warn_about_unused_settings,
 )
-from minikafka.cli.settings.up_options import BrokerArguments
-from minikafka.cli.terminal.failures import CommandFailed, UsageFailed
+from minikafka.cli.settings.loopback_listeners import keep_listeners_on_loopback
+from minikafka.cli.settings.typed_configs import refuse_harmful_typed_configs, refuse_unread_security_configs
+from minikafka.cli.settings.up_options import CONTAINER_VARIABLE, BrokerArguments
+from minikafka.cli.terminal.failures import CommandFailed, UsageFailed, translate_errors
 from minikafka.cli.terminal.log_output import log_to_stderr, parse_log_level
 from minikafka.cli.terminal.output import print_to_stderr
 from minikafka.cli.terminal.running import reduce_garbage_collection, run_until_signal
@@ -64,7 +68,9 @@ def run_broker(arguments: BrokerArguments) -> int:
         servers = _bootstrap_servers(options)
     except ValueError as error:
         raise UsageFailed(COMMAND, str(error)) from error
-    return run_until_signal(_serve_broker_until_stopped(options, servers), exit_on_second_signal=True)
+    with contextlib.closing(PrintedLogin(COMMAND, asdict(arguments))) as login:
+        serving = _serve_broker_until_stopped(options, servers, arguments, login)
+        return run_until_signal(serving, exit_on_second_signal=True)
 
 
 def _resolve_options(arguments: BrokerArguments) -> StandaloneOptions:
@@ -76,9 +82,10 @@ def _resolve_options(arguments: BrokerArguments) -> StandaloneOptions:
         raise ValueError("--cluster-id must not be empty")
     check_host("--advertised-host", arguments.advertised_host or "")
     image = read_container_settings(COMMAND) if arguments.from_env else None
+    typed = parse_key_value_pairs("--config", arguments.config)
     config = merge_broker_config_sources(
         arguments.properties,
-        parse_key_value_pairs("--config", arguments.config),
+        typed,
         has_address=arguments.listen is not None,
         has_security=arguments.security is not None,
         variables=image.config if image else None,
@@ -86,8 +93,8 @@ def _resolve_options(arguments: BrokerArguments) -> StandaloneOptions:
     config = resolve_config_providers(config)
     node_id = _resolve_node_id(arguments, config)
     broker_listen = arguments.broker_listen
-    directories = config.get("log.dirs") or config.get("log.dir") or ""
-    data = arguments.data or directories.split(",")[0].strip()
+    data = arguments.data or _resolve_data(arguments, config, typed)
+    refuse_harmful_typed_configs(typed, arguments.version, has_data=bool(data))
     unused = list(image.without_effect) if image else []
     if image and image.topics:
         unused.append("KAFKA_CREATE_TOPICS")
@@ -98,6 +105,10 @@ def _resolve_options(arguments: BrokerArguments) -> StandaloneOptions:
     users = parse_key_value_pairs("--user", arguments.users, "NAME=PASSWORD")
     voters = _resolve_voters(arguments, config, node_id)
     show_warnings(COMMAND, _describe_role_differences(config, is_voter=node_id in voters))
+    if arguments.listen is None and not arguments.in_container:
+        servers = config.get("controller.quorum.bootstrap.servers", "").replace(",", " ").split()
+        peers = voters.values() or [parse_address("controller.quorum.bootstrap.servers", text) for text in servers]
+        keep_listeners_on_loopback(config, typed, arguments.advertised_host, [host for host, _ in peers])
     configured = controller_listener(config)
     if arguments.listen is not None and configured == ("", 0):
         # The option has replaced the addresses of the file.
@@ -114,6 +125,16 @@ def _resolve_options(arguments: BrokerArguments) -> StandaloneOptions:
         import_from=tuple(Path(expand_home(path)) for path in arguments.import_from),
         users=users or (image.users if image else None) or None,
     )
+
+
+def _resolve_data(arguments: BrokerArguments, config: Mapping[str, str], typed: Mapping[str, str]) -> str:
+    """Return the data directory without `--data`; an empty text keeps the logs in memory."""
+    named = (config.get("log.dirs") or config.get("log.dir") or "").split(",")[0].strip()
+    if os.environ.get(CONTAINER_VARIABLE) and typed.keys().isdisjoint(("log.dirs", "log.dir")):
+        from minikafka.cli.serving.container import find_volume_for_logs
+
+        return find_volume_for_logs(arguments, config) or named
+    return named
 
 
 def _describe_role_differences(config: Mapping[str, str], *, is_voter: bool) -> list[str]:
@@ -210,7 +231,9 @@ async def _discover_voters(options: StandaloneOptions, servers: list[Address]) -
             raise CommandFailed(COMMAND, str(error)) from error
 
 
-async def _serve_broker_until_stopped(options: StandaloneOptions, servers: list[Address]) -> int:
+async def _serve_broker_until_stopped(
+    options: StandaloneOptions, servers: list[Address], arguments: BrokerArguments, login: PrintedLogin
+) -> int:
     try:
         options = await _discover_voters(options, servers) if servers else options
         running = StandaloneBroker(options)
@@ -223,11 +246,15 @@ async def _serve_broker_until_stopped(options: StandaloneOptions, servers: list[
         raise CommandFailed(COMMAND, message) from error
     _install_fatal_error_handler(running)
     try:
+        if running.security.cluster is not None:
+            with translate_errors(COMMAND):
+                typed = parse_key_value_pairs("--config", arguments.config)
+                refuse_unread_security_configs(typed, running.security.cluster.unread_configs)
         show_warnings(COMMAND, running.security.warnings)
         await _start_broker_and_wait_until_ready(running)
         install_signal_handlers(asyncio.get_running_loop(), lambda _: running.node.on_wake(), WAKING_SIGNALS)
         reduce_garbage_collection()
-        sys.stdout.write(_format_ready_message(running))
+        sys.stdout.write(_format_ready_message(running, login))
         sys.stdout.flush()
         try:
             await running.failed
@@ -261,12 +288,12 @@ def _install_fatal_error_handler(running: StandaloneBroker) -> None:
     loop.set_exception_handler(handle_loop_exception)
 
 
-def _format_ready_message(running: StandaloneBroker) -> str:
+def _format_ready_message(running: StandaloneBroker, login: PrintedLogin) -> str:
     if not running.node.config.broker_registration_enable:
         return f"controller={running.options.node_id}\n"
     _, *others = running.node.addresses.items()
     lines = [f"bootstrap.servers.{name}={address}\n" for name, address in others]
-    lines.append(format_client_security_properties(COMMAND, running.connection_details))
+    lines.append(login.format(running.connection_details))
     return f"bootstrap.servers={running.address}\n{''.join(lines)}"
 
 

@@ -10,9 +10,10 @@ from pathlib import Path
 from msgspec.structs import asdict, replace
 
 from minikafka.cli.arguments.parsing import parse_address
+from minikafka.cli.discovery.start_request import input_file_path
 from minikafka.cli.serving.container_health import find_accepting_port
 from minikafka.cli.settings.broker_settings import show_warnings
-from minikafka.cli.settings.up_options import BrokerArguments, UpOptions
+from minikafka.cli.settings.up_options import OWN_DATA_DIRECTORY, BrokerArguments, UpOptions
 from minikafka.cli.terminal.failures import CommandFailed, UsageFailed, translate_errors
 from minikafka.cluster.nodes.file_hosting import CLUSTER_FILE
 from minikafka.core.base.addresses import format_host_port, host_for_clients
@@ -24,9 +25,6 @@ from minikafka.harness.image_variables import ImageSettings, parse_container_env
 COMMAND = "minikafka up"
 DATA_DIRECTORIES = ("/var/lib/kafka/data", "/bitnami/kafka/data", "/tmp/kraft-combined-logs")
 """The directories in which the images keep their logs."""
-
-OWN_DATA_DIRECTORY = "/data"
-"""The directory for `--data`. The default command does not use it."""
 
 _SHARED_OPTIONS = ("from_env", "config", "properties", "version", "advertised_host", "in_container")
 _QUESTION_S = 1.0
@@ -47,8 +45,7 @@ def start_from_container_environment(options: UpOptions, up: Callable[[UpOptions
         image = parse_container_environment(os.environ)
     options = replace(options, from_env=True, config=(*_advertised_listeners_override(image.config), *options.config))
     listens = "listeners" in image.config
-    data = options.data or _data_directory(image)
-    _warn_about_unused_volume(image, data)
+    data = options.data or _data_directory(options, image)
     if not (data or options.brokers or options.racks):
         _warn_about_single_broker(image)
     given = asdict(options)
@@ -70,18 +67,8 @@ def start_from_container_environment(options: UpOptions, up: Callable[[UpOptions
             "options of minikafka broker: use the command `broker --from-env`, or an empty volume",
         )
     listen = None if listens else "0.0.0.0:9092"
-    shared = {name: given[name] for name in _SHARED_OPTIONS if name != "in_container"}
+    shared = {name: given[name] for name in _SHARED_OPTIONS}
     return run_broker(BrokerArguments(listen=listen, data=data, **shared))
-
-
-def _warn_about_unused_volume(image: ImageSettings, data: str | None) -> None:
-    if not _is_on_volume(OWN_DATA_DIRECTORY) or (data is not None and _is_on_volume(os.path.abspath(data))):
-        return
-    fix = f"set KAFKA_LOG_DIRS={OWN_DATA_DIRECTORY}"
-    if not image.config:
-        fix += f" for one broker, or give the image these arguments: up --host 0.0.0.0 --data {OWN_DATA_DIRECTORY}"
-    problem = f"the volume at {OWN_DATA_DIRECTORY} stays empty, because the data is in {data or 'memory'}"
-    show_warnings(COMMAND, [f"{problem}; to keep the data, {fix}"])
 
 
 def _warn_about_single_broker(image: ImageSettings) -> None:
@@ -103,12 +90,37 @@ def _advertised_listeners_override(config: Mapping[str, str]) -> list[str]:
     return [f"advertised.listeners={text.replace('://:', f'://{socket.gethostname()}:')}"]
 
 
-def _data_directory(image: ImageSettings) -> str | None:
+def find_volume_for_logs(options: UpOptions | BrokerArguments, config: Mapping[str, str] | None = None) -> str | None:
+    """Return the directory for the logs if it is on a volume, or if it has logs already.
+
+    Args:
+        config: the broker configs; the default are those of the variables, with `--from-env`.
+    """
+    if config is None:
+        with translate_errors(COMMAND):
+            config = parse_container_environment(os.environ).config if options.from_env else {}
+    named = _named_directories(config)
+    if named and any(Path(named[0], file).exists() for file in (CLUSTER_FILE, "meta.properties")):
+        return named[0]
+    inputs = map(input_file_path, options.input) if isinstance(options, UpOptions) else ()
+    sources = [Path(os.path.abspath(path)) for path in (*options.import_from, *inputs, options.properties) if path]
+    for directory in (*named, *DATA_DIRECTORIES, OWN_DATA_DIRECTORY):
+        # A volume from which the options read was mounted for that purpose.
+        if _is_on_volume(directory) and not any(source.is_relative_to(directory) for source in sources):
+            return directory
+    return None
+
+
+def _named_directories(config: Mapping[str, str]) -> list[str]:
+    text = config.get("log.dirs") or config.get("log.dir") or ""
+    return [directory.strip() for directory in text.split(",") if directory.strip()]
+
+
+def _data_directory(options: UpOptions, image: ImageSettings) -> str | None:
     """Return the directory for the logs; None for a whole cluster without a volume."""
-    config = image.config
-    named = (config.get("log.dirs") or config.get("log.dir") or "").split(",")[0].strip()
-    volume = next(filter(_is_on_volume, DATA_DIRECTORIES), None)
-    return named or volume or (None if _is_single_combined_node(image) else DATA_DIRECTORIES[0])
+    named = next(iter(_named_directories(image.config)), None)
+    default = None if _is_single_combined_node(image) else DATA_DIRECTORIES[0]
+    return find_volume_for_logs(options, image.config) or named or default
 
 
 def _is_single_combined_node(image: ImageSettings) -> bool:

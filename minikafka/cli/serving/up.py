@@ -10,17 +10,19 @@ import sys
 import warnings
 from collections.abc import Awaitable, Callable, Coroutine, Iterator, Mapping, Sequence
 from functools import partial
-from typing import TYPE_CHECKING, cast
+from types import MappingProxyType
+from typing import TYPE_CHECKING, Any, cast
 
 from msgspec import Struct
-from msgspec.structs import replace
+from msgspec.structs import asdict, replace
 
 from minikafka.broker.apis.registry import REGISTERED
 from minikafka.broker.net.network import Transport
 from minikafka.cli.arguments.parsing import TopicSpec, parse_key_value_pairs, parse_topic
 from minikafka.cli.serving.container_health import answer_health_checks
+from minikafka.cli.serving.printed_login import PrintedLogin
 from minikafka.cli.serving.up_quorum import report_quorum_difference, restore_lost_votes, voter_count
-from minikafka.cli.settings.up_options import TOKEN_VARIABLE, UpOptions
+from minikafka.cli.settings.up_options import CONTAINER_VARIABLE, OWN_DATA_DIRECTORY, TOKEN_VARIABLE, UpOptions
 from minikafka.cli.terminal.failures import CommandFailed, UsageFailed
 from minikafka.cli.terminal.log_output import format_default_warnings, log_to_stderr, parse_log_level
 from minikafka.cli.terminal.output import print_to_stderr
@@ -74,16 +76,13 @@ _PRELOADED_VERSIONS: Mapping[ApiKey, Sequence[int]] = {
 }
 
 
-LOG_DIR_CONFIGS = ("log.dir", "log.dirs", "metadata.log.dir")
-"""Settings of a node with files; `up` has `--data` instead."""
-
-
 class StartedCluster(Struct, frozen=True):
     """A cluster that accepts clients, with the addresses of its servers; None if one is off."""
 
     cluster: AsyncCluster
     http_url: str | None
     registry_url: str | None
+    login: PrintedLogin
     registry_url_for_containers: str | None = None
 
 
@@ -101,11 +100,15 @@ def run_cluster_until_signal(options: UpOptions) -> int:
         from minikafka.cli.serving.container import start_from_container_environment
 
         return start_from_container_environment(options, _run_in_foreground)
+    if os.environ.get(CONTAINER_VARIABLE) and options.data is None:
+        from minikafka.cli.serving.container import find_volume_for_logs
+
+        options = replace(options, data=find_volume_for_logs(options))
     return _run_in_foreground(options)
 
 
 def _run_in_foreground(options: UpOptions) -> int:
-    return run_until_signal(serve_cluster(options, serve_in_foreground))
+    return run_until_signal(serve_cluster(options, serve_in_foreground, typed=asdict(options)))
 
 
 async def serve_in_foreground(started: StartedCluster) -> None:
@@ -122,6 +125,7 @@ def serve_cluster(
     before_start: Callable[[AsyncCluster], None] = lambda cluster: None,
     up_command: str | None = None,
     keep_notes: Callable[[StoredTopicNotes], None] = lambda notes: None,
+    typed: Mapping[str, Any] = MappingProxyType({}),
 ) -> Coroutine[None, None, int]:
     """Check the options; return a coroutine that runs the cluster until `work` has ended.
 
@@ -130,6 +134,7 @@ def serve_cluster(
         before_start: gets the cluster before it listens on any port.
         up_command: the command line that has detached this cluster, which notes recommend.
         keep_notes: gets the object in which the start lists the topics and inputs that it leaves out.
+        typed: the options on the command line, by field. The output shows only their passwords.
 
     Raises:
         UsageFailed: an option or a config is invalid.
@@ -159,7 +164,8 @@ def serve_cluster(
             stored = brokers_of(cluster).cluster_id
             if image and image.cluster_id not in (None, stored):
                 print_to_stderr(f"{options.command}: the cluster in {options.data} keeps its id {stored}")
-            await _serve_http_while_work_runs(cluster, server, options, work)
+            login = stack.enter_context(contextlib.closing(PrintedLogin(options.command, typed)))
+            await _serve_http_while_work_runs(cluster, server, options, login, work)
         return 0
 
     if options.exit_with is None:
@@ -319,6 +325,10 @@ def _build_cluster(options: UpOptions, config: Mapping[str, str], image: ImageSe
             transport=cast("Transport", options.transport),
         )
     schema_registry_of(cluster).token = os.environ.get(TOKEN_VARIABLE) or None
+    if unread := security_of(cluster).unread_configs:
+        from minikafka.cli.settings.typed_configs import refuse_unread_security_configs
+
+        refuse_unread_security_configs(parse_key_value_pairs("--config", options.config), unread)
     schema_registry_of(cluster).listen = partial(_listen_with_port_fallback, options)
     for warning in caught:
         print_to_stderr(f"{options.command}: {escape_control_characters(str(warning.message))}")
@@ -367,7 +377,8 @@ def default_broker_count(options: UpOptions, image: ImageSettings | None) -> int
         return len(options.racks.split(","))
     if options.listed_ports:
         return len(options.listed_ports)
-    if not image or not (image.config or (options.in_container and options.data)):
+    # A volume at the directory of another image belongs to a single broker.
+    if not image or not (image.config or (options.in_container and options.data not in (None, OWN_DATA_DIRECTORY))):
         return BROKERS
     from minikafka.cli.serving.without_docker import min_brokers_for_replication
 
@@ -375,9 +386,21 @@ def default_broker_count(options: UpOptions, image: ImageSettings | None) -> int
     return max(1, len(image.voters), 1 if options.in_container else min_brokers_for_replication(image.config))
 
 
+def refuse_harmful_configs(options: UpOptions) -> None:
+    """Raise ValueError if a config of the options is unknown, or names a folder that would stay empty."""
+    if options.config:
+        from minikafka.cli.settings.typed_configs import refuse_harmful_typed_configs
+
+        names = list(parse_key_value_pairs("--config", options.config))
+        # `rewrite_listeners_for_localhost` reads this config of Kafka 2.
+        names = [name for name in names if not (options.from_env and name == "advertised.port")]
+        refuse_harmful_typed_configs(names, options.version, has_data=options.data is not None)
+
+
 def _load_settings(options: UpOptions, *, has_client: bool) -> tuple[ImageSettings | None, dict[str, str]]:
     """Return the settings of `--from-env`, and all configs; list those without effect."""
     typed = parse_key_value_pairs("--config", options.config)
+    refuse_harmful_configs(options)
     plain = all(name in BROKER_KEYS and name not in LISTENER_CONFIGS for name in typed)
     is_given = options.properties or options.from_env or "KAFKA_OPTS" in os.environ
     if plain and not is_given and not configs_without_effect(typed):
@@ -387,6 +410,8 @@ def _load_settings(options: UpOptions, *, has_client: bool) -> tuple[ImageSettin
         read_container_settings,
         warn_about_unused_settings,
     )
+    from minikafka.cli.settings.loopback_listeners import keep_listeners_on_loopback
+    from minikafka.cli.settings.typed_configs import LOG_DIR_CONFIGS
 
     image = read_container_settings(options.command) if options.from_env else None
     config = merge_broker_config_sources(
@@ -396,6 +421,8 @@ def _load_settings(options: UpOptions, *, has_client: bool) -> tuple[ImageSettin
         has_security=bool(options.security),
         variables=image.config if image else None,
     )
+    if not options.in_container and options.host is None and options.containers is None:
+        keep_listeners_on_loopback(config, typed, options.advertised_host)
     if image and not options.in_container:
         from minikafka.cli.serving.without_docker import avoid_used_unpublished_ports, rewrite_listeners_for_localhost
 
@@ -408,7 +435,7 @@ def _load_settings(options: UpOptions, *, has_client: bool) -> tuple[ImageSettin
 
 
 async def _serve_http_while_work_runs(
-    cluster: AsyncCluster, server: HttpServer | None, options: UpOptions, work: _Work
+    cluster: AsyncCluster, server: HttpServer | None, options: UpOptions, login: PrintedLogin, work: _Work
 ) -> None:
     reduce_garbage_collection()
     brokers = brokers_of(cluster)
@@ -426,7 +453,8 @@ async def _serve_http_while_work_runs(
         for_containers = registry_url and registry_url_for_containers(options.containers, registry_url)
     loading = asyncio.create_task(_preload_request_handlers(server))
     try:
-        await work(StartedCluster(cluster, None if server is None else server.url, registry_url, for_containers))
+        http_url = None if server is None else server.url
+        await work(StartedCluster(cluster, http_url, registry_url, login, for_containers))
     finally:
         await cancel_and_wait(loading)
 
@@ -454,13 +482,11 @@ def format_connection_properties(started: StartedCluster) -> str:
     if started.registry_url is not None:
         lines += f"schema.registry.url={started.registry_url}\n"
     if len(cluster.listeners) > 1 or security_of(cluster).is_secured:
-        from minikafka.cli.settings.broker_settings import format_client_security_properties
-
         for name in cluster.listeners[1:]:
             lines += f"bootstrap.servers.{name}={cluster.addresses(name)}\n"
         if started.registry_url_for_containers is not None:
             lines += f"schema.registry.url.CONTAINERS={started.registry_url_for_containers}\n"
-        lines += format_client_security_properties("minikafka up", security_of(cluster).connection_details())
+        lines += started.login.format(security_of(cluster).connection_details())
     return lines
 
 

@@ -19,6 +19,10 @@ from minikafka.cli.settings.up_help import BROKER_HELP, RUN_HELP, UP_HELP, Help
 
 TOKEN_VARIABLE = "MINIKAFKA_HTTP_TOKEN"
 """Variable with the token of the HTTP API. Other users of a machine can see options."""
+CONTAINER_VARIABLE = "MINIKAFKA_IN_CONTAINER"
+"""The image sets this variable, which also applies if arguments replace its command."""
+OWN_DATA_DIRECTORY = "/data"
+"""The image keeps its logs here, if this is a volume."""
 DOCKER_HOST_NAME = "host.docker.internal"
 
 _SPELLINGS = {
@@ -126,6 +130,7 @@ class BrokerArguments(Struct, frozen=True):
     users: tuple[str, ...] = ()
     from_env: bool = False
     log_level: str | None = None
+    in_container: bool = False  # no option: `up --in-container` sets it
 
 
 def flags_for_field(field: str) -> tuple[str, ...]:

@@ -57,6 +57,7 @@ class ClusterSecurity:
         users: the given ones or the default one.
         scram_users: `users` and the brokers' own logins; empty if no listener has SASL.
         logins: the logins of each listener with SASL, by its name.
+        unread_configs: the given configs of security that no listener and no authorizer reads.
         warnings: one line for each thing that protects less than it seems to.
         ca_file: certificate of the authority that signed the brokers' certificate; None if the
             cluster has a keystore of its own, or no TLS.
@@ -107,6 +108,8 @@ class ClusterSecurity:
         self._require_certificate_on_link()
         for listener in () if is_simulated else opened:
             self.refuse_exposed_default_user(listener)
+        unread = unused_security_configs(self.given, opened, {name: each.modules for name, each in self.logins.items()})
+        self.unread_configs = [name for name in unread if not (name == JAAS_FILE and self._plan.uses_file)]
         self.warnings = [] if is_simulated else self._security_config_warnings(opened)
 
     def requires_login(self, listener: ClientListener) -> bool:
@@ -308,14 +311,11 @@ class ClusterSecurity:
 
     def _security_config_warnings(self, listeners: tuple[ClientListener, ...]) -> list[str]:
         warnings = []
-        mechanisms = {name: logins.modules for name, logins in self.logins.items()}
-        unread = unused_security_configs(self.given, listeners, mechanisms)
-        unread = [name for name in unread if not (name == JAAS_FILE and self._plan.uses_file)]
-        if unread:
+        if self.unread_configs:
             opened = ", ".join(f"{listener.name}:{listener.protocol}" for listener in listeners)
             warnings.append(
                 f"these settings protect nothing, because no listener ({opened}) and no "
-                f"authorizer reads them: {', '.join(unread)}"
+                f"authorizer reads them: {', '.join(self.unread_configs)}"
             )
         for listener in listeners:
             logins = self.logins.get(listener.name)

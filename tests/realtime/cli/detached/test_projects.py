@@ -196,8 +196,7 @@ def test_only_a_valid_change_restarts_a_cluster_with_a_folder(shop: Project) -> 
     shop.run(f"{up} --config num.partitions=many", code=2)
     shop.run(f"{up} --brokers 1", code=1)
     shop.follow_advice(shop.run(f"{up} --config log.retention.ms=-1", code=1)[1])
-    assert "may delete old data" in shop.run(up, code=1)[1]
-    up += " --config log.retention.ms=-1"
+    assert "may delete old data" in shop.run(f"{up} --config log.retention.ms=1000", code=1)[1]
     assert_usable(shop)
     assert "restarts with its data" in shop.run(f"{up} --config num.partitions=4")[1]
     shop.run("topics create bills")

@@ -10,13 +10,14 @@ from collections.abc import Iterator, Mapping
 from contextlib import contextmanager, nullcontext
 from pathlib import Path
 from types import SimpleNamespace
+from typing import Any
 
 import pytest
 
 from minikafka import Cluster
 from minikafka.cli import main
 from minikafka.cli.discovery.container_address import find_container_address
-from minikafka.cli.serving import container
+from minikafka.cli.serving import container, up
 from minikafka.cli.settings.up_options import UpOptions
 from minikafka.cli.terminal.failures import UsageFailed
 from minikafka.core.base.errors import ErrorCode
@@ -120,30 +121,56 @@ def test_container_runs_a_whole_cluster_or_one_broker_depending_on_voters_and_st
 
 
 @pytest.mark.parametrize(
-    ("variables", "volumes", "note"),
+    ("variables", "volumes", "options", "data", "brokers"),
     [
-        ({}, [], ""),
-        ({}, ["/data"], "in memory; to keep the data, set KAFKA_LOG_DIRS=/data for one broker, or"),
-        ({"KAFKA_LOG_DIRS": "/tmp/logs"}, ["/data"], "stays empty, because the data is in /tmp/logs"),
-        ({"KAFKA_LOG_DIRS": "/data/logs"}, ["/data"], ""),
-        ({}, ["/data", "/var/lib/kafka/data"], ""),
-        ({"KAFKA_SERVICE_HOST": "10.0.0.7", "KAFKA_PORT": "tcp://10.0.0.7:9092"}, [], "one broker instead of three"),
-        ({"KAFKA_SERVICE_HOST": "10.0.0.7", "KAFKA_NODE_ID": "1"}, [], ""),
-        ({"KAFKA_HEAP_OPTS": "-Xmx1g"}, [], ""),
+        ({}, [], {}, None, 3),
+        ({}, ["/data"], {}, "/data", 3),
+        ({}, ["/data"], {"import_from": ("/data/logs",)}, None, 3),
+        ({}, ["/data"], {"data": "/other"}, "/other", 1),
+        ({}, ["/data", "/var/lib/kafka/data"], {}, "/var/lib/kafka/data", 1),
+        ({"KAFKA_NODE_ID": "1"}, ["/data"], {}, "/data", 1),
+        ({"KAFKA_LOG_DIRS": "/no/logs"}, [], {}, "/no/logs", 1),
+        ({"KAFKA_LOG_DIRS": "/no/logs"}, ["/data"], {}, "/data", 1),
+        ({"KAFKA_LOG_DIRS": "/data/logs"}, ["/data"], {}, "/data/logs", 1),
+        ({"KAFKA_LOG_DIRS": "/first,/second"}, ["/second"], {}, "/second", 1),
+        ({}, ["/data"], {"in_container": False}, None, 3),
+        ({"MINIKAFKA_IN_CONTAINER": "1"}, ["/data"], {"in_container": False}, "/data", 3),
+        ({"MINIKAFKA_IN_CONTAINER": "1"}, [], {"in_container": False}, None, 3),
     ],
 )
-def test_container_says_if_a_volume_stays_empty_or_unused_variables_choose_one_broker(
+def test_container_keeps_its_data_on_the_volume(
     variables: dict[str, str],
     volumes: list[str],
-    note: str,
+    options: dict[str, Any],
+    data: str | None,
+    brokers: int,
     monkeypatch: pytest.MonkeyPatch,
-    capsys: pytest.CaptureFixture[str],
 ) -> None:
     monkeypatch.setattr(os, "environ", variables)
     monkeypatch.setattr(os.path, "ismount", lambda path: path.as_posix() in volumes)
+    monkeypatch.setattr(up, "_stored_broker_count", lambda _: None)
+    image = parse_container_environment(variables)
+    monkeypatch.setattr(up, "_run_in_foreground", lambda given: (given.data, up.default_broker_count(given, image)))
+    assert up.run_cluster_until_signal(UpOptions(**{"in_container": True, **options})) == (data, brokers)
+
+
+@pytest.mark.parametrize(
+    ("variables", "has_note"),
+    [
+        ({}, False),
+        ({"KAFKA_SERVICE_HOST": "10.0.0.7", "KAFKA_PORT": "tcp://10.0.0.7:9092"}, True),
+        ({"KAFKA_SERVICE_HOST": "10.0.0.7", "KAFKA_NODE_ID": "1"}, False),
+        ({"KAFKA_HEAP_OPTS": "-Xmx1g"}, False),
+    ],
+)
+def test_container_says_if_unused_variables_choose_one_broker(
+    variables: dict[str, str], has_note: bool, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+) -> None:
+    monkeypatch.setattr(os, "environ", variables)
+    monkeypatch.setattr(os.path, "ismount", lambda _: False)
     container.start_from_container_environment(UpOptions(), lambda _: 0)
     notes = capsys.readouterr().err
-    assert note in notes if note else not notes
+    assert "one broker instead of three" in notes if has_note else not notes
 
 
 @pytest.fixture

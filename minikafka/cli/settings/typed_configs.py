@@ -1,0 +1,71 @@
+"""Refuses a config of `--config` or of the project file that would be ignored to the user's harm.
+
+A server.properties and the variables of a container were written for Kafka, with its plugins and its
+other releases, so their settings are only listed.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection
+
+from minikafka.core.base.config import NEWEST_RELEASE
+from minikafka.core.base.config_brokers import DYNAMIC_KEYS
+from minikafka.core.base.config_names import unknown_configs_with_suggestions
+from minikafka.core.base.words import escape_control_characters
+from minikafka.core.wire.releases import normalize_kafka_version
+
+LOG_DIR_CONFIGS = ("log.dir", "log.dirs", "metadata.log.dir")
+"""Settings of a node with files; `up` has `--data` instead."""
+
+_REMOVED_IN = {
+    "3.0": ("advertised.host.name", "advertised.port", "host.name", "port"),
+    "4.0": (
+        "auto.include.jmx.reporter",
+        "broker.id.generation.enable",
+        "control.plane.listener.name",
+        "controlled.shutdown.max.retries",
+        "controlled.shutdown.retry.backoff.ms",
+        "delegation.token.master.key",
+        "inter.broker.protocol.version",
+        "leader.imbalance.per.broker.percentage",
+        "log.message.downconversion.enable",
+        "log.message.format.version",
+        "log.message.timestamp.difference.max.ms",
+        "offsets.commit.required.acks",
+        "password.encoder.",
+        "reserved.broker.max.id",
+        "zookeeper.",
+    ),
+}
+"""The configs that only earlier releases know. One that ends with a dot is a prefix."""
+
+
+def refuse_harmful_typed_configs(names: Collection[str], version: str | None, *, has_data: bool) -> None:
+    """Raise ValueError for a config that the emulated release does not know, or for a directory that stays empty.
+
+    Args:
+        has_data: the logs are in files.
+    """
+    release = NEWEST_RELEASE if version is None else normalize_kafka_version(version)
+    former = [name for since, removed in _REMOVED_IN.items() if release < since for name in removed]
+    prefixes = tuple(name for name in former if name.endswith("."))
+    doubtful = [name for name in names if name not in (*former, *DYNAMIC_KEYS) and not name.startswith(prefixes)]
+    if unknown := unknown_configs_with_suggestions(doubtful):
+        listed = escape_control_characters(", ".join(unknown))
+        raise ValueError(f"Kafka's brokers do not know these configs, so correct or remove them: {listed}")
+    for name in LOG_DIR_CONFIGS:
+        if name in names and not has_data:
+            raise ValueError(f"the config {name} would leave the data in memory; give the folder with --data instead")
+
+
+def refuse_unread_security_configs(names: Collection[str], unread: Collection[str]) -> None:
+    """Raise ValueError if the user believes that a config protects the cluster, and it does not.
+
+    Args:
+        unread: the configs of security that no listener and no authorizer reads.
+    """
+    if typed := [name for name in unread if name in names]:
+        raise ValueError(
+            f"these configs would protect nothing, because no listener and no authorizer reads them: "
+            f"{', '.join(typed)}; add the --security or the authorizer.class.name that they need, or remove them"
+        )
