@@ -10,6 +10,8 @@ RUN pip wheel --no-cache-dir --wheel-dir /wheels '.[security,schemas]'
 
 FROM python:3.13-slim
 ENV PYTHONUNBUFFERED=1
+# Commands find a generated HTTP token there. The user has no home, and the root can be read-only.
+ENV XDG_STATE_HOME=/dev/shm
 RUN --mount=type=bind,from=build,source=/wheels,target=/wheels \
     pip install --no-cache-dir --no-index --find-links=/wheels 'minikafka[security,schemas]' \
     && useradd --system --uid 10001 --no-create-home minikafka \
@@ -22,5 +24,6 @@ HEALTHCHECK --interval=5s --timeout=5s --start-period=5s --retries=3 \
     CMD ["minikafka", "health", "127.0.0.1:9092"]
 ENTRYPOINT ["minikafka"]
 # Publish port 8080 on 127.0.0.1 only, or set MINIKAFKA_HTTP_TOKEN: the HTTP API controls the cluster.
+# If the variables make clients log in, it needs a token in any case.
 CMD ["up", "--from-env", "--in-container", \
      "--http-host", "0.0.0.0", "--http-without-token"]

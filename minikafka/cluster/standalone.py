@@ -361,6 +361,7 @@ class StandaloneBroker:
             TimeoutError: not within `initial.broker.registration.timeout.ms`; the message has
                 the reason.
             DataDirectoryRefused: the data directory has failed meanwhile.
+            KafkaError: the controller did not store the users.
             OSError: a port for clients was taken meanwhile.
         """
         timeout_s = self._node.config.initial_broker_registration_timeout_ms / 1000

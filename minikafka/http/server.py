@@ -15,6 +15,7 @@ from minikafka.broker.net.http.guard import AccessPolicy, Limits, is_loopback
 from minikafka.broker.net.listening import listen
 from minikafka.broker.net.socket_server import stop_accepting
 from minikafka.cluster.cluster import AsyncCluster
+from minikafka.cluster.internals import security_of
 from minikafka.cluster.runtime.loop_thread import LoopThread
 from minikafka.core.base.addresses import format_host_port, host_for_clients
 
@@ -43,15 +44,16 @@ class HttpServer:
         host: address to listen on; an address that other machines can reach needs a token. ""
             and "::" are all interfaces, IPv4 and IPv6.
         port: port to listen on; 0 picks a free one.
-        token: required in `Authorization: Bearer`; None requires no token.
+        token: required in `Authorization: Bearer`. With None, the server generates one if the
+            cluster's clients must log in, and otherwise requires none.
         hosts: host names to accept in requests, besides localhost and IP addresses.
         limits: limits for connections and request bodies.
         without_token: serve other machines without a token, for example in a container whose
-            ports are published on this machine only.
+            ports are published on this machine only. The cluster's clients must need no login.
 
     Raises:
         TypeError: `cluster` is not a cluster.
-        ValueError: the host needs a token, or the token is empty.
+        ValueError: the host needs a token, the token is empty, or the cluster does not allow `without_token`.
     """
 
     def __init__(
@@ -65,9 +67,6 @@ class HttpServer:
         limits: Limits | None = None,
         without_token: bool = False,
     ) -> None:
-        if token is None and not is_loopback(host) and not without_token:
-            message = f"the HTTP API needs a token on {host}, which other machines can reach"
-            raise ValueError(f"{message}; set MINIKAFKA_HTTP_TOKEN, or token= in Python")
         if token is not None and not token.strip():
             raise ValueError("the token of the HTTP API must not be empty")
         self._thread: LoopThread | None = None
@@ -75,6 +74,17 @@ class HttpServer:
             self._cluster = cluster
         else:
             self._cluster, self._thread = _unwrap_sync_cluster(cluster)
+        generated = security_of(self._cluster).token
+        if generated is not None and without_token:
+            raise ValueError(
+                "the clients of this cluster must log in, so its HTTP API needs a token: "
+                "leave out --http-without-token, or without_token= in Python"
+            )
+        self._is_token_generated = token is None and generated is not None
+        token = token or generated
+        if token is None and not is_loopback(host) and not without_token:
+            message = f"the HTTP API needs a token on {host}, which other machines can reach"
+            raise ValueError(f"{message}; set MINIKAFKA_HTTP_TOKEN, or token= in Python")
         self._host = host
         self._port = port
         # A token from a file often ends with a newline, which no header can have.
@@ -94,6 +104,16 @@ class HttpServer:
     def url(self) -> str:
         """The address of the API: `http://host:port`."""
         return f"http://{format_host_port(host_for_clients(self._host), self._port)}"
+
+    @property
+    def token(self) -> str | None:
+        """The token that requests need; None if they need none."""
+        return self._token
+
+    @property
+    def console_url(self) -> str:
+        """The address of the console. It includes a generated token, but not one that you gave."""
+        return f"{self.url}/#token={self._token}" if self._is_token_generated else f"{self.url}/"
 
     async def start(self, port: int | None = None) -> None:
         """Start listening.

@@ -12,6 +12,7 @@ from urllib.parse import quote
 from minikafka.cli.discovery.api_client import ApiClient, RouteUnknown
 from minikafka.cli.discovery.cluster_lookup import find_cluster_http_api
 from minikafka.cli.discovery.known_clusters import Effect
+from minikafka.cli.discovery.tokens import find_console_url
 from minikafka.cli.terminal.failures import ClusterUnreachable
 from minikafka.cli.terminal.output import (
     is_stdout_terminal,
@@ -115,7 +116,8 @@ def print_cluster_status(url: str | None, timeout_s: float) -> int:
     controller = "none" if cluster["controller"] is None else str(cluster["controller"])
     servers = cluster["bootstrap_servers"]
     if is_stdout_terminal():
-        fields = {"state": describe_state(now), "brokers": servers, "console": f"{api.url}/", "controller": controller}
+        console = find_console_url(api.url)
+        fields = {"state": describe_state(now), "brokers": servers, "console": console, "controller": controller}
         show_fields(f"Cluster {cluster['cluster_id']}", fields)
     else:
         show_lines([f"cluster id={cluster['cluster_id']} controller={controller} bootstrap.servers={servers}"])

@@ -50,12 +50,15 @@ class ClusterClients:
 
     def schema_registry_client(self, url_option: str | None) -> RegistryClient:
         """Return a client of the registry that `--schema-registry` names, or of the cluster's."""
+        from minikafka.cli.discovery.tokens import registry_url_with_token
         from minikafka.harness.registry_client import RegistryClient
 
         url = (url_option or self._registry_url or "").strip().rstrip("/")
         if not url:
-            return RegistryClient(self._registry_url_to_try, self._timeout_s, self.cluster.cluster_id)
-        return RegistryClient(url if "://" in url else f"http://{url}", self._timeout_s)
+            return RegistryClient(
+                registry_url_with_token(self._registry_url_to_try), self._timeout_s, self.cluster.cluster_id
+            )
+        return RegistryClient(registry_url_with_token(url if "://" in url else f"http://{url}"), self._timeout_s)
 
 
 class ConnectionOptions(Struct, frozen=True):

@@ -14,7 +14,6 @@ from minikafka.cli.serving.installation import installation_fingerprint
 from minikafka.cli.serving.run_command import choose_local_listener_name, client_properties
 from minikafka.cli.serving.up import StartedCluster, format_connection_properties
 from minikafka.cli.serving.without_docker import routes_to_listener
-from minikafka.cli.settings.up_options import TOKEN_VARIABLE
 from minikafka.cluster.internals import brokers_of
 from minikafka.core.base.addresses import format_host_port
 
@@ -39,13 +38,14 @@ class ClusterRecorder:
             bootstrap_servers="",
             http_url=started.http_url,
             registry_url=started.registry_url,
-            token=os.environ.get(TOKEN_VARIABLE),
+            token=started.token,
             command_config=str(state.client_settings) if security else None,
             directory=os.getcwd(),
             cluster_id=brokers_of(cluster).cluster_id,
             installation=installation_fingerprint(),
             typed=request.typed,
             is_foreground=state.is_foreground,
+            console_url=started.console_url,
         )
 
     def update(self, **fields: Any) -> None:

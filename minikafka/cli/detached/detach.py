@@ -84,6 +84,8 @@ def start_background_cluster(request: StartRequest) -> int:
         print_to_stderr(f"{COMMAND}: this project also has a foreground cluster, but commands use the detached one")
     sys.stdout.write(cluster.output)
     sys.stdout.flush()
+    if cluster.token and cluster.console_url and sys.stderr.isatty():
+        print_to_stderr(f"The console is at {cluster.console_url}")
     print_to_stderr(f"Stop the cluster with `minikafka down`. Its log is {state.log}")
     return 0
 

@@ -1,9 +1,10 @@
-"""`minikafka up` in the foreground within a project: it keeps a record, as a detached cluster does."""
+"""`minikafka up` in the foreground keeps a record, as a detached cluster does: within a project, or for its token."""
 
 from __future__ import annotations
 
 import asyncio
 import io
+import os
 import shutil
 import tempfile
 import time
@@ -24,6 +25,7 @@ from minikafka.cli.terminal.output import print_to_stderr
 from minikafka.cli.terminal.running import run_until_signal
 from minikafka.cluster.cluster import AsyncCluster
 from minikafka.cluster.polling import cancel_and_wait
+from minikafka.core.base.cluster_variables import TOKEN_VARIABLE
 
 
 def run_project_in_foreground(request: StartRequest, folder: Path) -> int:
@@ -49,6 +51,27 @@ def run_project_in_foreground(request: StartRequest, folder: Path) -> int:
             work = partial(_serve_with_record, state, request)
         before_start = partial(_warn_if_open, request)
         return run_until_signal(serve_cluster(request.options, work, before_start=before_start, typed=request.typed))
+
+
+async def serve_with_recorded_token(options: UpOptions, started: StartedCluster) -> None:
+    """Serve a cluster without a project file. Its record is the only place where commands find the generated token."""
+    request = StartRequest(options, typed={})
+    with ExitStack() as stack:
+        try:
+            state = stack.enter_context(temporary_state(ProjectState.for_directory(Path.cwd()), is_scratch=True))
+        except OSError as error:
+            _warn_that_token_is_unrecorded(started, error)
+            await serve_in_foreground(started)
+        else:
+            await _serve_with_record(state, request, started)
+
+
+def _warn_that_token_is_unrecorded(started: StartedCluster, error: Exception) -> None:
+    if started.token is not None and not os.environ.get(TOKEN_VARIABLE):
+        print_to_stderr(
+            f"{COMMAND}: cannot record the generated token ({error}); "
+            f"to use the HTTP API from commands, set {TOKEN_VARIABLE} before the start"
+        )
 
 
 def _mark_other_ports(options: UpOptions) -> str:
@@ -102,6 +125,7 @@ async def _serve_with_record(state: ProjectState, request: StartRequest, started
         recorder.update()
     except (OSError, UnicodeEncodeError) as error:
         _warn_that_unrecorded(request, error)
+        _warn_that_token_is_unrecorded(started, error)
         with suppress(OSError):
             state.run_lock.unlink()  # commands would otherwise wait for the record
         await serve_in_foreground(started)

@@ -29,7 +29,7 @@ def list_detached_clusters() -> int:
             cluster.directory,
             cluster.bootstrap_servers,
             cluster.registry_url or "-",
-            cluster.http_url or "-",
+            (cluster.token and is_stdout_terminal() and cluster.console_url) or cluster.http_url or "-",
             cluster.data_folder or "-",
             _describe_health(state, cluster),
         )

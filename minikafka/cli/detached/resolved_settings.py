@@ -15,9 +15,10 @@ from minikafka.cli.discovery.start_request import StartRequest, input_file_path
 from minikafka.cli.serving import up
 from minikafka.cli.settings.broker_settings import merge_broker_config_sources
 from minikafka.cli.settings.typed_configs import LOG_DIR_CONFIGS
-from minikafka.cli.settings.up_options import TOKEN_VARIABLE, flags_for_field
+from minikafka.cli.settings.up_options import flags_for_field
 from minikafka.cli.terminal.log_output import parse_log_level
 from minikafka.cluster.nodes.file_hosting import read_stored_cluster
+from minikafka.core.base.cluster_variables import TOKEN_VARIABLE
 from minikafka.core.base.config_names import is_broker_config
 from minikafka.core.base.config_unused import configs_without_effect
 from minikafka.harness.image_variables import parse_container_environment

@@ -4,13 +4,13 @@ from __future__ import annotations
 
 import http.client
 import json
-import os
 from collections.abc import Mapping
 from typing import Any
 from urllib.parse import urlsplit
 
-from minikafka.cli.settings.up_options import TOKEN_VARIABLE
+from minikafka.cli.discovery.tokens import find_http_token
 from minikafka.cli.terminal.failures import ClusterUnreachable, CommandFailed, UsageFailed
+from minikafka.core.base.cluster_variables import TOKEN_VARIABLE
 
 _ANSWER_BYTES_MAX = 256 << 20
 
@@ -26,11 +26,10 @@ class ApiClient:
         command: reported with every failure.
         url: `http://host:port`.
         timeout_s: limit for each answer.
-        token: None takes the token in the environment, if there is one.
     """
 
-    def __init__(self, command: str, url: str, timeout_s: float, token: str | None = None) -> None:
-        self._token = (token or os.environ.get(TOKEN_VARIABLE, "")).strip()
+    def __init__(self, command: str, url: str, timeout_s: float) -> None:
+        self._token = find_http_token(url)
         self._command = command
         self.url = url.rstrip("/")
         try:
@@ -97,5 +96,7 @@ def _error_from_response(command: str, status: int, value: Any) -> CommandFailed
     error = value.get("error") if isinstance(value, dict) else None
     if not isinstance(error, dict):
         return ClusterUnreachable(command, f"the server answered with HTTP status {status}")
+    if status == 401:
+        return CommandFailed(command, f"{error.get('name')}: the HTTP API needs its token; put it in {TOKEN_VARIABLE}")
     failure = RouteUnknown if "there is no such path" in str(error.get("message")) else CommandFailed
     return failure(command, f"{error.get('name')}: {error.get('message')}")

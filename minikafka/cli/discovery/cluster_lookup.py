@@ -17,7 +17,6 @@ from collections.abc import Mapping
 from contextlib import closing, suppress
 from functools import cache
 from typing import TYPE_CHECKING, Any
-from urllib.parse import quote
 
 from msgspec import Struct
 
@@ -42,7 +41,6 @@ from minikafka.cli.discovery.project_state import (
     current_project,
     foreground_clusters,
 )
-from minikafka.cli.settings.up_options import TOKEN_VARIABLE
 from minikafka.cli.terminal.failures import ClusterUnreachable, CommandFailed, translate_errors
 from minikafka.cli.terminal.output import print_to_stderr
 from minikafka.cli.terminal.running import yield_elapsed_seconds_until_timeout
@@ -123,7 +121,7 @@ def find_cluster_addresses(
     return ClusterAddresses(
         recorded.bootstrap_servers,
         security or _load_client_security(recorded.command_config),
-        _registry_url(recorded) or registry,
+        recorded.registry_url or registry,
         recorded,
         is_named=servers is not None,
     )
@@ -149,8 +147,7 @@ def find_cluster_http_api(
         CommandFailed: the cluster does not run, or its API is off or unknown.
     """
     if url is not None:
-        tokens = (cluster.token for cluster in known_clusters() if cluster.http_url == url)
-        return ApiClient(command, url, timeout_s, os.environ.get(TOKEN_VARIABLE) or next(tokens, None))
+        return ApiClient(command, url, timeout_s)
     source = "--bootstrap-server" if servers else "the environment"
     with translate_errors(command):
         security = _load_client_security(os.environ.get(CONFIG_VARIABLE) or None)
@@ -177,7 +174,7 @@ def find_cluster_http_api(
         return ApiClient(command, DEFAULT_HTTP, timeout_s)
     if recorded.http_url is None:
         raise CommandFailed(command, "the cluster has no HTTP API; start it without --http-port off")
-    return ApiClient(command, recorded.http_url, timeout_s, recorded.token)
+    return ApiClient(command, recorded.http_url, timeout_s)
 
 
 def _uses_default_address(
@@ -327,12 +324,6 @@ def _wait_for_project_cluster(command: str, timeout_s: float) -> RecordedCluster
             raise ClusterUnreachable(command, f"the detached cluster of this project is no longer running; {fix}")
     output = "the output of minikafka up" if state.is_foreground else state.log
     raise ClusterUnreachable(command, f"the cluster is still starting; see {output}")
-
-
-def _registry_url(cluster: RecordedCluster) -> str | None:
-    if cluster.registry_url is None or not cluster.token:
-        return cluster.registry_url
-    return cluster.registry_url.replace("//", f"//token:{quote(cluster.token.strip(), safe='')}@")
 
 
 def _load_client_security(path: str | None) -> ClientSecurity | None:

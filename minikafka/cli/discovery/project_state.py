@@ -53,6 +53,7 @@ class RecordedCluster(Struct, frozen=True):
         start_log_bytes: the size of the log when the cluster became ready.
         typed: the part of `options` that was on the command line; None in a record of 0.6.0.
         is_foreground: it runs in a terminal, so `up --detach` and `down` leave it alone.
+        console_url: the address of the console, with the token if the cluster has generated it.
     """
 
     output: str
@@ -71,6 +72,7 @@ class RecordedCluster(Struct, frozen=True):
     start_log_bytes: int = 0
     typed: dict[str, Any] | None = None
     is_foreground: bool = False
+    console_url: str | None = None
 
     @property
     def is_too_old_to_repair(self) -> bool:

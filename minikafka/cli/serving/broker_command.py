@@ -39,7 +39,7 @@ from minikafka.core.base.addresses import ClientListener, check_host, format_hos
 from minikafka.core.base.config import NEWEST_RELEASE, BrokerConfig, ConfigError
 from minikafka.core.base.config_listeners import client_listeners, controller_listener, secured_controller_listener
 from minikafka.core.base.config_own import REGISTERS
-from minikafka.core.base.errors import QuorumDataLost
+from minikafka.core.base.errors import KafkaError, QuorumDataLost
 from minikafka.core.log.fail_stop import is_storage_error
 from minikafka.core.wire.releases import normalize_kafka_version
 from minikafka.system import WAKING_SIGNALS, expand_home, install_signal_handlers
@@ -310,7 +310,7 @@ async def _start_broker_and_wait_until_ready(running: StandaloneBroker) -> None:
     note = asyncio.get_running_loop().call_later(TIMEOUT_S, _explain_slow_start, running)
     try:
         await running.ready()
-    except (TimeoutError, DataDirectoryRefused) as error:
+    except (TimeoutError, DataDirectoryRefused, KafkaError) as error:
         raise CommandFailed(COMMAND, str(error)) from error
     except OSError as error:
         raise CommandFailed(COMMAND, _describe_listen_error(error)) from error

@@ -7,10 +7,11 @@ from collections.abc import Iterator, Mapping, Sequence
 
 from minikafka.broker.net.listening import is_beyond_loopback, is_this_machine
 from minikafka.cli.settings.broker_settings import show_warnings
-from minikafka.cli.settings.up_options import TOKEN_VARIABLE, UpOptions
+from minikafka.cli.settings.up_options import UpOptions
 from minikafka.cluster.cluster import AsyncCluster
 from minikafka.cluster.internals import brokers_of, schema_registry_of, security_of
 from minikafka.core.base.addresses import EVERY_INTERFACE, ClientListener
+from minikafka.core.base.cluster_variables import TOKEN_VARIABLE
 
 _PROTECTED = "a password protects it"
 _UNPROTECTED = "no password protects it"

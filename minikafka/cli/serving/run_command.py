@@ -65,7 +65,8 @@ def run_with_cluster(options: UpOptions, variables: Sequence[str], command: Sequ
             cluster = started.cluster
             listener = _choose_listener_or_warn(cluster)
             properties = client_properties(cluster, listener, COMMAND)
-            access = ClusterAccess(cluster.addresses(listener), properties, started.registry_url, started.http_url)
+            servers = cluster.addresses(listener)
+            access = ClusterAccess(servers, properties, started.registry_url, started.http_url, token=started.token)
             codes.append(await _run_subprocess(*template.fill(access, Path(path))))
 
     with advise_rescue(options.data, options_besides_defaults(options)):

@@ -22,7 +22,7 @@ from minikafka.cli.arguments.parsing import TopicSpec, parse_key_value_pairs, pa
 from minikafka.cli.serving.container_health import answer_health_checks
 from minikafka.cli.serving.printed_login import PrintedLogin
 from minikafka.cli.serving.up_quorum import report_quorum_difference, restore_lost_votes, voter_count
-from minikafka.cli.settings.up_options import CONTAINER_VARIABLE, OWN_DATA_DIRECTORY, TOKEN_VARIABLE, UpOptions
+from minikafka.cli.settings.up_options import CONTAINER_VARIABLE, OWN_DATA_DIRECTORY, UpOptions
 from minikafka.cli.terminal.failures import CommandFailed, UsageFailed
 from minikafka.cli.terminal.log_output import format_default_warnings, log_to_stderr, parse_log_level
 from minikafka.cli.terminal.output import print_to_stderr
@@ -38,6 +38,7 @@ from minikafka.cluster.internals import brokers_of, schema_registry_of, security
 from minikafka.cluster.nodes.hosting import DataDirectoryRefused
 from minikafka.cluster.polling import cancel_and_wait
 from minikafka.core.base.addresses import LISTENER_CONFIGS, check_host
+from minikafka.core.base.cluster_variables import TOKEN_VARIABLE
 from minikafka.core.base.config import BROKER_KEYS, ConfigError
 from minikafka.core.base.config_keys import ConfigWarning
 from minikafka.core.base.config_unused import configs_without_effect
@@ -77,13 +78,20 @@ _PRELOADED_VERSIONS: Mapping[ApiKey, Sequence[int]] = {
 
 
 class StartedCluster(Struct, frozen=True):
-    """A cluster that accepts clients, with the addresses of its servers; None if one is off."""
+    """A cluster that accepts clients, with the addresses of its servers; None if one is off.
+
+    Args:
+        token: the token of the HTTP API and the registry, if one of them needs it.
+        console_url: it can contain the token, so only a terminal may show it.
+    """
 
     cluster: AsyncCluster
     http_url: str | None
     registry_url: str | None
     login: PrintedLogin
     registry_url_for_containers: str | None = None
+    token: str | None = None
+    console_url: str | None = None
 
 
 _Work = Callable[[StartedCluster], Awaitable[None]]
@@ -108,7 +116,15 @@ def run_cluster_until_signal(options: UpOptions) -> int:
 
 
 def _run_in_foreground(options: UpOptions) -> int:
-    return run_until_signal(serve_cluster(options, serve_in_foreground, typed=asdict(options)))
+    async def serve(started: StartedCluster) -> None:
+        if started.token is None or os.environ.get(TOKEN_VARIABLE):
+            await serve_in_foreground(started)
+        else:
+            from minikafka.cli.detached.foreground_project import serve_with_recorded_token
+
+            await serve_with_recorded_token(options, started)
+
+    return run_until_signal(serve_cluster(options, serve, typed=asdict(options)))
 
 
 async def serve_in_foreground(started: StartedCluster) -> None:
@@ -453,8 +469,10 @@ async def _serve_http_while_work_runs(
         for_containers = registry_url and registry_url_for_containers(options.containers, registry_url)
     loading = asyncio.create_task(_preload_request_handlers(server))
     try:
-        http_url = None if server is None else server.url
-        await work(StartedCluster(cluster, http_url, registry_url, login, for_containers))
+        started = StartedCluster(cluster, None, registry_url, login, for_containers, schema_registry_of(cluster).token)
+        if server is not None:
+            started = replace(started, http_url=server.url, token=server.token, console_url=server.console_url)
+        await work(started)
     finally:
         await cancel_and_wait(loading)
 
@@ -464,8 +482,8 @@ async def _print_addresses_and_wait(started: StartedCluster) -> None:
     # One write: a reader of the first line can also read the others at once.
     sys.stdout.write(format_connection_properties(started))
     sys.stdout.flush()
-    if started.http_url is not None and sys.stderr.isatty():
-        print_to_stderr(f"The console is at {started.http_url}/")
+    if started.console_url is not None and sys.stderr.isatty():
+        print_to_stderr(f"The console is at {started.console_url}")
     await asyncio.sleep(_FIRST_CLIENTS_S)
     # If no file descriptor is free, or the package is gone already, modules are loaded on use.
     with contextlib.suppress(OSError, ImportError):
@@ -523,13 +541,15 @@ def _build_http_server(cluster: AsyncCluster, options: UpOptions) -> HttpServer 
         raise ValueError(f"--http-port must be a port (0 to 65535) or off, not {text!r}")
     token = os.environ.get(TOKEN_VARIABLE)
     advertised = () if options.advertised_host is None else (options.advertised_host,)
+    # The image has one command for all variables, so there the option applies only if they ask for no login.
+    is_overruled = options.in_container and security_of(cluster).requires_login
     return HttpServer(
         cluster,
         host=options.http_host,
         port=int(text),
         token=token,
         hosts=(*advertised, *options.http_allowed_hosts),
-        without_token=options.http_without_token,
+        without_token=options.http_without_token and not is_overruled,
     )
 
 

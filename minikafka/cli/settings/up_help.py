@@ -133,15 +133,18 @@ _CLUSTER = {
             "properties needed to connect. Default: plaintext.",
             "PROTOCOL",
         ),
-        "users": Help("Add a SASL user. Can be repeated. Default: app=secret.", "NAME=PASSWORD"),
+        "users": Help("Add a SASL user. Can be repeated. Default on loopback: app=secret.", "NAME=PASSWORD"),
         "http_host": Help(
-            "Address of the HTTP API. If other machines can reach it, you must set MINIKAFKA_HTTP_TOKEN.", "HOST"
+            "Address of the HTTP API. If other machines can reach it, it needs a token: set MINIKAFKA_HTTP_TOKEN, "
+            "unless clients must log in, in which case the cluster generates one.",
+            "HOST",
         ),
         "http_allowed_hosts": Help(
             "Accept HTTP requests for this host name, besides localhost and IP addresses. Can be repeated.", "NAME"
         ),
         "http_without_token": Help(
-            "Allow other machines to use the HTTP API without a token, for example in a container."
+            "Allow other machines to use the HTTP API without a token, for example in a container. "
+            "Not for a cluster whose clients must log in."
         ),
     },
 }

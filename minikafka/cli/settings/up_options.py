@@ -17,8 +17,6 @@ from msgspec import Struct
 
 from minikafka.cli.settings.up_help import BROKER_HELP, RUN_HELP, UP_HELP, Help
 
-TOKEN_VARIABLE = "MINIKAFKA_HTTP_TOKEN"
-"""Variable with the token of the HTTP API. Other users of a machine can see options."""
 CONTAINER_VARIABLE = "MINIKAFKA_IN_CONTAINER"
 """The image sets this variable, which also applies if arguments replace its command."""
 OWN_DATA_DIRECTORY = "/data"

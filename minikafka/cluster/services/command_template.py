@@ -14,6 +14,7 @@ from minikafka.core.base.cluster_variables import (
     CONFIG_VARIABLE,
     HTTP_VARIABLE,
     REGISTRY_VARIABLE,
+    TOKEN_VARIABLE,
 )
 from minikafka.core.base.placeholders import (
     address_placeholder_values,
@@ -33,6 +34,7 @@ class ClusterAccess(NamedTuple):
         servers: the addresses of all brokers, separated by commas.
         properties: the settings of a Java client; empty without TLS and SASL.
         server: the address for a command that takes only one; the default is the first.
+        token: the token of the HTTP API and the registry, if one of them needs it.
     """
 
     servers: str
@@ -40,6 +42,7 @@ class ClusterAccess(NamedTuple):
     registry_url: str | None = None
     http_url: str | None = None
     server: str | None = None
+    token: str | None = None
 
 
 class CommandTemplate:
@@ -101,6 +104,8 @@ def _cluster_variables(access: ClusterAccess, address: str, folder: Path) -> dic
         variables[HTTP_VARIABLE] = access.http_url
     if access.registry_url is not None:
         variables[REGISTRY_VARIABLE] = access.registry_url
+    if access.token is not None:
+        variables[TOKEN_VARIABLE] = access.token
     if access.properties:
         path = folder / "client.properties"
         path.write_text(access.properties, "ascii")

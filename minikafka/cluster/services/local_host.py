@@ -36,7 +36,8 @@ def local_host(brokers: Brokers, security: SecurityPlan, registry: EmbeddedRegis
         # A service that starts after a fault could not bootstrap from a broker that is down.
         addresses = dict(zip(brokers.first_ids, servers.split(","), strict=True))
         working = (addresses[broker] for broker in addresses if waits.observed.broker_problem(broker) is None)
-        return ClusterAccess(servers, client_properties_file(settings), registry.url, server=next(working, None))
+        properties = client_properties_file(settings)
+        return ClusterAccess(servers, properties, registry.url, server=next(working, None), token=registry.token)
 
     def address_problem(address: str) -> str | None:
         for servers in brokers.addresses.values():

@@ -5,7 +5,8 @@ from __future__ import annotations
 import pytest
 
 from minikafka.cli.detached.start_preview import warn_about_addresses_to_open
-from minikafka.cli.settings.up_options import TOKEN_VARIABLE, UpOptions, fast_parse_up_options
+from minikafka.cli.settings.up_options import UpOptions, fast_parse_up_options
+from minikafka.core.base.cluster_variables import TOKEN_VARIABLE
 
 ALL = "on all interfaces (0.0.0.0), at"
 OPEN = "no password protects it"
