@@ -151,7 +151,7 @@ class MachineWithoutProcesses(Machine):
         return SimpleNamespace(describe_cluster=describe_cluster, close=lambda: None)
 
     def run_command(self, command, running):
-        effect = "destroys" if command.changes else "reads"
+        effect = "destroys" if command.destroys else "changes" if command.changes else "reads"
         names = []
 
         async def note_name(clients):
@@ -170,7 +170,7 @@ class MachineWithoutProcesses(Machine):
 
 
 class Shell:
-    """Starts the commands of one release in one network; see `forking_shell`."""
+    """Starts the commands in one network; see `forking_shell`."""
 
     def __init__(self, process):
         self.process = process

@@ -1,7 +1,7 @@
 """Draws a developer's day with several clusters, and judges which cluster each command reaches.
 
-The model knows which clusters run, where each was started, and what releases 0.7.0 and 0.8.0 do.
-It shares no code with the lookup. A machine from `lookup_machines` carries the steps out.
+The model knows which clusters run and where each was started, and states the rules of "Which cluster a command uses" in
+docs/reference/local-cluster.md. It shares no code with the lookup. A machine from `lookup_machines` carries the steps out.
 """
 
 from __future__ import annotations
@@ -54,6 +54,7 @@ class Command:
     folder: str
     protocol: str
     changes: bool
+    destroys: bool = False
 
 
 @dataclass(frozen=True)
@@ -95,13 +96,19 @@ class Model:
             if (cluster.home if cluster.is_detached else upwards(cluster.folder)[-1]) in upwards(folder)
         ]
 
-    def clusters_of_project(self, command):
+    def is_own(self, cluster, folder):
         """A broker of unknown origin at the declared addresses counts, because it may be the project's container."""
-        declared = self.project_of(command.folder) and self.reached_by_0_8_0(command)
-        is_unknown = declared and not (declared.is_detached or declared.reads_file)
-        return self.started_beside(command.folder) + ([declared] if is_unknown else [])
+        is_unknown = cluster and self.project_of(folder) and not (cluster.is_detached or cluster.reads_file)
+        return bool(is_unknown) or cluster in self.started_beside(folder)
 
-    def reached_by_0_7_0(self, command):
+    def of_script(self, command):
+        """A foreground cluster that was started in the project and has the default address. A detached one hides it."""
+        if any(map(self.detached_in, upwards(command.folder))):
+            return None
+        cluster = self.listening_at(command.protocol, DEFAULT[command.protocol])
+        return cluster if cluster in self.started_beside(command.folder) else None
+
+    def without_project_file(self, command):
         """The nearest detached cluster, or else the default address."""
         for folder in upwards(command.folder):
             if cluster := self.detached_in(folder):
@@ -111,11 +118,8 @@ class Model:
         cluster = self.listening_at(command.protocol, DEFAULT[command.protocol])
         return None if cluster and cluster.is_detached and command.changes else cluster
 
-    def reached_by_0_8_0(self, command):
-        """With a project file: the nearest detached cluster, the file's oldest one, or the declared address."""
-        project = self.project_of(command.folder)
-        if project is None:
-            return self.reached_by_0_7_0(command)
+    def with_project_file(self, command, project):
+        """The nearest detached cluster, the oldest one that has read the file, or else the declared address."""
         for folder in upwards(command.folder):
             detached = self.detached_in(folder)
             with_file = [each for each in self.running if each.reads_file and each.home == folder]
@@ -134,26 +138,35 @@ def upwards(folder):
     return [str(each) for each in (PurePosixPath(folder), *PurePosixPath(folder).parents[:-1])]
 
 
+def candidates(model, command):
+    """Return the clusters that a command may mean. It reads the first, and changes one only if there is no other."""
+    project = model.project_of(command.folder)
+    if project is None:
+        found = [model.without_project_file(command)]
+    else:
+        by_file, of_script = model.with_project_file(command, project), model.of_script(command)
+        is_replaced = of_script and not model.is_own(by_file, command.folder)
+        found = [of_script] if is_replaced else [by_file, of_script]
+        if command.destroys and not of_script and by_file not in model.started_beside(command.folder):
+            return []  # any cluster can be at the declared address
+    return list(dict.fromkeys(filter(None, found)))
+
+
 def broken_rule(model, command, outcome):
     """Return the rule that a command's outcome breaks, or None."""
-    own = model.clusters_of_project(command)
-    by_releases = model.reached_by_0_7_0(command), model.reached_by_0_8_0(command)
-    candidates = {cluster for cluster in by_releases if cluster in own}
-    if len(candidates) == 2:
-        if not command.changes:
-            return None if outcome.reached is by_releases[1] else "a read leaves the cluster that 0.8.0 reads"
+    meant = candidates(model, command)
+    if len(meant) == 2 and command.changes:
         if outcome.reached is not None:
             return "a change guesses between two clusters of the project"
-        return None if candidates <= outcome.named else "a refusal does not name both clusters"
-    if candidates:
-        return None if outcome.reached in candidates else "a command misses the cluster that a release reaches"
-    if outcome.reached is not by_releases[1]:
-        return "a command differs from 0.8.0, although no release reaches a cluster of the project"
-    is_project = model.project_of(command.folder) is not None
-    was_killed = any(model.detached_in(folder) for folder in upwards(command.folder))
-    if is_project and command.changes and not was_killed:
-        if outcome.reached is not None:
-            return "a change reaches the cluster of another project"
+        return None if set(meant) <= outcome.named else "a refusal does not name both clusters"
+    if meant:
+        return None if outcome.reached is meant[0] else "a command misses the cluster that the manual names"
+    if outcome.reached is not None:
+        return "a command reaches a cluster although no rule leads to one"
+    was_killed = any(map(model.detached_in, upwards(command.folder)))
+    if (project := model.project_of(command.folder)) and command.changes and not was_killed:
+        if unknown := model.with_project_file(command, project):
+            return None if unknown in outcome.named else "a refusal to destroy data does not name the address"
         started_here = {each for each in model.started_beside(command.folder) if not each.is_detached}
         if not started_here <= outcome.named:
             return "a failure does not name the foreground clusters of the project"
@@ -163,19 +176,14 @@ def broken_rule(model, command, outcome):
 class Day:
     """One drawn sequence of steps.
 
-    Args:
-        releases: machines with the code of 0.7.0 and 0.8.0, which check what the model says of them.
-
     Attributes:
         seen: how often each situation has occurred, so that a test can show that the draw is wide.
     """
 
-    def __init__(self, seed, machine, releases=()):
+    def __init__(self, seed, machine):
         self.random = random.Random(seed)
         self.model = Model()
         self.machine = machine
-        self.releases = releases
-        self.machines = [machine, *releases]
         self.log = []
         self.problems = []
         self.seen = Counter()
@@ -191,7 +199,10 @@ class Day:
             weights = (6, 2, 1, 3) if self.model.running else (1, 0, 0, 0)
             self.random.choices((self.start, self.end, self.edit_ports, self.edit_topic), weights)[0]()
             for protocol in DEFAULT:
-                self.run_command(Command(self.draw_folder(), protocol, changes=self.random.random() < 0.6))
+                folder, harm = self.draw_folder(), self.random.random()
+                # The commands of real processes only add a topic or a fault rule.
+                destroys = harm < 0.3 and not self.machine.starts_processes
+                self.run_command(Command(folder, protocol, changes=harm < 0.6, destroys=destroys))
         return self.problems
 
     def report(self, rule):
@@ -207,8 +218,7 @@ class Day:
     def write_file(self, folder, file):
         self.log.append(f"{folder}/minikafka.toml: {file}")
         self.model.files[folder] = file
-        for machine in self.machines:
-            machine.write_file(folder, file.text())
+        self.machine.write_file(folder, file.text())
 
     def start(self):
         model, folder = self.model, self.draw_folder()
@@ -236,8 +246,7 @@ class Day:
         model.clusters.append(cluster)
         if is_detached:
             model.had_detached_cluster = model.had_detached_cluster - set(in_between) | {home}
-        for machine in self.machines:
-            machine.start(cluster)
+        self.machine.start(cluster)
         if is_detached:
             self.repeat_start(cluster, self.machine.verdict_of_start)
 
@@ -245,8 +254,7 @@ class Day:
         cluster = self.random.choice(self.model.clusters)
         kills = not cluster.is_killed and self.random.random() < 0.4
         self.log.append(f"{'kill' if kills else 'stop'} {cluster.name}")
-        for machine in self.machines:
-            machine.end(cluster, kills)
+        self.machine.end(cluster, kills)
         cluster.is_killed = True
         if not (kills and cluster.is_detached):
             self.model.clusters.remove(cluster)
@@ -283,11 +291,8 @@ class Day:
         self.log.append(f"{command} reaches {outcome.reached and outcome.reached.name}")
         if rule := broken_rule(model, command, outcome):
             self.report(rule)
-        expected = {"0.7.0": model.reached_by_0_7_0(command), "0.8.0": model.reached_by_0_8_0(command)}
-        for (version, cluster), release in zip(expected.items(), self.releases, strict=False):
-            if release.run_command(command, model.running).reached is not cluster:
-                self.report(f"the model is wrong about {version}")
-        differs_from = [version for version, cluster in expected.items() if cluster is not outcome.reached]
         verb = "change" if command.changes else "read"
         result = "fails" if outcome.reached is None else "succeeds"
-        self.seen[f"a {verb} {result}" + "".join(f", unlike {version}" for version in differs_from)] += 1
+        self.seen[f"a {verb} {result} with {len(candidates(model, command))} candidates"] += 1
+        if outcome.reached and model.project_of(command.folder) and not outcome.reached.reads_file:
+            self.seen["a command reaches a script's cluster"] += outcome.reached is model.of_script(command)
