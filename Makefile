@@ -67,7 +67,7 @@ release-check: $(VENV)/.installed-dev $(VENV)/.installed-uv build/node/.installe
 
 previous-release: $(VENV)/.installed-test
 	$(PY) -m pytest -n 5 -m nightly -o faulthandler_timeout=0 $(or $(T),--ignore=tests/release/test_installed.py tests/release \
-		tests/realtime/cli/discovery/test_lookup_model.py tests/realtime/cluster/runtime/test_bystanders.py) $(ARGS)
+		tests/realtime/cluster/runtime/test_bystanders.py) $(ARGS)
 
 nightly: $(VENV)/.installed-test
 	$(PY) -m pytest $(or $(T),-n 4) -m nightly -o faulthandler_timeout=0 $(ARGS)

@@ -1,80 +1,32 @@
-"""Renders the reference pages from the signatures and docstrings of the public names."""
+"""Renders the reference pages from the signatures and docstrings of what `public_api.py` lists."""
 
 from __future__ import annotations
 
 import inspect
 import re
 import textwrap
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Collection, Iterable, Iterator, Mapping
 from typing import Any
 
 from minikafka import faults, sim
-from minikafka.broker.net.connection_log import ConnectionRecord
-from minikafka.broker.requests.client_metric import ClientMetric, PushedMetrics
-from minikafka.broker.requests.fault_rule import FaultRule
-from minikafka.broker.requests.fault_rules import ActiveFault
-from minikafka.broker.requests.request_log import RecordedRequest, RequestLog
-from minikafka.check.judging.findings import Finding
-from minikafka.check.judging.verdict import Verdict
-from minikafka.cluster.client.single_requests import (
-    Client,
-    FetchResult,
-    ListOffsetsResult,
-    ProduceResult,
-    ProducerIdResult,
-)
-from minikafka.cluster.cluster import AsyncCluster
-from minikafka.cluster.faults.network_faults import ClusterNetwork
-from minikafka.cluster.faults.request_faults import RequestFaults
-from minikafka.cluster.overview import BrokerState, Overview, TopicState
-from minikafka.cluster.services.service import AsyncService
-from minikafka.cluster.snapshots.saved_cluster import ClusterSnapshot
-from minikafka.cluster.sync import Cluster, SyncBroker
-from minikafka.cluster.sync_client import SyncClient
-from minikafka.cluster.timing.cluster_clock import ClusterClock
-from minikafka.cluster.views.event_log import EventLog
-from minikafka.cluster.views.partition_state import PartitionState, Record, ReplicaState
-from minikafka.cluster.waits.group_view import Group, GroupMember, GroupOffset
-from minikafka.core.base.errors import KafkaError
-from minikafka.core.base.ids import TopicPartition
-from minikafka.core.quorum.voters import Voter, VoterSet
-from minikafka.sim.checks import no_acked_lost, no_duplicates, offsets_monotonic, replicas_agree
-from minikafka.sim.engine.disk import SimDisk
-from minikafka.sim.engine.sim_network import SimNetwork
-from minikafka.sim.engine.trace import TraceEvent
-from minikafka.sim.engine.virtual_run import Outcome, simulate
-from minikafka.sim.simulation import BrokerHost
+from tools.public_api import CALLED, IN_OTHER_PAGES, MEMBERS, has_member, public_parameters, resolve
 
 __all__ = ["cluster_reference", "simulation_reference"]
 
 SIGNATURE_WIDTH = 96
 _SECTION = re.compile(r"^(Args|Attributes|Raises|Cancellation):(.*)$")
 _TITLES = {"Args": "Arguments", "Attributes": "Attributes", "Raises": "Raises"}
-_INTERNAL: Mapping[object, tuple[str, ...]] = {
-    Client: ("view", "clock"),
-    sim.Simulation: ("random_faults",),
-    sim.Result: ("recorder",),
-    SimDisk: ("is_edited", "losses", "on_loss"),
-    Finding: ("marks", "fatal_s"),
-    Verdict: ("is_shared",),
-}
-"""The arguments and attributes that a docstring describes only for maintainers."""
+_ENTRY = re.compile(r"\n    ([\w, ]+): .*(?:\n        .*)*")
+_NAMED_ENTRIES = re.compile(rf"\n\n(Args|Attributes):((?:{_ENTRY.pattern})+)")
 
 
-def members(kind: type) -> dict[str, Any]:
-    """Return the public methods and properties of a class by name, in order of the source."""
-    found: dict[str, Any] = {}
-    for base in kind.__mro__[:-1]:
-        for name, value in vars(base).items():
-            if name.startswith("_") or name in found:
-                continue
-            function = value.fget if isinstance(value, property) else value
-            is_renamed = inspect.isfunction(function) and function.__name__ != name
-            if is_renamed or first_sentence(value).startswith("An alias"):
-                continue  # a released name of another member
-            if callable(value) or isinstance(value, property | classmethod):
-                found[name] = value.__func__ if isinstance(value, classmethod) else value
-    return found
+def _methods(name: str) -> dict[str, Any]:
+    """Return the listed methods and properties of a class. Its other listed members are attributes."""
+    kind = resolve(name)
+    if missing := [each for each in MEMBERS[name] if not has_member(kind, each)]:
+        raise ValueError(f"{name} has no {', '.join(missing)}; correct its list in tools/public_api.py")
+    found = {each: getattr(kind, each, None) for each in MEMBERS[name]}
+    return {each: value for each, value in found.items() if inspect.isfunction(value) or isinstance(value, property)}
 
 
 def _annotation(annotation: Any) -> str:
@@ -84,17 +36,16 @@ def _annotation(annotation: Any) -> str:
     )
 
 
-def signature(name: str, value: Any) -> str:
+def signature(path: str) -> str:
     """Return a call as it is written, one argument a line if it is long."""
+    name, value = path.rpartition(".")[2], resolve(path)
     if isinstance(value, property):
         returns = inspect.signature(value.fget).return_annotation if value.fget else ""
         return f"{name}: {returns}"
     found = inspect.signature(value)
     name = f"async {name}" if inspect.iscoroutinefunction(value) else name
     arguments, keywords_began = [], False
-    for argument in found.parameters.values():
-        if argument.name in ("self", "cls"):
-            continue
+    for argument in public_parameters(path):
         if argument.kind is argument.KEYWORD_ONLY and not keywords_began:
             arguments.append("*")
             keywords_began = True
@@ -127,22 +78,36 @@ def first_sentence(value: Any) -> str:
     return re.split(r"(?<=[^.]\.) (?=[A-Z`])", " ".join(paragraph.split()))[0]
 
 
-def described(name: str, value: Any) -> str:
-    """Return the signature and the whole docstring."""
-    return f"```text\n{signature(name, value)}\n```\n\n{_text(value)}"
+def described(path: str) -> str:
+    """Return the signature and the docstring of a function, a method, a property or a constructor."""
+    value = resolve(path)
+    parameters = [] if isinstance(value, property) else [each.name for each in public_parameters(path)]
+    text = _only(inspect.getdoc(value) or "", Args=parameters, Attributes=MEMBERS.get(path, ()))
+    return f"```text\n{signature(path)}\n```\n\n{_markdown(text)}"
 
 
-def _text(value: Any) -> str:
-    """Return a docstring without its internal entries."""
-    text = inspect.getdoc(value) or ""
-    for name in _INTERNAL.get(value, ()):
-        text = re.sub(rf"\n    {name}: .*(\n        .*)*", "", text)
-    return _markdown(text)
+def _only(text: str, **kept: Collection[str]) -> str:
+    """Return a docstring with only these entries in the sections `Args` and `Attributes`."""
+
+    def section(found: re.Match[str]) -> str:
+        names = kept.get(found[1], ())
+        entries = [each[0] for each in _ENTRY.finditer(found[2]) if each[1].split(", ")[0] in names]
+        return f"\n\n{found[1]}:{''.join(entries)}" if entries else ""
+
+    return _NAMED_ENTRIES.sub(section, text)
 
 
-def _returned(kind: type) -> str:
+def _text(name: str) -> str:
+    """Return the docstring of a class that users never create, with its listed attributes."""
+    text = inspect.getdoc(resolve(name)) or ""
+    if "\nAttributes:" not in text:  # the arguments of a dataclass are its attributes
+        text = text.replace("\nArgs:", "\nAttributes:")
+    return _markdown(_only(text, Attributes=MEMBERS[name]))
+
+
+def _returned(name: str) -> str:
     """Return the entry of a class that users never create, so without its constructor."""
-    return f"### `{kind.__name__}`\n\n{_text(kind).replace('Arguments:', 'Attributes:')}"
+    return f"### `{resolve(name).__name__}`\n\n{_text(name)}"
 
 
 def _links(names: Iterable[str]) -> str:
@@ -187,91 +152,122 @@ Made from docstrings by `tools/gen_docs.py`; do not edit.
 `Cluster` is for synchronous code and has an event loop in a thread of its own. `AsyncCluster` is for `asyncio` code and runs in your event loop. Both have the
 arguments and methods below.
 
-The public API is what the manual describes: names in `minikafka`, `minikafka.sim` and `minikafka.faults`, their documented members, and any other module path
-that a page gives. Everything else is internal, even without an underscore. Import the types on this page from `minikafka` by name, because `import *` omits most.
+The public API is what the manual describes: the names in `minikafka`, `minikafka.sim`, `minikafka.faults` and `minikafka.testcontainers`, and their documented
+members. Everything else is internal, even without an underscore. Import the types on this page from `minikafka`.
 """
 
-RESULTS = (
-    Record, PartitionState, ReplicaState, Overview, BrokerState, TopicState, Group, GroupMember, GroupOffset,
-    ConnectionRecord, PushedMetrics, ClientMetric, ProduceResult, FetchResult, ListOffsetsResult,
-    ProducerIdResult, TopicPartition, Voter, KafkaError,
-)  # fmt: skip
+RESULTS = [
+    "Record",
+    "PartitionState",
+    "ReplicaState",
+    "Overview",
+    "BrokerState",
+    "TopicState",
+    "Group",
+    "GroupMember",
+    "GroupOffset",
+    "ConnectionRecord",
+    "PushedMetrics",
+    "ClientMetric",
+    "ProduceResult",
+    "FetchResult",
+    "ListOffsetsResult",
+    "ProducerIdResult",
+    "TopicPartition",
+    "KafkaError",
+]
 
 
 def cluster_reference() -> str:
     """Return the whole text of docs/reference/cluster.md."""
-    found = members(AsyncCluster)
-    shared = list(members(Cluster))
-    only_async = [name for name in found if name not in shared]
-    if missing := [name for name in shared if name not in found]:
-        raise ValueError(f"AsyncCluster lacks {missing}, which Cluster has")
-    offered = members(SyncClient)
+    found = _methods("AsyncCluster")
+    decided = {*found, *IN_OTHER_PAGES["Cluster"]}
+    # `Cluster` serves only users, so a member that is missing here has been forgotten.
+    if unlisted := [name for name in dir(resolve("Cluster")) if not name.startswith("_") and name not in decided]:
+        raise ValueError(f"add {', '.join(unlisted)} of Cluster to tools/public_api.py, or give it an underscore")
     parts = [
         CLUSTER_HEAD,
         _constructor(),
         "## Methods\n",
-        *_links_by_kind(shared, found),
-        *(_member(name, found[name]) for name in shared),
-        "## Only in `AsyncCluster`\n",
-        _table({name: found[name] for name in only_async}),
+        *_links_by_kind(list(found), found),
+        *(_member(f"AsyncCluster.{name}") for name in found),
         "## One broker\n",
         "`cluster.broker(2)` returns a `SyncBroker` or a `BrokerHandle` with these methods, without the argument `broker`:",
-        _links(members(SyncBroker)),
+        _links(_methods("SyncBroker")),
         "## A service\n",
         "`cluster.service(...)` returns a `Service`. With `AsyncCluster` it returns an `AsyncService`, whose methods you await.\n",
-        _text(AsyncService),
-        *_members("service", AsyncService),
+        _text("AsyncService"),
+        *_members("service", "AsyncService"),
         "## Links\n",
         "`cluster.network`, a `SyncNetwork` or a `ClusterNetwork`, has these methods. An endpoint is a broker id or a client id.\n",
-        *_members("network", ClusterNetwork),
+        *_members("network", "ClusterNetwork"),
         "## Time\n",
         "`cluster.clock`, a `ClusterClock`, has one method. The `SyncClock` of a `Cluster` blocks until the brokers are done.\n",
-        *_members("clock", ClusterClock),
+        *_members("clock", "ClusterClock"),
         "## Faults of single requests\n",
         "`cluster.faults.add` takes a rule.\n",
-        described("FaultRule", FaultRule),
+        described("FaultRule"),
         "`cluster.faults`, a `RequestFaults`, has these methods.\n",
-        *_members("faults", RequestFaults, ["add", "clear"]),
+        *_members("faults", "RequestFaults"),
         "`faults.add`, `fail_next` and `lose_response` return an `ActiveFault`.\n",
-        _text(ActiveFault),
-        *_members("fault", ActiveFault, ["remove"]),
+        _text("ActiveFault"),
+        *_members("fault", "ActiveFault"),
         "## Recorded requests\n",
         "`cluster.requests` is a `RequestLog`, which is a sequence.\n",
-        _text(RequestLog),
-        *_members("requests", RequestLog, ["filter", "clear"]),
-        _returned(RecordedRequest),
+        _text("RequestLog"),
+        *_members("requests", "RequestLog"),
+        _returned("RecordedRequest"),
         "## Events\n",
         "`cluster.events` is an `EventLog`, a sequence of `Event` objects. [Events](events.md) lists the kinds and reasons.\n",
-        _text(EventLog),
-        *_members("events", EventLog, ["filter", "clear", "dropped"]),
+        _text("EventLog"),
+        *_members("events", "EventLog"),
         "## `Client`\n",
-        _text(Client),
-        *_members("client", Client, [name for name in members(Client) if name in offered]),
+        _text("Client"),
+        *_members("client", "Client"),
+        "## Servers\n",
+        *map(_class, ("HttpServer", "SchemaRegistryServer")),
         "## Results and errors\n",
-        *map(_result, RESULTS),
+        *map(_class, RESULTS),
         "With `--kafka-bootstrap`, an unreachable broker raises `ConnectionLost`, which is `retriable`. A failed service raises `ServiceFailed`, a `RuntimeError`.\n",
-        f"### `VoterSet`\n\n{first_sentence(VoterSet)} It yields each `Voter`, and `ids` has their ids.\n",
-        f"### `ClusterSnapshot`\n\n{first_sentence(ClusterSnapshot)} Pass it to `restore`.\n",
+        f"### `ClusterSnapshot`\n\n{first_sentence(resolve('ClusterSnapshot'))} Pass it to `restore`.\n",
     ]
     return "\n".join(parts)
 
 
-def _result(kind: type) -> str:
-    """Return the entry of a class that methods return, with a table of its properties."""
-    properties = {name: each for name, each in members(kind).items() if isinstance(each, property)}
-    entry = _member(kind.__name__, kind)
-    return f"{entry}\n{_table(properties)}" if properties else entry
+def _class(name: str) -> str:
+    """Return the entry of a class: its constructor or else its fields, and a table of its methods and properties."""
+    methods = _methods(name)
+    if name in CALLED:
+        entry = _member(name)
+    else:
+        types = inspect.get_annotations(resolve(name))
+        fields = "".join(f"{each}: {_annotation(types[each])}\n" for each in MEMBERS[name] if each not in methods)
+        entry = f"### `{name}`\n\n```text\n{fields}```\n\n{_text(name)}"
+    calls = {_short_call(name, each): value for each, value in methods.items()}
+    return f"{entry}\n{_table(calls)}" if calls else entry
+
+
+def _short_call(owner: str, name: str) -> str:
+    """Return the name of a property, or a method's call without types."""
+    value = resolve(f"{owner}.{name}")
+    if isinstance(value, property):
+        return name
+    parameters = public_parameters(f"{owner}.{name}")
+    arguments = ", ".join("**" * (each.kind is each.VAR_KEYWORD) + each.name for each in parameters)
+    return f"{'await ' * inspect.iscoroutinefunction(value)}{name}({arguments})"
 
 
 def _constructor() -> str:
     """Return the arguments of `Cluster`, which the docstring of `AsyncCluster` describes."""
-    text = (inspect.getdoc(AsyncCluster) or "").partition("\n\n")[2]
-    text = re.sub(r"    hosting: .*\n", "", text)
-    return f"```text\n{signature('Cluster', Cluster)}\n```\n\n{_markdown(text)}"
+    text = _only(
+        inspect.getdoc(resolve("AsyncCluster")) or "", Args=[each.name for each in public_parameters("Cluster")]
+    )
+    _, _, details = text.partition("\n\n")
+    return f"```text\n{signature('Cluster')}\n```\n\n{_markdown(details)}"
 
 
-def _member(name: str, value: Any) -> str:
-    return f"### `{name}`\n\n{described(name, value)}"
+def _member(path: str) -> str:
+    return f"### `{path.rpartition('.')[2]}`\n\n{described(path)}"
 
 
 SIMULATION_HEAD = """\
@@ -297,38 +293,38 @@ FAULTS = [
 def simulation_reference() -> str:
     """Return the whole text of docs/reference/simulation.md."""
     kinds = {kind.__name__: kind for kind in sim.ALL_KINDS}
-    checks = [no_acked_lost, no_duplicates, offsets_monotonic, replicas_agree]
+    checks = [sim.no_acked_lost, sim.no_duplicates, sim.offsets_monotonic, sim.replicas_agree]
     errors = [value for name in sim.__all__ if _is_error(value := getattr(sim, name))]
     parts = [
         SIMULATION_HEAD,
         "## Run a scenario\n",
-        *(_member(name, getattr(sim, name)) for name in ("test", "sometimes", "run")),
-        _returned(sim.Result),
-        *_members("result", sim.Result),
-        *(_member(name, value) for name, value in (("simulate", simulate), ("Outcome", Outcome))),
-        _member("TraceEvent", TraceEvent),
+        *(_member(f"sim.{name}") for name in ("test", "sometimes", "run")),
+        _returned("sim.Result"),
+        *_members("result", "sim.Result"),
+        _member("sim.simulate"),
+        "An `Outcome` has `value`, `error` and `hash`, as a `Result` does.\n",
         "## Check an application\n",
-        _member("check_application", sim.check_application),
+        _member("sim.check_application"),
         "[`minikafka.run_check`](check.md) also checks programs, and returns a `Verdict`. Import it and `Finding` from `minikafka`.\n",
-        *map(_returned, (Verdict, Finding)),
+        *map(_returned, ("Verdict", "Finding")),
         "## `Simulation`\n",
-        described("Simulation", sim.Simulation),
-        *_members("s", sim.Simulation),
+        _text("sim.Simulation"),
+        *_members("s", "sim.Simulation"),
         "## `Host`\n",
         "`s.host(name)` returns a host.\n",
-        _text(sim.Host),
-        *_members("host", sim.Host, _for_users(sim.Host, "up", "spawn", "start")),
+        _text("sim.Host"),
+        *_members("host", "sim.Host"),
         "## Brokers\n",
         "`s.broker(id)` returns a `BrokerHost`, and `s.brokers` all of them.\n",
-        _text(BrokerHost),
-        *_members("broker", BrokerHost, _for_users(BrokerHost, "up", "running")),
+        _text("sim.BrokerHost"),
+        *_members("broker", "sim.BrokerHost"),
         "## Disks\n",
         "`s.broker(id).disk` is a `SimDisk`.\n",
-        _text(SimDisk),
-        *_members("disk", SimDisk, _for_users(SimDisk)),
+        _text("sim.SimDisk"),
+        *_members("disk", "sim.SimDisk"),
         "## Network\n",
         "`s.network`, a `SimNetwork`, has these methods. Pass a broker id, the name of a host, or the `Host`.\n",
-        *_members("network", SimNetwork, _for_users(SimNetwork, "is_cut")),
+        *_members("network", "sim.SimNetwork"),
         "## Faults\n",
         "Pass these to `s.chaos`. `sim.ALL_KINDS` holds all of them, but there is no `sim.reassign`.",
         "`sim.crash` is an alias of `kill`.\n",
@@ -344,17 +340,10 @@ def simulation_reference() -> str:
     return "\n".join(parts)
 
 
-def _for_users(kind: type, *others: str) -> list[str]:
-    """Return the members that cause a fault, and `others`; the rest serve the simulator itself."""
-    names = {fault.name for fault in FAULTS}.union(others)
-    return [name for name in members(kind) if name in names]
-
-
-def _members(owner: str, kind: type, names: Iterable[str] | None = None) -> Iterator[str]:
-    """Render some members of a class, or all, under headings such as `owner.name`."""
-    found = members(kind)
-    for name in found if names is None else names:
-        yield f"### `{owner}.{name}`\n\n{described(name, found[name])}"
+def _members(owner: str, kind: str) -> Iterator[str]:
+    """Render the methods and properties of a class under headings such as `owner.name`."""
+    for name in _methods(kind):
+        yield f"### `{owner}.{name}`\n\n{described(f'{kind}.{name}')}"
 
 
 def _call(kind: Any) -> str:

@@ -8,11 +8,11 @@ from typing import Any
 
 import msgspec
 
-from minikafka import __version__
 from minikafka.http.fields import Blob
 from minikafka.http.media import CONTENT_TYPES
 from minikafka.http.routes import Route
 from minikafka.http.structs import ErrorBody
+from minikafka.version import __version__
 
 _EVERY_ROUTE = (400, 401, 403, 406, 503)
 _ERRORS = {

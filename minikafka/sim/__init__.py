@@ -31,7 +31,7 @@ from __future__ import annotations
 from importlib import import_module
 from typing import TYPE_CHECKING
 
-if TYPE_CHECKING:  # `X as X` exports a name that `__all__` lacks
+if TYPE_CHECKING:
     from minikafka.check.checking import check_application
     from minikafka.check.judging.verdict import ApplicationFailed
     from minikafka.sim.chaos import (
@@ -51,29 +51,30 @@ if TYPE_CHECKING:  # `X as X` exports a name that `__all__` lacks
         slow_link,
     )
     from minikafka.sim.checks import no_acked_lost, no_duplicates, offsets_monotonic, replicas_agree
-    from minikafka.sim.engine.disk import SimDisk as SimDisk
+    from minikafka.sim.engine.disk import SimDisk
     from minikafka.sim.engine.hosts import Host
     from minikafka.sim.engine.sim_errors import Deadlock, Leak, Livelock, SimError, TimeLimit
-    from minikafka.sim.engine.sim_network import SimNetwork as SimNetwork
-    from minikafka.sim.engine.trace import TraceEvent as TraceEvent
-    from minikafka.sim.engine.virtual_run import Outcome as Outcome
-    from minikafka.sim.engine.virtual_run import simulate
+    from minikafka.sim.engine.sim_network import SimNetwork
+    from minikafka.sim.engine.virtual_run import Outcome, simulate
     from minikafka.sim.rules.invariants import Violation
     from minikafka.sim.scenario import Result, run
-    from minikafka.sim.simulation import BrokerHost as BrokerHost
-    from minikafka.sim.simulation import Simulation
+    from minikafka.sim.simulation import BrokerHost, Simulation
     from minikafka.sim.situations import sometimes
     from minikafka.sim.testing import test
 
 __all__ = [
     "ALL_KINDS",
     "ApplicationFailed",
+    "BrokerHost",
     "Deadlock",
     "Host",
     "Leak",
     "Livelock",
+    "Outcome",
     "Result",
+    "SimDisk",
     "SimError",
+    "SimNetwork",
     "Simulation",
     "TimeLimit",
     "Violation",
@@ -121,12 +122,10 @@ _HOMES = {
     "simulate": "minikafka.sim.engine.virtual_run",
     "sometimes": "minikafka.sim.situations",
     "test": "minikafka.sim.testing",
-    # These are not in `__all__`, so that `import *` shadows no name of a client or an application.
     "BrokerHost": "minikafka.sim.simulation",
     "Outcome": "minikafka.sim.engine.virtual_run",
     "SimDisk": "minikafka.sim.engine.disk",
     "SimNetwork": "minikafka.sim.engine.sim_network",
-    "TraceEvent": "minikafka.sim.engine.trace",
 }
 """The module that defines each public name."""
 

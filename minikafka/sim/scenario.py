@@ -32,6 +32,7 @@ from minikafka.sim.runner.job import Report, write_trace
 from minikafka.sim.runner.timeline import format_timeline
 from minikafka.sim.simulation import Simulation
 from minikafka.sim.stories.cluster_recorder import ClusterRecorder
+from minikafka.version import __version__
 
 Scenario = Callable[[Simulation], Coroutine[Any, Any, Any]]
 
@@ -348,8 +349,7 @@ _version = lru_cache(installed_version)
 def _library_versions() -> dict[str, str]:
     """Return the versions that a replay needs: of Python and of the loaded libraries."""
     # The metadata of an editable installation keeps the version that it was installed with.
-    own = sys.modules["minikafka"].__version__
-    versions = {"python": platform.python_version(), "minikafka": own}
+    versions = {"python": platform.python_version(), "minikafka": __version__}
     for name in ("aiokafka", "aiohttp"):
         if name in sys.modules:
             try:

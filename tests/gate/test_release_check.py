@@ -31,7 +31,7 @@ def steps_that_ran(root):
 def root(tmp_path):
     plant(tmp_path, ".gitignore", "build/\n")
     plant(tmp_path, str(RECORD), "{}")
-    commit(tmp_path, "minikafka/__init__.py", '__version__ = "1.dev0"\n')
+    commit(tmp_path, "minikafka/version.py", '__version__ = "1.dev0"\n')
     return tmp_path
 
 
@@ -51,7 +51,7 @@ def test_second_run_repeats_only_the_steps_that_have_not_passed(root):
     [
         ("minikafka/log.py", "", "outdated"),
         ("pyproject.toml", "", "outdated"),
-        ("minikafka/__init__.py", '__version__ = "1"\n', "passed"),
+        ("minikafka/version.py", '__version__ = "1"\n', "passed"),
         ("README.md", "", "passed"),
     ],
 )
@@ -73,7 +73,7 @@ def test_result_that_the_readme_quotes_holds_only_for_its_version_number(root):
     steps = [step("quoted", group="readme")]
     run_steps(steps, root)
     assert states_of(steps, root) == {"quoted": "passed"}
-    commit(root, "minikafka/__init__.py", '__version__ = "1"\n')
+    commit(root, "minikafka/version.py", '__version__ = "1"\n')
     assert states_of(steps, root) == {"quoted": "outdated"}
 
 

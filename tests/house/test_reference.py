@@ -1,16 +1,17 @@
-"""The reference pages have every public name, and equal the docstrings."""
+"""The reference pages have every public name and no other, and equal the docstrings."""
 
 from __future__ import annotations
 
+import inspect
 import re
 
 import pytest
 
-from minikafka import AsyncCluster, Client, Cluster, faults, sim
+from minikafka import AsyncCluster, Cluster, faults, sim
 from minikafka.http.metrics import METRICS
 from tests.house.markdown import headings
 from tests.house.tree import ROOT, modules
-from tools import reference
+from tools import public_api, reference
 from tools.gen_docs import stale_documents
 
 
@@ -31,24 +32,25 @@ def test_a_new_metric_makes_its_table_stale(monkeypatch: pytest.MonkeyPatch) -> 
     assert text.replace("| `minikafka_new` | A new metric. |\n", "") == path.read_text("utf-8")
 
 
-@pytest.mark.parametrize(
-    ("page", "owner", "kind"),
-    [
-        ("cluster", "", Cluster),
-        ("cluster", "", AsyncCluster),
-        ("cluster", "client.", Client),
-        ("simulation", "s.", sim.Simulation),
-        ("simulation", "result.", sim.Result),
-    ],
-)
-def test_every_public_method_is_described(page: str, owner: str, kind: type) -> None:
-    """Each method and property has a heading or a row in a table."""
-    text = (ROOT / "docs" / "reference" / f"{page}.md").read_text("utf-8")
-    described = {title.strip("`") for title in headings(text, 3)}
-    missing = [
-        name for name in reference.members(kind) if f"{owner}{name}" not in described and f"| `{name}` |" not in text
-    ]
-    assert missing == []
+def test_reference_shows_a_member_only_if_it_is_listed(monkeypatch: pytest.MonkeyPatch) -> None:
+    page = reference.simulation_reference()
+    monkeypatch.setattr(sim.Simulation, "new_method", sim.Simulation.calm, raising=False)
+    monkeypatch.setattr(sim.Host, "__doc__", f"{inspect.getdoc(sim.Host)}\n    new_attribute: a number.")
+    assert reference.simulation_reference() == page
+    monkeypatch.setitem(public_api.MEMBERS, "sim.Simulation", ["new_method"])
+    assert "### `s.new_method`" in reference.simulation_reference()
+
+
+def test_listed_member_that_the_class_lacks_is_an_error(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setitem(public_api.MEMBERS, "sim.Host", ["name", "nmae"])
+    with pytest.raises(ValueError, match=r"sim\.Host has no nmae; correct its list"):
+        reference.simulation_reference()
+
+
+def test_new_method_of_cluster_must_be_listed(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(Cluster, "new_method", Cluster.crash, raising=False)
+    with pytest.raises(ValueError, match="add new_method of Cluster"):
+        reference.cluster_reference()
 
 
 def test_every_public_name_of_the_simulator_is_described() -> None:

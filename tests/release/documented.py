@@ -1,19 +1,18 @@
-"""Decides which types and members the user's manual documents."""
+"""Decides which names, keys and columns the user's manual shows."""
 
 from __future__ import annotations
 
 import re
+from collections.abc import Collection
 from pathlib import Path
 from types import ModuleType
 
 import minikafka
 from minikafka import faults, sim
 from tests.house.tree import ROOT, modules
-from tests.release.releases import recordings, version_key
-from tests.release.surface import Surface, read_surface
+from tests.release.shapes import Facts
 
-LAST_WITH_ALL_MEMBERS = "0.9.0"
-"""The releases up to this one have promised undocumented members, too."""
+_COLUMN = re.compile(r"(.*: )?column \d+")
 
 
 def documented_types(page: str) -> list[str]:
@@ -27,30 +26,29 @@ def documented_types(page: str) -> list[str]:
 
 def exporting_module(name: str) -> ModuleType | None:
     """Return the public module from which users import a name."""
-    return next((module for module in (minikafka, sim, faults) if hasattr(module, name)), None)
+    return next((module for module in (minikafka, sim, faults) if name in module.__all__), None)
 
 
-def names_in_manual(root: Path) -> set[str]:
-    """Return the words in the code spans and code blocks of the user's pages."""
-    pages = [page for page in root.glob("docs/**/*.md") if not page.is_relative_to(root / "docs" / "maintainers")]
-    code = [span for page in pages for span in re.findall(r"(?s)```.*?```|`[^`\n]+`", page.read_text("utf-8"))]
-    return set(re.findall(r"\w+", " ".join(code)))
+def code_in_manual(root: Path, containing: str = "") -> str:
+    """Return the code spans and code blocks of the user's pages, or of those that contain a text."""
+    pages = [page for page in sorted(root.glob("docs/**/*.md")) if not page.is_relative_to(root / "docs/maintainers")]
+    texts = [page.read_text("utf-8") for page in (root / "README.md", *pages)]
+    return "\n".join(
+        span for text in texts if containing in text for span in re.findall(r"(?s)```.*?```|`[^`\n]+`", text)
+    )
 
 
-def promised_members(members: Surface, version: str, root: Path) -> Surface:
-    """Return the members that an earlier release has recorded, or that the manual names with the way to them."""
-    if version_key(version) <= version_key(LAST_WITH_ALL_MEMBERS):
-        return members
-    recorded = {
-        (line, name)
-        for earlier, path in recordings("members.txt").items()
-        if version_key(earlier) < version_key(version)
-        for line, names in read_surface(path.read_text("utf-8")).items()
-        for name in names
-    }
-    documented = names_in_manual(root)
-    promised = {}
-    for line, names in members.items():
-        _, *steps = line.removesuffix(" has").split(".")
-        promised[line] = tuple(name for name in names if (line, name) in recorded or documented >= {*steps, name})
-    return {line: names for line, names in promised.items() if names}
+def shows(code: str, name: str) -> bool:
+    """Return True if a name is in the code, and not only as a part of a longer one."""
+    return bool(re.search(rf"(?<![\w-]){re.escape(name)}(?![\w-])", code))
+
+
+def shown_facts(facts: Facts, code: str) -> Facts:
+    """Return the facts without the keys and the columns that the manual does not name."""
+    return {key: value for key, value in facts.items() if all(shows(code, name) for name in _names(key, value))}
+
+
+def _names(key: str, value: object) -> Collection[str]:
+    if key.startswith("$"):
+        return re.findall(r"[^$.\[\]*]+", key)
+    return [str(value)] if _COLUMN.fullmatch(key) and value else []

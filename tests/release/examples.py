@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import ast
 import json
 import re
 from collections.abc import Iterator, Sequence
@@ -16,7 +15,7 @@ from tests.release.running import run_python
 __all__ = ["Example", "examples_text", "manual_examples", "read_examples", "run_examples"]
 
 HEAD = re.compile(r"^#### (\S+) \| (\S+) \| (.*)\n", re.MULTILINE)
-FOR_MAINTAINERS = ("docs/maintainers/", "docs/maintaining.md", "docs/design/")
+FOR_MAINTAINERS = "docs/maintainers/"
 """These pages use internal modules, which a release does not promise."""
 
 CONFTEST = """
@@ -61,11 +60,6 @@ class Example:
     file: str
     outcome: str
     code: str
-
-    @property
-    def key(self) -> str:
-        """A value that is equal for examples with the same statements and the same outcome."""
-        return self.outcome + ast.dump(ast.parse(self.code))
 
     @property
     def test_file(self) -> str:

@@ -2,92 +2,88 @@
 
 python -m tests.release.record VERSION COMMIT
 
-Names and stored data come from the recorders of that commit, and are written only once. Members, outputs
-and examples are recorded again each time, so run the command for each release after adding a probe.
+The command replaces `latest/`, empties `breaks.toml`, and writes the archives of stored data that the release lacks.
 """
 
 from __future__ import annotations
 
 import io
 import json
+import re
 import shutil
 import subprocess
 import sys
 import tarfile
 import tempfile
 from dataclasses import replace
+from itertools import takewhile
 from pathlib import Path
 
 from tests.house.tree import ROOT
-from tests.release.documented import promised_members
+from tests.release import breaks
+from tests.release.documented import code_in_manual, shown_facts
 from tests.release.examples import examples_text, manual_examples, run_examples
-from tests.release.own_suite import record_suite
-from tests.release.releases import RECORDED, version_key
+from tests.release.releases import ARCHIVES, LATEST, version_key
 from tests.release.running import GROUPS, run_probes, run_python
-from tests.release.surface import read_surface, surface_text
+from tests.release.shapes import Facts
 
-RECORDERS = {
-    "surface.txt": "surface",
-    "data.tar.xz": "stored_data",
-    "security.tar.xz": "stored_security",
-    "cluster.tar.xz": "stored_cluster",
-}
-"""The module in tests/release that writes each file."""
+RECORDERS = {"data.tar.xz": "stored_data", "security.tar.xz": "stored_security", "cluster.tar.xz": "stored_cluster"}
+"""The module in tests/release that writes each archive."""
+PAGES = {"benchmarks": "minikafka bench", "checks": "minikafka check", "simulations": "minikafka matrix"}
+"""For a group of probes, a text that the pages about its outputs contain. Other groups use the whole manual."""
 
 
 def record(version: str, commit: str) -> None:
-    """Write the folder of a release."""
+    """Make a commit the latest release."""
     version_key(version)  # raises ValueError if the arguments are swapped
     archive = subprocess.run(["git", "archive", commit], cwd=ROOT, stdout=subprocess.PIPE, check=True)
-    target = RECORDED / version
-    target.mkdir(exist_ok=True)
     with tempfile.TemporaryDirectory() as name:
         tree, code = Path(name, "tree").resolve(), Path(name, "code").resolve()
         with tarfile.open(fileobj=io.BytesIO(archive.stdout)) as tar:
             tar.extractall(tree, filter="data")
-        record_names_and_data(tree, target)
-        record_suite(tree, target / "tests.tar.xz")
-        # The probes are those of the current tests, so the tests of the release must not hide them.
+        # The recorders are those of the current tests, so the tests of the release must not hide them.
         shutil.copytree(tree / "minikafka", code / "minikafka")
-        record_members(version, tree, code, target)
-        record_outputs(version, code, target)
-        record_examples(tree, code, target)
+        record_stored_data(code, ARCHIVES / version)
+        record_surface(tree, code, LATEST)
+        record_outputs(tree, code, LATEST)
+        record_examples(tree, code, LATEST)
+    heading = takewhile(lambda line: line.startswith("#"), breaks.FILE.read_text("utf-8").splitlines(keepends=True))
+    breaks.FILE.write_text("".join(heading), "utf-8")
 
 
-def record_names_and_data(tree: Path, target: Path) -> None:
-    """Write the files of `RECORDERS` that the release does not have yet."""
-    for name, module in RECORDERS.items():
-        file = target / name
-        if file.exists():
-            continue
-        if not (tree / "tests" / "release" / f"{module}.py").exists():
-            print(f"{name} is not recorded, because the commit has no {module}.py")
-            continue
-        done = run_python(["-m", f"tests.release.{module}", str(file)], tree, tree)
-        assert done.returncode == 0, done.stderr
-        if module == "surface":
-            file.write_text(done.stdout, "utf-8")
-
-
-def record_members(version: str, tree: Path, code: Path, target: Path) -> None:
-    """Write the members of all objects that users get, except new ones that the manual lacks."""
-    done = run_python(["-m", "tests.release.members"], code, code)
+def _output(arguments: list[str], code: Path) -> str:
+    done = run_python(arguments, code, code)
     assert done.returncode == 0, done.stderr
-    members = read_surface(done.stdout)
-    promised = promised_members(members, version, tree)
-    for line, names in members.items():
-        if internal := [name for name in names if name not in promised.get(line, ())]:
-            print(f"{line} {', '.join(internal)}: undocumented, so not recorded")
-    (target / "members.txt").write_text(surface_text(promised), "utf-8")
+    return done.stdout
 
 
-def record_outputs(version: str, code: Path, target: Path) -> None:
-    """Write the facts of all probes."""
-    outputs = {}
+def record_stored_data(code: Path, target: Path) -> None:
+    """Write the archives that the release does not have yet."""
+    target.mkdir(exist_ok=True)
+    for name, module in RECORDERS.items():
+        if not (target / name).exists():
+            _output(["-m", f"tests.release.{module}", str(target / name)], code)
+
+
+def record_surface(tree: Path, code: Path, target: Path) -> None:
+    """Write the names, parameters, options and routes."""
+    (target / "surface.txt").write_text(_output(["-m", "tests.release.surface", str(tree)], code), "utf-8")
+
+
+def record_outputs(tree: Path, code: Path, target: Path) -> None:
+    """Write the facts of all probes, without the keys and columns that neither the manual nor OpenAPI names."""
+    described = _output(["-c", "from tests.release.surface import openapi; print(openapi())"], code)
+    outputs: dict[str, dict[str, Facts]] = {}
     for group in GROUPS:
         with tempfile.TemporaryDirectory() as folder:
-            outputs[group] = run_probes(group, Path(folder), code, version)
-        print(f"{group}: {len(outputs[group])} probes")
+            probes = run_probes(group, Path(folder), code)
+        manual = code_in_manual(tree, PAGES.get(group, ""))
+        outputs[group] = {}
+        for probe, facts in probes.items():
+            shown = manual + described if re.match(r"[A-Z]+ /", probe) else manual
+            # The manual promises Confluent's API for the registry, so it does not repeat the keys.
+            outputs[group][probe] = facts if probe.startswith("registry: ") else shown_facts(facts, shown)
+        print(f"{group}: {len(probes)} probes")
     text = json.dumps(outputs, indent=1, sort_keys=True)
     (target / "outputs.json").write_text(f"{text}\n", "utf-8")
 

@@ -1,4 +1,4 @@
-"""Finds the releases: their recordings, with one folder in `recorded` for each version, and their code."""
+"""Finds the recording of the latest release, the stored data of every release, and the code of a release."""
 
 from __future__ import annotations
 
@@ -10,9 +10,12 @@ from pathlib import Path
 
 from tests.house.tree import ROOT
 
-__all__ = ["RECORDED", "extract_package", "recordings", "version_key"]
+__all__ = ["ARCHIVES", "LATEST", "archives", "extract_package", "released_versions", "version_key"]
 
-RECORDED = Path(__file__).with_name("recorded")
+LATEST = Path(__file__).with_name("latest")
+"""What the manual of the latest release shows."""
+ARCHIVES = Path(__file__).with_name("recorded")
+"""The stored data of every release, in one folder for each version."""
 
 
 def version_key(version: str) -> tuple[int, ...]:
@@ -20,10 +23,15 @@ def version_key(version: str) -> tuple[int, ...]:
     return tuple(map(int, version.split(".")))
 
 
-def recordings(name: str) -> dict[str, Path]:
-    """Return the file with this name of each release that has one, oldest release first."""
-    found = {path.parent.name: path for path in RECORDED.glob(f"*/{name}")}
+def archives(name: str) -> dict[str, Path]:
+    """Return the archive with this name of each release that has one, oldest release first."""
+    found = {path.parent.name: path for path in ARCHIVES.glob(f"*/{name}")}
     return {version: found[version] for version in sorted(found, key=version_key)}
+
+
+def released_versions() -> list[str]:
+    """Return the releases in the changelog, oldest first."""
+    return re.findall(r"(?m)^## (\d\S*)$", (ROOT / "CHANGELOG.md").read_text("utf-8"))[::-1]
 
 
 def extract_package(version: str, parent: Path) -> Path:

@@ -13,7 +13,7 @@ from tests.release.shapes import Facts
 
 __all__ = ["GROUPS", "run_probes", "run_python"]
 
-GROUPS = ("benchmarks", "checks", "library", "running_cluster", "simulations")
+GROUPS = ("benchmarks", "checks", "running_cluster", "simulations")
 """The modules in `probes`. The probes of one module share a process."""
 
 
@@ -40,9 +40,9 @@ def run_python(arguments: list[str], folder: Path, code: Path = ROOT) -> subproc
     )
 
 
-def run_probes(group: str, folder: Path, code: Path = ROOT, version: str | None = None) -> dict[str, Facts]:
+def run_probes(group: str, folder: Path, code: Path = ROOT) -> dict[str, Facts]:
     """Return the facts of each probe of a group. The probes write their files to `folder`."""
-    arguments = ["-m", "tests.release.probes", group, "facts.json", *filter(None, [version])]
+    arguments = ["-m", "tests.release.probes", group, "facts.json"]
     done = run_python(arguments, folder, code)
     assert done.returncode == 0, f"the probes of {group} failed:\n{done.stderr[-4_000:]}"
     result = json.loads((folder / "facts.json").read_text("utf-8"))

@@ -13,7 +13,7 @@ from collections.abc import Collection, Iterator, Mapping, Sequence
 from typing import Any, TypeAlias
 from xml.etree import ElementTree
 
-__all__ = ["Facts", "differences", "json_shape", "lines_shape", "table_shape", "xml_shape"]
+__all__ = ["Facts", "differences", "differences_of_probes", "json_shape", "lines_shape", "table_shape", "xml_shape"]
 
 Facts: TypeAlias = dict[str, Any]
 
@@ -110,6 +110,19 @@ def differences(recorded: Mapping[str, Any], present: Mapping[str, Any]) -> dict
                 found[key] = f"was {old!r}, is gone"
         elif not _fits(key, old, present[key]):
             found[key] = f"was {old!r}, is {present[key]!r}"
+    return found
+
+
+def differences_of_probes(recorded: Mapping[str, Facts], present: Mapping[str, Facts]) -> dict[str, str]:
+    """Return the differences of all probes as `PROBE: FACT`, without those below a key that differs itself."""
+    found = {}
+    for probe, facts in recorded.items():
+        if probe not in present:
+            found[probe] = "the probe is gone"
+            continue
+        changes = differences(facts, present[probe])
+        below = tuple(f"{key}{step}" for key in changes if key.startswith("$") for step in (".", "[]"))
+        found |= {f"{probe}: {key}": change for key, change in changes.items() if not key.startswith(below)}
     return found
 
 

@@ -1,21 +1,28 @@
-"""Lists what users depend on: Python names and parameters, commands, pytest options, HTTP routes.
+"""Lists what the manual shows: Python names and parameters, commands, pytest options and HTTP routes.
 
-python -m tests.release.surface     print the surface of the installed package
+python -m tests.release.surface [FOLDER]     print the surface, according to the manual in this checkout
 
 Each line is `NAME has MEMBERS` or `NAME takes PARAMETERS`, continued on indented lines.
 Parameters are written `required`, `optional=`, `*keyword_only` and `*optional_keyword_only=`.
-`f().x` is the member x of the object that f returns.
 """
 
 from __future__ import annotations
 
+import enum
 import importlib
 import inspect
 import re
 import sys
 import textwrap
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
+from pathlib import Path
 from typing import Any, TypeAlias
+
+import minikafka
+from minikafka import faults
+from tests.house.tree import ROOT
+from tests.release.documented import code_in_manual, shows
+from tools.public_api import CALLED, IN_OTHER_PAGES, MEMBERS, has_member, public_parameters, resolve
 
 __all__ = ["Surface", "current_surface", "read_surface", "removals", "surface_text"]
 
@@ -23,92 +30,52 @@ Surface: TypeAlias = Mapping[str, tuple[str, ...]]
 """The members or parameters by name; each key ends in ` has` or ` takes`."""
 Found: TypeAlias = Iterator[tuple[str, list[str]]]
 
-MODULES = ("minikafka", "minikafka.sim", "minikafka.testcontainers")
-RETURNED = frozenset({"broker", "init_producer_id", "list_offsets", "network", "overview"})
-"""Members whose results have a class that no module exports, but that users work with."""
-INTERNAL = frozenset(
-    [
-        "alone",
-        "connection_taps",
-        "cuts",
-        "default",
-        "default_route",
-        "forwarded",
-        "hosts",
-        "loop",
-        "noted",
-        "on_crash",
-        "powered",
-        "program",
-        "random",
-        "skew_ns",
-        "taps",
-        "unreached",
-    ]
-)
-"""Members of simulated networks, hosts and clusters that only the simulator uses."""
-ASSIGNED = re.compile(r"^ +self\.(\w+)(?:: .+)? = ", re.MULTILINE)
-DOCUMENTED = re.compile(r"^ +(\w+): ", re.MULTILINE)
-"""An attribute is public if methods assign it and the docstring of the class describes it."""
+MODULES = ("minikafka", "minikafka.sim", "minikafka.faults", "minikafka.testcontainers")
 
 
-def python_surface() -> Found:
-    """Yield the exported names, with their members and parameters."""
-    for module_name in MODULES:
-        module = importlib.import_module(module_name)
-        yield f"{module_name} has", sorted({*module.__all__, *getattr(module, "_HOMES", ())})
-        for name in module.__all__:
-            value = getattr(module, name)
-            label = f"{module_name}.{name}"
-            if inspect.isclass(value):
-                yield from class_surface(label, value)
-            if callable(value) and (not inspect.isclass(value) or is_ours(value.__init__)):
+def exported_surface(manual: str) -> Found:
+    """Yield the exported names that the manual shows, the members of enums, and the fields of faults."""
+    for module in map(importlib.import_module, MODULES):
+        shown = sorted(name for name in module.__all__ if shows(manual, name))
+        yield f"{module.__name__} has", shown
+        for name in shown:
+            value, label = getattr(module, name), f"{module.__name__}.{name}".removeprefix("minikafka.")
+            if isinstance(value, enum.EnumType):
+                yield f"{label} has", sorted(value.__members__)
+            elif module is faults and inspect.isclass(value) and issubclass(value, faults.Fault):
                 yield f"{label} takes", parameters(value)
 
 
-def class_surface(label: str, cls: type) -> Found:
-    """Yield the members of a class, and those of the objects in RETURNED."""
-    names: set[str] = set()
-    for base in filter(is_ours, cls.__mro__):
-        names.update(vars(base), inspect.get_annotations(base))
-        documented = DOCUMENTED.findall(base.__doc__ or "")
-        names.update(set(documented) & set(ASSIGNED.findall(inspect.getsource(base))))
-    public = sorted(name for name in names - INTERNAL if not name.startswith("_"))
-    yield f"{label} has", public
-    for name in public:
-        member = inspect.getattr_static(cls, name, None)
-        function = member.fget if isinstance(member, property) else getattr(cls, name, None)
-        if not inspect.isroutine(function):
-            continue
-        path = f"{label}.{name}"
-        if not isinstance(member, property):
-            yield f"{path} takes", parameters(function)
-            path += "()"
-        if name in RETURNED:
-            yield from class_surface(path, class_returned(inspect.unwrap(function)))
+def listed_surface() -> Found:
+    """Yield what `tools/public_api.py` lists, as far as the code has it."""
+    called = list(CALLED)
+    for name in {*MEMBERS, *IN_OTHER_PAGES}:
+        kind = resolve(name)
+        present = [each for each in MEMBERS.get(name, []) + IN_OTHER_PAGES.get(name, []) if has_member(kind, each)]
+        yield f"{name} has", sorted(present)
+        called += [f"{name}.{each}" for each in present if inspect.isfunction(getattr(kind, each, None))]
+    for name in called:
+        yield f"{name} takes", _written(public_parameters(name))
 
 
-def class_returned(function: Any) -> type:
-    """Return the class of a function's result; some load with the first object."""
-    name = function.__annotations__["return"]
-    if name in function.__globals__:
-        return function.__globals__[name]
-    for module in ("client", "overview"):
-        found = getattr(importlib.import_module(f"minikafka.cluster.{module}"), name, None)
-        if inspect.isclass(found):
-            return found
-    raise LookupError(f"no module of a cluster has the class {name}")
-
-
-def is_ours(value: Any) -> bool:
-    """Return True for classes and functions that minikafka defines."""
-    return str(getattr(value, "__module__", "")).partition(".")[0] == "minikafka"
+def event_surface(root: Path) -> Found:
+    """Yield the attributes of each kind of event. Their page is generated from the classes."""
+    page = (root / "docs/reference/events.md").read_text("utf-8").partition("\n## Reasons")[0]
+    attributes: dict[str, set[str]] = {}
+    for kinds, names in re.findall(r"(?m)^\| (`.+?`) \|.*\|(.*)\|$", page):
+        for kind in re.findall(r"\w+", kinds):
+            attributes.setdefault(kind, set()).update(re.findall(r"`(\w+)`", names))
+    yield from ((f"event {kind} has", sorted(names)) for kind, names in attributes.items())
 
 
 def parameters(function: Any) -> list[str]:
     """Return the parameters of a function or class, in their order."""
+    return _written(inspect.signature(function).parameters.values())
+
+
+def _written(parameters: Iterable[inspect.Parameter]) -> list[str]:
     found = []
-    for each in inspect.signature(function).parameters.values():
+    for each in parameters:
         several = each.kind in (each.VAR_POSITIONAL, each.VAR_KEYWORD)
         optional = several or each.default is not each.empty
         star = "*" if several or each.kind is each.KEYWORD_ONLY else ""
@@ -117,8 +84,11 @@ def parameters(function: Any) -> list[str]:
     return found
 
 
-def command_surface() -> Found:
-    """Yield the commands, with their arguments, options and environment variables."""
+def command_surface(manual: str) -> Found:
+    """Yield the commands, with their arguments and options.
+
+    What `--help` hides counts only if the manual shows it.
+    """
     import typer.main
 
     from minikafka.cli.command_line import app
@@ -129,14 +99,23 @@ def command_surface() -> Found:
         found = []
         for each in command.params:
             names = [*each.opts, *each.secondary_opts]
+            if getattr(each, "hidden", False) and not shows(manual, names[0]):
+                continue
             if not names[0].startswith("-"):
                 # Users see the position of an argument, not its name.
                 names = [f"<{sum('<' in name for name in found) + 1}>"]
-            names += [f"${each.envvar}"] if each.envvar else []
             found += [name if each.required else f"{name}=" for name in names]
         yield f"{label} takes", found
-        subcommands = getattr(command, "commands", {})
-        pending += [(f"{label} {name}", each) for name, each in subcommands.items()]
+        for name, each in getattr(command, "commands", {}).items():
+            if not each.hidden or shows(manual, f"{label} {name}"):
+                pending.append((f"{label} {name}", each))
+
+
+def environment_surface(manual: str) -> Found:
+    """Yield the environment variables that the manual shows, as far as the code names them."""
+    variable = re.compile(r"\bMINIKAFKA_\w+")
+    code = "".join(path.read_text("utf-8") for path in Path(minikafka.__file__).parent.rglob("*.py"))
+    yield "environment has", sorted(set(variable.findall(manual)) & set(variable.findall(code)))
 
 
 def pytest_surface() -> Found:
@@ -149,30 +128,64 @@ def pytest_surface() -> Found:
     pytest_plugin.pytest_addoption(parser)
     added = [option for group in parser._groups for option in group.options]
     yield "pytest takes", [f"{option.names()[0]}=" for option in added]
+    yield "pytest.ini has", sorted(parser._inidict)
     yield "pytest has", [name for name in pytest_plugin.__all__ if "pytest_" not in name]
 
 
-def http_surface() -> Found:
-    """Yield the routes with the parameters of their queries, and the fields of JSON objects."""
+def openapi() -> dict[str, Any]:
+    """Return the OpenAPI document of the HTTP API."""
     from minikafka.http.openapi import describe_api
     from minikafka.http.route_table import ROUTES
 
-    for route in ROUTES:
-        query = [f"?{name}" if each.required else f"?{name}=" for name, each in route.parameters.items()]
-        yield f"{route.method} {route.path} takes", query
-    for name, schema in describe_api(ROUTES)["components"]["schemas"].items():
-        yield f"JSON {name} has", sorted(schema.get("properties", ()))
+    return describe_api(ROUTES)
 
 
-def current_surface() -> Surface:
-    """Return the surface of the installed package."""
-    found = [*python_surface(), *command_surface(), *pytest_surface(), *http_surface()]
+def http_surface(document: Mapping[str, Any]) -> Found:
+    """Yield each route with the parameters of its query and its body, and with the fields of its response."""
+    schemas = document["components"]["schemas"]
+
+    def fields(schema: Mapping[str, Any], path: str, within: tuple[str, ...]) -> Iterator[tuple[str, bool]]:
+        """Yield the path of each field, and whether each body must have it."""
+        if (name := schema.get("$ref", "").rpartition("/")[2]) and name not in within:
+            yield from fields(schemas[name], path, (*within, name))
+        for key, field in schema.get("properties", {}).items():
+            yield path + key, not path and key in schema.get("required", ())
+            yield from fields(field, f"{path}{key}.", within)
+        for part in (*schema.get("anyOf", ()), schema.get("items"), schema.get("additionalProperties")):
+            if isinstance(part, dict):
+                yield from fields(part, path, within)
+
+    def of_json(message: Mapping[str, Any]) -> dict[str, bool]:
+        return dict(fields(message.get("content", {}).get("application/json", {}).get("schema", {}), "", ()))
+
+    for path, operations in document["paths"].items():
+        for method, operation in operations.items():
+            taken = {f"?{each['name']}": each["required"] for each in operation["parameters"] if each["in"] == "query"}
+            taken |= {f"*{name}": required for name, required in of_json(operation.get("requestBody", {})).items()}
+            route = f"{method.upper()} {path}"
+            yield f"{route} takes", [name if required else f"{name}=" for name, required in taken.items()]
+            if returned := of_json(operation["responses"][min(operation["responses"])]):
+                yield f"{route} has", sorted(returned)
+
+
+def current_surface(root: Path = ROOT) -> Surface:
+    """Return the surface of the installed package, whose manual is in `root`."""
+    manual = code_in_manual(root)
+    found = [
+        *exported_surface(manual),
+        *listed_surface(),
+        *event_surface(root),
+        *command_surface(manual),
+        *environment_surface(manual),
+        *pytest_surface(),
+        *http_surface(openapi()),
+    ]
     return {name: tuple(items) for name, items in sorted(found)}
 
 
 def surface_text(surface: Surface) -> str:
     """Return a surface as text."""
-    wrap = textwrap.TextWrapper(100, subsequent_indent="    ", break_on_hyphens=False)
+    wrap = textwrap.TextWrapper(100, subsequent_indent="    ", break_on_hyphens=False, break_long_words=False)
     return "".join(f"{wrap.fill(' '.join((name, *items)))}\n" for name, items in surface.items())
 
 
@@ -185,36 +198,36 @@ def read_surface(text: str) -> Surface:
     return found
 
 
-def removals(old: Surface, new: Surface) -> list[str]:
-    """Return what worked with the old surface and fails with the new one."""
-    complaints = []
+def removals(old: Surface, new: Surface) -> dict[str, str]:
+    """Return what worked with the old surface and fails with the new one, each with its problem."""
+    found = {}
     for name, items in old.items():
         if name not in new:
-            complaints.append(f"{name}: gone")
+            found[name] = "is gone"
         elif name.endswith(" has"):
-            complaints += [f"{name} {item}: gone" for item in items if item not in new[name]]
+            found |= {f"{name} {item}": "is gone" for item in items if item not in new[name]}
         else:
-            complaints += [f"{name} {problem}" for problem in call_problems(items, new[name])]
-    return complaints
+            found |= {f"{name} {item}": problem for item, problem in call_problems(items, new[name]).items()}
+    return found
 
 
-def call_problems(old: tuple[str, ...], new: tuple[str, ...]) -> list[str]:
-    """Return why a call that was right with the old parameters may fail with the new ones."""
+def call_problems(old: tuple[str, ...], new: tuple[str, ...]) -> dict[str, str]:
+    """Return the parameters because of which a call that was right may fail, each with its problem."""
     before = {item.strip("*="): item for item in old}
     now = {item.strip("*="): item for item in new}
-    problems = [f"{name}: gone" for name in before if name not in now]
+    problems = {name: "is gone" for name in before if name not in now}
     for name, item in now.items():
         if not item.endswith("=") and before.get(name, "=").endswith("="):
-            problems.append(f"{name}: required now")
+            problems[name] = "is required now"
         elif (
             name in before
             and name.isidentifier()
             and not before[name].startswith("*")
             and (item.startswith("*") or list(now).index(name) != list(before).index(name))
         ):
-            problems.append(f"{name}: another position")
+            problems[name] = "has another position"
     return problems
 
 
 if __name__ == "__main__":
-    sys.stdout.write(surface_text(current_surface()))
+    sys.stdout.write(surface_text(current_surface(*map(Path, sys.argv[1:]))))

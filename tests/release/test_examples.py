@@ -1,4 +1,4 @@
-"""The Python examples in the manual of each release work with the current code."""
+"""The Python examples in the manual of the latest release work with the current code."""
 
 from __future__ import annotations
 
@@ -6,29 +6,19 @@ from pathlib import Path
 
 import pytest
 
+from tests.release.breaks import assert_intended
 from tests.release.examples import Example, examples_text, read_examples, run_examples
-from tests.release.releases import recordings
+from tests.release.releases import LATEST
 
-MANUALS = {version: read_examples(path.read_text("utf-8")) for version, path in recordings("examples.txt").items()}
-
-
-def new_examples(version: str) -> list[Example]:
-    """Return the examples of a release that can run, and that no earlier manual has."""
-    first: dict[str, tuple[str, Example]] = {}
-    for release, manual in MANUALS.items():
-        for each in manual:
-            first.setdefault(each.key, (release, each))
-    return [e for release, e in first.values() if release == version and e.outcome != "not run"]
+MANUAL = read_examples((LATEST / "examples.txt").read_text("utf-8"))
 
 
-@pytest.mark.parametrize("version", MANUALS)
-def test_examples_of_a_release_still_work(version: str, tmp_path: Path) -> None:
+def test_examples_of_the_latest_release_still_work(tmp_path: Path) -> None:
     """Each example passes, or fails with the exception that its page shows."""
-    chosen = new_examples(version)
-    if not chosen:
-        pytest.skip("earlier manuals have all examples of this release")
-    outcomes, report = run_examples(chosen, MANUALS[version], tmp_path)
-    assert outcomes == {each.place: each.outcome for each in chosen}, report
+    chosen = [each for each in MANUAL if each.outcome != "not run"]
+    outcomes, report = run_examples(chosen, MANUAL, tmp_path)
+    changed = [each for each in chosen if outcomes[each.place] != each.outcome]
+    assert_intended("examples", {e.place: f"was {e.outcome!r}, is {outcomes[e.place]!r}" for e in changed}, report)
 
 
 def test_example_runner_detects_failing_scripts_tests_and_imports(tmp_path: Path) -> None:

@@ -1,4 +1,4 @@
-"""The examples that a release records as `not run` work once they get what their page provides."""
+"""The examples that the latest release records as `not run` work once they get what their page provides."""
 
 from __future__ import annotations
 
@@ -10,22 +10,22 @@ import pytest
 
 from minikafka import Cluster
 from tests.house.tree import ROOT
+from tests.release.breaks import assert_intended
 from tests.release.examples import Example
-from tests.release.releases import version_key
-from tests.release.test_examples import MANUALS
+from tests.release.test_examples import MANUAL
 from tests.release.test_installed import new_venv, run
 
 
 def examples_that_need_a_command() -> list[Example]:
-    """Return each such example since 0.6.0 once. A program that a passing example uses needs none."""
-    first: dict[str, Example] = {}
-    for version, manual in MANUALS.items():
-        passing_code = "".join(each.code for each in manual if each.outcome == "passes")
-        for each in manual if version_key(version) >= (0, 6) else ():
-            is_used = f'"{each.file}"' in passing_code or f"import {Path(each.file).stem}\n" in passing_code
-            if each.outcome == "not run" and not is_used:
-                first.setdefault(each.key, each)
-    return list(first.values())
+    """Return the examples that do not run by themselves, except the programs that a passing example uses."""
+    passing_code = "".join(each.code for each in MANUAL if each.outcome == "passes")
+    return [
+        each
+        for each in MANUAL
+        if each.outcome == "not run"
+        and f'"{each.file}"' not in passing_code
+        and f"import {Path(each.file).stem}\n" not in passing_code
+    ]
 
 
 EXAMPLES = examples_that_need_a_command()
@@ -34,11 +34,10 @@ DJANGO = (
 )
 COMMANDS = {
     ("invoices.py",): ("minikafka check --episode kill-after-commit -- python invoices.py", 1, "\nLost: "),
-    ("coming_from_other_tools_94.py",): ("pytest coming_from_other_tools_94.py", 0, " 1 passed"),
-    ("coming_from_other_tools_154.py",): ("pytest coming_from_other_tools_154.py", 0, " 1 passed"),
-    ("stored_data_222.py",): ("python stored_data_222.py && echo imported", 0, "imported"),
+    ("coming_from_other_tools_96.py",): ("pytest coming_from_other_tools_96.py", 0, " 1 passed"),
+    ("coming_from_other_tools_156.py",): ("pytest coming_from_other_tools_156.py", 0, " 1 passed"),
+    ("stored_data_145.py",): ("python stored_data_145.py && echo imported", 0, "imported"),
     ("settings.py", "test_shop.py"): (f"python -m pytest {DJANGO} test_shop.py", 0, " 1 passed"),
-    ("testing_your_application_196.py",): ("pytest testing_your_application_196.py", 0, " 1 passed"),
     # It needs a session of its own, because the module fixture of another page leaves the same topic behind.
     ("fixtures_121.py",): ("pytest fixtures_121.py", 0, " 2 passed"),
 }
@@ -66,9 +65,12 @@ def project(tmp_path_factory: pytest.TempPathFactory) -> tuple[Path, dict[str, s
 
 @pytest.mark.nightly
 @pytest.mark.timeout(1800)
-@pytest.mark.parametrize("files", COMMANDS, ids=lambda files: files[-1])
-def test_example_works_with_what_its_page_provides(
-    files: tuple[str, ...], project: tuple[Path, dict[str, str]]
-) -> None:
-    command, exit_code, shown = COMMANDS[files]
-    assert shown in run(command, *project, code=exit_code)
+def test_examples_work_with_what_their_pages_provide(project: tuple[Path, dict[str, str]]) -> None:
+    failures, reports = {}, []
+    for files, (command, exit_code, shown) in COMMANDS.items():
+        try:
+            assert shown in run(command, *project, code=exit_code)
+        except AssertionError as error:
+            failures[files[-1]] = f"`{command}` has another result"
+            reports.append(str(error))
+    assert_intended("examples with setup", failures, "\n".join(reports))

@@ -11,13 +11,11 @@ from msgspec import Struct
 import minikafka
 from minikafka import faults, sim
 from tests.release.documented import documented_types, exporting_module
-from tests.release.releases import recordings
-from tests.release.surface import read_surface
 
 
 def test_each_type_of_the_reference_can_be_imported():
     assert {"Group", "TopicPartition", "SyncBroker"} <= set(documented_types("cluster"))
-    assert [name for name in documented_types("cluster") if not hasattr(minikafka, name)] == []
+    assert [name for name in documented_types("cluster") if name not in minikafka.__all__] == []
     assert [name for name in documented_types("simulation") if not exporting_module(name)] == []
 
 
@@ -26,20 +24,14 @@ def test_type_checkers_see_the_same_names_as_python(package):
     statements = ast.parse(inspect.getsource(package)).body
     assert "__getattr__" not in [node.name for node in statements if isinstance(node, ast.FunctionDef)]
     imports = next(node.body for node in statements if isinstance(node, ast.If))
-    seen = {
-        each.name: node.module for node in imports for each in node.names if each.asname or each.name in package.__all__
-    }
+    seen = {each.name: node.module for node in imports for each in node.names}
     assert seen == vars(package)["_HOMES"]
+    assert set(package.__all__) - {"__version__"} == set(seen)
 
 
 @pytest.mark.parametrize("package", [minikafka, sim, faults])
 def test_signature_of_each_public_struct_can_be_inspected(package):
     """msgspec evaluates the annotations for it, so a name that only type checkers import would raise NameError."""
-    exported = [getattr(package, name) for name in (*package.__all__, *vars(package).get("_HOMES", ()))]
+    exported = [getattr(package, name) for name in package.__all__]
     for struct in (each for each in exported if isinstance(each, type) and issubclass(each, Struct)):
         assert set(inspect.signature(struct).parameters) == set(struct.__struct_fields__)
-
-
-def test_star_import_brings_no_new_name_that_could_shadow_one_of_a_client():
-    released = read_surface(recordings("surface.txt")["0.9.0"].read_text("utf-8"))
-    assert set(minikafka.__all__) == set(released["minikafka has"])

@@ -1,28 +1,26 @@
 """Generated programs that work on the previous release work now: `make previous-release`.
 
-A list of names cannot show that. The same target also runs the judges of commands and of programs beside a cluster.
+A list of names cannot show that. The same target also runs the judge of programs beside a cluster.
 """
 
 from __future__ import annotations
 
 import json
+import re
 from pathlib import Path
 
 import pytest
 
 from tests.house.tree import ROOT
-from tests.release.releases import extract_package, recordings
+from tests.release.breaks import assert_intended
+from tests.release.releases import extract_package, released_versions
 from tests.release.running import run_python
 from tests.support.experiment_time_truth import EXACT_S
 
 pytestmark = [pytest.mark.nightly, pytest.mark.timeout(3600)]
 
 WAIT_SEEDS = "0:200"
-NEW_WAIT_EXCEPTIONS = {"0.9.0": ["stopped amid work", "no commit yet"]}
-"""For a release, the judge's exceptions that have been added on purpose since. The changelog gives the reasons."""
 EXPERIMENT_SEEDS = 20
-CHANGED_SINCE: dict[str, set[str]] = {}
-"""For a release, the clients whose figures differ on purpose. The changelog lists each reason under "Changed"."""
 JUDGE_EXPERIMENTS = """
 import json, logging, sys
 import minikafka
@@ -50,17 +48,24 @@ print(json.dumps([minikafka.__file__, clients]))
 
 @pytest.fixture
 def previous(tmp_path):
-    return extract_package(list(recordings("surface.txt"))[-1], tmp_path)
+    return extract_package(released_versions()[-1], tmp_path)
 
 
 def test_waits_that_were_correct_in_the_previous_release_are_still_correct(previous, tmp_path):
     judge = ["-m", "tests.wait_judge", "--seeds", WAIT_SEEDS]
     before = run_python([*judge, "--source", str(previous), "--output", "before.jsonl"], tmp_path)
     assert " 0 failed" in before.stdout, before.stdout + before.stderr
-    accepted = [f"--accept={exception}" for exception in NEW_WAIT_EXCEPTIONS.get(previous.name, ())]
-    now = run_python([*judge, *accepted, "--compare", "before.jsonl"], tmp_path)
+    now = run_python([*judge, "--output", "now.jsonl"], tmp_path)
     print(before.stdout, now.stdout)
     assert now.returncode == 0, now.stderr
+    # The judge has a list of exceptions, which are faults that the brokers cannot know. One that has grown is a break.
+    comparison = [*judge, "--read", "now.jsonl", "--compare", "before.jsonl"]
+    worse = run_python(comparison, tmp_path).stdout.partition("Now with a fault:")[2]
+    exceptions = dict.fromkeys(re.findall(r"the exception '([^']+)'", worse), "excuses a wait that was right before")
+    assert_intended("waits", exceptions)
+    accepted = [f"--accept={exception}" for exception in exceptions]
+    compared = run_python([*comparison, *accepted], tmp_path)
+    assert compared.returncode == 0, compared.stdout + compared.stderr
 
 
 def judged_clients(code, folder):
@@ -75,11 +80,10 @@ def test_experiments_report_the_same_pauses_and_latencies_as_the_previous_releas
     before, now = judged_clients(previous, tmp_path), judged_clients(ROOT, tmp_path)
     right = {name: client for name, client in before.items() if not client.pop("faults")}
     assert right
-    changed = set()
+    changed = {}
     for name, client in right.items():
         assert not now[name].pop("faults"), name
         # A change of the brokers can change the times of the records, and then only the judge decides.
         if now[name].pop("records") == client.pop("records") and now[name] != pytest.approx(client, abs=2 * EXACT_S):
-            print(f"{name}: {client} has become {now[name]}")
-            changed.add(name)
-    assert changed == set(CHANGED_SINCE.get(previous.name, ()))
+            changed[name] = f"{client} has become {now[name]}"
+    assert_intended("experiments", changed)

@@ -6,8 +6,8 @@ from typing import Any
 
 import pytest
 
-from tests.release.contradictions import Contradiction, unexplained
-from tests.release.shapes import differences, json_shape, lines_shape, table_shape, xml_shape
+from tests.release.documented import shown_facts
+from tests.release.shapes import differences, differences_of_probes, json_shape, lines_shape, table_shape, xml_shape
 
 RECORDED = {"rows": [{"lost": 1, "story": {"title": "a"}, "tried": None}], "seeds": {"kill": [1]}}
 ROW = RECORDED["rows"][0]
@@ -51,14 +51,20 @@ def test_attribute_removed_from_xml_output_is_a_breaking_change() -> None:
     assert list(differences(old, xml_shape("<suite><case/></suite>"))) == ["/suite/case/@name"]
 
 
-def test_allowlist_entry_for_a_breaking_change_excuses_only_the_change_it_names() -> None:
-    """An entry that excuses nothing is a complaint, and so is a probe that is gone."""
-    known = [Contradiction(("0.1.0",), "group", "a", "exit code", "Title")]
-    old = {"a": {"exit code": 1, "status": 200}}
-    assert unexplained("0.1.0", old, {"a": {"exit code": 2, "status": 200}}, known) == []
-    (other,) = unexplained("0.1.0", old, {"a": {"exit code": 2, "status": 404}}, known)
-    assert other == "0.1.0: a: status was 200, is 404"
-    (stale,) = unexplained("0.1.0", old, old, known)
-    assert "no longer applies" in stale
-    assert unexplained("0.2.0", old, {"a": {"exit code": 2, "status": 200}}, known)
-    assert unexplained("0.2.0", old, {}, known)
+def test_only_the_keys_and_columns_that_the_manual_names_are_promised() -> None:
+    manual = "`rows` has `lost`; `lost-records`, `title`\n```\nacks  p99 (ms)\n```"
+    old = {"run": shown_facts({"exit code": 1, **json_shape(RECORDED)}, manual)}
+
+    def broken(row: dict[str, Any], code: int = 1) -> list[str]:
+        return list(differences_of_probes(old, {"run": {"exit code": code, **json_shape({"rows": [row]})}}))
+
+    assert broken({"lost": 1}) == []
+    assert broken({"story": ROW["story"]}) == ["run: $.rows[].lost"]
+    assert broken(ROW, code=2) == ["run: exit code"]
+    columns = shown_facts(table_shape("acks\trecords\tp99 (ms)\n"), manual)
+    assert [title for key, title in columns.items() if key.startswith("column")] == ["acks", "p99 (ms)"]
+
+
+def test_key_or_probe_that_is_gone_is_one_difference() -> None:
+    old = {"a": json_shape(RECORDED), "b": {"exit code": 0, "column 1": "lost"}}
+    assert list(differences_of_probes(old, {"a": json_shape({"seeds": RECORDED["seeds"]})})) == ["a: $.rows", "b"]

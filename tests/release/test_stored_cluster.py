@@ -8,11 +8,11 @@ from pathlib import Path
 
 import pytest
 
-from tests.release.releases import recordings
+from tests.release.releases import archives
 from tests.release.stored_cluster import cluster_in, contents, recovered, register, write
 from tests.support.patience import PATIENCE_S
 
-ARCHIVES = recordings("cluster.tar.xz")
+ARCHIVES = archives("cluster.tar.xz")
 
 
 @pytest.mark.parametrize("version", [*ARCHIVES, "present"])

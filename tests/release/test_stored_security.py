@@ -10,10 +10,10 @@ import pytest
 from aiokafka import AIOKafkaProducer
 from aiokafka.errors import TopicAuthorizationFailedError
 
-from tests.release.releases import recordings
+from tests.release.releases import archives
 from tests.release.stored_security import USERS, broker_on, described
 
-ARCHIVES = recordings("security.tar.xz")
+ARCHIVES = archives("security.tar.xz")
 
 
 @pytest.fixture(params=ARCHIVES.values(), ids=list(ARCHIVES))

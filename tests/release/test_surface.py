@@ -1,21 +1,83 @@
-"""Programs, scripts and HTTP clients written for a release work with the current version."""
+"""Programs, scripts and HTTP clients that follow the manual of the latest release work with the current version."""
 
 from __future__ import annotations
 
-from pathlib import Path
+import inspect
 
 import pytest
 
-from tests.release.releases import recordings
-from tests.release.surface import current_surface, read_surface, removals, surface_text
+from minikafka import AsyncCluster, Cluster, Finding, sim
+from minikafka.cli.command_line import app
+from tests.release.breaks import assert_intended
+from tests.release.releases import LATEST
+from tests.release.surface import (
+    Surface,
+    current_surface,
+    http_surface,
+    read_surface,
+    removals,
+    surface_text,
+)
 
-RELEASED = recordings("surface.txt")
+
+@pytest.fixture(scope="module")
+def present() -> Surface:
+    return current_surface()
 
 
-@pytest.mark.parametrize("released", RELEASED.values(), ids=list(RELEASED))
-def test_public_api_of_earlier_releases_is_still_available(released: Path) -> None:
-    """No name, parameter, option, route or field is gone; docs/maintainers/maintaining.md has the steps."""
-    assert removals(read_surface(released.read_text("utf-8")), current_surface()) == []
+def test_what_the_manual_of_the_latest_release_shows_is_still_available(present: Surface) -> None:
+    assert_intended("surface", removals(read_surface((LATEST / "surface.txt").read_text("utf-8")), present))
+
+
+def without_parameter(monkeypatch: pytest.MonkeyPatch, function: object, name: str) -> None:
+    signature = inspect.signature(function)
+    others = [each for each in signature.parameters.values() if each.name != name]
+    monkeypatch.setattr(function, "__signature__", signature.replace(parameters=others), raising=False)
+
+
+def test_removal_of_a_documented_option_argument_or_member_is_a_difference(
+    present: Surface, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    (top,) = (each.callback for each in app.registered_commands if (each.name or each.callback.__name__) == "top")
+    without_parameter(monkeypatch, top, "once")
+    without_parameter(monkeypatch, Cluster.produce, "headers")
+    monkeypatch.delattr(sim.Simulation, "calm")
+    assert set(removals(present, current_surface())) == {
+        "minikafka top takes --once",
+        "Cluster.produce takes headers",
+        "sim.Simulation has calm",
+        "sim.Simulation.calm takes",
+    }
+
+
+def test_renaming_the_undocumented_members_is_no_difference(present: Surface, monkeypatch: pytest.MonkeyPatch) -> None:
+    renamed = 0
+    for name, kind in {"AsyncCluster": AsyncCluster, "Finding": Finding, "sim.SimNetwork": sim.SimNetwork}.items():
+        for member, value in list(vars(kind).items()):
+            if not member.startswith("_") and member not in present[f"{name} has"]:
+                monkeypatch.delattr(kind, member)
+                monkeypatch.setattr(kind, f"new_{member}", value, raising=False)
+                renamed += 1
+    assert renamed
+    assert current_surface() == present
+
+
+def test_fields_of_routes_are_compared_but_the_names_of_their_schemas_are_not() -> None:
+    def document(schema: str, *fields: str) -> dict[str, object]:
+        message = {"content": {"application/json": {"schema": {"$ref": f"#/components/schemas/{schema}"}}}}
+        rows = {"type": "array", "items": {"properties": {name: {} for name in fields}}}
+        operation = {"parameters": [], "requestBody": message, "responses": {"200": message, "400": {}}}
+        return {
+            "paths": {"/a": {"post": operation}},
+            "components": {"schemas": {schema: {"properties": {"rows": rows}}}},
+        }
+
+    old = dict(http_surface(document("Rows", "id", "lag")))
+    assert removals(old, dict(http_surface(document("Lines", "id", "lag")))) == {}
+    assert list(removals(old, dict(http_surface(document("Rows", "id"))))) == [
+        "POST /a takes rows.lag",
+        "POST /a has rows.lag",
+    ]
 
 
 def test_public_api_listing_round_trips_through_text() -> None:
@@ -27,22 +89,17 @@ def test_public_api_listing_round_trips_through_text() -> None:
 @pytest.mark.parametrize(
     ("new", "problems"),
     [
-        ("f takes a b=", []),
-        ("f takes a b= c= *d=", []),
-        ("f takes a= b=", []),
-        ("f takes a", ["f takes b: gone"]),
-        ("f takes a b", ["f takes b: required now"]),
-        ("f takes a b= c", ["f takes c: required now"]),
-        ("f takes a c= b=", ["f takes b: another position"]),
-        ("f takes a *b=", ["f takes b: another position"]),
-        ("f has a b", ["f takes: gone"]),
+        ("f takes a b=", {}),
+        ("f takes a b= c= *d=", {}),
+        ("f takes a= b=", {}),
+        ("f takes a", {"f takes b": "is gone"}),
+        ("f takes a b", {"f takes b": "is required now"}),
+        ("f takes a b= c", {"f takes c": "is required now"}),
+        ("f takes a c= b=", {"f takes b": "has another position"}),
+        ("f takes a *b=", {"f takes b": "has another position"}),
+        ("f has a b", {"f takes": "is gone"}),
     ],
 )
-def test_signature_changes_that_break_existing_calls_are_detected(new: str, problems: list[str]) -> None:
+def test_signature_changes_that_break_existing_calls_are_detected(new: str, problems: dict[str, str]) -> None:
     """A call breaks if a parameter goes, moves or becomes required."""
     assert removals(read_surface("f takes a b="), read_surface(new)) == problems
-
-
-def test_removed_public_api_member_is_detected() -> None:
-    """New members do no harm; missing ones do."""
-    assert removals(read_surface("C has a b"), read_surface("C has b c")) == ["C has a: gone"]

@@ -45,7 +45,7 @@ def package_digest(root: Path = ROOT) -> str:
 
 def current_version(root: Path = ROOT) -> str:
     """Return the version number that a figure measured now belongs to."""
-    (version,) = re.findall(r'(?m)^__version__ = "(.+)"', (root / "minikafka" / "__init__.py").read_text("utf-8"))
+    (version,) = re.findall(r'(?m)^__version__ = "(.+)"', (root / "minikafka" / "version.py").read_text("utf-8"))
     return str(version)
 
 

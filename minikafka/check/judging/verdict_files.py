@@ -7,7 +7,6 @@ from functools import partial
 from itertools import groupby
 from xml.etree.ElementTree import Element, SubElement, indent, tostring
 
-from minikafka import __version__
 from minikafka.check.check_impossible import CheckImpossible
 from minikafka.check.check_options import CheckOptions
 from minikafka.check.judging.findings import Finding, labelled_cause_and_fixes
@@ -23,6 +22,7 @@ from minikafka.harness.page import (
     render_html_table,
     responsive_svg,
 )
+from minikafka.version import __version__
 
 _LANES = {
     "input": ("stored", "answered", "aborted"),

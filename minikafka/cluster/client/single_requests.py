@@ -311,11 +311,10 @@ class Client:
 
         Args:
             broker_id: the broker that gets the request.
-            key: the API, for example "Metadata" or `ApiKey.METADATA` from `minikafka.core.wire.versions`.
+            key: the API, for example "Metadata" or `ApiKey.METADATA`.
             version: the API version; see docs/reference/apis.md.
             request: the fields as a dict with Kafka's names in snake case, for example
-                {"topics": None}; or the result of `minikafka.core.wire.shapes.build_request`. Fields
-                that are missing have Kafka's defaults.
+                {"topics": None}. Fields that are missing have Kafka's defaults.
 
         Raises:
             KafkaError: BROKER_NOT_AVAILABLE if the broker is not running; NETWORK_EXCEPTION if

@@ -1,8 +1,6 @@
 """Runs one group of probes on the minikafka that Python imports, and writes the facts as JSON.
 
-python -m tests.release.probes GROUP FILE [VERSION]
-
-Without a version, all probes run. With one, only those run that this release can answer.
+python -m tests.release.probes GROUP FILE
 """
 
 from __future__ import annotations
@@ -16,9 +14,9 @@ import minikafka
 from tests.release.probes.prober import Prober
 
 
-def main(group: str, file: str, version: str | None = None) -> None:
+def main(group: str, file: str) -> None:
     """Run the function `probe` of the group's module."""
-    prober = Prober(version)
+    prober = Prober()
     import_module(f"tests.release.probes.{group}").probe(prober)
     result = {"package": minikafka.__file__, "facts": prober.facts}
     Path(file).write_text(json.dumps(result), "utf-8")

@@ -5,7 +5,6 @@ from __future__ import annotations
 import asyncio
 import json
 import re
-from contextlib import ExitStack
 from pathlib import Path
 from typing import Any
 from unittest import mock
@@ -13,16 +12,16 @@ from unittest import mock
 from tests.release.probes.prober import Prober
 from tests.release.shapes import json_shape, table_shape
 
-BUILT_IN = {
-    "failover --acks all --faults 1 --lag 0 --rate 50": "0.1.0",
-    "unclean --unclean on --rate 50": "0.2.0",
-    "slow-follower --acks all --delay 50 --seconds 0.5 --rate 50": "0.2.0",
-    "rolling-restart --acks all --how shutdown --rate 20": "0.2.0",
-    "coordinator --commit each --faults 1 --rate 10": "0.2.0",
-    "commit-frequency --commit each --crashes 1 --rate 20 --seconds 0.2 --records 300": "0.2.0",
-    "rebalance --protocol eager": "0.2.0",
-}
-"""The smallest run of each built-in benchmark, and the first release that has it."""
+BUILT_IN = (
+    "failover --acks all --faults 1 --lag 0 --rate 50",
+    "unclean --unclean on --rate 50",
+    "slow-follower --acks all --delay 50 --seconds 0.5 --rate 50",
+    "rolling-restart --acks all --how shutdown --rate 20",
+    "coordinator --commit each --faults 1 --rate 10",
+    "commit-frequency --commit each --crashes 1 --rate 20 --seconds 0.2 --records 300",
+    "rebalance --protocol eager",
+)
+"""The smallest run of each built-in benchmark."""
 
 EXPERIMENT = """
 seconds = 13
@@ -88,30 +87,23 @@ MAPS = ("$.rows[].causes[].settings", "$.rows[].not_covered")
 
 def probe(prober: Prober) -> None:
     """Run each benchmark once."""
-    with ExitStack() as stack:
-        if prober.version is None:
-            stack.enter_context(_cheap_rows())
-        for line, release in BUILT_IN.items():
-            if prober.since(release):
-                _benchmark(prober, line)
-        if prober.since("0.3.0"):
-            Path("lossy.toml").write_text(EXPERIMENT, "utf-8")
-            _benchmark(prober, "run lossy.toml --virtual")
-            prober.command("bench")
-            prober.command("bench show failover")
-            prober.command("bench show nothing")
-            prober.command("bench run missing.toml")
-        if prober.since("0.4.0"):
-            Path("pipeline.toml").write_text(PIPELINE, "utf-8")
-            _benchmark(prober, "run pipeline.toml --virtual", "pipeline.json")
-        if prober.since("0.8.0"):
-            Path("repeated.toml").write_text(REPEATED, "utf-8")
-            _benchmark(prober, "run repeated.toml --virtual", "repeated.json")
+    with _cheap_rows():
+        for line in BUILT_IN:
+            _benchmark(prober, line)
+        Path("lossy.toml").write_text(EXPERIMENT, "utf-8")
+        _benchmark(prober, "run lossy.toml --virtual")
+        prober.command("bench")
+        prober.command("bench show failover")
+        prober.command("bench show nothing")
+        prober.command("bench run missing.toml")
+        Path("pipeline.toml").write_text(PIPELINE, "utf-8")
+        _benchmark(prober, "run pipeline.toml --virtual", "pipeline.json")
+        Path("repeated.toml").write_text(REPEATED, "utf-8")
+        _benchmark(prober, "run repeated.toml --virtual", "repeated.json")
     prober.command("bench failover --acks 2")
-    if prober.since("0.2.0"):
-        prober.command("bench failover --json missing/results.json")
-        prober.command("bench slow-follower --delay 1000")
-        prober.command("bench coordinator --commit sometimes")
+    prober.command("bench failover --json missing/results.json")
+    prober.command("bench slow-follower --delay 1000")
+    prober.command("bench coordinator --commit sometimes")
 
 
 def _benchmark(prober: Prober, line: str, name: str = "") -> None:
@@ -126,7 +118,7 @@ def _benchmark(prober: Prober, line: str, name: str = "") -> None:
 
 
 def _cheap_rows() -> Any:
-    """Return a patch that runs the current code's rows in this process, and virtually if possible.
+    """Return a patch that runs the rows in this process, and virtually if possible.
 
     A row has the same fields on sockets and in the simulator, and the command builds its table
     and its file from the row. In virtual time, the load of the machine cannot change them.
@@ -139,4 +131,4 @@ def _cheap_rows() -> Any:
             return run_virtually(experiment, progress)
         return asyncio.run(run_on_sockets(experiment, progress))
 
-    return mock.patch("minikafka.cli.experiments.bench.run_row", run)
+    return mock.patch("minikafka.bench.sweep_run.run_row", run)

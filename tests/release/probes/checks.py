@@ -64,43 +64,35 @@ VERDICT = as_json("$.covered", "$.not_covered")
 
 def probe(prober: Prober) -> None:
     """Check an application with a finding, a program without one, and make mistakes."""
-    if not prober.since("0.2.0"):
-        return
     Path("billing.py").write_text(APPLICATION, "utf-8")
     Path("worker.py").write_text(PROGRAM, "utf-8")
     _check(prober, "finding", "billing:main --topic orders:1 --records 10 --runs 3")
     _check(prober, "no verdict", "--topic orders -- missing-program")
     options = "--topic audit:1 --records 3 --seed 0 --at-least-once"
-    # That release refused braces that are not a placeholder, which is not a promise.
-    braces = "" if prober.version == "0.3.0" else "{value}"
-    _check(prober, "pass", f"{options} -- PYTHON worker.py {{port}} {braces}")
+    _check(prober, "pass", f"{options} -- PYTHON worker.py {{port}} {{value}}")
     _probe_input(prober)
-    if prober.since("0.4.0"):
-        Path("unsafe.py").write_text(UNSAFE, "utf-8")
-        repeats = "unsafe:main --topic orders:1 --records 10 --fault lose-response --runs 1"
-        _check(prober, "tried setting", repeats)
-        _check(prober, "accepted", f"{repeats} --at-least-once")
+    Path("unsafe.py").write_text(UNSAFE, "utf-8")
+    repeats = "unsafe:main --topic orders:1 --records 10 --fault lose-response --runs 1"
+    _check(prober, "tried setting", repeats)
+    _check(prober, "accepted", f"{repeats} --at-least-once")
     prober.command("check missing:main --topic orders")
     prober.command("check --topic orders:0 -- PYTHON worker.py")
 
 
 def _check(prober: Prober, outcome: str, arguments: str) -> None:
     """Run a check once for both its output and its JUnit file."""
-    junit = "--junit junit.xml" if prober.since("0.3.0") else ""
-    prober.command(f"check --json {junit} {arguments}", VERDICT, name=f"check --json ({outcome})")
-    if junit:
-        file = Path("junit.xml")
-        prober.add(f"minikafka check --junit ({outcome})", xml_shape(file.read_text("utf-8")))
-        file.unlink()
+    prober.command(f"check --json --junit junit.xml {arguments}", VERDICT, name=f"check --json ({outcome})")
+    file = Path("junit.xml")
+    prober.add(f"minikafka check --junit ({outcome})", xml_shape(file.read_text("utf-8")))
+    file.unlink()
 
 
 def _probe_input(prober: Prober) -> None:
-    (known, *other), record = json.loads(Path("seen.txt").read_text("utf-8").splitlines()[0])
+    (known, other), record = json.loads(Path("seen.txt").read_text("utf-8").splitlines()[0])
     facts = {
         "argument {port} is unchanged": known == "{port}",
         "id of a record of the topic audit": record["id"].rstrip("0123456789"),
         "fields of a record": sorted(record),
+        "argument {value}": other,
     }
-    if other:
-        facts["argument {value}"] = other[0]
     prober.add("what check gives to a program", facts)

@@ -58,25 +58,22 @@ def probe_state(prober: Prober) -> None:
     prober.command(f"topics delete other {PATIENT}")
     prober.command(f"status {PATIENT}", lines_shape)
     prober.command(f"top --once {PATIENT}")
-    if prober.since("0.2.0"):
-        prober.command(f"faults add Produce --drop --times 1 {PATIENT}", lines_shape)
-        prober.command(f"faults list {PATIENT}", lines_shape)
-        prober.command(f"faults clear {PATIENT}")
+    prober.command(f"faults add Produce --drop --times 1 {PATIENT}", lines_shape)
+    prober.command(f"faults list {PATIENT}", lines_shape)
+    prober.command(f"faults clear {PATIENT}")
 
 
 def probe_waits(prober: Prober) -> None:
     """Wait for states that the cluster has while a group has a member, and for one in vain."""
-    waits = [
-        ("for-group", "wait_for_group", "billing --members 1"),
-        ("consumed", "wait_consumed", "billing"),
-        ("for-records", "wait_for_records", "orders 1"),
-        ("in-sync", "wait_in_sync", "--topic orders"),
-    ]
-    if prober.since("0.8.0"):
-        waits += [("for-leader", "wait_for_leader", "orders"), ("for-reader", "wait_for_reader", "orders")]
-    for verb, method, arguments in waits:
-        for word in (verb, method):
-            prober.command(f"wait {word} {arguments} {PATIENT}")
+    for wait in (
+        "for-group billing --members 1",
+        "consumed billing",
+        "for-records orders 1",
+        "in-sync --topic orders",
+        "for-leader orders",
+        "for-reader orders",
+    ):
+        prober.command(f"wait {wait} {PATIENT}")
     prober.command("wait for-records orders 9 --timeout 0.01")
 
 
@@ -109,9 +106,8 @@ def probe_detach(prober: Prober) -> None:
         "up --detach --brokers 1 --port 0 --http-port 0",
         lambda text: {f"line {number}": line.partition("=")[0] for number, line in enumerate(text.splitlines(), 1)},
     )
-    if prober.since("0.6.0"):
-        prober.command("ps", lambda text: table_shape("\t".join(text.splitlines()[0].split())))
-        prober.command("logs")
+    prober.command("ps", lambda text: table_shape("\t".join(text.splitlines()[0].split())))
+    prober.command("logs")
     prober.command(f"down {PATIENT}")
     prober.command("down", name="down (not running)")
 
@@ -142,29 +138,26 @@ def _line_count(text: str) -> Facts:
 
 def probe_faults(prober: Prober) -> None:
     """Cause the faults after which all brokers still run."""
-    lines = ["pause 3", "resume 3", "pause 9", "isolate 3"]
-    if prober.since("0.3.0"):
-        lines = [
-            "move-leader orders 0 1",
-            "move-coordinator 1 --group billing",
-            "freeze-metadata 2",
-            "thaw-metadata 2",
-            "disconnect shop",
-            "drop-idle 3600",
-            "drop-connects 2",
-            "set-link 2 3 --latency 0.001",
-            "partition 2 3",
-            *lines,
-        ]
-    if prober.since("0.4.0"):
-        lines = [
-            "add-broker --rack east",
-            "retire-broker 5",  # the probes of the routes have added and retired broker 4
-            "stop-schema-registry",
-            "start-schema-registry",
-            *lines,
-        ]
-    for line in (*lines, "heal"):
+    for line in (
+        "add-broker --rack east",
+        "retire-broker 5",  # the probes of the routes have added and retired broker 4
+        "stop-schema-registry",
+        "start-schema-registry",
+        "move-leader orders 0 1",
+        "move-coordinator 1 --group billing",
+        "freeze-metadata 2",
+        "thaw-metadata 2",
+        "disconnect shop",
+        "drop-idle 3600",
+        "drop-connects 2",
+        "set-link 2 3 --latency 0.001",
+        "partition 2 3",
+        "pause 3",
+        "resume 3",
+        "pause 9",
+        "isolate 3",
+        "heal",
+    ):
         prober.command(f"{line} {PATIENT}", lines_shape)
 
 
@@ -172,12 +165,10 @@ def probe_ends(prober: Prober) -> None:
     """End broker 3 in each way, and start it again."""
     for line in ("stop 3", "restart 3", "crash 3"):
         prober.command(f"{line} {PATIENT}", lines_shape)
-    if prober.since("0.6.0"):
-        prober.command(f"start 3 {PATIENT}", lines_shape)
-        prober.command(f"kill 3 {PATIENT}", lines_shape)
-    prober.command(f"crash 3 --power {PATIENT}", name="crash (down)")
-    if prober.since("0.3.0"):
-        prober.command(f"replace-disk 3 {PATIENT}", lines_shape)
+    prober.command(f"start 3 {PATIENT}", lines_shape)
+    prober.command(f"kill 3 {PATIENT}", lines_shape)
+    prober.command(f"crash 3 --mode power {PATIENT}", name="crash (down)")
+    prober.command(f"replace-disk 3 {PATIENT}", lines_shape)
 
 
 def probe_recover(prober: Prober) -> None:
@@ -198,6 +189,5 @@ def probe_mistakes(prober: Prober) -> None:
     prober.command("broker --node-id 1 --voters nothing")
     prober.command("consume orders --format nothing")
     prober.command("status --http nothing")
-    if prober.since("0.3.0"):
-        prober.command("run --brokers 1 --port 0 -- PYTHON -c 'raise SystemExit(7)'")
-        prober.command("run --brokers 1 --port 0 -- missing-program")
+    prober.command("run --brokers 1 --port 0 -- PYTHON -c 'raise SystemExit(7)'")
+    prober.command("run --brokers 1 --port 0 -- missing-program")

@@ -1,7 +1,4 @@
-"""Runs commands for the probes, and collects the facts about their outputs.
-
-The probes also run on the code of old releases, so they use public interfaces only.
-"""
+"""Runs commands for the probes, and collects the facts about their outputs."""
 
 from __future__ import annotations
 
@@ -15,7 +12,6 @@ from contextlib import contextmanager
 from typing import TextIO
 
 from minikafka.cli import main
-from tests.release.releases import version_key
 from tests.release.shapes import Facts, json_shape
 
 __all__ = ["Prober", "as_json", "as_text"]
@@ -26,20 +22,12 @@ Reader = Callable[[str], Facts]
 class Prober:
     """Collects facts.
 
-    Args:
-        version: the release that is being recorded, or None for the current code.
-
     Attributes:
         facts: the facts of each probe, by its name.
     """
 
-    def __init__(self, version: str | None) -> None:
-        self.version = version
+    def __init__(self) -> None:
         self.facts: dict[str, Facts] = {}
-
-    def since(self, version: str) -> bool:
-        """Return True if the code has the features of this release."""
-        return self.version is None or version_key(self.version) >= version_key(version)
 
     def add(self, name: str, facts: Facts) -> None:
         """Store the facts of a probe."""

@@ -58,10 +58,7 @@ def probe_state(prober: Prober, api: HttpClient, bootstrap: str) -> None:
     with api.open("GET /metrics") as response:
         samples = re.findall(r"^(\w+)(\{.*\})? ", response.read().decode(), re.MULTILINE)
     prober.add("GET /metrics", {name: re.findall(r'(\w+)="', labels) for name, labels in samples})
-    if prober.since("0.2.0"):
-        api.probe("GET /v1/requests?api=OffsetCommit&limit=1")
-    if not prober.since("0.3.0"):
-        return
+    api.probe("GET /v1/requests?api=OffsetCommit&limit=1")
     _add_acl(bootstrap)
     until(lambda: api.ask("GET /v1/acls")["acls"], "no broker has the ACL")
     until(lambda: "billing" in str(api.ask("GET /v1/groups/lag")), "the lag has no sample")
@@ -71,9 +68,8 @@ def probe_state(prober: Prober, api: HttpClient, bootstrap: str) -> None:
     api.probe("GET /v1/topics/{topic}/configs")
     api.probe("GET /v1/brokers/{broker}/configs")
     api.probe("POST /v1/topics/{topic}/search", {"text": "tea"})
-    if prober.since("0.8.0"):
-        api.probe(f"GET {REPLICAS}")
-        api.probe(f"GET {REPLICAS}/{{broker}}/record?offset=0")
+    api.probe(f"GET {REPLICAS}")
+    api.probe(f"GET {REPLICAS}/{{broker}}/record?offset=0")
 
 
 def probe_waits(prober: Prober, api: HttpClient) -> None:
@@ -83,10 +79,9 @@ def probe_waits(prober: Prober, api: HttpClient) -> None:
         "consumed": {"group": "billing"},
         "for-records": {"topic": "orders", "count": 1},
         "in-sync": {"topic": "orders"},
-        "wait_for_group": {"group": "billing"},
+        "for-leader": {"topic": "orders", "partition": 0},
+        "for-reader": {"topic": "orders"},
     }
-    if prober.since("0.8.0"):
-        bodies |= {"for-leader": {"topic": "orders", "partition": 0}, "for-reader": {"topic": "orders"}}
     for route, body in bodies.items():
         api.probe(f"POST /v1/waits/{route}", {**body, "timeout": PATIENCE_S})
     unmet = {"topic": "orders", "count": 9, "timeout": 0.01}
@@ -103,41 +98,36 @@ def _add_acl(bootstrap: str) -> None:
 
 def probe_changes(prober: Prober, api: HttpClient) -> None:
     """Change records, configs, offsets and time."""
-    if prober.since("0.3.0"):
-        encoded = {"value": '{"item": "tea"}', "value_schema": {"subject": "payments-value"}}
-        api.probe("POST /v1/topics/{topic}/records", encoded, topic="payments")
-        api.probe(f"GET {RECORDS}?offset=0&decode=true", topic="payments")
-        api.probe("POST /v1/topics/{topic}/configs", {"config": {"segment.ms": "3600000"}})
-        api.probe("POST /v1/brokers/{broker}/configs", {"config": {"log.retention.ms": "-1"}})
-        until(lambda: not api.ask("GET /v1/groups")["groups"][0]["members"], "a member stays")
-        reset = {"group": "billing", "topic": "orders", "to": "earliest"}
-        api.probe("POST /v1/groups/reset-offsets", reset)
-    if prober.since("0.2.0"):
-        rule = {"api": "Produce", "error": "NOT_LEADER_OR_FOLLOWER", "times": 1}
-        fault = api.probe("POST /v1/faults", rule)["id"]
-        api.probe("GET /v1/faults")
-        api.probe("DELETE /v1/faults/{fault}", fault=fault)
-        api.probe("DELETE /v1/faults")
-        api.probe("POST /v1/clock/advance", {"seconds": 1})
-        snapshot = api.probe("POST /v1/snapshots")["id"]
-        api.probe("POST /v1/snapshots/{id}/restore", id=snapshot)
-    if prober.since("0.4.0"):
-        api.probe("POST /v1/snapshots/{id}/restore?keep_clients=true", id=snapshot)
-        added = api.probe("POST /v1/cluster/add-broker", {"rack": "east"})["id"]
-        api.probe("POST /v1/cluster/retire-broker", {"broker": added})
-        api.probe("POST /v1/cluster/stop-schema-registry")
-        api.probe("POST /v1/cluster/start-schema-registry")
-    if prober.since("0.5.0"):
-        api.ask("POST /v1/groups/reset-offsets", reset | {"group": "retired"})
-        api.probe("POST /v1/groups/delete", {"group": "retired"})
-        api.probe("POST /v1/topics/{topic}/partitions", {"partitions": 4}, topic="notes")
-        api.probe("DELETE /v1/topics/{topic}/records", topic="notes")
+    encoded = {"value": '{"item": "tea"}', "value_schema": {"subject": "payments-value"}}
+    api.probe("POST /v1/topics/{topic}/records", encoded, topic="payments")
+    api.probe(f"GET {RECORDS}?offset=0&decode=true", topic="payments")
+    api.probe("POST /v1/topics/{topic}/configs", {"config": {"segment.ms": "3600000"}})
+    api.probe("POST /v1/brokers/{broker}/configs", {"config": {"log.retention.ms": "-1"}})
+    until(lambda: not api.ask("GET /v1/groups")["groups"][0]["members"], "a member stays")
+    reset = {"group": "billing", "topic": "orders", "to": "earliest"}
+    api.probe("POST /v1/groups/reset-offsets", reset)
+    rule = {"api": "Produce", "error": "NOT_LEADER_OR_FOLLOWER", "times": 1}
+    fault = api.probe("POST /v1/faults", rule)["id"]
+    api.probe("GET /v1/faults")
+    api.probe("DELETE /v1/faults/{fault}", fault=fault)
+    api.probe("DELETE /v1/faults")
+    api.probe("POST /v1/clock/advance", {"seconds": 1})
+    snapshot = api.probe("POST /v1/snapshots")["id"]
+    api.probe("POST /v1/snapshots/{id}/restore", id=snapshot)
+    api.probe("POST /v1/snapshots/{id}/restore?keep_clients=true", id=snapshot)
+    added = api.probe("POST /v1/cluster/add-broker", {"rack": "east"})["id"]
+    api.probe("POST /v1/cluster/retire-broker", {"broker": added})
+    api.probe("POST /v1/cluster/stop-schema-registry")
+    api.probe("POST /v1/cluster/start-schema-registry")
+    api.ask("POST /v1/groups/reset-offsets", reset | {"group": "retired"})
+    api.probe("POST /v1/groups/delete", {"group": "retired"})
+    api.probe("POST /v1/topics/{topic}/partitions", {"partitions": 4}, topic="notes")
+    api.probe("DELETE /v1/topics/{topic}/records", topic="notes")
 
 
 def probe_faults(prober: Prober, api: HttpClient) -> None:
     """Cause the faults after which all brokers run again, and read the events that follow."""
-    if prober.since("0.3.0"):
-        _probe_later_faults(api)
+    _probe_later_faults(api)
     with api.open("GET /v1/events") as events:
         _events(prober, events, "hello")
         api.ask("POST /v1/topics", {"name": "brief"})
@@ -154,23 +144,17 @@ def probe_faults(prober: Prober, api: HttpClient) -> None:
         _events(prober, events, "heal")
         api.probe("POST /v1/brokers/{broker}/stop")
         _events(prober, events, "broker", "leader", "isr")
-    api.probe("POST /v1/brokers/{broker}/start")
+    api.probe("POST /v1/brokers/{broker}/restart")
     until(lambda: api.ask("GET /v1/brokers/{broker}")["fenced"] is False, "broker 3 is fenced")
 
 
 def probe_ends(prober: Prober, api: HttpClient) -> None:
     """Start broker 3, which is down, and end it again in each way."""
     api.probe("POST /v1/brokers/{broker}/crash", case="down")
-    api.ask("POST /v1/brokers/{broker}/start")
-    api.probe("POST /v1/brokers/{broker}/crash")
-    api.ask("POST /v1/brokers/{broker}/start")
-    if prober.since("0.6.0"):
-        api.probe("POST /v1/brokers/{broker}/kill")
-        api.ask("POST /v1/brokers/{broker}/start")
-    api.probe("POST /v1/brokers/{broker}/power-off")
-    if prober.since("0.3.0"):
-        api.probe("POST /v1/brokers/{broker}/replace-disk")
-        api.probe("POST /v1/brokers/{broker}/restart")
+    for verb in ("crash", "kill"):
+        api.ask("POST /v1/brokers/{broker}/restart")
+        api.probe(f"POST /v1/brokers/{{broker}}/{verb}")
+    api.probe("POST /v1/brokers/{broker}/replace-disk")
 
 
 def probe_history(prober: Prober, api: HttpClient) -> None:

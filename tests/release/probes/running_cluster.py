@@ -14,11 +14,10 @@ from contextlib import closing, contextmanager
 from confluent_kafka import Consumer, Producer
 from confluent_kafka.admin import AdminClient, NewTopic
 
-from minikafka import Cluster
-from minikafka.http.server import HttpServer
+from minikafka import Cluster, HttpServer
 from tests.release.probes import commands, registry_routes, routes
 from tests.release.probes.http_client import HttpClient
-from tests.release.probes.prober import Prober, as_json, as_text
+from tests.release.probes.prober import Prober, as_json
 from tests.release.shapes import lines_shape
 from tests.support.patience import PATIENCE_S
 from tests.support.processes import HOST, free_ports
@@ -39,55 +38,42 @@ AUTHORIZER = {
 
 def probe(prober: Prober) -> None:
     """Probe the cluster while it is whole, and then break it."""
-    with _served(prober, _up_arguments(prober), 3 if prober.since("0.2.0") else 2) as printed:
+    with _served(prober, _up_arguments(), 3) as printed:
         bootstrap = printed["bootstrap.servers"]
         os.environ["MINIKAFKA_BOOTSTRAP_SERVERS"] = bootstrap
         os.environ["MINIKAFKA_HTTP"] = printed["http"]
         api = HttpClient(prober, printed["http"], {"topic": "orders", "partition": 0, "broker": 3})
         routes.probe_writes(prober, api)
-        if prober.since("0.2.0"):
-            registry_routes.probe(prober, printed["schema.registry.url"])
+        registry_routes.probe(prober, printed["schema.registry.url"])
         with _clients(bootstrap):
             routes.probe_state(prober, api, bootstrap)
             commands.probe_state(prober)
-            if prober.since("0.4.0"):
-                routes.probe_waits(prober, api)
-                commands.probe_waits(prober)
+            routes.probe_waits(prober, api)
+            commands.probe_waits(prober)
         routes.probe_changes(prober, api)
-        if prober.since("0.5.0"):
-            commands.probe_groups_and_topics(prober)
+        commands.probe_groups_and_topics(prober)
         commands.probe_faults(prober)
         routes.probe_faults(prober, api)
         commands.probe_ends(prober)
         routes.probe_ends(prober, api)
     voters = f"1@{HOST}:{free_ports(1)[0]}"
     arguments = ["broker", "--node-id", "1", "--voters", voters, "--listen", f"{HOST}:0"]
-    with _served(prober, arguments, 1) as printed:
-        if prober.since("0.3.0"):
-            prober.command(f"health {printed['bootstrap.servers']}", name="health")
-            prober.command("health nothing")
+    with _served(prober, arguments, 1):
         commands.probe_mistakes(prober)
     _probe_other_clusters(prober)
 
 
 def _probe_other_clusters(prober: Prober) -> None:
     """Run the probes that each start a cluster of their own."""
-    if prober.since("0.3.0"):
-        _probe_tls_and_registry_faults(prober)
-    if prober.since("0.4.0"):
-        commands.probe_recover(prober)
-    if prober.since("0.5.0"):
-        commands.probe_detach(prober)
-    if prober.since("0.6.0"):
-        _probe_voters(prober)
-    if prober.since("0.7.0"):
-        _probe_unclean_election(prober)
-        _probe_events_of_coordinators(prober)
-        commands.probe_project_file(prober)
-    if prober.since("0.8.0"):
-        _probe_event_of_race(prober)
-    if prober.since("0.11.0"):
-        _probe_lost_records(prober)
+    _probe_tls_and_registry_faults(prober)
+    commands.probe_recover(prober)
+    commands.probe_detach(prober)
+    _probe_voters(prober)
+    _probe_unclean_election(prober)
+    _probe_events_of_coordinators(prober)
+    commands.probe_project_file(prober)
+    _probe_event_of_race(prober)
+    _probe_lost_records(prober)
 
 
 def _probe_voters(prober: Prober) -> None:
@@ -112,15 +98,13 @@ def _probe_unclean_election(prober: Prober) -> None:
         cluster.crash(leader)
         cluster.restart(follower)
         cluster.wait_until(lambda: cluster.leader("orders", 0) is None, timeout=PATIENCE_S)
-        if prober.since("0.8.0"):
-            api.probe(f"GET {routes.REPLICAS}", case="offline")
+        api.probe(f"GET {routes.REPLICAS}", case="offline")
         api.probe("POST /v1/cluster/elect-leader", {"topic": "orders", "partition": 0, "unclean": True})
         cluster.restart(leader)
         cluster.wait_in_sync("orders", timeout=PATIENCE_S)
         prober.command(f"elect-leader orders 0 {commands.PATIENT}", lines_shape)
         routes.probe_history(prober, api)
-        if prober.since("0.8.0"):
-            api.probe(f"GET {routes.REPLICAS}", case="truncated")
+        api.probe(f"GET {routes.REPLICAS}", case="truncated")
 
 
 def _probe_lost_records(prober: Prober) -> None:
@@ -128,7 +112,7 @@ def _probe_lost_records(prober: Prober) -> None:
     with Cluster(2, controllers=1, topics=["orders"]) as cluster, HttpServer(cluster) as server:
         os.environ["MINIKAFKA_HTTP"] = server.url
         api = _client_with_past_events(prober, server)
-        prober.command(f"lost {commands.PATIENT}", as_text, name="lost (nothing is lost)")
+        prober.command(f"lost {commands.PATIENT}", name="lost (nothing is lost)")
         leader, follower = cluster.describe("orders", 0).replicas
         cluster.stop(follower)
         for value in (b"tea", b"cake"):
@@ -191,14 +175,9 @@ def _probe_tls_and_registry_faults(prober: Prober) -> None:
             prober.command(f"{line} {commands.PATIENT}", lines_shape)
 
 
-def _up_arguments(prober: Prober) -> list[str]:
-    arguments = ["up", "--port", "0", "--http-port", "0"]
-    config: dict[str, object] = {**CONFIG}
-    if prober.since("0.3.0"):
-        arguments += ["--schema-registry-port", "0"]
-        config |= AUTHORIZER
-    elif prober.since("0.2.0"):
-        arguments += ["--schema-registry"]
+def _up_arguments() -> list[str]:
+    arguments = ["up", "--port", "0", "--http-port", "0", "--schema-registry-port", "0"]
+    config = CONFIG | AUTHORIZER
     return arguments + [word for item in config.items() for word in ("--config", "{}={}".format(*item))]
 
 
