@@ -2,7 +2,10 @@
 
 from __future__ import annotations
 
+import os
 import re
+import subprocess
+import sys
 from collections.abc import Callable, Iterator
 from typing import Any
 
@@ -363,6 +366,21 @@ def test_console_prompts_for_the_token_of_a_protected_cluster(page: Any, complai
         leave(page)
     assert all("401 (Unauthorized)" in said for said in complaints)  # the browser's own words
     complaints.clear()
+
+
+def test_console_of_a_secured_cluster_opens_from_the_url_on_the_terminal(page: Any) -> None:
+    options = "--port 0 --http-port 0 --no-project-file --topic orders --security sasl_plaintext --user admin=pw"
+    ours, theirs = os.openpty()
+    command = [sys.executable, "-m", "minikafka", "up", *options.split()]
+    with open(ours) as terminal, subprocess.Popen(command, stdout=theirs, stderr=theirs) as process:
+        os.close(theirs)
+        try:
+            page.goto(next(line.split()[-1] for line in terminal if "#token=" in line))
+            page.wait_for_selector("#live[data-tone=good]")
+            page.wait_for_selector('[data-partition="orders-0"] [data-role=leader]')
+            leave(page)
+        finally:
+            process.terminate()
 
 
 def test_console_adds_a_fault_rule_and_shows_the_affected_request(
