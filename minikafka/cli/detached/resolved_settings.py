@@ -14,8 +14,7 @@ from minikafka.cli.arguments.parsing import parse_key_value_pairs, parse_topic
 from minikafka.cli.discovery.start_request import StartRequest, input_file_path
 from minikafka.cli.serving import up
 from minikafka.cli.settings.broker_settings import merge_broker_config_sources
-from minikafka.cli.settings.typed_configs import LOG_DIR_CONFIGS
-from minikafka.cli.settings.up_options import flags_for_field
+from minikafka.cli.settings.up_options import LOG_DIR_CONFIGS, flags_for_field
 from minikafka.cli.terminal.log_output import parse_log_level
 from minikafka.cluster.nodes.file_hosting import read_stored_cluster
 from minikafka.core.base.cluster_variables import TOKEN_VARIABLE

@@ -22,7 +22,7 @@ from minikafka.cli.arguments.parsing import TopicSpec, parse_key_value_pairs, pa
 from minikafka.cli.serving.container_health import answer_health_checks
 from minikafka.cli.serving.printed_login import PrintedLogin
 from minikafka.cli.serving.up_quorum import report_quorum_difference, restore_lost_votes, voter_count
-from minikafka.cli.settings.up_options import CONTAINER_VARIABLE, OWN_DATA_DIRECTORY, UpOptions
+from minikafka.cli.settings.up_options import CONTAINER_VARIABLE, LOG_DIR_CONFIGS, OWN_DATA_DIRECTORY, UpOptions
 from minikafka.cli.terminal.failures import CommandFailed, UsageFailed
 from minikafka.cli.terminal.log_output import format_default_warnings, log_to_stderr, parse_log_level
 from minikafka.cli.terminal.output import print_to_stderr
@@ -417,7 +417,7 @@ def _load_settings(options: UpOptions, *, has_client: bool) -> tuple[ImageSettin
     """Return the settings of `--from-env`, and all configs; list those without effect."""
     typed = parse_key_value_pairs("--config", options.config)
     refuse_harmful_configs(options)
-    plain = all(name in BROKER_KEYS and name not in LISTENER_CONFIGS for name in typed)
+    plain = all(name in BROKER_KEYS and name not in (*LISTENER_CONFIGS, *LOG_DIR_CONFIGS) for name in typed)
     is_given = options.properties or options.from_env or "KAFKA_OPTS" in os.environ
     if plain and not is_given and not configs_without_effect(typed):
         return None, typed
@@ -427,7 +427,6 @@ def _load_settings(options: UpOptions, *, has_client: bool) -> tuple[ImageSettin
         warn_about_unused_settings,
     )
     from minikafka.cli.settings.loopback_listeners import keep_listeners_on_loopback
-    from minikafka.cli.settings.typed_configs import LOG_DIR_CONFIGS
 
     image = read_container_settings(options.command) if options.from_env else None
     config = merge_broker_config_sources(
@@ -445,7 +444,7 @@ def _load_settings(options: UpOptions, *, has_client: bool) -> tuple[ImageSettin
         brokers = options.brokers or default_broker_count(options, image)
         rewrite_listeners_for_localhost(config, options, has_client=has_client, brokers=brokers)
         avoid_used_unpublished_ports(config, options, brokers)
-    ignored = [name for name in LOG_DIR_CONFIGS if name not in typed and config.get(name, options.data) != options.data]
+    ignored = [name for name in LOG_DIR_CONFIGS if config.get(name, options.data) != options.data]
     warn_about_unused_settings(options.command, config, [*ignored, *(image.without_effect if image else ())])
     return image, config
 

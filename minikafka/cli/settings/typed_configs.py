@@ -8,14 +8,12 @@ from __future__ import annotations
 
 from collections.abc import Collection
 
+from minikafka.cli.settings.up_options import LOG_DIR_CONFIGS
 from minikafka.core.base.config import NEWEST_RELEASE
 from minikafka.core.base.config_brokers import DYNAMIC_KEYS
 from minikafka.core.base.config_names import unknown_configs_with_suggestions
 from minikafka.core.base.words import escape_control_characters
 from minikafka.core.wire.releases import normalize_kafka_version
-
-LOG_DIR_CONFIGS = ("log.dir", "log.dirs", "metadata.log.dir")
-"""Settings of a node with files; `up` has `--data` instead."""
 
 _REMOVED_IN = {
     "3.0": ("advertised.host.name", "advertised.port", "host.name", "port"),

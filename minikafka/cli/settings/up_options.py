@@ -21,6 +21,8 @@ CONTAINER_VARIABLE = "MINIKAFKA_IN_CONTAINER"
 """The image sets this variable, which also applies if arguments replace its command."""
 OWN_DATA_DIRECTORY = "/data"
 """The image keeps its logs here, if this is a volume."""
+LOG_DIR_CONFIGS = ("log.dir", "log.dirs", "metadata.log.dir")
+"""Settings of a node with files; `up` has `--data` instead."""
 DOCKER_HOST_NAME = "host.docker.internal"
 
 _SPELLINGS = {
