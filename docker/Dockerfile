@@ -10,6 +10,8 @@ RUN pip wheel --no-cache-dir --wheel-dir /wheels '.[security,schemas]'
 
 FROM python:3.13-slim
 ENV PYTHONUNBUFFERED=1
+# Listeners stay on all interfaces, and a volume gets the logs, also if arguments replace the command.
+ENV MINIKAFKA_IN_CONTAINER=1
 # Commands find a generated HTTP token there. The user has no home, and the root can be read-only.
 ENV XDG_STATE_HOME=/dev/shm
 RUN --mount=type=bind,from=build,source=/wheels,target=/wheels \

@@ -100,6 +100,16 @@ def test_image_supports_the_variables_and_data_directories_of_other_kafka_images
     assert {container.OWN_DATA_DIRECTORY, *container.DATA_DIRECTORIES} <= set(last(dockerfile, "RUN").split())
 
 
+def test_image_tells_its_commands_that_they_are_in_a_container(dockerfile: Instructions) -> None:
+    assert ("ENV", f"{up.CONTAINER_VARIABLE}=1") in dockerfile
+
+
+def test_recipes_publish_their_ports_on_loopback() -> None:
+    published = re.findall(r"--publish (\S+)", (DOCKER / "README.md").read_text("utf-8"))
+    assert published
+    assert [ports for ports in published if not ports.startswith("127.0.0.1:")] == []
+
+
 def test_compose_brokers_have_the_same_quorum_voters(services: dict[str, Service]) -> None:
     """Each has the same list, is in it under its service's name, and listens where it says."""
     (text,) = {option(service["command"], "--voters") for service in services.values()}

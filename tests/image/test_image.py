@@ -150,20 +150,14 @@ def test_tls_in_a_read_only_container_names_the_option_that_it_needs(engine: Eng
 
 
 @pytest.mark.parametrize(
-    ("advice", "options", "arguments"),
-    [("KAFKA_LOG_DIRS=/data", "--env {}", ""), ("up --host 0.0.0.0 --data /data", "", "{}")],
+    ("options", "arguments"), [("", ""), ("--env KAFKA_LOG_DIRS=/tmp/logs", ""), ("", "up --host 0.0.0.0")]
 )
-def test_note_about_an_empty_volume_says_how_to_keep_the_records(
-    engine: Engine, advice: str, options: str, arguments: str
-) -> None:
-    volume = f"--volume {PROJECT}-data:/data"
-    assert re.search(f"/data stays empty.*{advice}", start(engine, volume))
-    stop_cleanly(engine)
-    advised = f"{volume} {options.format(advice)}", arguments.format(advice)
-    assert "stays empty" not in start(engine, *advised, f"{NAME}-first")
+def test_volume_keeps_the_records_for_the_next_container(engine: Engine, options: str, arguments: str) -> None:
+    given = f"--volume {PROJECT}-data:/data {options}", arguments
+    start(engine, *given, f"{NAME}-first")
     client(engine, "write", "0", "10")
     stop_cleanly(engine, f"{NAME}-first")
-    start(engine, *advised, f"{NAME}-second")
+    start(engine, *given, f"{NAME}-second")
     assert stored_numbers(engine) == [*range(10)]
 
 
