@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 import json
+import platform
 from collections import Counter
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from importlib import metadata
 from typing import Any, NamedTuple
 
+from minikafka import __version__
 from minikafka.bench.comparison import compare_rows, describe_method, summarize_row
 from minikafka.bench.experiment import Experiment
 from minikafka.bench.figures import format_metric, metric_paths_by_column_title, metric_value, unmet_expectations
@@ -40,7 +42,7 @@ def complete_results(
     *,
     compares: bool,
 ) -> None:
-    """Add the finished runs, their summaries and the clients' versions to the results, and mask all passwords.
+    """Add the finished runs, their summaries and the versions to the results, and mask all passwords.
 
     Args:
         changes: the values of `--set`, by their keys.
@@ -49,7 +51,7 @@ def complete_results(
     _add_remarks_on_sweep(sweep, finished)
     runs = sorted(finished)
     results.rows = [finished[run] for run in runs]
-    results.versions |= _client_versions(sweep)
+    results.versions = _versions(sweep)
     mask = make_password_masker(_texts_with_possible_passwords([row.experiment for row in sweep]))
     _hide_passwords(results, changes, mask)
     # This comes last, because a summary copies the settings, which must be masked by then.
@@ -105,10 +107,11 @@ def _repeats_one_timing(experiment: Experiment) -> bool:
     return any(step.at is not None for step in faults) or not isinstance(faults[0].after, list)
 
 
-def _client_versions(sweep: Sequence[SweepRow]) -> dict[str, str]:
+def _versions(sweep: Sequence[SweepRow]) -> dict[str, str]:
     plans = (plan for row in sweep for plan in (*row.experiment.producers, *row.experiment.consumers))
     clients = dict.fromkeys(plan.client for plan in plans if not plan.command)
-    return {client: metadata.version(client) for client in clients}
+    versions = {"python": platform.python_version(), "minikafka": __version__}
+    return versions | {client: metadata.version(client) for client in clients}
 
 
 def _summarize_and_compare(

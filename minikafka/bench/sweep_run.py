@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import platform
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import closing
 from dataclasses import dataclass
@@ -81,7 +80,7 @@ class SweepRun:
         """Record that a signal is the reason why the remaining runs did not take place."""
         self._failure = f"interrupted after {len(self._rows)} of {len(self._runs)} {self._unit}"
 
-    def assemble_results(self, minikafka_version: str) -> ExperimentResults:
+    def assemble_results(self) -> ExperimentResults:
         """Return the results of the runs that have finished. Call this only once."""
         results = ExperimentResults(
             title=self._sweep[0].experiment.title or self._file.stem,
@@ -89,7 +88,6 @@ class SweepRun:
             rows=[],
             is_virtual=self._options.is_virtual,
             source=self._text,
-            versions={"python": platform.python_version(), "minikafka": minikafka_version},
             failure=self._failure,
             left_behind=self._left_behind,
         )

@@ -18,7 +18,6 @@ from typing import Any, NamedTuple
 
 from msgspec.structs import replace
 
-from minikafka import __version__
 from minikafka.bench.comparison import compare_rows
 from minikafka.bench.results import Comparison, ExperimentResults
 from minikafka.bench.sweep_run import RunOptions, SweepRun
@@ -130,7 +129,7 @@ def run(pair: Pair, changes: dict[str, Any], *, is_virtual: bool = True) -> Expe
     with tempfile.TemporaryDirectory() as folder:
         sweep = SweepRun(f"runs = 5\n{pair.file}", Path(folder, "pair.toml"), changes, RunOptions(is_virtual))
         sweep.run_all()
-    results = sweep.assemble_results(__version__)
+    results = sweep.assemble_results()
     if results.failure:
         sys.exit(results.failure)
     return results

@@ -12,7 +12,6 @@ from typing import Any
 
 import msgspec
 
-from minikafka import __version__
 from minikafka.bench.results import ExperimentResults
 from minikafka.bench.sweep_run import RunOptions, SweepRun
 from minikafka.cli.arguments.parsing import check_output_path
@@ -55,7 +54,7 @@ def run_experiment_file(
         except KeyboardInterrupt:
             signals.append(signal.SIGINT)
             sweep.mark_interrupted()
-    results = sweep.assemble_results(__version__)
+    results = sweep.assemble_results()
     results.signal = int(next(iter(signals), 0))
     return results
 
