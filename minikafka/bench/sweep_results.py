@@ -9,13 +9,13 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from importlib import metadata
 from typing import Any, NamedTuple
 
-from minikafka import __version__
 from minikafka.bench.comparison import compare_rows, describe_method, summarize_row
 from minikafka.bench.experiment import Experiment
 from minikafka.bench.figures import format_metric, metric_paths_by_column_title, metric_value, unmet_expectations
 from minikafka.bench.file.sweep import SweepRow
 from minikafka.bench.results import ExperimentResults, ExperimentRow
 from minikafka.harness.passwords import make_password_masker, mask_passwords_in_json
+from minikafka.version import __version__
 
 _SEEDS_REPEAT_ONE_TIMING = (
     "The faults have fixed times, so every seed meets the periodic checks, heartbeats and commits at the same point, "
