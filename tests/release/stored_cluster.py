@@ -60,7 +60,7 @@ def register(cluster: Cluster, subject: str, kind: str) -> int:
 
 
 def _registry(cluster: Cluster) -> HttpClient:
-    return HttpClient(Prober(None), cluster.schema_registry_url, {})
+    return HttpClient(Prober(), cluster.schema_registry_url, {})
 
 
 def _consumer(cluster: Cluster) -> closing[Consumer]:
