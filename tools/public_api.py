@@ -42,7 +42,7 @@ MEMBERS = _table({
     "RequestLog": "filter clear",
     "RecordedRequest": "api version client_id broker connection topics request response errors faults closed",
     "EventLog": "filter clear dropped",
-    "HttpServer": "url start preload close",
+    "HttpServer": "url token console_url start preload close",
     "SchemaRegistryServer": "url start stop set_users",
     "Record": "topic partition offset timestamp_ms key value headers",
     "PartitionState": "topic partition leader leader_epoch partition_epoch replicas isr elr replica_states",

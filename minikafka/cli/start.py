@@ -7,13 +7,17 @@ from collections.abc import Collection, Mapping
 from contextlib import chdir
 from functools import partial
 from pathlib import Path
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from minikafka.cli.discovery.project_search import SkipReason, find_project_file, repository_root
 from minikafka.cli.discovery.start_request import StartRequest, format_command_in, format_up_command, input_file_path
 from minikafka.cli.settings.up_options import UpOptions
 from minikafka.cli.terminal.failures import UsageFailed
+from minikafka.core.base.cluster_variables import TOKEN_VARIABLE
 from minikafka.system import chain_shell_commands, expand_home
+
+if TYPE_CHECKING:
+    from minikafka.cli.serving.up import StartedCluster
 
 
 def start_cluster(options: UpOptions, typed_fields: Collection[str]) -> int:
@@ -61,7 +65,18 @@ def _start(request: StartRequest) -> int:
             from minikafka.cli.detached.foreground_project import run_project_in_foreground
 
             return run_project_in_foreground(request, file.parent)
-        return run_cluster_until_signal(request.options)
+        return run_cluster_until_signal(request.options, partial(_serve_without_project_file, request.options))
+
+
+async def _serve_without_project_file(options: UpOptions, started: StartedCluster) -> None:
+    if started.token is None or os.environ.get(TOKEN_VARIABLE):
+        from minikafka.cli.serving.up import serve_in_foreground
+
+        await serve_in_foreground(started)
+    else:
+        from minikafka.cli.detached.foreground_project import serve_with_recorded_token
+
+        await serve_with_recorded_token(options, started)
 
 
 def _report_skipped_file(typed: Mapping[str, Any], path: Path, reason: SkipReason) -> None:

@@ -377,6 +377,7 @@ def test_console_of_a_secured_cluster_opens_from_the_url_on_the_terminal(page: A
         try:
             page.goto(next(line.split()[-1] for line in terminal if "#token=" in line))
             page.wait_for_selector("#live[data-tone=good]")
+            expand(page, "orders")
             page.wait_for_selector('[data-partition="orders-0"] [data-role=leader]')
             leave(page)
         finally:

@@ -97,8 +97,11 @@ class StartedCluster(Struct, frozen=True):
 _Work = Callable[[StartedCluster], Awaitable[None]]
 
 
-def run_cluster_until_signal(options: UpOptions) -> int:
+def run_cluster_until_signal(options: UpOptions, work: _Work) -> int:
     """Run a cluster until a signal; 0 after a controlled shutdown.
+
+    Args:
+        work: serves the started cluster; see `serve_in_foreground`.
 
     Raises:
         UsageFailed: an option or a config is invalid.
@@ -107,24 +110,16 @@ def run_cluster_until_signal(options: UpOptions) -> int:
     if options.in_container:
         from minikafka.cli.serving.container import start_from_container_environment
 
-        return start_from_container_environment(options, _run_in_foreground)
+        return start_from_container_environment(options, partial(_run_in_foreground, work))
     if os.environ.get(CONTAINER_VARIABLE) and options.data is None:
         from minikafka.cli.serving.container import find_volume_for_logs
 
         options = replace(options, data=find_volume_for_logs(options))
-    return _run_in_foreground(options)
+    return _run_in_foreground(work, options)
 
 
-def _run_in_foreground(options: UpOptions) -> int:
-    async def serve(started: StartedCluster) -> None:
-        if started.token is None or os.environ.get(TOKEN_VARIABLE):
-            await serve_in_foreground(started)
-        else:
-            from minikafka.cli.detached.foreground_project import serve_with_recorded_token
-
-            await serve_with_recorded_token(options, started)
-
-    return run_until_signal(serve_cluster(options, serve, typed=asdict(options)))
+def _run_in_foreground(work: _Work, options: UpOptions) -> int:
+    return run_until_signal(serve_cluster(options, work, typed=asdict(options)))
 
 
 async def serve_in_foreground(started: StartedCluster) -> None:

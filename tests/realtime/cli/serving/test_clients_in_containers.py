@@ -73,7 +73,7 @@ def test_container_writes_avro_through_a_failover_while_the_host_reads(shop: Pro
 
 
 def test_listener_for_containers_has_the_security_of_the_cluster(shop: Project, container: list[str]) -> None:
-    out, _ = shop.run(f"up -d --containers {GATEWAY} --security sasl_ssl --brokers 1")
+    out, _ = shop.run(f"up -d --containers {GATEWAY} --security sasl_ssl --user app=secret --brokers 1")
     (shop.folder / "client.properties").write_text(out)
     inside = Project(shop.folder / "inside", container)
     inside.run(f"produce orders -b {GATEWAY}:19092", "plain\n", code=1)

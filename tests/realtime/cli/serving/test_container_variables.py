@@ -150,8 +150,11 @@ def test_container_keeps_its_data_on_the_volume(
     monkeypatch.setattr(os.path, "ismount", lambda path: path.as_posix() in volumes)
     monkeypatch.setattr(up, "_stored_broker_count", lambda _: None)
     image = parse_container_environment(variables)
-    monkeypatch.setattr(up, "_run_in_foreground", lambda given: (given.data, up.default_broker_count(given, image)))
-    assert up.run_cluster_until_signal(UpOptions(**{"in_container": True, **options})) == (data, brokers)
+    monkeypatch.setattr(up, "_run_in_foreground", lambda _, given: (given.data, up.default_broker_count(given, image)))
+    assert up.run_cluster_until_signal(UpOptions(**{"in_container": True, **options}), up.serve_in_foreground) == (
+        data,
+        brokers,
+    )
 
 
 @pytest.mark.parametrize(

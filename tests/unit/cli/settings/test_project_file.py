@@ -54,7 +54,7 @@ def project(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
 def start(monkeypatch: pytest.MonkeyPatch) -> Start:
     """Return a function that gives the options and the directory with which `up` would run."""
     seen = []
-    monkeypatch.setattr(up, "run_cluster_until_signal", lambda options: seen.append((options, Path.cwd())) or 0)
+    monkeypatch.setattr(up, "run_cluster_until_signal", lambda options, *_: seen.append((options, Path.cwd())) or 0)
     monkeypatch.setattr(
         foreground_project, "run_project_in_foreground", lambda request, _: up.run_cluster_until_signal(request.options)
     )

@@ -34,7 +34,7 @@ def test_fast_argument_parser_yields_the_same_up_command_options_as_typer(
     arguments: list[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     seen: list[UpOptions] = []
-    monkeypatch.setattr(up_module, "run_cluster_until_signal", lambda options: seen.append(options) or 0)
+    monkeypatch.setattr(up_module, "run_cluster_until_signal", lambda options, _: seen.append(options) or 0)
     typer_runner.run_command_line(["up", *arguments])
     assert UpOptions(**fast_parse_up_options(arguments)) == seen[0]
 
