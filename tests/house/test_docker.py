@@ -16,7 +16,7 @@ from typing import Any
 import pytest
 
 from minikafka.cli.arguments.parsing import parse_voters
-from minikafka.cli.serving import container, up
+from minikafka.cli.serving import container_volumes, up
 from tests.house.tree import ROOT
 from tests.support.processes import free_ports
 
@@ -97,7 +97,8 @@ def test_dockerfile_exposes_exactly_the_ports_that_its_command_listens_on(docker
 def test_image_supports_the_variables_and_data_directories_of_other_kafka_images(dockerfile: Instructions) -> None:
     """A new volume gets the owner of its directory in the image."""
     assert "--from-env" in exec_form(last(dockerfile, "CMD"))
-    assert {container.OWN_DATA_DIRECTORY, *container.DATA_DIRECTORIES} <= set(last(dockerfile, "RUN").split())
+    directories = {container_volumes.OWN_DATA_DIRECTORY, *container_volumes.DATA_DIRECTORIES}
+    assert directories <= set(last(dockerfile, "RUN").split())
 
 
 def test_image_tells_its_commands_that_they_are_in_a_container(dockerfile: Instructions) -> None:

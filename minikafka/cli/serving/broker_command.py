@@ -131,7 +131,7 @@ def _resolve_data(arguments: BrokerArguments, config: Mapping[str, str], typed: 
     """Return the data directory without `--data`; an empty text keeps the logs in memory."""
     named = (config.get("log.dirs") or config.get("log.dir") or "").split(",")[0].strip()
     if os.environ.get(CONTAINER_VARIABLE) and typed.keys().isdisjoint(("log.dirs", "log.dir")):
-        from minikafka.cli.serving.container import find_volume_for_logs
+        from minikafka.cli.serving.container_volumes import find_volume_for_logs
 
         return find_volume_for_logs(arguments, config) or named
     return named

@@ -10,10 +10,10 @@ from pathlib import Path
 from msgspec.structs import asdict, replace
 
 from minikafka.cli.arguments.parsing import parse_address
-from minikafka.cli.discovery.start_request import input_file_path
 from minikafka.cli.serving.container_health import find_accepting_port
+from minikafka.cli.serving.container_volumes import DATA_DIRECTORIES, find_volume_for_logs, named_log_directories
 from minikafka.cli.settings.broker_settings import show_warnings
-from minikafka.cli.settings.up_options import OWN_DATA_DIRECTORY, BrokerArguments, UpOptions
+from minikafka.cli.settings.up_options import BrokerArguments, UpOptions
 from minikafka.cli.terminal.failures import CommandFailed, UsageFailed, translate_errors
 from minikafka.cluster.nodes.file_hosting import CLUSTER_FILE
 from minikafka.core.base.addresses import format_host_port, host_for_clients
@@ -23,9 +23,6 @@ from minikafka.core.base.config_unused import configs_without_effect
 from minikafka.harness.image_variables import ImageSettings, parse_container_environment
 
 COMMAND = "minikafka up"
-DATA_DIRECTORIES = ("/var/lib/kafka/data", "/bitnami/kafka/data", "/tmp/kraft-combined-logs")
-"""The directories in which the images keep their logs."""
-
 _SHARED_OPTIONS = ("from_env", "config", "properties", "version", "advertised_host", "in_container")
 _QUESTION_S = 1.0
 _HEALTH_S = 4.0
@@ -90,35 +87,9 @@ def _advertised_listeners_override(config: Mapping[str, str]) -> list[str]:
     return [f"advertised.listeners={text.replace('://:', f'://{socket.gethostname()}:')}"]
 
 
-def find_volume_for_logs(options: UpOptions | BrokerArguments, config: Mapping[str, str] | None = None) -> str | None:
-    """Return the directory for the logs if it is on a volume, or if it has logs already.
-
-    Args:
-        config: the broker configs; the default are those of the variables, with `--from-env`.
-    """
-    if config is None:
-        with translate_errors(COMMAND):
-            config = parse_container_environment(os.environ).config if options.from_env else {}
-    named = _named_directories(config)
-    if named and any(Path(named[0], file).exists() for file in (CLUSTER_FILE, "meta.properties")):
-        return named[0]
-    inputs = map(input_file_path, options.input) if isinstance(options, UpOptions) else ()
-    sources = [Path(os.path.abspath(path)) for path in (*options.import_from, *inputs, options.properties) if path]
-    for directory in (*named, *DATA_DIRECTORIES, OWN_DATA_DIRECTORY):
-        # A volume from which the options read was mounted for that purpose.
-        if _is_on_volume(directory) and not any(source.is_relative_to(directory) for source in sources):
-            return directory
-    return None
-
-
-def _named_directories(config: Mapping[str, str]) -> list[str]:
-    text = config.get("log.dirs") or config.get("log.dir") or ""
-    return [directory.strip() for directory in text.split(",") if directory.strip()]
-
-
 def _data_directory(options: UpOptions, image: ImageSettings) -> str | None:
     """Return the directory for the logs; None for a whole cluster without a volume."""
-    named = next(iter(_named_directories(image.config)), None)
+    named = next(iter(named_log_directories(image.config)), None)
     default = None if _is_single_combined_node(image) else DATA_DIRECTORIES[0]
     return find_volume_for_logs(options, image.config) or named or default
 
@@ -138,11 +109,6 @@ def _should_container_run_whole_cluster(image: ImageSettings, data: Path, *, is_
         return False
     is_closed = all("@localhost:" in voter or "@127." in voter for voter in image.voters)
     return is_closed or is_needed or bool(image.topics) or (data / CLUSTER_FILE).exists()
-
-
-def _is_on_volume(directory: str) -> bool:
-    path = Path(directory)
-    return any(os.path.ismount(folder) for folder in (path, *path.parents[:-1]) if folder != Path("/tmp"))
 
 
 def check_health(address: str) -> int:

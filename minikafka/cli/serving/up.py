@@ -112,7 +112,7 @@ def run_cluster_until_signal(options: UpOptions, work: _Work) -> int:
 
         return start_from_container_environment(options, partial(_run_in_foreground, work))
     if os.environ.get(CONTAINER_VARIABLE) and options.data is None:
-        from minikafka.cli.serving.container import find_volume_for_logs
+        from minikafka.cli.serving.container_volumes import find_volume_for_logs
 
         options = replace(options, data=find_volume_for_logs(options))
     return _run_in_foreground(work, options)

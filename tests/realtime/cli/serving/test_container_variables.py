@@ -17,7 +17,7 @@ import pytest
 from minikafka import Cluster
 from minikafka.cli import main
 from minikafka.cli.discovery.container_address import find_container_address
-from minikafka.cli.serving import container, up
+from minikafka.cli.serving import container, container_volumes, up
 from minikafka.cli.settings.up_options import UpOptions
 from minikafka.cli.terminal.failures import UsageFailed
 from minikafka.core.base.errors import ErrorCode
@@ -112,7 +112,7 @@ def test_container_runs_a_whole_cluster_or_one_broker_depending_on_voters_and_st
     data.mkdir()
     (data / (file or ".keep")).touch()
     monkeypatch.setattr(os, "environ", {"KAFKA_CONTROLLER_QUORUM_VOTERS": voters})
-    monkeypatch.setattr(container, "DATA_DIRECTORIES", ("/none", str(data)))
+    monkeypatch.setattr(container_volumes, "DATA_DIRECTORIES", ("/none", str(data)))
     monkeypatch.setattr(os.path, "ismount", lambda path: path == tmp_path)
     monkeypatch.setattr("minikafka.cli.serving.broker_command.run_broker", lambda typed: ("broker", typed.data))
     with nullcontext() if runs else pytest.raises(UsageFailed, match="or an empty volume"):
