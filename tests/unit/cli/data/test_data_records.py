@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 
 from minikafka.cli.data.consume_command import FORMATS
-from minikafka.cli.data.produce_command import parse_line_as_record
+from minikafka.cli.data.produce_input import parse_line_as_record
 from minikafka.cli.data.stdin_lines import read_chunks, read_numbered_lines
 from minikafka.cluster.client.values import OutgoingRecord
 from minikafka.cluster.views.partition_state import Record
