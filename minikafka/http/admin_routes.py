@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from minikafka.cluster.admin.offset_reset import ResetTarget, plan_offset_reset
+from minikafka.cluster.admin.offset_reset import ResetTarget, plan_offset_reset, refuse_offset_beyond_all_ends
 from minikafka.cluster.internals import admin_of, brokers_of, waits_of
 from minikafka.core.metadata.image import MetadataImage
 from minikafka.http.actions import translate_cluster_errors
@@ -26,6 +26,7 @@ async def reset_offsets(call: ApiRequest) -> dict[str, Any]:
     previous = group.committed
     target = ResetTarget(body.to, body.value or 0)
     positions = await plan_offset_reset(admin, group, body.topic, numbers, target)
+    refuse_offset_beyond_all_ends(target, positions)
     offsets = {partition: position.offset for partition, position in positions.items()}
     if not body.dry_run:
         await admin.commit_offsets(body.group, offsets)

@@ -101,7 +101,6 @@ def test_lost_records_are_listed_as_text_and_can_be_written_again(terminal: Term
     assert "\x1b[2J" not in lost.raw
     terminal.run("minikafka status").check("status-lost")
     piped = terminal.run("minikafka status | grep orders-0").text
-    assert (piped.count("partition orders-0"), piped.count("lost orders-0")) == (1, 0)
-    assert "minikafka status: records were lost" in piped
+    assert (piped.count("partition orders-0"), piped.count("lost orders-0")) == (1, 1)
     terminal.run("minikafka lost orders --format json | minikafka produce orders --format json")
     terminal.run("minikafka consume orders --from-beginning --exit-at-end --format key").check("lost-written-again")

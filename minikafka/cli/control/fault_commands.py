@@ -17,8 +17,8 @@ from msgspec.structs import FieldInfo
 from minikafka.cli.arguments.parsing import parse_key_value_pairs
 from minikafka.cli.settings.deleting_configs import may_delete_data
 from minikafka.cli.terminal.failures import UsageFailed
-from minikafka.cluster.exposed_methods import WaitCall, cli_command_for_method
-from minikafka.faults import BrokerFault, Endpoint, Fault
+from minikafka.cluster.exposed_methods import WaitCall, WaitForLeader, cli_command_for_method
+from minikafka.faults import BrokerFault, ElectLeader, Endpoint, Fault
 
 if TYPE_CHECKING:
     from minikafka.cli.discovery.known_clusters import Effect
@@ -30,6 +30,8 @@ _WAIT_SECONDS = 600.0
 """More than the default of any wait."""
 _CONFIGS: Any = dict[str, Any] | None
 _NAMES: Any = list[str] | None
+_DEFAULTS_OF_ELECTION = {"topic": "all topics", "partition": "all partitions of the topic"}
+_PartitionArgument = Annotated[int | None, typer.Argument(metavar="[PARTITION]", help="The same as --partition.")]
 
 
 def build_fault_command(fault_class: type[Fault], common: Sequence[Parameter]) -> Callable[..., int]:
@@ -42,10 +44,16 @@ def build_fault_command(fault_class: type[Fault], common: Sequence[Parameter]) -
     is_wait = issubclass(fault_class, WaitCall)
     words, common = (f"wait {verb}", common[:1]) if is_wait else (verb, common)
 
-    def run_fault_command(*, http: str | None, **given: Any) -> int:
+    def run_fault_command(*, http: str | None, partition_argument: int | None = None, **given: Any) -> int:
         from minikafka.cli.control.running_cluster import inject_fault_over_http, wait_for_cluster_start
 
         timeout = given["timeout"]
+        if fault_class is ElectLeader and given["partition"] is None:
+            return _elect_in_many_partitions(given["topic"], http, timeout, unclean=given["unclean"])
+        if partition_argument is not None:
+            if given["partition"] not in (None, partition_argument):
+                raise UsageFailed(f"minikafka {words}", "two partitions are given; leave out --partition")
+            given["partition"] = partition_argument
         if is_wait:
             start_s = _START_SECONDS if timeout is None else timeout
             waited_s = wait_for_cluster_start(f"minikafka {words}", http, start_s)
@@ -64,10 +72,20 @@ def build_fault_command(fault_class: type[Fault], common: Sequence[Parameter]) -
         return inject_fault_over_http(verb, http, timeout, path, None, effect)
 
     own = [_parameter_for_field(fault_class, field, text) for field, text in fault_class.arguments()]
+    if fault_class is WaitForLeader:
+        own.append(Parameter("partition_argument", Parameter.KEYWORD_ONLY, default=None, annotation=_PartitionArgument))
     run_fault_command.__signature__ = Signature([*own, *common])  # type: ignore[attr-defined]  # for typer
     run_fault_command.__annotations__ = {parameter.name: parameter.annotation for parameter in (*own, *common)}
     run_fault_command.__doc__ = fault_class.summary()
     return run_fault_command
+
+
+def _elect_in_many_partitions(topic: str | None, http: str | None, timeout_s: float, *, unclean: bool) -> int:
+    from minikafka.cli.control.running_cluster import elect_preferred_leaders
+
+    if unclean:
+        raise UsageFailed("minikafka elect-leader", "an unclean election can lose records, so give TOPIC and PARTITION")
+    return elect_preferred_leaders(topic, http, timeout_s)
 
 
 def _may_destroy_data(verb: str, values: Mapping[str, Any]) -> bool:
@@ -84,6 +102,10 @@ def _parameter_for_field(fault_class: type[Fault], field: FieldInfo, text: str) 
     """Return the argument or option for a field. The HTTP API checks the values."""
     if field.type == tuple[Endpoint, ...]:
         text = f"{text} Separate them with commas."
+    if fault_class is ElectLeader and field.name in _DEFAULTS_OF_ELECTION:
+        text = f"{text} Default: {_DEFAULTS_OF_ELECTION[field.name]}."
+        optional: Any = Annotated[field.type | None, typer.Argument(metavar=f"[{field.name.upper()}]", help=text)]
+        return Parameter(field.name, Parameter.KEYWORD_ONLY, default=None, annotation=optional)
     if field.required:
         is_broker = field.name == "broker" and issubclass(fault_class, BrokerFault)
         argument = typer.Argument(metavar=field.name.upper(), help=text, min=0 if is_broker else None)

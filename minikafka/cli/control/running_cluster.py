@@ -13,7 +13,7 @@ from minikafka.cli.discovery.api_client import ApiClient, RouteUnknown
 from minikafka.cli.discovery.cluster_lookup import find_cluster_http_api
 from minikafka.cli.discovery.known_clusters import Effect
 from minikafka.cli.discovery.tokens import find_console_url
-from minikafka.cli.terminal.failures import ClusterUnreachable
+from minikafka.cli.terminal.failures import ClusterUnreachable, CommandFailed
 from minikafka.cli.terminal.output import (
     is_stdout_terminal,
     join_numbers,
@@ -173,6 +173,37 @@ def inject_fault_over_http(
                 print_to_stderr(f"{command}: {problem}")
     if broker:
         _show_brokers([broker])
+    return 0
+
+
+def elect_preferred_leaders(topic: str | None, url: str | None, timeout_s: float) -> int:
+    """Request a preferred election wherever a topic, or the cluster, needs one; show the new leaders."""
+    command = "minikafka elect-leader"
+    elected = []
+    failures = []
+    with closing(find_cluster_http_api(command, url, timeout_s, effect="changes")) as api:
+        if not api.describe_cluster()["brokers_up"]:
+            raise CommandFailed(command, "no broker is running; restart the brokers first")
+        topics = [line["name"] for line in api.get("/v1/topics?internal=true")["topics"]] if topic is None else [topic]
+        down = {broker["id"] for broker in api.get("/v1/brokers")["brokers"] if broker["state"] != "up"}
+        for name in topics:
+            for state in api.get(f"/v1/topics/{quote(name, safe='')}")["partitions"]:
+                if state["leader"] == state["replicas"][0] and state["leader"] not in down:
+                    continue
+                partition = f"{name}-{state['partition']}"
+                try:
+                    body = {"topic": name, "partition": state["partition"]}
+                    elected.append((partition, str(api.request("POST", "/v1/cluster/elect-leader", body)["id"])))
+                except ClusterUnreachable:
+                    raise
+                except CommandFailed as error:
+                    failures.append(f"{partition}: {error}")
+    _print_rows(("partition", "leader"), elected)
+    if failures:
+        count = format_count(len(failures), "partition")
+        raise CommandFailed(command, f"the election has failed in {count}, first in {failures[0]}")
+    if not elected:
+        print_to_stderr(f"{command}: each partition already has its preferred leader")
     return 0
 
 

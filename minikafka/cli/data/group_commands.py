@@ -14,7 +14,7 @@ from minikafka.cli.data.positions import (
     warn_about_positions_outside_log,
 )
 from minikafka.cli.data.target import ClusterClients, ConnectionOptions
-from minikafka.cli.terminal.failures import translate_errors
+from minikafka.cli.terminal.failures import CommandFailed, translate_errors
 from minikafka.cli.terminal.output import (
     is_stdout_terminal,
     print_aligned_columns,
@@ -22,7 +22,12 @@ from minikafka.cli.terminal.output import (
     show_lines,
     show_text,
 )
-from minikafka.cluster.admin.offset_reset import LogPosition, ResetTarget, plan_offset_reset
+from minikafka.cluster.admin.offset_reset import (
+    LogPosition,
+    ResetTarget,
+    plan_offset_reset,
+    refuse_offset_beyond_all_ends,
+)
 from minikafka.cluster.client.admin_client import EARLIEST, LATEST
 from minikafka.cluster.waits.group_view import Group, read_group, read_groups_of_coordinator
 from minikafka.core.base.errors import ErrorCode, KafkaError
@@ -75,7 +80,14 @@ class _BlockingGroupSource:
 
 async def _fetch_group(clients: ClusterClients, name: str, *, must_exist: bool) -> Group:
     source = _BlockingGroupSource(clients)
-    group = await clients.admin.call_with_retries(lambda: source.run_reader_in_thread(partial(read_group, name=name)))
+    read = partial(source.run_reader_in_thread, partial(read_group, name=name))
+    try:
+        group = await clients.admin.call_with_retries(read)
+    except KafkaError as error:
+        if error.code != ErrorCode.COORDINATOR_NOT_AVAILABLE:
+            raise
+        message = f"the coordinator of the group {name!a} is down; try again when it is back"
+        raise KafkaError(error.code, message) from error
     if must_exist and group.state == "Dead":
         listing = clients.options.format_command("groups", "list")
         message = f"there is no group {name!a}; to see all groups, run: {listing}"
@@ -85,24 +97,26 @@ async def _fetch_group(clients: ClusterClients, name: str, *, must_exist: bool) 
 
 def list_groups(target: ConnectionOptions) -> int:
     """Show the groups, sorted by name; in a pipe only the names, one per line."""
+    command = "minikafka groups list"
 
     async def fetch_and_print(clients: ClusterClients) -> None:
         offsets_topic = (await clients.cluster.describe_topics([_OFFSETS_TOPIC]))[_OFFSETS_TOPIC]
         brokers = list(clients.cluster.brokers)
+        is_complete = all(partition.leader in brokers for partition in offsets_topic.partitions)
         if is_stdout_terminal():
             groups = await _BlockingGroupSource(clients).run_reader_in_thread(
                 lambda source: [group for broker in brokers for group in read_groups_of_coordinator(source, broker)]
             )
             print_aligned_columns(_SUMMARY, sorted(map(_group_summary_row, groups)))
-            if not groups:
+            if not groups and is_complete:
                 show_text("No groups were found.")
         else:
             show_lines(sorted([name for broker in brokers for name in await clients.admin.group_names(broker)]))
-        if any(partition.leader < 0 for partition in offsets_topic.partitions):
-            print_to_stderr("minikafka groups list: a coordinator is down, so groups may be missing")
+        if not is_complete:
+            raise CommandFailed(command, "a coordinator is down, so groups may be missing; try again when it is back")
 
     return target.run_with_clients(
-        "minikafka groups list",
+        command,
         lambda clients: clients.admin.call_with_retries(partial(fetch_and_print, clients)),
         effect="reads",
     )
@@ -188,6 +202,7 @@ def reset_group_offsets(
         positions: dict[TopicPartition, LogPosition] = {}
         for topic, numbers in chosen.items():
             positions |= await plan_offset_reset(clients.admin, group, topic, numbers, wanted)
+        refuse_offset_beyond_all_ends(wanted, positions)
         if wanted.kind in ("offset", "timestamp"):
             print_to_stderr(f"{command}: --to is read as {describe_position(wanted)}")
         warn_about_positions_outside_log(command, wanted, positions)

@@ -42,7 +42,7 @@ def groups_reset(
         typer.Option(
             metavar="earliest|latest|OFFSET|TIME",
             help="Where the group resumes reading: 'earliest', 'latest', an offset, or a time such as "
-            "2026-03-01T09:30+01:00 or a timestamp that `consume` printed. A time without a "
+            "2026-03-01T09:30+01:00, -1h for an hour ago, or a timestamp that `consume` printed. A time without a "
             "zone is in UTC.",
         ),
     ] = None,

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+import time
 from collections.abc import Mapping, Sequence
 from datetime import UTC, datetime, timedelta
 
@@ -14,6 +15,8 @@ from minikafka.core.base.ids import TopicPartition
 _EPOCH = datetime(1970, 1, 1, tzinfo=UTC)
 _LIKELY_TIMESTAMPS_MS = range(10**11, 10**14)
 """The numbers with 12 to 14 digits, which are the times from 1973 to 5138."""
+_UNIT_MS = {"ms": 1, "s": 1_000, "m": 60_000, "h": 3_600_000, "d": 86_400_000}
+_DURATION_PART = r"([0-9]{1,12}(?:\.[0-9]{1,9})?)(ms|s|m|h|d)"
 
 
 def parse_position(option: str, text: str) -> ResetTarget:
@@ -29,10 +32,14 @@ def parse_position(option: str, text: str) -> ResetTarget:
         return ResetTarget("offset", int(word))
     if re.fullmatch(r"[0-9]{1,18}ms", word):
         return ResetTarget("timestamp", int(word.removesuffix("ms")))
+    if re.fullmatch(f"-(?:{_DURATION_PART})+", word):
+        ago_ms = sum(float(number) * _UNIT_MS[unit] for number, unit in re.findall(_DURATION_PART, word))
+        now_ms = time.time() * 1000  # noqa: TID251 - the user's time
+        return ResetTarget("timestamp", max(0, round(now_ms - ago_ms)))
     try:
         moment = datetime.fromisoformat(word.upper())
     except ValueError:
-        forms = "earliest, latest, an offset, or a time such as 2026-03-01T09:30+01:00"
+        forms = "earliest, latest, an offset, a time such as 2026-03-01T09:30+01:00, or a time ago such as -1h"
         raise ValueError(f"{option} must be {forms}, not {text!r}") from None
     seconds = moment.replace(tzinfo=moment.tzinfo or UTC).timestamp()
     return ResetTarget("timestamp", max(0, round(seconds * 1000)))

@@ -7,7 +7,7 @@ from datetime import UTC, datetime
 from pathlib import Path
 
 from minikafka.cli.data.consume_command import FORMATS, print_lines
-from minikafka.cli.terminal.failures import translate_errors
+from minikafka.cli.terminal.failures import CommandFailed, translate_errors
 from minikafka.cli.terminal.output import print_to_stderr, show_text
 from minikafka.cluster.importing.segment_files import file_content
 from minikafka.cluster.views.fetched_records import consumer_records
@@ -23,7 +23,7 @@ def print_removed_records(directory: Path, topic: str | None, *, only_list: bool
     """Print the records as JSON, and a line about each file; with `only_list`, only those lines."""
     directory = Path(expand_home(directory))
     list_file = show_text if only_list else print_to_stderr
-    total = 0
+    total = damaged_bytes = 0
     with translate_errors("minikafka recover"):
         if not any(directory.rglob("meta.properties")):
             raise ValueError(f"{directory} has no data of a broker. Name the directory of --data")
@@ -49,6 +49,10 @@ def print_removed_records(directory: Path, topic: str | None, *, only_list: bool
                 line = f"{partition}: skipped {format_count(unread, 'damaged byte')} in {path}"
                 list_file(escape_control_characters(line))
             total += count + unread
+            damaged_bytes += unread
+    if damaged_bytes and not only_list:
+        problem = f"the output lacks the records in {format_count(damaged_bytes, 'damaged byte')}"
+        raise CommandFailed("minikafka recover", f"{problem}; all intact records were printed")
     if not total:
         of_topic = "" if topic is None else f" of {escape_control_characters(topic)}"
         print_to_stderr(f"No records{of_topic} are set aside.")

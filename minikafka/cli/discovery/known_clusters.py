@@ -125,7 +125,8 @@ def refuse_to_destroy_in_unknown_cluster(command: str, broker: str, option: Addr
     if not any(share_a_broker(broker, cluster.bootstrap_servers) for cluster in foreground_clusters(option, 0)):
         raise CommandFailed(
             command,
-            "this project has no running cluster, and the one at its address was started elsewhere; "
+            "the cluster of the project file is not running, and the one at its address was started elsewhere; "
+            f"{_offer_scratch_clusters(option)}"
             f"to delete data in that cluster anyway, add: {join_shell_command([option, address])}",
         )
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from typing import Literal, NamedTuple
 
 from minikafka.cluster.client.admin_client import EARLIEST, LATEST, AdminClient
@@ -64,6 +64,17 @@ async def plan_offset_reset(
         partition: position._replace(wanted=_committed_offset(group, *partition) + target.value)
         for partition, position in at_end.items()
     }
+
+
+def refuse_offset_beyond_all_ends(target: ResetTarget, positions: Mapping[TopicPartition, LogPosition]) -> None:
+    """Raise OFFSET_OUT_OF_RANGE for an offset that no partition has reached; it would skip all unread records."""
+    end = max(position.end for position in positions.values())
+    if target.kind == "offset" and target.value > end:
+        raise KafkaError(
+            ErrorCode.OFFSET_OUT_OF_RANGE,
+            f"offset {target.value} is beyond the end of each partition, and the highest end is {end}; "
+            "choose a lower offset or a time, or latest to skip all records",
+        )
 
 
 async def find_log_positions(

@@ -26,7 +26,7 @@ def test_start_leaves_a_node_running_whatever_its_state_was(capsys):
                 assert command(earlier, node) == command("start", node) == 0
                 assert up.ask(f"/v1/brokers/{node}")["state"] == "up"
         assert command("restart", "2") == 1
-        assert capsys.readouterr().err == "minikafka restart: broker 2 is running; stop it first\n"
+        assert capsys.readouterr().err == "minikafka restart: INVALID_REQUEST: broker 2 is running; stop it first\n"
         assert command("crash", "4") == command("status") == 0
         shown = capsys.readouterr()
         assert "controller 4 state=down" in shown.out

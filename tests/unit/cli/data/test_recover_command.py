@@ -16,8 +16,10 @@ def test_recover_prints_truncated_records_in_offset_order_and_skips_corrupt_byte
         filled_log(storage).truncate_to(2)
     damaged = sorted(data.glob("set-aside/t-0/*"))[-2]  # has the offsets 3 to 5
     damaged.write_bytes(damaged.read_bytes().replace(b"t-0", b"t-?", 1))
-    assert main(["recover", str(data.parent)]) == 0
-    out, listing = capfd.readouterr()
+    assert main(["recover", str(data.parent)]) == 1
+    out, errors = capfd.readouterr()
+    listing, failure = errors.split("minikafka recover: ")
+    assert failure.startswith("the output lacks the records in")
     records = [json.loads(line) for line in out.splitlines()]
     assert [record["offset"] for record in records] == [2, 4, 5, 6, 7, 8, 9]
     assert records[0].items() >= {"topic": "t", "partition": 0, "value": "t-0" * 40}.items()
