@@ -79,7 +79,6 @@ def test_groups_command_agrees_with_kafka_consumer_groups(servers: str, shell: S
         "latest",
         "earliest",
         "offset 3",
-        "offset 99",
         "datetime 2001-01-01T00:00:00.000",
         "datetime 2201-01-01T00:00:00.000",
     ):

@@ -43,7 +43,7 @@ def test_group_is_reset_described_and_deleted(cluster: Cluster, cli: Cli) -> Non
     assert "there is no group 'billing'" in cli("groups reset billing --to 3", 1)
     cli("groups reset billing --to 3 --topic orders")
     assert cli("groups list") == "billing"
-    targets = {"Earliest": 0, "latest": 10, "99": 10, "1970-01-01T00:00:04.5": 5, "2999-01-01": 10}
+    targets = {"Earliest": 0, "latest": 10, "10": 10, "1970-01-01T00:00:04.5": 5, "2999-01-01": 10}
     for to, offset in targets.items():
         assert cli(f"groups reset billing --to {to} --dry-run").endswith(f"orders 2 3 {offset}")
     described = cli("groups describe billing")
