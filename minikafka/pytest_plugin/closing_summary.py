@@ -6,46 +6,38 @@ option pytest-xdist starts no workers, so one process sees all tests.
 
 from __future__ import annotations
 
-from collections import Counter
 from collections.abc import Iterator, Sequence
 from typing import Any
 
 import pytest
 
 from minikafka.cluster.remote.cleanup import CleanupLog
-from minikafka.core.base.words import escape_control_characters, format_count
+from minikafka.core.base.words import escape_control_characters
 from minikafka.pytest_plugin.options import option_value
 from minikafka.system import join_shell_command
 
 _PLUGIN_NAME = "minikafka-closing-summary"
 
 
-class SkippedForTopics(pytest.skip.Exception):  # type: ignore[name-defined, misc]  # it is a class
-    """Skips a test because the existing cluster already has topics of its marker."""
-
-    def __init__(self, topics: Sequence[str]) -> None:
-        if len(topics) == 1:
-            super().__init__(f"the test needs a new topic {topics[0]!r}, and the cluster has one: delete it")
-        else:
-            names = ", ".join(map(repr, topics))
-            super().__init__(f"the test needs the new topics {names}, and the cluster has them: delete them")
-        self.topics = topics
-
-
 class ClosingSummary:
-    """A plugin that names leftover topics, and the deleted topics that a test had only read."""
+    """A plugin that names the new topics and groups that are still on the cluster."""
 
     def __init__(self, config: pytest.Config) -> None:
         self.cleanup_log = CleanupLog()
         self._config = config
-        self._skipped_tests: Counter[str] = Counter()
         self._written: set[str] | None = None
 
-    @pytest.hookimpl(tryfirst=True)
-    def pytest_runtest_makereport(self, call: pytest.CallInfo[None]) -> None:
-        """Count the tests that each existing topic has skipped."""
-        if call.excinfo is not None and isinstance(call.excinfo.value, SkippedForTopics):
-            self._skipped_tests.update(call.excinfo.value.topics)
+    def describe_taken_topics(self, topics: Sequence[str]) -> str:
+        """Return the error for topics of a marker that the cluster already has."""
+        lines = []
+        for topic in topics:
+            problem = f"The test needs a new topic {topic!r}, but"
+            if topic in self.cleanup_log.in_use:
+                lines.append(f"{problem} a fixture of this run has created it. Remove it from the marker.")
+            else:
+                lines.append(f"{problem} the cluster already has one. If it is left over from a test, run:")
+                lines += [self._command(topic), "If another program uses it, give the test's topic another name."]
+        return "\n".join(lines)
 
     def pytest_terminal_summary(self, terminalreporter: Any) -> None:
         """Write the section, unless there is nothing to report."""
@@ -67,21 +59,19 @@ class ClosingSummary:
 
     def _entries(self) -> Iterator[str]:
         log = self.cleanup_log
-        for topic in sorted(log.left.keys() | self._skipped_tests.keys()):
-            skipped = f"{format_count(self._skipped_tests[topic], 'test')} skipped"
-            if topic in log.left:
-                effect = f" ({skipped})" if topic in self._skipped_tests else ""
-                reason = escape_control_characters(log.left[topic])
-                yield f"Topic {topic!r} is left over{effect}: {reason}. To delete it, run:\n{self._command(topic)}"
-            elif topic in log.deleted:
-                yield f"{skipped} because another fixture of this run had created topic {topic!r}. It is deleted now."
-            else:
-                yield (
-                    f"{skipped} because topic {topic!r} already existed. If it is left over from a test, run:\n"
-                    f"{self._command(topic)}"
-                )
-        for topic in sorted(log.only_read):
-            yield f"Deleted topic {topic!r}, which was new, and which a test had only read through its fixture."
+        for topic, reason in sorted(log.left.items()):
+            problem = f"Topic {topic!r} is left over: {escape_control_characters(reason)}"
+            yield f"{problem}. To delete it, run:\n{self._command(topic)}"
+        for topic in sorted(log.other_topics):
+            yield (
+                f"The new topic {topic!r} stays, because it may belong to another program. "
+                "If your application has created it, delete it, and name it in the marker's `topics`."
+            )
+        for group in sorted(log.other_groups):
+            yield (
+                f"The new group {group!r} stays, because it reads a topic that no test has created. "
+                "If it is your application's, delete it, and call `group(name)` in the test."
+            )
 
     def _command(self, topic: str) -> str:
         """Return the line with the command that deletes a topic."""

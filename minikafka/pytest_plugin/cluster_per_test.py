@@ -46,7 +46,7 @@ def cluster_for_test(request: pytest.FixtureRequest) -> Iterator[Cluster]:
         cleanup_context_for_existing_cluster(cluster),
         close_services_of_cluster(cluster),
     ):
-        create_topics(cluster, missing_topics(cluster, topics, options))
+        create_topics(request.config, cluster, missing_topics(cluster, topics, options))
         yield cluster
 
 
@@ -70,7 +70,7 @@ async def async_cluster_for_test(request: pytest.FixtureRequest) -> AsyncIterato
             cleanup_context_for_existing_cluster(existing),
             close_services_of_cluster(existing),
         ):
-            create_topics(existing, topics)
+            create_topics(request.config, existing, topics)
             yield AsyncExistingCluster(existing)  # type: ignore[misc]  # its methods are the same
         return
     seeded = with_run_options(request.config, options, stable_test_id(request.node))

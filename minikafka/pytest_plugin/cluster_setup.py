@@ -6,6 +6,8 @@ from collections.abc import Callable, Iterator, Mapping
 from contextlib import contextmanager
 from typing import TYPE_CHECKING, Any, TypeVar
 
+import pytest
+
 from minikafka.pytest_plugin.bootstrap_option import is_existing_cluster
 from minikafka.pytest_plugin.marker import invalid_marker_error
 
@@ -50,8 +52,8 @@ def missing_topics(cluster: Any, topics: Topics, options: Mapping[str, Any]) -> 
         raise invalid_marker_error(str(error)) from None
 
 
-def create_topics(cluster: Any, topics: Topics) -> None:
-    """Create the topics of a marker; skip the test if an existing cluster already has some of them."""
+def create_topics(config: pytest.Config, cluster: Any, topics: Topics) -> None:
+    """Create the topics of a marker; fail if an existing cluster already has some of them."""
     from minikafka.core.base.errors import ErrorCode, KafkaError
 
     taken = []
@@ -64,9 +66,9 @@ def create_topics(cluster: Any, topics: Topics) -> None:
                     raise
                 taken.append(name)
     if taken:
-        from minikafka.pytest_plugin.closing_summary import SkippedForTopics
+        from minikafka.pytest_plugin.closing_summary import closing_summary_of
 
-        raise SkippedForTopics(taken)
+        pytest.fail(closing_summary_of(config).describe_taken_topics(taken), pytrace=False)
 
 
 @contextmanager

@@ -8,10 +8,9 @@ from contextlib import contextmanager, suppress
 from minikafka.cluster.internals import brokers_of, snapshots_of
 from minikafka.cluster.snapshots.saved_cluster import SavedCluster, apply_snapshot_difference, to_snapshot
 from minikafka.cluster.sync import Cluster, async_cluster_and_thread_of
-from minikafka.cluster.waits.doubts import announce_doubt
 
 _NOT_KEPT = (
-    "the reset after this test undoes what it has written, because brokers were stopped or started. "
+    "The reset after this test would undo what a fixture with a wider scope has written, because brokers were stopped or started. "
     "Request the fixture before the test's first fault."
 )
 
@@ -66,7 +65,7 @@ class ClusterResetter:
             if base and before and after and base.running == before.running == after.running:
                 self._saved = apply_snapshot_difference(base, before, after)
             else:
-                announce_doubt("The set-up of a fixture with a wider scope", _NOT_KEPT)
+                raise RuntimeError(_NOT_KEPT)
 
         return stop_exempting
 

@@ -52,7 +52,7 @@ def session_cluster(config: pytest.Config, session_options: Mapping[str, Any]) -
         cleanup_context_for_existing_cluster(cluster),
         pytest.MonkeyPatch.context() as patch,
     ):
-        create_topics(cluster, topics)
+        create_topics(config, cluster, topics)
         patch.setattr(config, "_minikafka_cluster", cluster, raising=False)
         patch.setattr(config, "_minikafka_has_own_seed", options.get("seed") is not None, raising=False)
         patch.setattr(config, "_minikafka_pid", os.getpid(), raising=False)
@@ -101,7 +101,7 @@ def isolate_test_in_shared_cluster(request: pytest.FixtureRequest, cluster: Clus
         # An explicit seed keeps the sequence of placements that it has always given.
         if not is_existing_cluster(cluster) and not getattr(request.config, "_minikafka_has_own_seed", True):
             resets.restart_placement(stable_test_id(request.node))
-        create_topics(cluster, wider.without_topics_kept_for_fixtures(cluster, topics))
+        create_topics(request.config, cluster, wider.without_topics_kept_for_fixtures(cluster, topics))
         with wider.track_running_test(resets, topics):
             yield
 

@@ -14,7 +14,6 @@ from minikafka.cluster.remote.remote_reader import RemoteReader
 from minikafka.cluster.runtime.loop_thread import LoopThread
 from minikafka.cluster.waits.group_view import Group
 from minikafka.core.base.errors import ErrorCode, KafkaError
-from minikafka.core.base.words import escape_control_characters
 from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
 
@@ -37,26 +36,18 @@ class Usage:
 
     Args:
         topics_before, groups_before: what existed when it began, and is never deleted.
-        written: the topics that it has created, or produced to.
-        read: the topics that it has passed to a reading method or to a wait.
+        created: the topics that it has created with `create_topic`.
         groups: the groups that it has passed to `group` or to a wait.
     """
 
     topics_before: frozenset[str] = frozenset()
     groups_before: frozenset[str] = frozenset()
-    written: set[str] = field(default_factory=set)
-    read: set[str] = field(default_factory=set)
+    created: set[str] = field(default_factory=set)
     groups: set[str] = field(default_factory=set)
-
-    @property
-    def topics(self) -> set[str]:
-        """All topics that it has named."""
-        return self.written | self.read
 
     def take_over(self, other: Usage, topics: set[str], groups: set[str]) -> None:
         """Add what `other` has done to these topics and groups."""
-        self.written |= other.written & topics
-        self.read |= other.read & topics
+        self.created |= other.created & topics
         self.groups |= other.groups & groups
 
 
@@ -65,14 +56,15 @@ class CleanupLog:
     """What the clean-ups of a test run have done with topics.
 
     Args:
-        deleted: the topics that were deleted.
-        only_read: the deleted topics that their test had neither created nor produced to.
+        in_use: the topics that the run has created, and whose clean-up is still to come.
         left: the topics of tests that are still on the cluster, each with the reason.
+        other_topics, other_groups: they appeared during the run, and stay because they may belong to other programs.
     """
 
-    deleted: set[str] = field(default_factory=set)
-    only_read: set[str] = field(default_factory=set)
+    in_use: set[str] = field(default_factory=set)
     left: dict[str, str] = field(default_factory=dict)
+    other_topics: set[str] = field(default_factory=set)
+    other_groups: set[str] = field(default_factory=set)
 
 
 class Cleanup:
@@ -83,7 +75,6 @@ class Cleanup:
 
     Attributes:
         errors: what went wrong, in order.
-        warnings: texts about the new topics and groups that may belong to other programs.
     """
 
     def __init__(
@@ -95,7 +86,6 @@ class Cleanup:
         delete_topic: Callable[[str], None],
     ) -> None:
         self.errors: list[Exception] = []
-        self.warnings: list[str] = []
         self._cluster = cluster
         self._reader = reader
         self._catch_up = catch_up
@@ -108,19 +98,16 @@ class Cleanup:
             new = self._reader.topic_names() - usage.topics_before
         except (KafkaError, ConnectionLost) as error:
             self.errors.append(error)
-            new = usage.written - usage.topics_before
-        own = new & usage.topics
-        if others := {name for name in new - own if not name.startswith("__")}:
-            self.warnings.append(
-                f"new topics of other programs are not deleted: {_format_names(others)}; create "
-                "topics with `create_topic` to have them deleted after the test"
-            )
+            new = usage.created - usage.topics_before
+        own = new & usage.created
+        log.in_use -= usage.created - usage.topics_before
+        log.other_topics |= {name for name in new - own - log.in_use - log.left.keys() if not name.startswith("__")}
         try:
             # The groups come first, because their offsets show whose they are, and vanish with the topics.
             with self._collect_error():
-                self._delete_groups(usage, own | session_topics)
+                self._delete_groups(usage, own | session_topics, log)
         finally:
-            self._delete_topics(own, usage, log)
+            self._delete_topics(own, log)
 
     @contextmanager
     def _collect_error(self) -> Iterator[None]:
@@ -129,11 +116,9 @@ class Cleanup:
         except (KafkaError, ConnectionLost, TimeoutError) as error:
             self.errors.append(error)
 
-    def _delete_topics(self, topics: set[str], usage: Usage, log: CleanupLog) -> None:
+    def _delete_topics(self, topics: set[str], log: CleanupLog) -> None:
         for _ in range(_TOPIC_ATTEMPTS_MAX):
             deleted = {topic for topic in sorted(topics) if self._try_to_delete_topic(topic, log)}
-            log.deleted |= deleted
-            log.only_read |= deleted - usage.written
             topics = set()
             if deleted:
                 with self._collect_error():
@@ -163,8 +148,7 @@ class Cleanup:
         self._run(self._catch_up.wait())
         return deleted & self._reader.topic_names()
 
-    def _delete_groups(self, usage: Usage, own_topics: set[str]) -> None:
-        others = set()
+    def _delete_groups(self, usage: Usage, own_topics: set[str], log: CleanupLog) -> None:
         for name in sorted(self._reader.group_names() - usage.groups_before):
             with self._collect_error():
                 group = self._reader.group(name)
@@ -173,13 +157,9 @@ class Cleanup:
                 is_own = topics <= own_topics and (topics or not group.members)
                 if name in usage.groups or is_own:
                     self._delete_group(group)
+                    log.other_groups.discard(name)
                 elif topics:
-                    others.add(name)
-        if others:
-            self.warnings.append(
-                f"new groups that read topics of other programs are not deleted: "
-                f"{_format_names(others)}; call `group(name)` to have one deleted after the test"
-            )
+                    log.other_groups.add(name)
 
     def _delete_group(self, group: Group) -> None:
         for attempt in range(1, _GROUP_ATTEMPTS_MAX + 1):
@@ -211,7 +191,3 @@ class Cleanup:
         for member in group.members:
             shape = {"group_id": group.name, "member_id": member.member_id, "member_epoch": -1}
             self._reader.send_request(group.coordinator, _HEARTBEATS[group.kind], shape)
-
-
-def _format_names(names: set[str]) -> str:
-    return escape_control_characters(", ".join(sorted(names)))

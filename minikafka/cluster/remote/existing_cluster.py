@@ -8,7 +8,6 @@ from __future__ import annotations
 
 import asyncio
 import os
-import warnings
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager, suppress
 from functools import partial
@@ -264,7 +263,8 @@ class ExistingCluster:
         factor = min(3, len(self.brokers)) if replication_factor is None else replication_factor
         texts = {key: format_config_value(value) for key, value in (config or {}).items()}
         self._thread.run(self._remote.admin.create_topic(name, partitions, factor, texts))
-        self._usage.written.add(name)
+        self._usage.created.add(name)
+        self._cleanup_log.in_use.add(name)
 
         def describe_unready_leader() -> str | None:
             for broker in self.brokers:
@@ -316,7 +316,6 @@ class ExistingCluster:
 
     def describe(self, topic: str, partition: int) -> PartitionState:
         """Return the state of a partition, with the offsets of its leader."""
-        self._usage.read.add(topic)
         self._catch_up([topic])
         return self._reader.describe(topic, partition)
 
@@ -324,7 +323,6 @@ class ExistingCluster:
         self, topic: str, partition: int | None = None, *, isolation: Isolation = "read_committed"
     ) -> list[Record]:
         """Return the committed records of a topic, ordered by partition and offset."""
-        self._usage.read.add(topic)
         self._catch_up([topic])
         return self._reader.records(topic, partition, isolation)
 
@@ -345,7 +343,6 @@ class ExistingCluster:
         acks: int | str = "all",
     ) -> list[Record]:
         """Write one value or several, and return their records; see `AsyncCluster.produce`."""
-        self._usage.written.add(topic)
         return self._thread.run(produce_values(self._client, topic, values, key, headers, partition, acks))
 
     # --- groups and waits --------------------------------------------------------------------
@@ -433,7 +430,6 @@ class ExistingCluster:
         self, topic: str, count: int, timeout: float | None = None, *, where: Callable[[Record], object] | None = None
     ) -> list[Record]:
         """Wait until a topic has at least `count` committed records, and return its records."""
-        self._usage.read.add(topic)
         self._catch_up([topic])
         condition = records_condition(self._reader, topic, count, where)
         self._wait(condition, timeout)
@@ -444,7 +440,6 @@ class ExistingCluster:
         self, topic: str, partition: int | None = None, timeout: float | None = None
     ) -> int | MaybeNone:
         """Wait until a partition, or each partition of the topic, has a leader that answers."""
-        self._usage.read.add(topic)
         condition = LeadersCondition(self._reader, topic, partition)
         self._wait(condition, timeout)
         return condition.leader
@@ -503,10 +498,9 @@ class ExistingCluster:
     def clean_up_after_test(self, was_used: Callable[[], object] | None = None) -> Iterator[None]:
         """Delete the topics and groups of a test at its end, unless `was_used()` is false.
 
-        A topic belongs to the test if `create_topic` made it, or if it is new and the test named
-        it. A group belongs to the test if it is new, and the test named it or it reads only topics
-        of the test and its session. Other new topics and groups may belong to other users of the
-        cluster: a warning names them.
+        A topic belongs to the test if `create_topic` has created it. A group belongs to
+        the test if it is new, and the test named it or it reads only topics of the test and its
+        session. Other new topics and groups may belong to other users of the cluster, so they stay.
 
         Raises:
             KafkaError, ConnectionLost, TimeoutError: something could not be deleted. Everything
@@ -514,7 +508,7 @@ class ExistingCluster:
         """
         outer = self._usage
         topics = frozenset(self._reader.topic_names())
-        self._session_topics |= (topics - outer.topics_before) & outer.topics
+        self._session_topics |= (topics - outer.topics_before) & outer.created
         usage = self._usage = Usage(topics, frozenset(self._reader.group_names()))
         self._subscriptions.forget_all_but(usage.groups_before)
         cleanup = Cleanup(self._remote, self._reader, self._remote_catch_up, self._thread, self.delete_topic)
@@ -526,9 +520,7 @@ class ExistingCluster:
                     cleanup.run(usage, self._session_topics, self._cleanup_log)
             finally:
                 self._usage = outer
-                outer.take_over(self._kept, self._kept.topics, self._kept.groups)
-            for warning in cleanup.warnings:
-                warnings.warn(warning, stacklevel=3)
+                outer.take_over(self._kept, self._kept.created, self._kept.groups)
             if cleanup.errors:
                 first, *others = cleanup.errors
                 for error in others:
@@ -545,7 +537,7 @@ class ExistingCluster:
             new_groups = self._reader.group_names() - groups
             self._usage.topics_before |= new_topics
             self._usage.groups_before |= new_groups
-            self._session_topics |= new_topics & self._usage.topics
+            self._session_topics |= new_topics & self._usage.created
             self._kept.take_over(self._usage, new_topics, new_groups)
 
         return stop_exempting

@@ -65,8 +65,8 @@ def test_kafka_bootstrap_option_disables_xdist_and_skips_tests_that_need_a_diffe
         cluster.create_topic("before")
         servers = f"--kafka-bootstrap={cluster.bootstrap_servers}"
         result = pytester.runpytest_inprocess(*OPTIONS, "-n2", servers)
-    result.assert_outcomes(passed=4, skipped=4)
-    needs = ["the option `version`", "security=ssl", "broker.session", "a new topic 'before'"]
+    result.assert_outcomes(passed=4, skipped=3, errors=1)
+    needs = ["the option `version`", "security=ssl", "broker.session"]
     result.stdout.fnmatch_lines_random([f"SKIPPED * the test needs {each}*" for each in needs])
     result.stdout.fnmatch_lines(["--kafka-bootstrap: the tests run in one process*"])
 
@@ -84,18 +84,15 @@ def test_last(): ...
 
 
 @pytest.mark.long
-def test_leftover_topic_is_reported_at_session_end_not_after_tests_that_use_no_cluster(
-    pytester: pytest.Pytester, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    """A topic of another program fails no such test. The session's end has the warning."""
+def test_topic_of_another_program_fails_no_test(pytester: pytest.Pytester, monkeypatch: pytest.MonkeyPatch) -> None:
     pytester.makepyfile(UNRELATED)
     with Cluster(brokers=1) as cluster:
         monkeypatch.setattr("builtins.cluster_of_the_outer_test", cluster, raising=False)
         result = pytester.runpytest_inprocess(
-            *OPTIONS, "-Werror:new topics", f"--kafka-bootstrap={cluster.bootstrap_servers}"
+            *OPTIONS, "-Werror::UserWarning", f"--kafka-bootstrap={cluster.bootstrap_servers}"
         )
-    result.assert_outcomes(passed=3, errors=1)
-    result.stdout.fnmatch_lines(["*at teardown of test_last*", "*are not deleted: other;*"])
+    result.assert_outcomes(passed=3)
+    result.stdout.fnmatch_lines(["The new topic 'other' stays*"])
 
 
 FORKED = """
@@ -234,9 +231,9 @@ def test_group_of_a_test_is_deleted_unless_it_reads_a_topic_of_others(pytester: 
     with Cluster(brokers=1) as cluster:
         cluster.create_topic("before")
         servers = f"--kafka-bootstrap={cluster.bootstrap_servers}"
-        result = pytester.runpytest_inprocess(*OPTIONS, "-Wdefault", servers)
+        result = pytester.runpytest_inprocess(*OPTIONS, servers)
         result.assert_outcomes(passed=4)
-        result.stdout.fnmatch_lines(["*new groups * are not deleted: reads-before;*"])
+        result.stdout.fnmatch_lines(["The new group 'reads-before' stays*"])
         assert [group.name for group in cluster.groups()] == ["reads-before"]
 
 

@@ -96,7 +96,7 @@ def test_topic_that_returns_is_deleted_again_or_noted_as_left_over(kafka, existi
 
 @pytest.mark.long
 def test_topic_of_another_program_stays_although_the_test_names_a_group_like_it(kafka, existing):
-    with pytest.warns(UserWarning, match="are not deleted: billing;"), existing.clean_up_after_test():  # noqa: PT031
+    with existing.clean_up_after_test():
         kafka.create_topic("billing")
         existing.group("billing")
     assert topics_of(kafka) == ["billing"]
@@ -119,7 +119,7 @@ def test_shared(kafka_session): ...
 
 @pytest.mark.long
 @pytest.mark.parametrize(("options", "security"), [("-q", None), ("-n2", None), ("-q", "sasl_plaintext")])
-def test_summary_names_each_leftover_topic_with_a_command_that_deletes_it(pytester, options, security):
+def test_leftover_topic_is_an_error_with_a_command_that_deletes_it(pytester, options, security):
     pytester.makepyfile(MARKED)
     with Cluster(1, topics=["orders", "-odd"], security=security) as cluster:
         arguments = [*OPTIONS, options, f"--kafka-bootstrap={cluster.bootstrap_servers}"]
@@ -127,15 +127,11 @@ def test_summary_names_each_leftover_topic_with_a_command_that_deletes_it(pytest
             pytester.path.joinpath("my client.properties").write_text(security_lines(cluster.client_settings("java")))
             arguments.append("--kafka-command-config=my client.properties")
         result = pytester.runpytest_inprocess(*arguments)
-        result.assert_outcomes(skipped=4)
+        result.assert_outcomes(errors=4)
         result.stdout.fnmatch_lines(
-            [
-                f"*= {HEADING} =*",
-                "2 tests skipped because topic '-odd' already existed*",
-                "4 tests skipped because topic 'orders' already existed*",
-            ]
+            [f"The test needs a new topic '{name}', but the cluster*" for name in ("orders", "-odd")]
         )
-        for line in result.outlines:
+        for line in dict.fromkeys(result.outlines):
             if line.startswith("  minikafka "):
                 program, *words = split_command(line.strip())
                 subprocess.run([Path(sys.executable).with_name(program), *words], check=True)
@@ -159,11 +155,11 @@ def test_second(kafka): ...
 
 
 @pytest.mark.long
-def test_summary_suggests_no_command_for_a_topic_of_a_fixture_with_a_wider_scope(pytester):
+def test_error_suggests_no_command_for_a_topic_of_a_fixture_with_a_wider_scope(pytester):
     pytester.makepyfile(CLASHING)
     with Cluster(1) as cluster:
         result = pytester.runpytest_inprocess(*OPTIONS, f"--kafka-bootstrap={cluster.bootstrap_servers}")
-    result.stdout.fnmatch_lines(["1 test skipped because another fixture of this run had created topic 'orders'*"])
+    result.stdout.fnmatch_lines(["The test needs a new topic 'orders', but a fixture of this run has created it*"])
     result.stdout.no_fnmatch_line("*topics delete*")
 
 
@@ -181,25 +177,26 @@ def test_reads(reading_module, kafka_session):
     kafka = kafka_session
     for topic in ("read", "awaited", "written"):
         builtins.other_program.create_topic(topic)
+    builtins.other_program.produce("awaited", "tea")
     kafka.produce("written", "tea")
     for topic in ("before", "marked", "read", "written"):
         kafka.records(topic)
-    kafka.wait_for_records("awaited", 0)
+    kafka.wait_for_records("awaited", 1)
 """
 
 
 @pytest.mark.long
 @pytest.mark.parametrize("options", [["-q"], ["-n2"], ["-o", "kafka_env=SERVERS={address}"]])
-def test_summary_names_each_deleted_topic_that_a_test_had_only_read(pytester, monkeypatch, options):
-    """With `kafka_env`, the topic of the module's fixture is deleted after pytest's own summary."""
+def test_topics_of_other_programs_stay_although_a_test_has_used_them(pytester, monkeypatch, options):
+    """With `kafka_env`, the session is cleaned up after pytest's own summary."""
     pytester.makepyfile(READING)
     with Cluster(1, topics=["before"]) as cluster:
         monkeypatch.setattr("builtins.other_program", cluster, raising=False)
         result = pytester.runpytest_inprocess(*OPTIONS, *options, f"--kafka-bootstrap={cluster.bootstrap_servers}")
-        assert topics_of(cluster) == ["before"]
+        assert sorted(topics_of(cluster)) == ["awaited", "before", "of-module", "read", "written"]
     assert result.ret == pytest.ExitCode.OK
-    named = [line.split("'")[1] for line in result.outlines if line.startswith("Deleted topic")]
-    assert sorted(named) == ["awaited", "of-module", "read"]
+    named = [line.split("'")[1] for line in result.outlines if line.startswith("The new topic")]
+    assert sorted(named) == ["awaited", "of-module", "read", "written"]
 
 
 @pytest.mark.long

@@ -121,21 +121,3 @@ def test_kafka_strict_tolerates_a_commit_beyond_the_end_of_the_log_but_lists_it(
     result = pytester.runpytest_subprocess(*OPTIONS, "--kafka-strict", "-n", workers)
     result.assert_outcomes(passed=1)
     result.stdout.fnmatch_lines(["wait_consumed returned, but *offset 100 in orders-0*--kafka-strict tolerates*"])
-
-
-@pytest.mark.long
-def test_doubt_says_that_the_reset_undoes_a_wider_fixture_which_was_set_up_during_an_outage(pytester):
-    pytester.makepyfile("""
-        import pytest
-
-        @pytest.fixture(scope="module")
-        def prices(kafka_session):
-            kafka_session.create_topic("prices", replication_factor=1)
-
-        def test_outage(kafka_session, request):
-            kafka_session.stop(3)
-            request.getfixturevalue("prices")
-    """)
-    result = pytester.runpytest_inprocess(*OPTIONS)
-    result.assert_outcomes(passed=1)
-    assert "the reset after this test undoes what it has written" in result.stdout.str()
