@@ -199,10 +199,6 @@ def pytest_runtest_makereport(item: pytest.Item, call: pytest.CallInfo[None]) ->
         from minikafka.pytest_plugin.doubtful_waits import note_doubtful_waits
 
         note_doubtful_waits(report)
-    if "minikafka.sim.doubts" in sys.modules:
-        from minikafka.pytest_plugin.simulated_tests import note_doubtful_simulations
-
-        note_doubtful_simulations(report)
     if option_value(item.config, "--kafka-strict"):
         from minikafka.pytest_plugin.summary_notes import fail_for_notes
 

@@ -1,4 +1,4 @@
-"""Runs a test made by `minikafka.sim.test` with the `--sim-*` options, and reports the doubts of simulations."""
+"""Runs a test made by `minikafka.sim.test` with the `--sim-*` options."""
 
 from __future__ import annotations
 
@@ -7,23 +7,7 @@ from typing import Any
 
 import pytest
 
-from minikafka.cluster.waits.doubts import is_tolerated
 from minikafka.pytest_plugin.options import option_value
-from minikafka.pytest_plugin.summary_notes import Note, add_note
-from minikafka.sim.doubts import take_doubts
-
-_HEADING = "Simulations with a doubt"
-_ADVICE = "These tests may have passed wrongly. If a task is meant to die, await it and catch its exception."
-_LOSSES_HEADING = "Simulations that lost acknowledged records"
-_LOSSES_ADVICE = "If a loss is intended, replace no_acked_lost with an assert on s.lost_records(topic)."
-
-
-def note_doubtful_simulations(report: pytest.TestReport) -> None:
-    """Add a note for each doubt of a simulation since the previous report."""
-    for doubt in take_doubts():
-        is_about_losses = "no_acked_lost passed" in doubt
-        heading, advice = (_LOSSES_HEADING, _LOSSES_ADVICE) if is_about_losses else (_HEADING, _ADVICE)
-        add_note(report, Note(heading, doubt, advice, is_tolerated(doubt)))
 
 
 def run_simulated_test(item: pytest.Function, simulation: Any) -> None:

@@ -1,7 +1,6 @@
 """Checks for `Simulation.check`: the logs hold what the brokers acknowledged.
 
-Each check gets the simulation and returns the first problem as text, or None. Records that the
-settings allow a power loss to destroy may be missing (`PartitionModel.permitted_losses`).
+Each check gets the simulation and returns the first problem as text, or None.
 """
 
 from __future__ import annotations
@@ -11,11 +10,9 @@ from typing import TYPE_CHECKING, TypeAlias
 
 from minikafka.cluster.internals import metadata_image_of
 from minikafka.cluster.views.partition_state import PartitionState, Record
-from minikafka.cluster.waits.doubts import mark_tolerated
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.records.batch import split_batches
 from minikafka.sim.acked_losses import first_acked_loss
-from minikafka.sim.doubts import announce_doubt
 from minikafka.sim.rules.subjects import Problem
 
 if TYPE_CHECKING:
@@ -26,29 +23,23 @@ UserCheck: TypeAlias = "Callable[[Simulation], str | None]"
 
 
 def no_acked_lost(simulation: Simulation) -> str | None:
-    """Check that each record acknowledged with acks=all is readable at its offset.
+    """Check that no record that a broker has acknowledged, with acks=1 or acks=all, is lost.
 
-    A loss that the settings permit, such as one with acks=1 or by an unclean election, does not fail
-    the check. It causes a doubt that names the setting, which `--kafka-strict` tolerates for acks=1.
-    To fail for every loss, assert that `s.lost_records(topic)` is empty. Records that compaction has
-    removed are not lost.
+    A loss fails the check even if the settings permit it, as they do for an unclean election. If your
+    test loses records on purpose, assert on `s.lost_records(topic)` instead. Records that retention or
+    compaction has removed are not lost.
     """
-    problem = find_forbidden_loss(simulation)
-    if problem is None:
-        _announce_permitted_loss(simulation)
-    return problem
-
-
-def _announce_permitted_loss(simulation: Simulation) -> None:
-    """Announce a loss, if possible one that contradicts the promise of `no_acked_lost`."""
-
-    def unreadable(topic: str, **_: int) -> list[Record]:
-        return [record for record, _ in _unreadable_records(simulation, topic)] if simulation.acked(topic) else []
-
-    promised = first_acked_loss(simulation.cluster, unreadable)
-    if loss := promised or first_acked_loss(simulation.cluster, simulation.acked):
-        doubt = f"no_acked_lost passed, although records acknowledged with acks={loss.acks} are gone. {loss.event}"
-        announce_doubt(doubt if promised else mark_tolerated(doubt))
+    topics = _topic_names(simulation)
+    for topic in topics:
+        simulation.records(topic, isolation="read_uncommitted")  # raises without a leader: the next may lack records
+    if loss := first_acked_loss(simulation.cluster, simulation.acked):
+        text = (
+            f"a record acknowledged with acks={loss.acks} is gone. {loss.event}. "
+            f"If the loss is intended, replace no_acked_lost with an assert on s.lost_records({loss.record.topic!r})"
+        )
+        return Problem(text, loss.partition, loss.record.offset)
+    missing = (found for topic in topics for found in _unreadable_records(simulation, topic))
+    return next((_describe_unreadable(*found) for found in missing), None)
 
 
 def find_forbidden_loss(simulation: Simulation) -> str | None:
@@ -58,14 +49,15 @@ def find_forbidden_loss(simulation: Simulation) -> str | None:
         for record, is_replaced in _unreadable_records(simulation, topic):
             partition = models.get(record.partition)
             if partition is None or not partition.may_have_lost_record_at(record.offset):
-                there = "another record" if is_replaced else "no record"
-                return Problem(
-                    f"{topic}-{record.partition} has {there} at offset {record.offset}, "
-                    f"where brokers acknowledged {record}",
-                    TopicPartition(topic, record.partition),
-                    record.offset,
-                )
+                return _describe_unreadable(record, is_replaced)
     return None
+
+
+def _describe_unreadable(record: Record, is_replaced: bool) -> Problem:
+    partition = TopicPartition(record.topic, record.partition)
+    there = "another record" if is_replaced else "no record"
+    text = f"{partition} has {there} at offset {record.offset}, where brokers acknowledged {record}"
+    return Problem(text, partition, record.offset)
 
 
 def _unreadable_records(simulation: Simulation, topic: str) -> Iterator[tuple[Record, bool]]:
@@ -145,8 +137,7 @@ def replicas_agree(simulation: Simulation) -> str | None:
 def _topic_names(simulation: Simulation) -> list[str]:
     image = simulation.invariants.model.image
     if image is None:
-        announce_doubt("s.check looked at no topic, because the run has check_invariants=False")
-        return []
+        raise RuntimeError("this check needs the records that check_invariants=False does not keep: remove that option")
     return sorted(image.topics)
 
 

@@ -13,6 +13,7 @@ from functools import partial
 from inspect import isawaitable, iscoroutine
 from typing import Any
 
+from minikafka.cluster.brokers import WrongBrokerState
 from minikafka.cluster.cluster import AsyncCluster
 from minikafka.cluster.cluster_config import first_broker_id
 from minikafka.cluster.faults.broker_changes import apply_restart_overrides
@@ -29,7 +30,6 @@ from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.wire.versions import ApiKey
 from minikafka.faults import CrashMode, ElectLeader, FailedStart, Fault, Restart, Stop
 from minikafka.sim.checks import UserCheck
-from minikafka.sim.doubts import announce_doubt
 from minikafka.sim.engine.disk import SimDisk
 from minikafka.sim.engine.hosts import NS, Host
 from minikafka.sim.engine.loop import SimLoop
@@ -268,6 +268,9 @@ class Simulation:
         self.operations = 0
         self.down_at_once = 1
         self.random_faults = True
+        # `check`, experiments and the trials set this, because they judge dead clients and idle faults themselves.
+        self.has_own_verdict = False
+        self._has_ended = False
         self.config = dict(config or {})
         self.topics: dict[str, int] = {}
         self.invariants = Invariants(self.violated)
@@ -539,6 +542,7 @@ class Simulation:
         Raises:
             Violation: a broker left a task running or an exception unhandled (rule D3).
         """
+        self._has_ended = True
         for task in self._chaos:
             task.cancel()
         self.calm()
@@ -559,9 +563,9 @@ class Simulation:
     def at(self, seconds: float, function: Fault | Callable[..., Any], *args: Any, **options: Any) -> None:
         """Cause a fault or call a function at a virtual time: `s.at(4.5, faults.Crash(2, "power"))`.
 
-        A call that is impossible at that time has no effect, for example the restart of a
-        broker that is up. The timeline shows a note then. A coroutine function runs until it
-        ends, or until `chaos` or `calm` repairs all faults.
+        A fault that is impossible at that time has no effect, for example the restart of a
+        broker that is up. The timeline shows a note then. Any other exception fails the run.
+        A coroutine function runs until it ends, or until `chaos` or `calm` repairs all faults.
 
         Args:
             seconds: virtual seconds since the start of the run.
@@ -574,8 +578,7 @@ class Simulation:
         name = getattr(function, "__qualname__", repr(function))
         is_fault = isinstance(function, Fault)
         if isinstance(function, Fault):
-            function = function.apply
-            args = (self, *args)
+            function = partial(self._apply_fault, function)
         if not callable(function):
             raise TypeError(f"function must be a function, not {function!r}: write s.at(4, s.calm), without ()")
 
@@ -586,20 +589,31 @@ class Simulation:
                     await result
             except Violation as violation:
                 self.loop.abort_run(violation)
-            except (RuntimeError, KafkaError, TimeoutError) as error:
-                self.note(f"{name} has no effect: {error}")
-                if not (is_fault or isinstance(error, SimError)):
-                    announce_doubt(f"s.at({seconds}, {name}) raised {_format_error(error)}")
             except Exception as error:  # noqa: BLE001 - a wrong call must end the run
+                if _is_impossible_fault(error, is_fault=is_fault):
+                    self.note(f"{name} has no effect: {error}")
+                    return
                 failure = SimError(f"s.at({seconds}, {name}): {type(error).__name__}: {error}")
                 failure.__cause__ = error
                 self.loop.abort_run(failure)
 
         def start_task() -> None:
-            self._called.append(self.loop.create_task(call_and_report_errors()))
+            if not self._has_ended:
+                self._called.append(self.loop.create_task(call_and_report_errors()))
 
         # Round to whole nanoseconds, so that a time copied from a run gives the same instant.
         self.loop.call_at((round(seconds * NS) - 0.5) / NS, start_task)
+
+    def _apply_fault(self, fault: Fault) -> Any:
+        """Apply a fault. That of a machine creates its host, which does not show that the name is right."""
+        network = self.network
+        names = [name for name in fault.endpoints if isinstance(name, str)]
+        missing = [name for name in names if name not in network.hosts or name in network.missing_hosts]
+        try:
+            return fault.apply(self)
+        finally:
+            for name in missing:
+                network.missing_hosts.setdefault(name, fault)
 
     def chaos(
         self,
@@ -673,6 +687,13 @@ def _check_chaos_arguments(kinds: Sequence[object], every: object) -> None:
             raise TypeError(f"chaos takes functions, as in s.chaos(sim.kill) or s.chaos(*sim.ALL_KINDS), not {given}")
     if not isinstance(every, Sequence) or len(every) != 2:
         raise TypeError(f"every must be two numbers such as (1, 6), not {every!r}")
+
+
+def _is_impossible_fault(error: Exception, *, is_fault: bool) -> bool:
+    """Return True if an error only says that the cluster's present state does not allow a fault."""
+    if is_fault:
+        return isinstance(error, RuntimeError | KafkaError | TimeoutError)
+    return isinstance(error, WrongBrokerState) or type(error) is SimError
 
 
 def _format_error(error: BaseException) -> str:

@@ -11,14 +11,12 @@ import inspect
 import sys
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import closing
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 from operator import index
 from typing import Any, SupportsIndex
 
-from minikafka.cluster.waits.doubts import take_doubts as take_doubts_of_waits
 from minikafka.core.base.arguments import with_argument_type_checks
 from minikafka.core.base.config_keys import ConfigInput
-from minikafka.sim.doubts import keep_doubt, take_doubts
 from minikafka.sim.engine.trace import escape_unprintable
 from minikafka.sim.runner.assert_rewriting import rules_of_running_pytest
 from minikafka.sim.runner.job import Job, Report
@@ -49,8 +47,7 @@ class SimTest:
     def run_seed(self, seed: int, trace_file: str | None = None, picture_file: str | None = None) -> Report:
         """Run one seed in this process."""
         files = {"trace_file": trace_file, "picture_file": picture_file}
-        report = run_scenario(self.scenario, seed=seed, **files, **self.options)
-        return replace(report, doubts=[*take_doubts(), *take_doubts_of_waits()])
+        return run_scenario(self.scenario, seed=seed, **files, **self.options)
 
     def build_worker_job(self) -> Job:
         """Return the description from which a worker process runs the scenario.
@@ -106,7 +103,6 @@ class SimTest:
                     failed = report
                     break
                 passed.append(report)
-        _keep_doubts_of_workers(passed)
         if picture_file is not None:
             from minikafka.sim.picture.drawn_seed import run_seed_and_write_picture
 
@@ -161,16 +157,6 @@ class SimTest:
 
     def _source_file(self) -> str:
         return inspect.getsourcefile(self.scenario) or "?"
-
-
-def _keep_doubts_of_workers(reports: list[Report]) -> None:
-    """Keep each doubt once, with the lowest seed that has it."""
-    seeds: dict[str, int] = {}
-    for report in sorted(reports, key=lambda report: report.seed):
-        for doubt in report.doubts:
-            seeds.setdefault(doubt, report.seed)
-    for doubt, seed in seeds.items():
-        keep_doubt(f"seed {seed}: {doubt}")
 
 
 @with_argument_type_checks

@@ -76,9 +76,7 @@ def simulate_seed(
         if picture_file is not None:
             _write_timeline_page(job, seed, picture_file)
     if as_json:
-        fields = report.as_dict()
-        del fields["doubts"]  # only a `sim.test` has any
-        show_data(json.dumps(fields))
+        show_data(json.dumps(report.as_dict()))
     else:
         mark = Health if report.ok else Harm
         show_verdict(mark(summary_line(report)))

@@ -270,6 +270,7 @@ class Trial:
     """One running trial."""
 
     def __init__(self, simulation: Simulation, profile: Profile, shape: TrialSetup, patience_s: float) -> None:
+        simulation.has_own_verdict = True
         self._simulation = simulation
         self._profile = profile
         self._shape = shape
@@ -549,7 +550,7 @@ class Trial:
         """Check the logs, then the history of the clients, then the expiry of old data."""
 
         def no_acked_lost(simulation: Simulation) -> str | None:
-            """Have no doubt about the losses that a profile permits. A violation gets this function's name."""
+            """Accept the losses that a profile permits. A violation gets this function's name."""
             return find_forbidden_loss(simulation)
 
         self._simulation.check(no_acked_lost, offsets_monotonic)

@@ -85,6 +85,7 @@ def run_cell(cell: Cell, seed: int) -> Report:
     """Run one cell; the report's text is the outcome as JSON."""
 
     async def simulate_cell(simulation: Simulation) -> CellOutcome:
+        simulation.has_own_verdict = True
         cell_run = cell.table.new_run(simulation, cell.row)
         await cell_run.run(cell.column)
         return cell_run.outcome

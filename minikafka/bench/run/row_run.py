@@ -92,6 +92,7 @@ def run_virtually(
     rows: list[ExperimentRow] = []
 
     async def run_experiment(simulation: Simulation) -> None:
+        simulation.has_own_verdict = True
         if observe is not None:
             observe(simulation)
         cluster = wrap_local_cluster(simulation.cluster, plan, simulation)

@@ -375,6 +375,7 @@ class _SimulatedApplicationRun:
         options = self._setup.options
         baseline = self._baseline
         recorder.now = lambda: simulation.now
+        simulation.has_own_verdict = True
         for checks in simulation.invariants.hooks.values():
             checks.clear()  # the invariants check the brokers, not the application
         simulation.invariants.on_answer.append(self._on_broker_response)

@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Container, Mapping
 
 from minikafka import faults
-from minikafka.cluster.brokers import Brokers
+from minikafka.cluster.brokers import Brokers, WrongBrokerState
 from minikafka.cluster.faults.broker_changes import apply_restart_overrides
 from minikafka.cluster.faults.network_faults import ClusterNetwork
 from minikafka.cluster.forwarding import forward_with_broker_id
@@ -243,7 +243,7 @@ class BrokerFaults:
 
     def _require_down(self, broker: int, known_brokers: Container[int]) -> None:
         if broker in self._brokers.nodes:
-            raise RuntimeError(f"broker {broker} is running; stop it first")
+            raise WrongBrokerState(f"broker {broker} is running; stop it first")
         if broker not in known_brokers:
             raise RuntimeError(f"there is no broker {broker}")
 

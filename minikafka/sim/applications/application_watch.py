@@ -1,10 +1,9 @@
-"""Reports dead tasks and unreachable servers: as doubts if the run has passed, and else in its report."""
+"""Fails a run for a dead task, and describes dead tasks and unreachable servers in the report of a failure."""
 
 from __future__ import annotations
 
 from minikafka.sim.applications.dead_tasks import DeadTaskFinder, distinct_tasks
-from minikafka.sim.doubts import announce_doubt
-from minikafka.sim.engine.sim_errors import explain_outside_servers
+from minikafka.sim.engine.sim_errors import TaskDied, explain_outside_servers
 from minikafka.sim.simulation import Simulation
 
 
@@ -15,15 +14,13 @@ class ApplicationWatch:
         self._network = simulation.network
         self._finder = DeadTaskFinder(simulation.loop)
 
-    def announce_doubts(self) -> None:
-        """Announce the doubts about a scenario that has returned.
-
-        A dead task does not fail the run. A test of a refused record or a bad config lets its
-        application die on purpose, and that looks exactly like a mistake.
-        """
-        dead = distinct_tasks(self._finder.find())
-        for doubt in [*(task.describe() for task in dead), *self._outside_servers()]:
-            announce_doubt(doubt)
+    def raise_for_dead_task(self) -> None:
+        """Raise `TaskDied` if a task has ended with an exception that no code has retrieved."""
+        if dead := self._finder.find():
+            raise TaskDied(
+                f"{dead[0].describe()}\nFix the application. If the test expects this exception, catch it in the "
+                "task, or await the task inside `with pytest.raises(...)`."
+            )
 
     def describe_problems(self) -> list[str]:
         """Return the paragraphs for the report of a failed run."""

@@ -7,7 +7,6 @@ import traceback
 from collections.abc import Iterator
 from typing import Any, NamedTuple
 
-from minikafka.cluster.waits.doubts import mark_tolerated
 from minikafka.sim.engine.hosts import Incarnation
 from minikafka.sim.engine.loop import SimLoop
 
@@ -16,21 +15,13 @@ _CLIENT_CLASSES = ("AIOKafkaProducer", "AIOKafkaConsumer", "AIOKafkaAdminClient"
 
 
 class DeadTask(NamedTuple):
-    """A task or a callback that has raised an exception, and the name of its host.
-
-    Attributes:
-        is_dismissed: a test has spawned the task, and cancelled it after its death. In asyncio, that
-            discards the exception, so the test may expect it.
-    """
+    """A task or a callback that has raised an exception, and the name of its host."""
 
     host: str
     error: BaseException
-    is_dismissed: bool = False
 
     def describe(self) -> str:
         """Return the host and the exception in one line."""
-        if self.is_dismissed:
-            return mark_tolerated(f"a cancelled task on {self.host} had died of {describe_exception(self.error)}")
         return f"a task on {self.host} died of {describe_exception(self.error)}"
 
     def format_traceback(self) -> str:
@@ -49,9 +40,9 @@ def describe_exception(error: BaseException) -> str:
 
 
 def distinct_tasks(tasks: list[DeadTask]) -> list[DeadTask]:
-    """Return the first task for each host and type of exception, if possible one that was not dismissed."""
+    """Return the first task for each host and type of exception."""
     first: dict[tuple[str, type], DeadTask] = {}
-    for task in sorted(tasks, key=lambda task: task.is_dismissed):
+    for task in tasks:
         first.setdefault((task.host, type(task.error)), task)
     return list(first.values())
 
@@ -82,8 +73,7 @@ class DeadTaskFinder:
         tasks: list[Any] = [*process.failed_tasks.values(), *process.tasks.values()]
         for task in tasks:
             if task._log_traceback:  # noqa: SLF001 - `exception()` would mark the exception as retrieved
-                is_dismissed = id(task) in process.cancelled_dead_tasks and not task.is_program
-                yield DeadTask(host, task._exception, is_dismissed)  # noqa: SLF001
+                yield DeadTask(host, task._exception)  # noqa: SLF001
         # A program that ends as cancelled, although no code has cancelled it, has let a CancelledError escape.
         if main is not None and main.cancelled() and not main.cancelling():
             try:

@@ -36,11 +36,9 @@ class SimTask(_Numbered, asyncio.Task[Any]):
 
     Attributes:
         keep_in: for a task that a test has started on an application's host, that host's `cancelled_dead_tasks`.
-        is_program: the task runs the function that was given to `Host.start`.
     """
 
     keep_in: dict[int, SimTask] | None = None
-    is_program = False
 
     def cancel(self, msg: Any = None) -> bool:
         """Cancel the task, unless it has ended."""

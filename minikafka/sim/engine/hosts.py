@@ -12,7 +12,7 @@ import contextvars
 from asyncio import events
 from collections import deque
 from collections.abc import Callable, Coroutine
-from typing import TYPE_CHECKING, Any, Protocol, cast
+from typing import TYPE_CHECKING, Any, Protocol
 from weakref import WeakValueDictionary
 
 from minikafka.faults import Busy, ClockSkew, Crash, CrashMode, Endpoint, Exit, Pause, Restart, Resume, Signal
@@ -236,7 +236,6 @@ class Host:
     def _set_main_task(self, task: asyncio.Task[Any]) -> asyncio.Task[Any]:
         if isinstance(self.endpoint, str):
             self.incarnation.main_task = task
-            cast("SimTask", task).is_program = True
         return task
 
     def crash(self, mode: CrashMode = "kill") -> None:

@@ -43,6 +43,14 @@ class TimeLimit(SimError):
     """The run reached its limit of virtual time."""
 
 
+class TaskDied(SimError):
+    """A task of an application ended with an exception that no code has retrieved."""
+
+
+class IdleFault(SimError):
+    """A fault of the scenario never acted, so the run has not tested it."""
+
+
 class Leak(SimError):
     """Code used something that the seed does not control; the message names the line."""
 

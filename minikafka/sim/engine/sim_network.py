@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import contextvars
 import errno
-import logging
 import socket
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass, replace
@@ -26,6 +25,7 @@ from minikafka.faults import (
     Reset,
     SetLink,
 )
+from minikafka.faults.links import LinkFault
 from minikafka.sim.engine.chance import SeededRandom
 from minikafka.sim.engine.hosts import FOREVER_NS, HOST, NS, Host, Incarnation
 from minikafka.sim.engine.servers import Address, SimServer
@@ -60,8 +60,6 @@ class Link:
 
 _WITHIN_HOST = Link(latency=(0.00002, 0.00005))
 
-logger = logging.getLogger(__name__)
-
 
 class SimNetwork:
     """All hosts and the links between them.
@@ -75,6 +73,7 @@ class SimNetwork:
         balanced: by address, a function that picks each connection's target, or None to refuse it.
         default_route: gets a host and a port without a server; returns another target, or None.
         unreached: the addresses that code has tried although the simulation has no such server.
+        missing_hosts: the hosts that faults have named and that do not exist yet, each with its first fault.
         noted: addresses that unconnected sockets will connect to.
         on_fault: functions that get each fault. They must not change the run.
         random: draws the delays, losses and splits of segments.
@@ -92,6 +91,7 @@ class SimNetwork:
         self.balanced: dict[Address, Callable[[], Address | None]] = {}
         self.default_route: Callable[[Host, int], Address | None] = lambda host, port: None
         self.unreached: dict[str, None] = {}
+        self.missing_hosts: dict[str, Fault] = {}
         self._served: set[Address] = set()
         self.noted: dict[socket.socket, Any] = {}
         self.on_fault: list[Callable[[Fault], None]] = []
@@ -118,10 +118,17 @@ class SimNetwork:
             short: a form such as `crash b1 kill`, for which users' tests search the timeline.
         """
         self.record("fault", str(fault))
+        if isinstance(fault, LinkFault):
+            self._note_missing_hosts(fault)
         if short:
             self.loop.trace.annotate_last_event(short)
         for function in self.on_fault:
             function(fault)
+
+    def _note_missing_hosts(self, fault: Fault) -> None:
+        for name in map(host_name, fault.endpoints):
+            if name not in self.hosts:
+                self.missing_hosts.setdefault(name, fault)
 
     def endpoints(self, names: Iterable[str]) -> tuple[Endpoint, ...]:
         """Return the ids of the brokers on these hosts, and the names of the other hosts."""
@@ -151,6 +158,7 @@ class SimNetwork:
 
     def host(self, name: str) -> Host:
         """Return the host of that name; the first call creates it."""
+        self.missing_hosts.pop(name, None)
         host = self.hosts.get(name)
         if host is None:
             number = len(self.hosts) + 1
@@ -257,15 +265,12 @@ class SimNetwork:
             oneway: change only the direction from `a` to `b`.
 
         Raises:
-            ValueError: a value is out of range.
+            ValueError: no value is given, or a value is out of range.
         """
         ones = self._host_names(a)
         others = self._host_names(b)
         pairs = _directed_links(ones, others, oneway=oneway)
         links = {pair: self._links.get(pair, self.default) for pair in pairs}
-        if latency is jitter is loss is bandwidth is None:
-            logger.warning("set_link has no effect without a latency, jitter, loss or bandwidth")
-            return
         if bandwidth == 0:
             bandwidth = inf
         ends = self.endpoints(ones), self.endpoints(others)
@@ -306,7 +311,7 @@ class SimNetwork:
     def disconnect(self, client: str, broker: int | None = None, how: Ending = "close") -> None:
         """End the connections that the host named `client` has opened to one broker, or to all.
 
-        A host or broker that does not exist yet has no connections, so the call only logs a warning.
+        A host or broker that does not exist yet has no connections, so the call has no effect.
         """
         fault = Disconnect(client, broker, how)
         if not isinstance(broker, int | None):
@@ -314,8 +319,8 @@ class SimNetwork:
         try:
             self._require_host(client)
             only = None if broker is None else self._require_host(broker)
-        except ValueError as error:
-            logger.warning("disconnect has no effect: %s", error)
+        except ValueError:
+            self._note_missing_hosts(fault)
             return
         self.publish(fault)
         for near, far in list(self._ends.values()):

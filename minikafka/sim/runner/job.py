@@ -117,7 +117,6 @@ class Report:
         details: all brokers, partitions and waiting tasks at the end of a run that kept its trace.
         versions: versions that a replay needs in addition to the seed.
         situations: whether the run reached each situation of `sim.sometimes`.
-        doubts: why the seed of a `sim.test` may have passed wrongly.
     """
 
     seed: int
@@ -132,7 +131,6 @@ class Report:
     details: str = ""
     versions: dict[str, str] = field(default_factory=dict)
     situations: dict[str, bool] = field(default_factory=dict)
-    doubts: list[str] = field(default_factory=list)
 
     @property
     def ok(self) -> bool:

@@ -145,7 +145,7 @@ SENTENCES: dict[str, str] = {
     "exactly-once": "an application with transactions processed a record twice, or not at all",
     "group-skip": "{group} never processed {record}, although its producer got an acknowledgement",
     # Checks for scenarios
-    "no_acked_lost": "{record} was acknowledged with acks=all, and is gone",
+    "no_acked_lost": "{record} was acknowledged, and is gone",
     "no_duplicates": "a record is in the log twice, also at {record}",
     "offsets_monotonic": "the offsets of a partition are not consecutive",
     "replicas_agree": "the replicas of a partition differ",

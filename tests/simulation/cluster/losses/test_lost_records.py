@@ -2,15 +2,14 @@
 
 from __future__ import annotations
 
-from contextlib import suppress
+from contextlib import nullcontext, suppress
 
 import pytest
 from aiokafka import AIOKafkaProducer
 
 from minikafka import KafkaError, sim
 from minikafka.cluster.internals import admin_of
-from minikafka.cluster.waits.doubts import is_tolerated, take_doubts
-from minikafka.sim import doubts as simulation_doubts
+from minikafka.cluster.waits.doubts import take_doubts
 
 FAST = {"broker.session.timeout.ms": 2_000, "broker.heartbeat.interval.ms": 500, "replica.lag.time.max.ms": 3_000}
 
@@ -193,33 +192,24 @@ def test_count_stays_right_beyond_the_memory_limit_and_the_call_raises():
     play(scenario, keep_trace=False, check_invariants=False)
 
 
-def test_permitted_loss_is_a_doubt_of_no_acked_lost_but_an_unacknowledged_one_is_not():
-    async def scenario(s, acks):
+@pytest.mark.parametrize("acks", ["all", 1, 0])
+def test_no_acked_lost_fails_for_a_permitted_loss_unless_it_was_not_acknowledged(acks):
+    async def scenario(s):
         leader, follower = await leave_leader_alone(s)
         await s.cluster.produce("orders", b"cake", acks=acks)
         await s.sleep(0.1)
         await elect(s, follower, leader)
         assert lost_values(s) == [b"cake"]
-        s.check(sim.no_acked_lost)
+        with (
+            pytest.raises(sim.Violation, match=f"acks={acks} is gone.*min.insync.replicas=2") if acks else nullcontext()
+        ):
+            s.check(sim.no_acked_lost)
 
-    simulation_doubts.take_doubts()
-    for acks, count in (("all", 1), (1, 1), (0, 0)):
-
-        async def with_acks(s, acks=acks):
-            await scenario(s, acks)
-
-        play(with_acks)
-        doubts = simulation_doubts.take_doubts()
-        assert [f"acks={acks} are gone" in doubt and "min.insync.replicas=2" in doubt for doubt in doubts] == [
-            True
-        ] * count
+    play(scenario)
 
 
-@pytest.mark.parametrize(
-    ("policy", "sent_again", "tolerated"),
-    [("delete", b"milk", False), ("delete", b"cake", True), ("compact", b"milk", True)],
-)
-def test_loss_with_acks_all_is_tolerated_if_its_value_is_back_or_its_topic_is_compacted(policy, sent_again, tolerated):
+@pytest.mark.parametrize(("policy", "sent_again"), [("delete", b"milk"), ("delete", b"cake"), ("compact", b"milk")])
+def test_no_acked_lost_fails_even_if_the_value_is_back_or_the_topic_is_compacted(policy, sent_again):
     async def scenario(s):
         await s.cluster.create_topic("orders", replication_factor=2, config={"cleanup.policy": policy})
         leader, follower = s.cluster.describe("orders", 0).replicas
@@ -227,11 +217,10 @@ def test_loss_with_acks_all_is_tolerated_if_its_value_is_back_or_its_topic_is_co
         await s.cluster.produce("orders", b"cake", key=b"order")
         await elect(s, follower, leader)
         await s.cluster.produce("orders", sent_again, key=b"order")
-        s.check(sim.no_acked_lost)
+        with pytest.raises(sim.Violation, match="acks=all is gone"):
+            s.check(sim.no_acked_lost)
 
-    simulation_doubts.take_doubts()
     play(scenario)
-    assert list(map(is_tolerated, simulation_doubts.take_doubts())) == [tolerated]
 
 
 @pytest.mark.parametrize(("acks", "claims"), [(-1, []), (1, ["orders-0@0 was acknowledged (acks=1), and is gone"])])

@@ -1,4 +1,4 @@
-"""The exception of an application becomes a doubt or a part of the failure report, and is never lost."""
+"""The exception of an application fails the run or is a part of its failure report, and is never lost."""
 
 import asyncio
 import gc
@@ -7,17 +7,21 @@ import pytest
 from aiokafka import AIOKafkaProducer
 
 from minikafka import sim
-from minikafka.sim.doubts import take_doubts
+from minikafka.sim.engine.sim_errors import TaskDied
 
 pytestmark = pytest.mark.slow
 
 DIED = "a task on shop died of LookupError: no price"
-DISMISSED = "a cancelled task on shop had died of LookupError: no price. --kafka-strict tolerates this doubt."
 
 
 def run(scenario):
-    result = sim.run(scenario, seed=1, topics={"orders": 1})
-    return result, take_doubts()
+    return sim.run(scenario, seed=1, topics={"orders": 1})
+
+
+def death_in(scenario):
+    result = run(scenario)
+    assert isinstance(result.error, TaskDied), result.text()
+    return str(result.error).splitlines()[0]
 
 
 async def die():
@@ -50,43 +54,28 @@ async def die_after_connecting():
 
 @pytest.mark.wide
 @pytest.mark.parametrize("program", [die, die_in_task_group, die_after_connecting])
-def test_failed_start_is_a_doubt(program):
+def test_failed_start_fails_the_run(program):
     async def scenario(s):
         s.host("shop").start(program)
         await s.sleep(1)
         s.check(sim.no_acked_lost)
 
-    result, doubts = run(scenario)
-    assert (result.error, doubts) == (None, [DIED])
+    assert death_in(scenario) == DIED
 
 
 @pytest.mark.parametrize(
-    ("launch", "doubt"),
-    [(lambda host: host.start(die), DIED), (lambda host: host.spawn(die()), DISMISSED)],
-    ids=["start", "spawn"],
+    "launch", [lambda host: host.start(die), lambda host: host.spawn(die())], ids=["start", "spawn"]
 )
-def test_cancelling_a_dead_program_does_not_hide_its_exception(launch, doubt):
+def test_cancelling_a_dead_program_does_not_hide_its_exception(launch):
     async def scenario(s):
         program = launch(s.host("shop"))
         await s.sleep(1)
         assert not program.cancel()
 
-    result, doubts = run(scenario)
-    assert (result.error, doubts) == (None, [doubt])
+    assert death_in(scenario) == DIED
 
 
-def test_cancelled_dead_task_does_not_excuse_another_that_died_of_the_same_error():
-    async def scenario(s):
-        expected = s.host("shop").spawn(die())
-        s.host("shop").spawn(die())
-        await s.sleep(1)
-        expected.cancel()
-
-    result, doubts = run(scenario)
-    assert (result.error, doubts) == (None, [DIED])
-
-
-def test_exception_of_a_cancelled_task_that_the_test_catches_is_no_doubt():
+def test_exception_of_a_cancelled_task_that_the_test_catches_is_no_failure():
     async def scenario(s):
         task = s.host("shop").spawn(die())
         await s.sleep(1)
@@ -94,11 +83,10 @@ def test_exception_of_a_cancelled_task_that_the_test_catches_is_no_doubt():
         with pytest.raises(LookupError):
             await task
 
-    result, doubts = run(scenario)
-    assert (result.error, doubts) == (None, [])
+    assert run(scenario).error is None
 
 
-def test_cancelled_task_that_died_of_an_unsupported_call_is_a_doubt_and_no_failure():
+def test_cancelled_task_that_died_of_an_unsupported_call_fails_the_run_at_its_end():
     """If the task were freed, the loop would get its error and end the run."""
 
     async def start_process():
@@ -113,12 +101,10 @@ def test_cancelled_task_that_died_of_an_unsupported_call_is_a_doubt_and_no_failu
             await s.host("shop").spawn(asyncio.sleep(0))
         gc.collect()
 
-    result, (doubt,) = run(scenario)
-    assert result.error is None
-    assert doubt.startswith("a cancelled task on shop had died of Unsupported")
+    assert death_in(scenario).startswith("a task on shop died of Unsupported")
 
 
-def test_failed_start_is_a_doubt_after_a_restart():
+def test_failed_start_fails_the_run_after_a_restart():
     async def scenario(s):
         shop = s.host("shop")
         shop.start(die)
@@ -128,22 +114,20 @@ def test_failed_start_is_a_doubt_after_a_restart():
         await s.sleep(1)
         s.check(sim.no_acked_lost)
 
-    result, doubts = run(scenario)
-    assert (result.error, doubts) == (None, [DIED])
+    assert death_in(scenario) == DIED
 
 
-def test_death_of_a_task_beside_a_program_that_the_test_cancels_is_a_doubt():
+def test_death_of_a_task_beside_a_program_that_the_test_cancels_fails_the_run():
     async def scenario(s):
         program = s.host("shop").start(die_in_kept_task)
         await s.sleep(1)
         program.cancel()
         await asyncio.wait([program])
 
-    result, doubts = run(scenario)
-    assert (result.error, doubts) == (None, [DIED])
+    assert death_in(scenario) == DIED
 
 
-def test_exception_that_the_test_catches_from_the_program_is_a_doubt_in_another_task():
+def test_exception_that_the_test_catches_from_the_program_fails_the_run_in_another_task():
     async def scenario(s):
         startup = s.host("shop").spawn(die())
 
@@ -154,8 +138,7 @@ def test_exception_that_the_test_catches_from_the_program_is_a_doubt_in_another_
         with pytest.raises(LookupError):
             await s.host("shop").start(work)
 
-    result, doubts = run(scenario)
-    assert (result.error, doubts) == (None, [DIED])
+    assert death_in(scenario) == DIED
 
 
 async def await_cancelled_worker():
@@ -173,13 +156,12 @@ async def await_cancelled_worker():
     ],
     ids=["spawned", "beside a running program", "beside a finished program"],
 )
-def test_death_of_another_task_than_the_program_is_a_doubt(launch):
+def test_death_of_another_task_than_the_program_fails_the_run(launch):
     async def scenario(s):
         launch(s.host("shop"))
         await s.sleep(1)
 
-    result, doubts = run(scenario)
-    assert (result.error, doubts) == (None, [DIED])
+    assert death_in(scenario) == DIED
 
 
 def test_retrieved_exception_and_wanted_cancellation_are_no_problem():
@@ -190,17 +172,15 @@ def test_retrieved_exception_and_wanted_cancellation_are_no_problem():
         waiting.cancel()
         await asyncio.gather(dying, s.sleep(1), return_exceptions=True)
 
-    result, doubts = run(scenario)
-    assert (result.error, doubts) == (None, [])
+    assert run(scenario).error is None
 
 
-def test_escaped_cancelled_error_is_a_doubt():
+def test_escaped_cancelled_error_fails_the_run():
     async def scenario(s):
         s.host("shop").start(await_cancelled_worker)
         await s.sleep(1)
 
-    result, doubts = run(scenario)
-    assert (result.error, doubts) == (None, ["a task on shop died of CancelledError"])
+    assert death_in(scenario) == "a task on shop died of CancelledError"
 
 
 def test_report_of_a_timeout_shows_the_exception_and_the_way_to_a_database():
@@ -211,7 +191,7 @@ def test_report_of_a_timeout_shows_the_exception_and_the_way_to_a_database():
         s.host("billing").crash()
         await s.wait_until(lambda: bool(s.records("orders")), 1)
 
-    result, _ = run(scenario)
+    result = run(scenario)
     assert isinstance(result.error, TimeoutError)
     for words in (
         'raise LookupError("no price")',
@@ -223,7 +203,7 @@ def test_report_of_a_timeout_shows_the_exception_and_the_way_to_a_database():
 
 
 @pytest.mark.parametrize("max_request_size", [1_000_000, 3_000_000], ids=["by the client", "by the broker"])
-def test_death_of_a_refused_record_is_a_doubt(max_request_size):
+def test_death_of_a_refused_record_fails_the_run(max_request_size):
     async def program():
         async with AIOKafkaProducer(max_request_size=max_request_size) as producer:
             await producer.send_and_wait("orders", bytes(2_000_000))
@@ -233,12 +213,11 @@ def test_death_of_a_refused_record_is_a_doubt(max_request_size):
         await s.sleep(5)
         s.check(sim.no_acked_lost)
 
-    result, (doubt,) = run(scenario)
-    assert (result.error, "MessageSizeTooLargeError" in doubt) == (None, True)
+    assert "MessageSizeTooLargeError" in death_in(scenario)
 
 
 @pytest.mark.parametrize("dies_at_start", [False, True])
-def test_death_in_a_server_is_a_doubt(dies_at_start):
+def test_death_in_a_server_fails_the_run(dies_at_start):
     async def serve(reader, writer):
         writer.close()
         await die()
@@ -256,8 +235,7 @@ def test_death_in_a_server_is_a_doubt(dies_at_start):
         await s.sleep(1)
         s.check(sim.no_acked_lost)
 
-    result, doubts = run(scenario)
-    assert (result.error, doubts) == (None, [DIED])
+    assert death_in(scenario) == DIED
 
 
 def test_program_that_ends_because_its_server_was_closed_has_not_died():
@@ -271,5 +249,4 @@ def test_program_that_ends_because_its_server_was_closed_has_not_died():
         await s.sleep(2)
         assert task.done()
 
-    result, doubts = run(scenario)
-    assert (result.error, doubts) == (None, [])
+    assert run(scenario).error is None

@@ -1,0 +1,98 @@
+"""A run fails if a scheduled call has failed, or if a fault or a check has done nothing."""
+
+import pytest
+
+from minikafka import KafkaError, faults, sim
+from minikafka.sim.engine.sim_errors import IdleFault
+from minikafka.sim.situations import situations_declared_in
+
+pytestmark = pytest.mark.slow
+
+
+def play(act, **options):
+    async def scenario(s):
+        act(s)
+        await s.sleep(3)
+
+    return sim.run(scenario, seed=1, brokers=1, **options)
+
+
+def test_scheduled_check_that_fails_ends_the_run():
+    def has_invoices(s):
+        return "there is no invoice"
+
+    assert play(lambda s: s.at(1, s.check, has_invoices)).violations == ["has_invoices"]
+
+
+def refuse():
+    raise RuntimeError("the deployment has failed")
+
+
+@pytest.mark.parametrize(
+    ("act", "cause"),
+    [
+        (lambda s: s.at(1, s.wait_until, lambda: False, 1), TimeoutError),
+        (lambda s: s.at(1, s.records, "unknown"), KafkaError),
+        (lambda s: s.at(1, refuse), RuntimeError),
+        (lambda s: s.at(1, s.cluster.freeze_metadata, 9), RuntimeError),
+    ],
+)
+def test_error_of_a_scheduled_call_ends_the_run(act, cause):
+    error = play(act).error
+    assert str(error).startswith("s.at(1, ")
+    assert isinstance(error.__cause__, cause)
+
+
+def test_impossible_fault_is_only_a_note_in_each_of_its_forms():
+    def act(s):
+        s.at(1, faults.Restart(1))
+        s.at(1, s.broker(1).restart)
+        s.at(1, s.cluster.restart, 1)
+        s.at(2, s.broker(1).crash)
+        s.at(2.5, s.cluster.freeze_metadata, 1)
+
+    result = play(act)
+    assert (result.error, result.timeline(2000).count("has no effect")) == (None, 4)
+
+
+def test_call_that_is_due_during_the_shutdown_is_not_made():
+    async def scenario(s):
+        s.at(s.now + 0.0005, refuse)
+
+    assert sim.run(scenario, seed=1, brokers=1).error is None
+
+
+@pytest.mark.parametrize(
+    "act",
+    [
+        lambda s: s.network.partition("shpo", 1),
+        lambda s: s.network.reconnect(1, ["driver", "shpo"]),
+        lambda s: s.network.set_link(1, "shpo", latency=1),
+        lambda s: s.network.reset("shpo"),
+        lambda s: s.network.refuse("shpo"),
+        lambda s: s.network.disconnect("shpo"),
+        lambda s: s.at(1, faults.NetworkPartition(("shpo",), (1,))),
+        lambda s: [s.at(1, faults.Crash("shpo")), s.at(2, faults.Restart("shpo"))],
+    ],
+)
+def test_fault_on_a_host_that_never_existed_fails_the_run_unless_it_is_shrunk(act):
+    error = play(act).error
+    assert isinstance(error, IdleFault)
+    assert "'shpo', which never existed" in str(error)
+    assert play(act, random_faults=False).error is None
+
+
+def test_link_without_values_is_refused():
+    assert "set_link changes nothing" in str(play(lambda s: s.network.set_link("driver", 1)).error)
+
+
+def test_check_without_invariants_is_refused():
+    error = play(lambda s: s.check(sim.no_acked_lost), check_invariants=False).error
+    assert "check_invariants=False" in str(error)
+
+
+def test_situation_with_a_keyword_argument_must_be_reached_too():
+    async def scenario(s):
+        sim.sometimes(s.now > 1, situation="a late start")
+
+    assert situations_declared_in(scenario) == ["a late start"]
