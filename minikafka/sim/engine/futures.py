@@ -35,7 +35,7 @@ class SimTask(_Numbered, asyncio.Task[Any]):
     """A task numbered by its loop.
 
     Attributes:
-        keep_in: for a task that a test has started on an application's host, that host's `cancelled_dead_tasks`.
+        keep_in: for a task that the scenario has started, its host's `cancelled_dead_tasks`.
     """
 
     keep_in: dict[int, SimTask] | None = None

@@ -18,7 +18,7 @@ import math
 import socket
 import ssl as ssl_module
 import threading
-from asyncio import base_events, sslproto
+from asyncio import base_events, current_task, sslproto
 from collections.abc import Callable, Coroutine, Generator
 from functools import partial
 from heapq import heapify, heappop, heappush
@@ -181,6 +181,8 @@ class SimLoop(base_events.BaseEventLoop):
                 context.run(HOST.set, owner)
         task = SimTask(coro, loop=self, name=label, context=context)  # type: ignore[arg-type]
         task.owner = owner.host.name
+        if owner is self.driver and _is_started_by_scenario(coro, owner):
+            task.keep_in = owner.cancelled_dead_tasks
         owner.track_task(number, task)
         return task
 
@@ -546,6 +548,15 @@ class SimLoop(base_events.BaseEventLoop):
     create_datagram_endpoint = create_unix_connection = create_unix_server = _raise_unsupported
     connect_accepted_socket = connect_read_pipe = connect_write_pipe = _raise_unsupported
     subprocess_exec = subprocess_shell = _raise_unsupported
+
+
+def _is_started_by_scenario(coroutine: Any, driver: Incarnation) -> bool:
+    """Return True if the driver's first task, which runs the scenario, is starting other code than ours."""
+    frame = getattr(coroutine, "cr_frame", None)
+    if frame is None or frame.f_globals.get("__name__", "").startswith("minikafka.") or not driver.tasks:
+        return False
+    scenario = next(iter(driver.tasks.values()))
+    return current_task(scenario.get_loop()) is scenario
 
 
 def _is_cancelled_or_dead(handle: SimHandle) -> bool:

@@ -75,6 +75,15 @@ def test_cancelling_a_dead_program_does_not_hide_its_exception(launch):
     assert death_in(scenario) == DIED
 
 
+def test_cancelling_a_dead_task_of_the_scenario_does_not_hide_its_exception():
+    async def scenario(s):
+        task = asyncio.create_task(die())
+        await s.sleep(1)
+        task.cancel()
+
+    assert death_in(scenario) == DIED.replace("shop", "driver")
+
+
 def test_exception_of_a_cancelled_task_that_the_test_catches_is_no_failure():
     async def scenario(s):
         task = s.host("shop").spawn(die())
