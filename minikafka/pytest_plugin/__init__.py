@@ -1,7 +1,7 @@
 """The pytest plugin: the fixtures with Kafka clusters, and the options of simulated tests.
 
 If minikafka is installed, every pytest run imports this package. So it imports only what pytest
-has to see: the hooks below, `fixtures.py`, and `options.py` with `names.py`. The first test that
+has to see: the hooks below, `fixtures.py`, `verdicts.py`, and `options.py` with `names.py`. The first test that
 needs a cluster imports the rest, beginning with `cluster_per_test.py` or `shared_cluster.py`.
 
 The plugin uses only what pytest 6.2 and pluggy 0.12 have: no `StashKey`, and no hook with
@@ -14,7 +14,7 @@ Where to find the code
     a cluster for one test    cluster_per_test.py, cluster_setup.py, cluster_lifetime.py, seeds.py
     the shared cluster        shared_cluster.py, resets.py, wider_fixtures.py, environment.py
     in place of a cluster     bootstrap_option.py, container_hook.py, simulated_tests.py
-    after a test              failure_report.py, services.py, doubtful_waits.py, stray_writes.py
+    after a test              failure_report.py, services.py, doubtful_waits.py, verdicts.py
     the closing summary       summary_notes.py, closing_summary.py
 """
 
@@ -49,6 +49,7 @@ from minikafka.pytest_plugin.options import (
     pytest_addoption,
     should_replace_testcontainers,
 )
+from minikafka.pytest_plugin.verdicts import Verdicts
 from minikafka.unpatched.modules import install_module_keeper
 from minikafka.unpatched.terminal import capture_suspenders
 
@@ -120,6 +121,7 @@ def pytest_configure(config: pytest.Config) -> None:
     if servers and getattr(config.option, "tx", None):
         config.option.dist, config.option.tx = "no", []  # pytest-xdist reads them later
     add_asyncio_fixtures(config)
+    config.pluginmanager.register(Verdicts())
     _let_stalls_reach_the_terminal(config)
     _install_or_remove_testcontainers_hook(config)
     if should_replace_testcontainers(config) and find_spec("testcontainers") is None:
@@ -191,10 +193,6 @@ def pytest_runtest_makereport(item: pytest.Item, call: pytest.CallInfo[None]) ->
         from minikafka.pytest_plugin.failure_report import add_cluster_sections
 
         add_cluster_sections(item, report, None if call.excinfo is None else call.excinfo.value)
-    if "minikafka.cluster.lingering" in sys.modules:
-        from minikafka.pytest_plugin.stray_writes import note_stray_writes
-
-        note_stray_writes(report)
     if "minikafka.cluster.waits.doubts" in sys.modules:
         from minikafka.pytest_plugin.doubtful_waits import note_doubtful_waits
 

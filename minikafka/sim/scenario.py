@@ -293,6 +293,9 @@ def _raise_for_idle_fault(simulation: Simulation) -> None:
     """Raise `IdleFault` if a fault has never acted."""
     if not simulation.random_faults:
         return  # a shrunk test can end before its faults have a target
+    for rule in simulation.cluster.faults:
+        if rule.must_fire:
+            raise IdleFault(rule.explain_unfired())
     network = simulation.network
     if network.missing_hosts:
         name, fault = next(iter(network.missing_hosts.items()))

@@ -17,6 +17,7 @@ from minikafka.cluster.brokers import WrongBrokerState
 from minikafka.cluster.cluster import AsyncCluster
 from minikafka.cluster.cluster_config import first_broker_id
 from minikafka.cluster.faults.broker_changes import apply_restart_overrides
+from minikafka.cluster.faults.request_faults import IS_RANDOM_FAULT
 from minikafka.cluster.forwarding import forward_with_broker_id
 from minikafka.cluster.internals import brokers_of
 from minikafka.cluster.polling import ConditionPoller, cancel_and_wait
@@ -641,6 +642,7 @@ class Simulation:
     async def _inject_random_faults(
         self, kinds: Sequence[Callable[..., Any]], every: tuple[float, float], until: float
     ) -> None:
+        IS_RANDOM_FAULT.set(True)
         draws = random.Random(f"{self.seed}:chaos-{len(self._chaos)}")  # noqa: S311 - reproducible
         under_way: list[asyncio.Task[Any]] = []
         while kinds and (pause := draws.uniform(*every)) + self.now < until:

@@ -12,6 +12,8 @@ import pytest
 from confluent_kafka import Consumer, Producer
 from kafka import KafkaConsumer
 
+from minikafka import FaultRule
+
 PATIENCE_S = 60
 SCOPES = ("session", "package", "module", "class", "function")
 LEFT_OPEN = []
@@ -118,7 +120,7 @@ def test_producer_thread_may_keep_writing_after_its_test_ends(kafka_session):
 
 
 def test_fault_rule_left_by_an_earlier_test_is_removed(kafka_session):
-    kafka_session.fail_next("Produce", "INVALID_RECORD", topic="scratch", times=100)
+    kafka_session.faults.add(FaultRule("Produce", error="INVALID_RECORD", topic="scratch"))
     assert len(kafka_session.faults) == 1
 
 

@@ -25,7 +25,6 @@ class ActiveFault:
 
     Attributes:
         number: the number of the rule within its cluster, starting at 1.
-        fired: how many requests the rule has affected so far.
     """
 
     def __init__(
@@ -33,7 +32,9 @@ class ActiveFault:
     ) -> None:
         self.rule = rule
         self.number = number
-        self.fired = 0
+        self.firings = 0
+        # True until a rule of `fail_next` or `lose_response` has fired, or its test has removed or inspected it.
+        self.must_fire = False
         self.released = False
         # `check` sets this if it has killed the client, whose held requests must not arrive.
         self.drops_held = False
@@ -50,7 +51,24 @@ class ActiveFault:
 
     def remove(self) -> None:
         """Remove the rule and release the requests that it holds. Further calls do nothing."""
+        self.must_fire = False
         self._remove(self)
+
+    @property
+    def fired(self) -> int:
+        """How many requests the rule has affected so far. A test that reads this does not fail for an unused rule."""
+        self.must_fire = False
+        return self.firings
+
+    def explain_unfired(self) -> str:
+        """Return the message for a test that has ended while `must_fire` is true."""
+        call = repr(self.rule).replace("FaultRule", "fail_next", 1)
+        if self.rule.drop:
+            call = call.replace("fail_next", "lose_response", 1).replace(", drop=True", "").replace(", after=True", "")
+        return (
+            f"{call} never fired, so the test has not met this fault. Check its arguments, and let the client send "
+            "a matching request after the call. If the fault need not fire, call remove() on the result of the call."
+        )
 
     @property
     def exhausted(self) -> bool:
@@ -58,7 +76,7 @@ class ActiveFault:
         times = self.rule.times
         if times is None and self.rule.nth is not None:
             times = 1
-        return times is not None and self.fired >= times
+        return times is not None and self.firings >= times
 
     def count_match_and_try_fire(self, *, may_fire: bool) -> bool:
         """Count a matching request, and return True if the rule applies to it.
@@ -74,7 +92,8 @@ class ActiveFault:
             return False
         if rule.chance is not None and self._draw() >= rule.chance:
             return False
-        self.fired += 1
+        self.firings += 1
+        self.must_fire = False
         return True
 
     def release_held_requests(self) -> None:
@@ -209,7 +228,7 @@ class FaultRules:
         return injection
 
     def _report_if_first_firing(self, fault: ActiveFault, broker: int, client_id: str | None) -> None:
-        if fault.fired == 1 and self._on_first_firing is not None:
+        if fault.firings == 1 and self._on_first_firing is not None:
             self._on_first_firing(fault.rule, broker, client_id)
 
 

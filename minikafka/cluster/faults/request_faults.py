@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Sequence
+from contextvars import ContextVar
 from functools import partial
 from typing import TYPE_CHECKING, Any, TypeVar
 
@@ -24,6 +25,9 @@ if TYPE_CHECKING:
     from minikafka.broker.requests.request_log import RequestLog
 
 T = TypeVar("T")
+
+IS_RANDOM_FAULT = ContextVar("is_random_fault", default=False)
+"""True in the tasks of `Simulation.chaos`, whose faults may come after the last request."""
 
 
 @with_argument_type_checks
@@ -63,6 +67,9 @@ class RequestFaults:
         Raises:
             ValueError: the rule names a broker that does not exist.
         """
+        return self._check_and_add(rule, must_fire=False)
+
+    def _check_and_add(self, rule: FaultRule, *, must_fire: bool) -> ActiveFault:
         from minikafka.broker.requests.fault_rule import FaultRule
 
         if not isinstance(rule, FaultRule):
@@ -71,9 +78,9 @@ class RequestFaults:
         if rule.broker is not None and rule.broker not in brokers:
             ids = ", ".join(map(str, brokers))
             raise ValueError(f"there is no broker {rule.broker!r}: the brokers are {ids}")
-        return self._run(self._add, rule)  # type: ignore[no-any-return]  # what `_add` returns
+        return self._run(self._add, rule, must_fire)  # type: ignore[no-any-return]  # what `_add` returns
 
-    def _add(self, rule: FaultRule) -> ActiveFault:
+    def _add(self, rule: FaultRule, must_fire: bool) -> ActiveFault:
         # Imported with the first rule, because most clusters have none.
         from minikafka.broker.requests.fault_rules import FaultRules
         from minikafka.cluster.views.fault_events import record_first_firing
@@ -84,7 +91,9 @@ class RequestFaults:
                 lambda name: self._seeds.new_generator(name).random, partial(record_first_firing, self._events)
             )
         self._traffic.rules_added += 1
-        return rules.add(rule, lambda fault: self._run(rules.remove, fault))
+        added = rules.add(rule, lambda fault: self._run(rules.remove, fault))
+        added.must_fire = must_fire
+        return added
 
     def request_log(self) -> RequestLog:
         """Return the log of client requests."""
@@ -101,6 +110,12 @@ class RequestFaults:
 
     def clear(self) -> None:
         """Remove all rules, and release the requests that they are holding."""
+        for fault in self:
+            fault.must_fire = False
+        self.end_all()
+
+    def end_all(self) -> None:
+        """Remove all rules for a clean-up, which does not excuse those that have never fired."""
         if self._traffic.rules is not None:
             self._run(self._traffic.rules.clear)
 
@@ -128,6 +143,9 @@ class RequestFaults:
         The arguments after `error` select the requests, as in `FaultRule`. With `topic` or
         `partition`, only these partitions of a request fail.
 
+        With a pytest fixture and in a simulation, the test fails if the fault never fires, unless you
+        remove it or read its `fired`.
+
         Args:
             api: name of the API, for example "Produce"; None matches every API.
             error: name or number of the error code, for example "NOT_LEADER_OR_FOLLOWER".
@@ -148,7 +166,7 @@ class RequestFaults:
             group=group,
             times=times,
         )
-        return self.add(rule)
+        return self._check_and_add(rule, must_fire=not IS_RANDOM_FAULT.get())
 
     def lose_response(
         self,
@@ -163,7 +181,8 @@ class RequestFaults:
     ) -> ActiveFault:
         """Execute the next matching request, but close the connection instead of responding.
 
-        The arguments after `api` select the requests, as in `FaultRule`.
+        The arguments after `api` select the requests, as in `FaultRule`. The fault must fire, as that of
+        `fail_next` must.
 
         Args:
             api: name of the API, for example "Produce"; None matches every API.
@@ -185,4 +204,4 @@ class RequestFaults:
             group=group,
             times=times,
         )
-        return self.add(rule)
+        return self._check_and_add(rule, must_fire=not IS_RANDOM_FAULT.get())

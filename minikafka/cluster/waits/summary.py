@@ -233,7 +233,7 @@ def _without_repeated_reason(line: str, failed_requests: Sequence[str]) -> str:
 
 def _format_fault_rules(cluster: SummarySource) -> Iterator[str]:
     for fault in cluster.faults:
-        fired = "once" if fault.fired == 1 else f"{fault.fired} times"
+        fired = "once" if fault.firings == 1 else f"{fault.firings} times"
         yield f"fault rule: {fault.rule!r}, applied {fired}"
 
 

@@ -41,7 +41,7 @@ def _no_cluster_lingers():
 
 
 def forget_writers():
-    """Keep a write that the test has made on purpose out of pytest's summary."""
+    """Keep a write that the test has made on purpose from failing it."""
     lingering.close_lingering_clusters()
     assert lingering.take_writers()
 
@@ -300,34 +300,24 @@ def test_order(FIXTURE, number):
     assert producer().flush(120) == 0
 
 def test_without_kafka():
-    pass
+    producer().produce("orders", b"one tea")
+    assert producer().flush(120) == 0
 """
 
 
 @pytest.mark.long
-@pytest.mark.parametrize("options", [(), pytest.param(("-pxdist", "-n1"), marks=pytest.mark.long)], ids=str)
-def test_closing_summary_names_a_client_that_writes_to_the_cluster_of_an_earlier_test(options, tmp_path):
-    tests = KEPT_PRODUCER.replace("FIXTURE", "kafka")
-    output = run_pytest(tmp_path, {"test_shop.py": tests}, "-Werror", *options).stdout
-    assert "Kafka clients that wrote to the cluster of an earlier test" in output
-    assert (
-        "'till\\x1b' wrote to the cluster of test_shop.py::test_order[1]\n"
-        "  during test_shop.py::test_order[2] and 1 other test\n"
-    ) in output
-    assert "kafka_session" in output
-    assert "4 passed in" in output
-
-
-@pytest.mark.long
-def test_kafka_strict_fails_the_tests_that_write_to_the_cluster_of_an_earlier_test(pytester):
+@pytest.mark.parametrize("options", [(), ("-n1",)], ids=str)
+def test_write_to_the_cluster_of_an_earlier_test_fails_the_running_one(options, pytester):
     pytester.makepyfile(test_shop=KEPT_PRODUCER.replace("FIXTURE", "kafka"))
-    result = pytester.runpytest_subprocess("-pno:asyncio", "--kafka-strict")
+    result = pytester.runpytest_subprocess("-pno:asyncio", "-Werror", *options)
     result.assert_outcomes(passed=2, failed=2)
-    assert "--kafka-strict: 'till\\x1b' wrote to the cluster of test_shop.py::test_order[1]" in result.stdout.str()
+    output = result.stdout.str()
+    assert "'till\\x1b' wrote to the cluster of an earlier test, test_shop.py::test_order[1]" in output
+    assert "kafka_session" in output
 
 
 @pytest.mark.long
-def test_closing_summary_is_silent_about_a_shared_cluster_and_a_producer_that_its_own_test_flushes(tmp_path):
+def test_shared_cluster_and_a_producer_that_its_own_test_flushes_are_no_stray_writes(tmp_path):
     flushed_late = """
         import pytest
         from confluent_kafka import Producer

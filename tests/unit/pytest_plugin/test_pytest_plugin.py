@@ -71,11 +71,13 @@ def test_plugin_imports_neither_brokers_nor_an_event_loop() -> None:
         "minikafka.pytest_plugin.fixtures",
         "minikafka.pytest_plugin.names",
         "minikafka.pytest_plugin.options",
+        "minikafka.pytest_plugin.verdicts",
         "minikafka.unpatched",
         "minikafka.unpatched.files",
         "minikafka.unpatched.functions",
         "minikafka.unpatched.modules",
         "minikafka.unpatched.terminal",
+        "minikafka.version",
     ]
 
 

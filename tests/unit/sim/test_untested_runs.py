@@ -82,6 +82,20 @@ def test_fault_on_a_host_that_never_existed_fails_the_run_unless_it_is_shrunk(ac
     assert play(act, random_faults=False).error is None
 
 
+@pytest.mark.parametrize(
+    ("act", "call"),
+    [
+        (lambda s: s.cluster.fail_next("Produce", 6, topic="order"), "fail_next('Produce', error='NOT_LEADER_OR_"),
+        (lambda s: s.at(1, s.cluster.lose_response, "Fetch"), "lose_response('Fetch', times=1) never fired"),
+    ],
+)
+def test_request_fault_that_never_fired_fails_the_run_unless_it_is_shrunk(act, call):
+    error = play(act).error
+    assert isinstance(error, IdleFault)
+    assert str(error).startswith(call)
+    assert play(act, random_faults=False).error is None
+
+
 def test_link_without_values_is_refused():
     assert "set_link changes nothing" in str(play(lambda s: s.network.set_link("driver", 1)).error)
 

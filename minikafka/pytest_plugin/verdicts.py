@@ -1,0 +1,140 @@
+"""Fails a test whose `fail_next` or `lose_response` never fired, or that wrote to an earlier test's cluster.
+
+Every pytest run has these hooks, so they import nothing until a cluster exists.
+"""
+
+from __future__ import annotations
+
+import sys
+from collections.abc import Generator, Iterable, Sequence
+from functools import partial
+from typing import TYPE_CHECKING, Any
+
+import pytest
+
+if TYPE_CHECKING:
+    from minikafka.broker.requests.fault_rules import ActiveFault
+
+_STRAY_ADVICE = (
+    "The records did not reach this test's cluster. Create and close the client in each test, or use one cluster "
+    "for all tests: the fixture kafka_session, or the setting kafka_env."
+)
+
+
+class Verdicts:
+    """The hooks that judge a test after its own assertions have held."""
+
+    def __init__(self) -> None:
+        self._passed: list[pytest.Item] = []
+        self._deselected: list[pytest.Item] = []
+        self._of_fixtures: set[ActiveFault] = set()
+        self._of_test: list[ActiveFault] = []
+        self._watches_writes = False
+
+    def pytest_deselected(self, items: Sequence[pytest.Item]) -> None:
+        """Remember the tests that do not run, because they might have met a fixture's fault."""
+        self._deselected += items
+
+    @pytest.hookimpl(tryfirst=True)
+    def pytest_runtest_setup(self) -> None:
+        """Forget what has happened before this test."""
+        self._of_test = []
+        self._watches_writes = False
+        _take_writers()
+
+    @pytest.hookimpl(trylast=True)
+    def pytest_runtest_call(self, item: pytest.Item) -> None:
+        """Fail a test that has a cluster, and has written to another. pytest skips this after an exception."""
+        writers = _take_writers()
+        if writers and _has_used_cluster(item):
+            _fail_for_writers(writers)
+
+    @pytest.hookimpl(hookwrapper=True)
+    def pytest_runtest_makereport(self, item: pytest.Item, call: pytest.CallInfo[None]) -> Generator[None, Any, None]:
+        """Note what to judge after the fixtures of a passed test, which can still fire or remove a fault."""
+        yield
+        if call.when == "call" and call.excinfo is None:
+            self._passed.append(item)
+            clusters = [cluster for cluster, _ in getattr(item, "_minikafka_clusters", ())]
+            self._of_test = self._new_unfired_faults(clusters)
+            lingering = sys.modules.get("minikafka.cluster.lingering")
+            self._watches_writes = bool(lingering and lingering.lingering_clusters()) and _has_used_cluster(item)
+
+    @pytest.hookimpl(trylast=True)
+    def pytest_runtest_teardown(self, item: pytest.Item) -> None:
+        """Fail a passed test for its unfired faults, and for what its fixtures have written at their end."""
+        _fail_for_unfired(self._of_test)
+        if self._watches_writes:
+            from minikafka.pytest_plugin.cluster_lifetime import SESSION_OWNER
+
+            # A fixture may flush its producer after the fixture of the same cluster has ended.
+            _fail_for_writers([each for each in _take_writers() if each[1] not in (item.nodeid, SESSION_OWNER)])
+
+    @pytest.hookimpl(hookwrapper=True)
+    def pytest_fixture_setup(self, request: pytest.FixtureRequest) -> Generator[None, Any, None]:
+        """Judge the faults of a fixture that outlives a test at the end of that fixture."""
+        if request.scope == "function":
+            yield
+            return
+        faults: list[ActiveFault] = []
+        # This runs after the fixture's own teardown, which is registered later.
+        request.addfinalizer(partial(self._judge_fixture, request, faults, len(self._passed)))
+        before = self._new_unfired_faults(_shared_clusters(request.config))
+        yield
+        faults += [fault for fault in self._new_unfired_faults(_shared_clusters(request.config)) if fault not in before]
+        self._of_fixtures.update(faults)
+
+    def _judge_fixture(self, request: pytest.FixtureRequest, faults: list[ActiveFault], first_passed: int) -> None:
+        self._of_fixtures.difference_update(faults)
+        if not any(fault.must_fire for fault in faults) or _has_uncollected_tests(request):
+            return
+        # Any test that has not passed in this process, and with this value of the fixture, might have met the fault.
+        users = {
+            item
+            for item in (*request.session.items, *self._deselected)
+            if request.fixturename in getattr(item, "fixturenames", ()) and request.node in item.listchain()
+        }
+        if users and users.issubset(self._passed[first_passed:]):
+            _fail_for_unfired(faults, f"in the fixture {request.fixturename}, ")
+
+    def _new_unfired_faults(self, clusters: Iterable[Any]) -> list[ActiveFault]:
+        """Return the faults that still have to fire, and that no wider fixture has added."""
+        if "minikafka.broker.requests.fault_rules" not in sys.modules:
+            return []
+        from minikafka.pytest_plugin.bootstrap_option import is_existing_cluster
+
+        faults = (fault for cluster in clusters if not is_existing_cluster(cluster) for fault in cluster.faults)
+        return [fault for fault in faults if fault.must_fire and fault not in self._of_fixtures]
+
+
+def _shared_clusters(config: pytest.Config) -> list[Any]:
+    cluster = getattr(config, "_minikafka_cluster", None)
+    return [] if cluster is None else [cluster]
+
+
+def _has_uncollected_tests(request: pytest.FixtureRequest) -> bool:
+    """Return True if the command line may have left out tests of a fixture without deselecting them."""
+    config = request.config
+    spans_files = request.scope in ("package", "session")
+    is_narrow = any("::" in argument or (spans_files and argument.endswith(".py")) for argument in config.args)
+    return is_narrow or bool(config.getoption("lf", default=False))
+
+
+def _has_used_cluster(item: pytest.Item) -> bool:
+    return any(was_used() for _, was_used in getattr(item, "_minikafka_clusters", ()))
+
+
+def _take_writers() -> list[tuple[str, str]]:
+    lingering = sys.modules.get("minikafka.cluster.lingering")
+    return [] if lingering is None else list(lingering.take_writers())
+
+
+def _fail_for_writers(writers: Sequence[tuple[str, str]]) -> None:
+    if writers:
+        lines = [f"the client {name!r} wrote to the cluster of an earlier test, {owner}" for name, owner in writers]
+        pytest.fail("\n".join([*lines, _STRAY_ADVICE]), pytrace=False)
+
+
+def _fail_for_unfired(faults: Iterable[ActiveFault], place: str = "") -> None:
+    if problems := [place + fault.explain_unfired() for fault in faults if fault.must_fire]:
+        pytest.fail("\n".join(problems), pytrace=False)
