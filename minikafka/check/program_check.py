@@ -165,7 +165,7 @@ class ProgramCheck:
         if not topics and not (sources and all(source.topic for source in sources)):
             if options.schema and not any("=" in schema for schema in options.schema):
                 sample = build_input_records(options, sources, known or {"input": 1})
-                await encode_input_with_schemas(options, sample, warns=False)
+                await encode_input_with_schemas(options, sample)
             topics = await self._engine.perform(partial(discover_input_topics, options))
             if not topics and (sources or options.schema):
                 raise CheckImpossible("the program reads no topic: leave out --input, or add --topic")
@@ -252,7 +252,7 @@ class ProgramCheck:
     async def _generate_longer_input(self, count: int) -> CheckInput:
         options = replace(self._options, records=count)
         plain = build_input_records(options, load_input_sources(options), self._input.topics)
-        encoded = await encode_input_with_schemas(options, plain, warns=False)
+        encoded = await encode_input_with_schemas(options, plain)
         return _fill_missing_timestamps(encoded, self._input.records[0].timestamp_ms)
 
     @cached_property

@@ -482,11 +482,11 @@ def produce(
     compression: Annotated[str, typer.Option(metavar="none|gzip|snappy|lz4|zstd", help="Compression codec.")] = "none",
     schema: ValueSchema = None,
     key_schema: KeySchema = None,
-    strict_decimals: Annotated[
+    native_json: Annotated[
         bool,
         typer.Option(
-            "--strict-decimals",
-            help='Refuse a printable text for an Avro decimal. Avro reads it as bytes: "12" is 125.94 at scale 2.',
+            "--native-json",
+            help="Read the JSON that Avro or Protobuf specifies: a decimal is its bytes, and a union names its branch.",
         ),
     ] = False,
     schema_registry: RegistryUrl = None,
@@ -507,7 +507,7 @@ def produce(
         schema=schema,
         key_schema=key_schema,
         registry=schema_registry,
-        strict_decimals=strict_decimals,
+        native_json=native_json,
     )
 
 

@@ -9,7 +9,6 @@ from typing import Any
 from minikafka.harness.registry_client import InputSchema, RegistryClient
 from minikafka.harness.user_files import InvalidInput, read_text
 from minikafka.schema_registry.avro.avro_types import strip_comments
-from minikafka.schema_registry.decimal_texts import DecimalTexts
 from minikafka.schema_registry.parsed_schema import InvalidSchema
 from minikafka.schema_registry.record_encoding import Encoder, build_payload_encoder
 from minikafka.schema_registry.whole_schema import WELL_KNOWN
@@ -25,14 +24,14 @@ class SchemaFiles:
         self.registered: list[InputSchema] = []
 
     async def register_and_build_encoder(
-        self, subject: str, path: Path, message: str | None, decimal_texts: DecimalTexts
+        self, subject: str, path: Path, message: str | None, *, native_json: bool = False
     ) -> tuple[int, Encoder]:
         """Register the schema of a subject; return its id and its encoder."""
         number = await self._register_file(subject, path)
         schema = await self._registry.fetch_schema_with_references(number)
         assert schema is not None, "it is registered"
         try:
-            return number, build_payload_encoder(schema, message, decimal_texts=decimal_texts)
+            return number, build_payload_encoder(schema, message, native_json=native_json)
         except ValueError as error:
             raise InvalidInput(f"{self._option}: {path}: {error}") from error
 

@@ -16,6 +16,7 @@ from minikafka.core.records.record_parser import DecodedRecord
 from minikafka.http.routes import ApiRequest
 from minikafka.http.structs import NewRecordBody
 from minikafka.http.views import partition_indexes_of
+from minikafka.schema_registry.record_decoding import SCHEMA_HEADERS
 
 T = TypeVar("T")
 
@@ -51,22 +52,18 @@ async def append_record(call: ApiRequest) -> dict[str, Any]:
     body = call.body
     topic = call.given["topic"]
     numbers = partition_indexes_of(call.cluster, topic, body.partition)
-    warnings = []
     for part, choice in (("key", body.key_schema), ("value", body.value_schema)):
         if choice is not None:
             if (text := getattr(body, part)) is None:
                 raise bad_request(f"a {part} that is null has no schema; leave out {part}_schema")
-            data, guess = await call.server.schemas.encode_key_or_value(part, text, choice)
-            setattr(body, part, data)
-            if guess is not None:
-                warnings.append(f"in the {part}, {guess}")
+            setattr(body, part, await call.server.schemas.encode_key_or_value(part, text, choice))
+            body.headers = [header for header in body.headers if header.key != SCHEMA_HEADERS[part]]
     number = numbers[0 if body.key is None else partition_for_key(body.key, len(numbers))]
     sending = call.cluster.client().produce(
         topic, number, [_record_from_body(body)], acks=body.acks, timeout_ms=_TIMEOUT_MS
     )
     result = await _await_produce_result(body.acks, _TIMEOUT_MS, sending)
-    placed = {"partition": number, "offset": result.base_offset}
-    return {**placed, "warnings": warnings} if warnings else placed
+    return {"partition": number, "offset": result.base_offset}
 
 
 async def _await_produce_result(acks: int, timeout_ms: int, pending_produce: Awaitable[ProduceResult]) -> ProduceResult:

@@ -16,7 +16,6 @@ from minikafka.broker.net.http.errors import NOT_FOUND, UNAVAILABLE, HttpError, 
 from minikafka.cluster.cluster import AsyncCluster
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.http.structs import SchemaChoiceBody
-from minikafka.schema_registry.decimal_texts import DecimalTexts
 from minikafka.schema_registry.errors import RegistryError
 from minikafka.schema_registry.record_decoding import (
     Decoder,
@@ -85,13 +84,12 @@ class RecordSchemas:
             {"decoded_key": key, "decoded_value": value} for key, value in zip(decoded[::2], decoded[1::2], strict=True)
         ]
 
-    async def encode_key_or_value(self, part: str, text: bytes, choice: SchemaChoiceBody) -> tuple[bytes, str | None]:
-        """Return the key or value for a JSON text, and the guess about a decimal if it needed one.
+    async def encode_key_or_value(self, part: str, text: bytes, choice: SchemaChoiceBody) -> bytes:
+        """Return the key or value for a JSON text.
 
         Raises:
             HttpError: 404, there is no such schema; 400, the text does not fit it.
         """
-        decimal_texts = DecimalTexts(is_strict=choice.strict_decimals)
 
         def encode(state: RegistryState) -> bytes:
             stored = _require_version(state, choice.subject, choice.version)
@@ -100,17 +98,17 @@ class RecordSchemas:
                     _schema_with_references(state, stored),
                     choice.message,
                     refuse_unbounded_patterns=True,
-                    decimal_texts=decimal_texts,
+                    native_json=choice.native_json,
                 )(text)
             except NoJson as error:
                 raise bad_request(f"with a schema, the {part} must be JSON: {error}") from None
             except SchemaMismatch as error:
-                raise bad_request(f"the {part} does not fit {stored.subject}: {error}") from None
+                reason = str(error).replace("--native-json", "native_json")
+                raise bad_request(f"the {part} does not fit {stored.subject}: {reason}") from None
             except (ValueError, RegistryError) as error:
                 raise bad_request(f"cannot encode the {part}: {error}") from None
 
-        data = await self._run_on_registry_state(encode)
-        return data, decimal_texts.guess
+        return await self._run_on_registry_state(encode)
 
     async def describe_subjects(self) -> list[dict[str, Any]]:
         """Return the subjects of all contexts, sorted."""

@@ -366,8 +366,8 @@ class HeaderBody(Fields):
 class NewRecordBody(Fields):
     """A record to append."""
 
+    value: Annotated[Blob | None, openapi_description("Null makes a tombstone.")]
     key: Blob | None = None
-    value: Annotated[Blob | None, openapi_description("Null makes a tombstone.")] = None
     headers: Annotated[list[HeaderBody], Meta(max_length=HEADERS_MAX)] = field(default_factory=list)
     timestamp_ms: Annotated[Int64, openapi_description("Milliseconds since 1970; -1 means now.")] = -1
 
@@ -530,8 +530,8 @@ class SchemaChoiceBody(Fields):
     subject: _Given
     version: Annotated[Positive | None, openapi_description("Null means the latest.")] = None
     message: Annotated[_Given | None, openapi_description("Of Protobuf; null means the first.")] = None
-    strict_decimals: Annotated[
-        bool, openapi_description("Refuse a printable text for an Avro decimal, instead of reading it as bytes.")
+    native_json: Annotated[
+        bool, openapi_description("The text is the JSON that Avro or Protobuf specifies, so a decimal is its bytes.")
     ] = False
 
 
@@ -549,7 +549,6 @@ class PlacedBody(Fields):
 
     partition: Id
     offset: Annotated[Int64, openapi_description("-1 with acks 0.")]
-    warnings: Annotated[list[str], openapi_description("Present if a decimal's meaning was guessed.")] = []
 
 
 # --- schemas -----------------------------------------------------------------------------

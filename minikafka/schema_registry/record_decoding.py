@@ -2,25 +2,35 @@
 
 Such data has a zero byte, the id of its schema in four bytes, and the encoded value. Or a header of
 the record has the byte 1 and the GUID of the schema.
+
+The JSON is in the default form of `record_encoding`, which encodes it as the same value again.
 """
 
 from __future__ import annotations
 
 import json
 import math
-from collections.abc import Callable, Iterable, Sequence
-from decimal import Decimal
-from io import BytesIO
+from collections.abc import Callable, Iterable
 from struct import pack, unpack
 from typing import TYPE_CHECKING, Any, NamedTuple, TypeAlias
 from uuid import UUID
 
 import msgspec
 
+from minikafka.schema_registry.avro.avro_values import decode_bytes_or_decimal, name_branch_if_needed
 from minikafka.schema_registry.parsed_schema import InvalidSchema
-from minikafka.schema_registry.record_values import check_json_nesting, check_nesting, check_stack, decode_json_bytes
-from minikafka.schema_registry.schema_limits import count_toward_work_limit
-from minikafka.schema_registry.whole_schema import SchemaWithReferences, decimal_scale, import_optional
+from minikafka.schema_registry.protobuf.protobuf_messages import FileMessages
+from minikafka.schema_registry.protobuf.protobuf_values import has_decimals, show_decimals_as_numbers
+from minikafka.schema_registry.record_values import (
+    ByteReader,
+    check_json_nesting,
+    check_nesting,
+    check_stack,
+    decode_json_bytes,
+    format_json,
+)
+from minikafka.schema_registry.schema_limits import LEVELS_MAX, count_toward_work_limit
+from minikafka.schema_registry.whole_schema import SchemaWithReferences, import_optional
 
 if TYPE_CHECKING:
     from minikafka.schema_registry.avro.avro_types import AvroType
@@ -31,10 +41,9 @@ Decoder: TypeAlias = Callable[[bytes], str]
 Call it inside of `enforce_work_limit`, because a few bytes can stand for billions of nulls.
 """
 
-_JSON = msgspec.json.Encoder(decimal_format="number")
 _ID_END = 5
 _GUID_END = 17
-_HEADERS = {"key": "__key_schema_id", "value": "__value_schema_id"}
+SCHEMA_HEADERS = {"key": "__key_schema_id", "value": "__value_schema_id"}
 
 
 class PayloadWithSchemaId(NamedTuple):
@@ -50,12 +59,22 @@ def split_schema_id(
     """Return the schema and the data of the `key_or_value` "key" or "value"; None if it names no schema."""
     if data is None:
         return None
-    data = (dict(headers).get(_HEADERS[key_or_value]) or b"") + data if headers else data
+    data = (dict(headers).get(SCHEMA_HEADERS[key_or_value]) or b"") + data if headers else data
     if len(data) >= _ID_END and data[0] == 0:
         return PayloadWithSchemaId(int.from_bytes(data[1:_ID_END]), data[_ID_END:])
     if len(data) >= _GUID_END and data[0] == 1:
         return PayloadWithSchemaId(str(UUID(bytes=data[1:_GUID_END])), data[_GUID_END:])
     return None
+
+
+def drop_schema_header(
+    key_or_value: str, headers: Iterable[tuple[str, bytes | None]]
+) -> tuple[tuple[str, bytes | None], ...]:
+    """Return the headers for a "key" or "value" that has been decoded, or that now begins with a schema's id.
+
+    A deserializer prefers the header, and would read the id as a part of the value.
+    """
+    return tuple(header for header in headers if header[0] != SCHEMA_HEADERS[key_or_value])
 
 
 def build_payload_decoder(schema: SchemaWithReferences) -> Decoder:
@@ -70,13 +89,13 @@ def build_payload_decoder(schema: SchemaWithReferences) -> Decoder:
         raise ValueError(f"its schema is invalid: {error}") from None
 
     def decode(raw: bytes) -> str:
-        data = _ByteReader(raw)
+        data = ByteReader(raw)
         try:
             count_toward_work_limit(5 + len(raw) // 100)
             value = read(data)
             if data.read(1):
                 raise ValueError("it has bytes after its end")
-            return _JSON.encode(value).decode()
+            return format_json(value)
         except (InvalidSchema, RecursionError):
             problem = "it is nested too deeply, or the records have too many values"
             raise ValueError(problem) from None
@@ -84,18 +103,23 @@ def build_payload_decoder(schema: SchemaWithReferences) -> Decoder:
     return decode
 
 
-def _build_value_reader(schema: SchemaWithReferences) -> Callable[[_ByteReader], Any]:
+def _build_value_reader(schema: SchemaWithReferences) -> Callable[[ByteReader], Any]:
     if schema.schema_type == "JSON":
         return _read_json_value
     if schema.schema_type == "PROTOBUF":
         return _protobuf_reader(schema)
     root = schema.avro_type()
     if root.kind == "bytes":  # Confluent's serializers write such a value without its length
-        return lambda data: _decode_bytes_or_decimal(root, data.read())
-    return lambda data: _read_avro_value(root, data, 0)
+        return lambda data: decode_bytes_or_decimal(root, data.read())
+
+    def read(data: ByteReader) -> Any:
+        value = _read_avro_value(root, data, 0)
+        return {"null": None} if value is None and root.kind == "union" else value  # a bare null is a tombstone
+
+    return read
 
 
-def _read_json_value(data: _ByteReader) -> Any:
+def _read_json_value(data: ByteReader) -> Any:
     text = decode_json_bytes(data.read())
     check_json_nesting(text)
     # JSON has no NaN or Infinity, so they are shown as strings, as for Avro and Protobuf.
@@ -106,37 +130,13 @@ def _number_as_raw_json(number: str) -> msgspec.Raw:
     return msgspec.Raw(number.encode())
 
 
-class _ByteReader(BytesIO):
-    """Encoded data; each method raises ValueError if the data does not fit."""
-
-    def read_exactly(self, size: int) -> bytes:
-        """Read some bytes."""
-        if not 0 <= size < 2**31 or len(data := self.read(size)) < size:
-            raise ValueError("it ends too early for its schema")
-        return data
-
-    def read_varint(self) -> int:
-        """Read a zigzag varint."""
-        value = 0
-        for shift in range(0, 70, 7):
-            (byte,) = self.read_exactly(1)
-            value |= (byte & 127) << shift
-            if byte < 128:
-                return (value >> 1) ^ -(value & 1)
-        raise ValueError("it has a number of more than 64 bits")
-
-    def read_index_and_select(self, choices: Sequence[Any]) -> Any:
-        """Read an index, and return its choice."""
-        if not 0 <= (index := self.read_varint()) < len(choices):
-            raise ValueError(f"it has the index {index}, and its schema has {len(choices)} choices")
-        return choices[index]
-
-
-def _read_avro_value(avro_type: AvroType, data: _ByteReader, levels: int) -> Any:
+def _read_avro_value(avro_type: AvroType, data: ByteReader, levels: int) -> Any:
     """Read a value inside of `levels` others. fastavro could neither count its work nor limit its recursion."""
     count_toward_work_limit(2)
     if avro_type.kind == "union":
-        return _read_avro_value(data.read_index_and_select(avro_type.parts), data, levels)
+        index = data.read_index(len(avro_type.parts))
+        value = _read_avro_value(avro_type.parts[index], data, levels)
+        return None if value is None else name_branch_if_needed(avro_type, index, value)
     if avro_type.kind in _AVRO_SCALARS:
         return _AVRO_SCALARS[avro_type.kind](avro_type, data)
     check_nesting(levels + 1)
@@ -162,25 +162,17 @@ def _decode_float(struct_format: str, raw: bytes) -> float | str:
     return float(value)
 
 
-def _decode_bytes_or_decimal(avro_type: AvroType, raw: bytes) -> Decimal | str:
-    """Return a decimal as a number; other bytes are characters of Latin-1, as in Avro's JSON."""
-    scale = decimal_scale(avro_type)
-    if scale is None:
-        return raw.decode("latin-1")
-    return Decimal(f"{int.from_bytes(raw, signed=True)}e-{scale}")
-
-
-_AVRO_SCALARS: dict[str, Callable[[AvroType, _ByteReader], Any]] = {
+_AVRO_SCALARS: dict[str, Callable[[AvroType, ByteReader], Any]] = {
     "null": lambda _, __: None,
     "boolean": lambda _, data: data.read_exactly(1) != b"\0",
     "int": lambda _, data: data.read_varint(),
     "long": lambda _, data: data.read_varint(),
     "float": lambda _, data: _decode_float("<f", data.read_exactly(4)),
     "double": lambda _, data: _decode_float("<d", data.read_exactly(8)),
-    "bytes": lambda avro_type, data: _decode_bytes_or_decimal(avro_type, data.read_exactly(data.read_varint())),
+    "bytes": lambda avro_type, data: decode_bytes_or_decimal(avro_type, data.read_exactly(data.read_varint())),
     "string": lambda _, data: data.read_exactly(data.read_varint()).decode(),
-    "fixed": lambda avro_type, data: _decode_bytes_or_decimal(avro_type, data.read_exactly(avro_type.size)),
-    "enum": lambda avro_type, data: data.read_index_and_select(avro_type.symbols),
+    "fixed": lambda avro_type, data: decode_bytes_or_decimal(avro_type, data.read_exactly(avro_type.size)),
+    "enum": lambda avro_type, data: avro_type.symbols[data.read_index(len(avro_type.symbols))],
 }
 
 
@@ -195,29 +187,28 @@ class _AnyTypes(NamedTuple):
         return self.pool.FindMessageTypeByName(name)
 
 
-def _protobuf_reader(schema: SchemaWithReferences) -> Callable[[_ByteReader], Any]:
-    root, pool = schema.protobuf_file()
+def _protobuf_reader(schema: SchemaWithReferences) -> Callable[[ByteReader], Any]:
+    file, pool = schema.protobuf_file()
+    messages = FileMessages(file, pool)
+    needs_numbers = has_decimals(pool)
     class_of = import_optional("google.protobuf.message_factory").GetMessageClass
     json_format = import_optional("google.protobuf.json_format")
     errors = (import_optional("google.protobuf.message").Error, json_format.Error, TypeError)
 
-    def decode(data: _ByteReader) -> Any:
+    def decode(data: ByteReader) -> Any:
         count_toward_work_limit(30)
         # The data begins with the path of its message in the file; 0 is the first message.
         length = data.read_varint()
-        descriptor = (
-            data.read_index_and_select(root.message_type)
-            if length
-            else _ByteReader(b"\0").read_index_and_select(root.message_type)
-        )
-        name = f"{root.package}.{descriptor.name}".lstrip(".")
-        for _ in range(length - 1):
-            descriptor = data.read_index_and_select(descriptor.nested_type)
-            name += f".{descriptor.name}"
+        path = tuple(data.read_varint() for _ in range(min(length, LEVELS_MAX))) if length else (0,)
+        if (message := messages.by_path.get(path)) is None:
+            raise ValueError(f"its schema has no message with the index {list(path)}")
         try:
-            value = class_of(pool.FindMessageTypeByName(name)).FromString(data.read())
-            return json_format.MessageToDict(value, preserving_proto_field_name=True, descriptor_pool=_AnyTypes(pool))
+            parsed = class_of(message.descriptor).FromString(data.read())
+            value = json_format.MessageToDict(parsed, preserving_proto_field_name=True, descriptor_pool=_AnyTypes(pool))
         except errors as error:
             raise ValueError(error) from None
+        if needs_numbers:
+            value = show_decimals_as_numbers(message.descriptor, value)
+        return messages.name_if_needed(message, value)
 
     return decode

@@ -11,15 +11,22 @@ import math
 import re
 import sys
 from decimal import Decimal
+from io import BytesIO
 from itertools import accumulate
 from struct import pack, unpack
 from typing import Any
+
+import msgspec
 
 from minikafka.schema_registry.schema_limits import LEVELS_MAX
 
 EXPONENT_MAX = 1_000
 """The limit of a number's exponent. Expanding 1e999999999 would take minutes."""
 
+NOT_FINITE = ("NaN", "Infinity", "-Infinity")
+NUMERAL = re.compile(r"[+-]?(?:[0-9]++(?:\.[0-9]*+)?|\.[0-9]++)(?:[eE][+-]?[0-9]++)?")
+
+_DIGITS_MAX = sys.int_info.default_max_str_digits
 _ALL_BUT_BRACKETS = re.compile(r'"(?>(?:[^"\\]++|\\.)*)"?|[^"\[\]{}]++', re.DOTALL)
 
 
@@ -36,6 +43,12 @@ def mismatch_error(path: str, expected: str, value: Any, fix: str = "") -> Schem
     shown = str(value) if isinstance(value, Decimal) else json.dumps(value, ensure_ascii=False, default=float)
     shown = shown[:60].encode(errors="backslashreplace").decode()  # it may contain half of a surrogate pair
     return SchemaMismatch(f"{path} must be {expected}, not {shown}" + (fix and f"; {fix}"))
+
+
+def text_for_decimal_error(path: str, value: Any) -> SchemaMismatch:
+    """Return the error for a decimal that is not a number, and so may be an amount or the bytes of another one."""
+    fix = "if the input has the bytes of its decimals, add --native-json" if isinstance(value, str | dict) else ""
+    return mismatch_error(path, "a number without quotes", value, fix)
 
 
 def check_nesting(levels: int) -> None:
@@ -71,9 +84,27 @@ def decode_json_bytes(text: str | bytes) -> str:
     return text if isinstance(text, str) else text.decode(json.detect_encoding(text), "surrogatepass")
 
 
+def _parse_decimal(text: str) -> Decimal:
+    try:
+        return Decimal(text)
+    except ArithmeticError:
+        raise ValueError(f"the exponent of {text:.60} is too large") from None
+
+
+parse_exact_json = json.JSONDecoder(parse_float=_parse_decimal).decode
+"""Returns the value of a JSON text, with a `Decimal` for each number that has a point or an exponent."""
+
+_JSON = msgspec.json.Encoder(decimal_format="number")
+
+
+def format_json(value: Any) -> str:
+    """Return the JSON text of a value, with all digits of each `Decimal`."""
+    return _JSON.encode(value).decode()
+
+
 def is_number(value: Any) -> bool:
     """Return True for the numbers of JSON, which do not include true and false."""
-    return isinstance(value, int | float | Decimal) and not isinstance(value, bool)
+    return isinstance(value, (int, float, Decimal)) and not isinstance(value, bool)
 
 
 def nearest_float(kind: str, number: float | Decimal) -> float:
@@ -105,3 +136,62 @@ def convert_to_float(kind: str, number: float | Decimal, path: str) -> float:
         magnitude = "3.4e38" if kind == "float" else "1.7e308"
         raise mismatch_error(path, f"of type {kind}", number, f"write a number with a magnitude of at most {magnitude}")
     return nearest
+
+
+def split_decimal(number: Decimal, path: str) -> tuple[bytes, int]:
+    """Return the bytes of a number without its point, and its scale, as Java's `BigDecimal` has them.
+
+    >>> split_decimal(Decimal("0.50"), "$")
+    (b'2', 2)
+    """
+    sign, digits, exponent = number.as_tuple()
+    if not isinstance(exponent, int) or len(digits) > _DIGITS_MAX or not -(2**31) <= -exponent < 2**31:
+        raise mismatch_error(path, f"a number of at most {_DIGITS_MAX} digits, with a scale of 32 bits", number)
+    return encode_signed(int(Decimal((sign, digits, 0)))), -exponent
+
+
+def decimal_from_bytes(unscaled: bytes, scale: int) -> Decimal:
+    """Return the number for a result of `split_decimal`; raise ValueError if it has too many digits."""
+    return Decimal(f"{int.from_bytes(unscaled, signed=True)}e{-scale}")
+
+
+def encode_signed(number: int, size: int | None = None) -> bytes:
+    """Return the two's complement of a number, by default in as few bytes as possible."""
+    return number.to_bytes(max(number, ~number).bit_length() // 8 + 1 if size is None else size, "big", signed=True)
+
+
+def encode_varint(value: int) -> bytes:
+    """Return a zigzag varint."""
+    rest = (value << 1) ^ (value >> 63)
+    data = bytearray()
+    while rest > 127:
+        data.append(rest & 127 | 128)
+        rest >>= 7
+    data.append(rest)
+    return bytes(data)
+
+
+class ByteReader(BytesIO):
+    """Encoded data; each method raises ValueError if the data does not fit."""
+
+    def read_exactly(self, size: int) -> bytes:
+        """Read some bytes."""
+        if not 0 <= size < 2**31 or len(data := self.read(size)) < size:
+            raise ValueError("it ends too early for its schema")
+        return data
+
+    def read_varint(self) -> int:
+        """Read a zigzag varint."""
+        value = 0
+        for shift in range(0, 70, 7):
+            (byte,) = self.read(1) or self.read_exactly(1)
+            value |= (byte & 127) << shift
+            if byte < 128:
+                return (value >> 1) ^ -(value & 1)
+        raise ValueError("it has a number of more than 64 bits")
+
+    def read_index(self, count: int) -> int:
+        """Read the index of one of `count` choices."""
+        if not 0 <= (index := self.read_varint()) < count:
+            raise ValueError(f"it has the index {index}, and its schema has {count} choices")
+        return index

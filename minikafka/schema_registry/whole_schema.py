@@ -16,7 +16,16 @@ from minikafka.schema_registry.avro.avro_types import AvroType
 WELL_KNOWN = ("google/protobuf/", "google/type/", "confluent/")
 """A Protobuf schema imports these files without a reference."""
 
-_DIGITS_MAX = 1_000
+_DECIMAL_FILE = "confluent/type/decimal.proto"
+_OWN_FILES = {
+    _DECIMAL_FILE: """syntax = "proto3"; package confluent.type;
+        message Decimal { bytes value = 1; uint32 precision = 2; int32 scale = 3; }""",
+    # Confluent's client for Python also has the type under this path.
+    "confluent/types/decimal.proto": f'syntax = "proto3"; import public "{_DECIMAL_FILE}";',
+}
+"""The standard files that work without Confluent's client."""
+_PACKAGES = {"google/type/": "googleapis-common-protos", "confluent/type/": "confluent-kafka[protobuf]"}
+"""The packages with the types of the other standard files, by the start of their names."""
 
 
 class SchemaWithReferences(NamedTuple):
@@ -57,23 +66,13 @@ def import_optional(name: str) -> Any:
         raise ValueError(message) from error
 
 
-def decimal_scale(avro_type: AvroType) -> int | None:
-    """Return the scale of a decimal; None for other types. Avro ignores an invalid logical type."""
-    if avro_type.properties.get("logicalType") != "decimal":
-        return None
-    scale = avro_type.properties.get("scale", 0)
-    precision = avro_type.properties.get("precision")
-    if isinstance(scale, int) and isinstance(precision, int):
-        return scale if 0 <= scale <= precision <= _DIGITS_MAX else None
-    return None
-
-
 def _add_file_to_pool(
     pool: Any, added_files: dict[str, Any], name: str, text: str | None, references: dict[str, str]
 ) -> Any:
     """Add a file after its imports; one without a text is a file of Google or Confluent."""
     from minikafka.schema_registry.protobuf.protobuf_schema import parse_protobuf_schema
 
+    text = text or _OWN_FILES.get(name)
     if text is None:
         raw = _built_in_descriptor(name)
     else:
@@ -88,6 +87,10 @@ def _add_file_to_pool(
     try:
         pool.Add(file)
     except TypeError as error:
+        for other in file.dependency:
+            for start, package in _PACKAGES.items():
+                if other.startswith(start) and not (added_files[other].package or other in references):
+                    raise ValueError(f"{other} needs the package {package}; {install_instruction(package)}") from None
         raise ValueError(f"the package protobuf refuses {name}: {error}") from None
     return file
 

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import logging
 import re
 from collections.abc import Iterable, Mapping
 
@@ -16,23 +15,16 @@ from minikafka.harness.input_sources import split_topic_prefix
 from minikafka.harness.record_reader import InputRecord
 from minikafka.harness.registry_client import HEADER_BYTES, InputSchema, RegistryClient, schema_id
 from minikafka.harness.schema_files import SchemaFiles
-from minikafka.schema_registry.decimal_texts import DecimalTexts
+from minikafka.schema_registry.record_decoding import drop_schema_header
 from minikafka.schema_registry.record_encoding import Encoder, NoJson, add_schema_id
 from minikafka.schema_registry.record_values import SchemaMismatch
-
-logger = logging.getLogger(__name__)
 
 _MESSAGE = re.compile(r"(.+\.proto):([\w.]+)", re.IGNORECASE)
 _SHOWN_MAX = 80
 
 
-async def encode_input_with_schemas(
-    options: CheckOptions, unencoded_input: CheckInput, *, warns: bool = True
-) -> CheckInput:
+async def encode_input_with_schemas(options: CheckOptions, unencoded_input: CheckInput) -> CheckInput:
     """Return the input with the schemas of `--schema`, and with values that they encode.
-
-    Args:
-        warns: False if another call announces the guesses about the same input.
 
     Raises:
         CheckImpossible: a schema is invalid, or a value does not fit it.
@@ -41,7 +33,6 @@ async def encode_input_with_schemas(
         return unencoded_input
     with reraise_invalid_input_as_check_impossible():
         schema_names = dict(split_topic_prefix(text, unencoded_input.topics, "--schema") for text in options.schema)
-    decimal_texts = DecimalTexts()
     async with AsyncCluster(1, schema_registry=True) as cluster:
         schemas = SchemaFiles(RegistryClient(cluster.schema_registry_url))
         encoders = {}
@@ -53,36 +44,37 @@ async def encode_input_with_schemas(
                 message = match[2] if match else None
                 with reraise_invalid_input_as_check_impossible():
                     subject = f"{topic}-value"
-                    encoders[topic] = await schemas.register_and_build_encoder(subject, path, message, decimal_texts)
-    encoded_input = CheckInput(
+                    encoders[topic] = await schemas.register_and_build_encoder(subject, path, message)
+    return CheckInput(
         unencoded_input.topics,
         [_encode_record(record, encoders) for record in unencoded_input.records],
         [_encode_record(record, encoders) for record in unencoded_input.spare],
         schemas.registered,
     )
-    if warns and decimal_texts.guess is not None:
-        logger.warning("--input: %s", decimal_texts.guess)
-    return encoded_input
 
 
 def _encode_record(record: InputRecord, encoders: Mapping[str, tuple[int, Encoder]]) -> InputRecord:
     if record.topic not in encoders or record.value is None:
         return record
     number, encode = encoders[record.topic]
-    if schema_id(record.value) is not None:  # consumed from a real topic
-        return replace(record, value=add_schema_id(number, record.value[5:]))
-    text = record.value.decode(errors="replace")
+    record = replace(record, headers=drop_schema_header("value", record.headers))
+    # A decoded string is JSON only with its quotes.
+    value = dict(record.decoded).get("value", record.value) or b""
+    if schema_id(value) is not None:  # consumed from a real topic
+        return replace(record, value=add_schema_id(number, value[HEADER_BYTES:]))
+    text = value.decode(errors="replace")
     shown = text if len(text) <= _SHOWN_MAX else text[:_SHOWN_MAX] + "…"
     try:
-        return replace(record, value=encode(text))
+        return replace(record, value=encode(value))
     except NoJson as error:
         raise CheckImpossible(
             f"--schema needs JSON as --input, and {shown} is not valid JSON ({error}); "
             'write for example --input \'{"id": "{id}", "cents": {n}}\''
         ) from error
     except SchemaMismatch as error:
+        reason = str(error).replace("add --native-json", "convert them to numbers")  # `check` has no such option
         raise CheckImpossible(
-            f"the input {shown} does not fit the schema of {record.topic} ({error}): "
+            f"the input {shown} does not fit the schema of {record.topic} ({reason}): "
             "give --input a template with the fields of the schema"
         ) from error
 

@@ -45,7 +45,7 @@ def produce(
     schema: str | None = None,
     key_schema: str | None = None,
     registry: str | None = None,
-    strict_decimals: bool = False,
+    native_json: bool = False,
 ) -> int:
     """Send every line as a record, until stdin ends or a signal arrives."""
     with translate_errors(COMMAND):
@@ -57,8 +57,8 @@ def produce(
         )
         if partitioner is not None and partition is not None:
             raise ValueError("--partition sends all keys to one partition: leave out --partitioner")
-        if strict_decimals and schema is None and key_schema is None and registry is None:
-            raise ValueError("--strict-decimals applies to an Avro schema: add --schema, or leave it out")
+        if native_json and schema is None and key_schema is None and registry is None:
+            raise ValueError("--native-json applies to a schema: add --schema, or leave it out")
         hash_name = parse_choice("--partitioner", partitioner or "java", tuple(PARTITIONERS))
     if registry is not None and schema is None and key_schema is None:
         schema = f"{topic}-value"
@@ -80,7 +80,7 @@ def produce(
             from minikafka.cli.data.record_codecs import LineEncoder
 
             encoder = await LineEncoder.from_schema_names(
-                clients.schema_registry_client(registry), topic, schemas, strict_decimals=strict_decimals
+                clients.schema_registry_client(registry), topic, schemas, native_json=native_json
             )
         await _send_stdin(
             clients, producer, line_format.with_encoder(encoder, tuple(schemas)), is_compressed=codec != Codec.NONE

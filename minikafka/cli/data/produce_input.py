@@ -85,7 +85,7 @@ class LineFormat(Struct, frozen=True):
         else:
             record = parse_line_as_record(line, self.separator, self.headers)
         try:
-            return record if self.encoder is None else self.encoder.encode(record, line_number)
+            return record if self.encoder is None else self.encoder.encode(record)
         except ValueError as error:
             raise InvalidInput(f"line {line_number}: {error}") from error
 

@@ -14,8 +14,7 @@ from minikafka.cluster.views.partition_state import Record
 from minikafka.harness.registry_client import RegistryClient
 from minikafka.harness.schema_files import SchemaFiles
 from minikafka.harness.user_files import InvalidInput
-from minikafka.schema_registry.decimal_texts import DecimalTexts
-from minikafka.schema_registry.record_decoding import split_schema_id
+from minikafka.schema_registry.record_decoding import drop_schema_header, split_schema_id
 from minikafka.schema_registry.record_encoding import Encoder, NoJson, build_payload_encoder
 from minikafka.schema_registry.record_values import SchemaMismatch
 
@@ -27,13 +26,12 @@ _SCHEMAS_MAX = 1_000
 class LineEncoder:
     """Encodes the keys and values of lines, which are JSON."""
 
-    def __init__(self, encoders: Mapping[str, Encoder], decimal_texts: DecimalTexts) -> None:
+    def __init__(self, encoders: Mapping[str, Encoder]) -> None:
         self._encoders = encoders
-        self._decimal_texts = decimal_texts
 
     @classmethod
     async def from_schema_names(
-        cls, registry: RegistryClient, topic: str, names: Mapping[str, str], *, strict_decimals: bool
+        cls, registry: RegistryClient, topic: str, names: Mapping[str, str], *, native_json: bool
     ) -> LineEncoder:
         """Return an encoder with the schemas that `names` has for "key" and "value".
 
@@ -42,33 +40,28 @@ class LineEncoder:
             ConnectionError: the registry does not answer.
         """
         encoders = {}
-        decimal_texts = DecimalTexts(is_strict=strict_decimals)
         for part, name in names.items():
             option = "--key-schema" if part == "key" else "--schema"
             try:
-                encoders[part] = await _load_encoder(registry, f"{topic}-{part}", name.strip(), option, decimal_texts)
+                encoders[part] = await _load_encoder(registry, f"{topic}-{part}", name.strip(), option, native_json)
             except InvalidInput:
                 raise  # its message names the option
             except ValueError as error:
                 raise ValueError(f"{option}: {error}") from error
-        return cls(encoders, decimal_texts)
+        return cls(encoders)
 
-    def encode(self, record: OutgoingRecord, line_number: int) -> OutgoingRecord:
-        """Return the encoded record, and report the input's first guess on stderr.
+    def encode(self, record: OutgoingRecord) -> OutgoingRecord:
+        """Return the encoded record.
 
         Raises:
             ValueError: the record does not fit its schemas.
         """
-        earlier_guess = self._decimal_texts.guess
-        encoded = record._replace(
-            key=self._encode_key_or_value("key", record.key), value=self._encode_key_or_value("value", record.value)
-        )
-        if (guess := self._decimal_texts.guess) != earlier_guess:
-            print_to_stderr(
-                f"minikafka produce: line {line_number}: {guess}. This warning is not repeated. "
-                "If your input never has decimals as bytes, add --strict-decimals."
-            )
-        return encoded
+        key, value = self._encode_key_or_value("key", record.key), self._encode_key_or_value("value", record.value)
+        headers = record.headers
+        if headers:
+            for part in self._encoders:
+                headers = drop_schema_header(part, headers)
+        return record._replace(key=key, value=value, headers=headers)
 
     def _encode_key_or_value(self, part: str, text: bytes | None) -> bytes | None:
         # As Confluent's serializers do, write null without a schema: `consume` prints it so.
@@ -84,9 +77,7 @@ class LineEncoder:
             raise ValueError(f"the {part} does not fit its schema: {error}") from None
 
 
-async def _load_encoder(
-    registry: RegistryClient, subject: str, name: str, option: str, decimal_texts: DecimalTexts
-) -> Encoder:
+async def _load_encoder(registry: RegistryClient, subject: str, name: str, option: str, native_json: bool) -> Encoder:
     """Return the encoder of a file, which gets registered in `subject`, of an id or a subject."""
     message = None
     if match := _MESSAGE.fullmatch(name):
@@ -99,10 +90,10 @@ async def _load_encoder(
         schema = None if is_file else await registry.latest_schema(name)
         if is_file or (schema is None and name.lower().endswith(_SUFFIXES)):
             files = SchemaFiles(registry, option)
-            return (await files.register_and_build_encoder(subject, path, message, decimal_texts))[1]
+            return (await files.register_and_build_encoder(subject, path, message, native_json=native_json))[1]
     if schema is None:
         raise ValueError(f"the registry has no subject or id {name!r}; name one that it has, or a schema file")
-    return build_payload_encoder(schema, message, decimal_texts=decimal_texts)
+    return build_payload_encoder(schema, message, native_json=native_json)
 
 
 def _is_file(name: str) -> bool:

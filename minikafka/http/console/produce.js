@@ -51,7 +51,7 @@ async function send() {
   for (const part of PARTS) {
     const subject = byId(`${part}-schema`).value;
     const message = (types.get(subject) === "PROTOBUF" && byId(`${part}-message`).value.trim()) || null;
-    if (subject !== "" && body[part] !== null) body[`${part}_schema`] = { subject, message, strict_decimals: true };
+    if (subject !== "" && body[part] !== null) body[`${part}_schema`] = { subject, message };
   }
   try {
     const { partition, offset } = await api.post(api.topicPath(current.topic, "/records"), body);

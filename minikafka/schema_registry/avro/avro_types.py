@@ -42,6 +42,18 @@ AvroTypes: TypeAlias = dict[str, "AvroType"]
 """Named types by their full names."""
 
 
+class UndefinedName(InvalidSchema):
+    """A schema uses a name that it does not define.
+
+    Attributes:
+        full_names: what the name can mean, in the order of preference.
+    """
+
+    def __init__(self, full_names: tuple[str, ...]) -> None:
+        super().__init__(f"Undefined schema: {full_names[0]}")
+        self.full_names = full_names
+
+
 class AvroField(msgspec.Struct, eq=False):
     """A field of a record.
 
@@ -154,7 +166,7 @@ class _Parser:
         for name in avro_type.aliases:
             if name in self._known:
                 return self._known[name]
-        raise InvalidSchema(f"Undefined schema: {avro_type.aliases[0]}")
+        raise UndefinedName(avro_type.aliases)
 
     def _parse_type(self, node: Any, namespace: str, depth: int) -> AvroType:
         check_depth(depth)

@@ -77,7 +77,7 @@ def test_protobuf_records_with_imported_or_nested_message_types_are_decoded(serv
         for number, each in enumerate(values)
     ]
     found = [each["decoded_value"]["json"] for each in shown(served, "proto", records)]
-    assert found == ['{"source_context":{"file_name":"a"}}', '{"start":7}']
+    assert found == ['{"source_context":{"file_name":"a"}}', '{"google.protobuf.DescriptorProto.ReservedRange":{"start":7}}']
 
 
 @pytest.mark.long
@@ -124,7 +124,7 @@ def test_record_is_decoded_with_the_schema_referenced_in_its_header(served):
         data = serialize(value, place)
         records.append(Record("", 0, 0, -1, None, data, tuple(place.headers)))
     found = [each["decoded_value"]["json"] for each in shown(served, "header", records)]
-    assert found == ['"Müller"', '{"name":"a"}', '"raw"']
+    assert found == ['"Müller"', '{"google.protobuf.Method":{"name":"a"}}', '"raw"']
 
 
 def test_record_produced_over_http_is_confluent_readable_and_searchable_as_text(served):
@@ -158,7 +158,7 @@ def test_record_produced_over_http_is_confluent_readable_and_searchable_as_text(
     assert len(kafka.records("sales")) == 2
 
 
-def test_decimal_whose_bytes_look_like_a_number_gets_a_warning_or_is_refused_on_request(served):
+def test_decimal_is_a_number_and_in_native_json_its_bytes(served):
     kafka, client, url = served
     price = {"type": "bytes", "logicalType": "decimal", "precision": 6, "scale": 2}
     text = json.dumps({"type": "record", "name": "Bill", "fields": [{"name": "price", "type": ["null", price]}]})
@@ -167,14 +167,19 @@ def test_decimal_whose_bytes_look_like_a_number_gets_a_warning_or_is_refused_on_
 
     def send(value, **options):
         body = {"value": json.dumps({"price": value}), "value_schema": {"subject": "bills", **options}}
+        body["headers"] = [{"key": "__value_schema_id", "value": "stale"}]
         return ask(f"{url}/v1/topics/bills/records", body)
 
     assert send(2) == {"partition": 0, "offset": 0}
-    (warning,) = send("2")["warnings"]
-    assert warning.startswith('in the value, $.price is the text "2"')
+    assert send({"bytes": "2"}, native_json=True) == {"partition": 0, "offset": 1}
     with pytest.raises(HTTPError) as raised:
-        send("2", strict_decimals=True)
+        send("2")
     with raised.value as error:
-        assert (error.code, "without quotes" in error.read().decode()) == (400, True)
+        assert (error.code, "add native_json" in error.read().decode()) == (400, True)
     read = avro.AvroDeserializer(client)
     assert [str(read(each.value, context("bills"))["price"]) for each in kafka.records("bills")] == ["2.00", "0.50"]
+    assert not any(each.headers for each in kafka.records("bills"))
+    with pytest.raises(HTTPError) as raised:
+        ask(f"{url}/v1/topics/bills/records", {"key": "not a tombstone"})
+    with raised.value as error:
+        assert (error.code, "value" in error.read().decode()) == (400, True)

@@ -57,7 +57,7 @@ def test_invalid_bytes_field_is_rejected_with_a_list_of_the_accepted_forms(value
 @pytest.mark.parametrize(("given", "acks"), [(1, 1), ("-1", -1), ("0", 0), (" ALL", -1)])
 def test_acks_field_accepts_a_number_or_a_string(given: object, acks: int) -> None:
     """Missing fields have their defaults."""
-    body = validate_value({"records": [{}], "acks": given}, NewRecordsBody, "it")
+    body = validate_value({"records": [{"value": None}], "acks": given}, NewRecordsBody, "it")
     assert (body.acks, body.timeout_ms, body.records[0].headers) == (acks, 30_000, [])
 
 
@@ -82,9 +82,9 @@ def test_acks_field_accepts_a_number_or_a_string(given: object, acks: int) -> No
         (CutBody, {"a": [], "b": [1]}, "it.a must be array of length >= 1, not []"),
         (CutBody, {"a": [1], "b": [2, 2**70]}, "it.b[1] must be int <= 2147483647"),
         (AdvanceBody, {"days": float("nan")}, "it.days must be float >= 0.0, not nan"),
-        (NewRecordsBody, {"records": [{}, {"headers": [{}]}]}, "it.records[1].headers[0]: "),
-        (NewRecordsBody, {"records": [{}], "acks": 2}, "acks must be one of -1, 0, 1, all"),
-        (NewRecordsBody, {"records": [{}], "acks": True}, "it.acks must be int | str"),
+        (NewRecordsBody, {"records": [{"value": None}, {"value": None, "headers": [{}]}]}, "it.records[1].headers[0]: "),
+        (NewRecordsBody, {"records": [{"value": None}], "acks": 2}, "acks must be one of -1, 0, 1, all"),
+        (NewRecordsBody, {"records": [{"value": None}], "acks": True}, "it.acks must be int | str"),
         (FETCH["isolation"].type, "x", "known are: read_committed, read_uncommitted"),
         (Circle | Word, {"type": "word", "size": 1}, "it.size must be str, not 1"),
         (Circle | Word, {"type": "x"}, "'x'; known are: circle, word"),

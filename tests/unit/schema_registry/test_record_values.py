@@ -18,7 +18,6 @@ from google.protobuf import any_pb2, message_factory, text_format
 from hypothesis import given
 from hypothesis import strategies as st
 
-from minikafka.schema_registry.decimal_texts import DecimalTexts
 from minikafka.schema_registry.record_decoding import build_payload_decoder
 from minikafka.schema_registry.record_encoding import build_payload_encoder
 from minikafka.schema_registry.record_values import SchemaMismatch
@@ -58,7 +57,7 @@ CHAIN = SchemaWithReferences(
 
 def read_with_fastavro(schema: SchemaWithReferences, text: str) -> Any:
     """Encode a record, check that its decoded form can be encoded again, and return its field."""
-    encode, decode = build_payload_encoder(schema, decimal_texts=DecimalTexts()), build_payload_decoder(schema)
+    encode, decode = build_payload_encoder(schema), build_payload_decoder(schema)
     data = encode(text)[5:]
     assert json.loads(decode(encode(decode(data))[5:])) == json.loads(decode(data))
     record: Any = fastavro.schemaless_reader(io.BytesIO(data), json.loads(schema.text))
@@ -70,10 +69,8 @@ def read_with_fastavro(schema: SchemaWithReferences, text: str) -> Any:
     [
         (MONEY, "1.2e3", Decimal(1200)),
         (MONEY, "-1250E-2", Decimal("-12.5")),
-        (MONEY, r'"\u0004\u00e2"', Decimal("12.5")),
-        (MONEY, '"d"', Decimal(1)),
-        (MONEY, '"a$"', Decimal("248.68")),
-        (["null", MONEY], '{"bytes": "2"}', Decimal("0.5")),
+        (["null", MONEY], '{"bytes": 2}', Decimal(2)),
+        (["string", {"type": "map", "values": "string"}], '{"string": "Oslo"}', "Oslo"),
         ([FIXED_MONEY, "string"], '"12"', "12"),
         (["double", MONEY], "12345678901234567890.12", Decimal("12345678901234567890.12")),
         (["double", MONEY], "0.1", 0.1),
@@ -81,7 +78,7 @@ def read_with_fastavro(schema: SchemaWithReferences, text: str) -> Any:
         (["float", "double"], "0.12345678901234567890", 0.12345678901234568),
         (BIG, "-12.50", b"\x04\xfb\x1e\x04"),
         (BIG, "1e3", b"\x02\x01\x05"),
-        (DATE, '"20300102"', date(2030, 1, 2)),
+        (DATE, '"2030-01-02"', date(2030, 1, 2)),
         (DATE, "-1", date(1969, 12, 31)),
         (logical("string", "date"), '"2030-01-02"', "2030-01-02"),
         (logical("int", "time-millis"), "1000", time(0, 0, 1)),
@@ -106,9 +103,17 @@ def test_avro_value_keeps_its_meaning(kind: Any, text: str, value: Any) -> None:
     [
         (["null", MONEY], '{"bytes": "12.5"}', "without quotes"),
         (MONEY, "true", "a number"),
+        (MONEY, '"12"', "without quotes.*--native-json"),
+        (MONEY, r'"\u0004\u00e2"', "without quotes.*--native-json"),
+        (["null", MONEY], '"5 EUR"', "without quotes"),
+        (BIG, '"12"', "without quotes"),
+        (DATE, '"20300102"', "2030-12-31"),
+        (logical("string", "uuid"), '"payment-1"', "a uuid"),
+        (logical("int", "time-millis"), "86400000", "from 0 to 86399999"),
+        (logical("long", "timestamp-millis"), "1700000000000000", "years 1 to 9999"),
         (MONEY, "NaN", "at most 30 digits"),
         ({**FIXED_MONEY, "precision": 5}, "999.99", "fits into 2 bytes"),
-        (BIG, "1e9999", "at most 1000"),
+        (BIG, "1e9999999999", "a scale of 32 bits"),
         (DURATION, '"P1Y2M3DT4H5M"', "months, days and milliseconds"),
         (DATE, '"1700010212"', "2030-12-31"),
         (DATE, '"2030-W01"', "2030-12-31"),
@@ -158,8 +163,7 @@ def test_decoded_avro_numbers_are_encoded_to_the_same_bytes(amount: Decimal, sin
     [
         ('"bigId": 9007199254740993.0', "big_id: 9007199254740993"),
         ('"big_id": "-9.007199254740993e15"', "big_id: -9007199254740993"),
-        (f'"big_id": {float(2**60)}', f"big_id: {2**60}"),
-        (f'"big_id": "{float(-(2**63))}"', f"big_id: {-(2**63)}"),
+        ('"count": 1.681583295157626e+18', "count: 1681583295157626000"),
         ('"big_id": "1152921504606847000"', "big_id: 1152921504606847000"),
         ('"big_id": 1.23456789012345e18', "big_id: 1234567890123450000"),
         ('"count": "+18446744073709551615"', "count: 18446744073709551615"),
@@ -170,18 +174,14 @@ def test_decoded_avro_numbers_are_encoded_to_the_same_bytes(amount: Decimal, sin
         ('"weight": 3.4028235e38, "ratio": "-Infinity"', "weight: 3.4028234e38 ratio: -inf"),
         ('"raw": "-_8", "size": 1.0, "name": null', r'raw: "\373\377" size: L'),
         ('"at": "1970-01-01T01:00:01.5+01:00"', "at { seconds: 1 nanos: 500000000 }"),
-        ('"at": "1970-01-01T01:00:01+01:00\\n"', "at { seconds: 1 }"),
-        ('"at": "1970-01- 1T00:00:01.5 Z"', "at { seconds: 1 nanos: 500000000 }"),
         ('"wait": "1.5e-3s"', "wait { nanos: 1500000 }"),
         ('"wait": "0.5E-3s"', "wait { nanos: 500000 }"),
-        ('"next": ""', "next {}"),
-        ('"wait": "30 s"', "wait { seconds: 30 }"),
-        ('"wait": " -0.5s"', "wait { nanos: -500000000 }"),
+        ('"wait": "-0.5s"', "wait { nanos: -500000000 }"),
         ('"wait": "-0.000000001s"', "wait { nanos: -1 }"),
         ('"wait": "0.30000000000000004s"', "wait { nanos: 300000000 }"),
         ('"more": {"a": [0.5]}', 'more { fields { key: "a" value { list_value { values { number_value: 0.5 }}}}}'),
         ('"any": {"@type": "a/Order", "count": 1.0}', r'any { type_url: "a/Order" value: "\020\001" }'),
-        ('"price": {"value": "BOI=", "scale": 2}', r'price { value: "\004\342" scale: 2 }'),
+        ('"price": 12.50', r'price { value: "\004\342" precision: 4 scale: 2 }'),
     ],
 )
 def test_protobuf_value_keeps_its_meaning(text: str, fields: str) -> None:
@@ -201,9 +201,13 @@ def test_protobuf_value_keeps_its_meaning(text: str, fields: str) -> None:
         ("count", "-1", "out of range"),
         ("weight", '"1e39"', "3.4e38"),
         ("weight", "1" + "0" * 39, "3.4e38"),
-        ("count", "true", "Bool"),
+        ("count", "true", "a whole number"),
+        ("weight", "true", "a number"),
+        ("size", "true", "one of S, L"),
         ("raw", '"hello, world!"', "Base64"),
-        ("raw", '"12"', "Base64"),
+        ("raw", '"test data"', "Base64"),
+        ("raw", '"[+/8=]"', "Base64"),
+        ("raw", '"aGk=aGk="', "Base64"),
         ("raw", "\"b'aGk='\"", "Base64"),
         ("raw", "\"'hello'\"", "Base64"),
         ("raw", '"this is my data"', "Base64"),
@@ -214,8 +218,12 @@ def test_protobuf_value_keeps_its_meaning(text: str, fields: str) -> None:
         ("wait", '"1.5ms"', "1.5s"),
         ("wait", '"1 5s"', "1.5s"),
         ("any", '{"@type": "a/google.protobuf.FloatValue", "value": "1e39"}', "3.4e38"),
-        ("price", "12.5", '"scale": 2'),
-        ("price", '{"value": "12.50"}', "Base64"),
+        ("price", '"12.5"', "without quotes"),
+        ("price", '{"value": "BOI=", "scale": 2}', "--native-json"),
+        ("next", "[]", "JSON object"),
+        ("next", '""', "JSON object"),
+        ("wait", '"30 s"', "1.5s"),
+        ("at", '"1970-01- 1T00:00:01.5 Z"', "with its zone"),
         ("next", '"tea"', "JSON object"),
         ("name", "1.5", "in quotes"),
     ],
@@ -225,25 +233,32 @@ def test_protobuf_value_that_would_change_is_refused_with_its_field(field: str, 
         build_payload_encoder(ORDER)(f'{{"{field}": {text}}}')
 
 
-def test_base64_with_stray_characters_gives_the_same_bytes() -> None:
-    encode = build_payload_encoder(ORDER)
-    assert encode(json.dumps({"raw": '["+/8="],'})) == encode('{"raw": "+/8="}') != encode('{"raw": ""}')
+@pytest.mark.parametrize(
+    ("kind", "text", "message"),
+    [
+        (MONEY, "12", "leave out --native-json"),
+        (["null", "string"], '"a"', "the name of a branch"),
+        (DATE, '"2030-01-02"', "days since"),
+        ({**MONEY, "precision": 2}, '"12"', "at most 2 digits"),
+    ],
+)
+def test_native_form_refuses_what_the_specification_of_avro_lacks(kind: Any, text: str, message: str) -> None:
+    with pytest.raises(SchemaMismatch, match=message):
+        build_payload_encoder(avro(kind), native_json=True)(f'{{"f": {text}}}')
 
 
-@pytest.mark.filterwarnings("ignore:Bool value")
-def test_true_for_a_protobuf_float_or_enum_is_stored_as_1() -> None:
-    encode = build_payload_encoder(ORDER)
-    assert encode('{"weight": true, "size": true}') == encode('{"weight": 1, "size": 1}')
+def test_record_that_fits_two_branches_names_its_branch() -> None:
+    fields = [{"name": "id", "type": "int"}]
+    schema = avro([{"type": "record", "name": name, "fields": fields} for name in ("Created", "Cancelled")])
+    text = build_payload_decoder(schema)(b"\2\x0e")
+    assert (text, build_payload_encoder(schema)(text)[5:]) == ('{"f":{"Cancelled":{"id":7}}}', b"\2\x0e")
+    with pytest.raises(SchemaMismatch, match=r"\$\.f fits both Created and Cancelled"):
+        build_payload_encoder(schema)('{"f": {"id": 7}}')
 
 
 def test_quoted_negative_zero_keeps_its_sign() -> None:
     encode = build_payload_encoder(ORDER)
     assert encode('{"ratio": "-0"}') == encode('{"ratio": -0.0}') != encode('{"ratio": 0}')
-
-
-def test_empty_array_stands_for_an_empty_protobuf_message() -> None:
-    encode = build_payload_encoder(ORDER)
-    assert encode('{"next": []}') == encode('{"next": {}}') != encode("{}")
 
 
 def test_json_schema_keeps_all_digits_and_names_the_field_of_a_number_that_json_lacks() -> None:

@@ -39,17 +39,18 @@ def test_produce_and_consume_interoperate_with_confluent_serializers(kind, clust
     from google.protobuf.api_pb2 import Method
 
     value, name, plain = {"name": "é"}, f"{kind}-value", '{"type": "object"}'
+    printed = '{"name":"é"}'
     if kind == "avro":
         write, read = avro.AvroSerializer(client, AVRO), avro.AvroDeserializer(client)
     elif kind == "json":
         write, read = (json_schema.JSONSerializer(plain, client), json_schema.JSONDeserializer(plain))
     else:
-        value, name = Method(name="é"), f"{name}:Method"
+        value, printed = Method(name="é"), f'{{"google.protobuf.Method":{printed}}}'
         write, read = (protobuf.ProtobufSerializer(Method, client), protobuf.ProtobufDeserializer(Method))
     cluster.create_topic(kind)
     cluster.produce(kind, write(value, context(kind)))
     code, line, errors = cli("consume", kind, *ALL)
-    assert (code, line, errors) == (0, '{"name":"é"}\n', "")
+    assert (code, line, errors) == (0, f"{printed}\n", "")
     stdin(line.encode())
     assert cli("produce", kind, "--schema", name) == (0, "", "")
     assert read(cluster.records(kind)[1].value, context(kind)) == value
@@ -82,18 +83,15 @@ def test_produce_stops_at_the_first_line_that_violates_the_schema(cluster, cli, 
 
 @pytest.mark.wide
 @pytest.mark.parametrize("topic", ["prices", "optional-prices"])
-def test_decimal_whose_bytes_look_like_a_number_is_announced_once_or_refused_on_request(topic, cli, stdin, tmp_path):
+def test_decimal_is_a_number_and_in_native_json_its_bytes(topic, cli, stdin, tmp_path):
     price = {"type": "bytes", "logicalType": "decimal", "precision": 6, "scale": 2}
     (tmp_path / "price.avsc").write_text(json.dumps(price if topic == "prices" else ["null", price]))
-    lines = b'1.5\n"2"\n"12"\n'
-    stdin(lines)
+    stdin(b'1.5\n"12"\n')
     code, _, errors = cli("produce", topic, "--schema", "price.avsc")
-    assert (code, errors.count("\n")) == (0, 1)
-    assert 'line 2: $ is the text "2", which Avro reads as the bytes of the decimal 0.50' in errors
-    stdin(lines)
-    code, _, errors = cli("produce", topic, "--schema", "price.avsc", "--strict-decimals")
-    assert (code, "line 2: the value does not fit" in errors) == (1, True)
-    assert cli("consume", topic, *ALL)[1].split() == ["1.50", "0.50", "125.94", "1.50"]
+    assert (code, "line 2: the value does not fit" in errors, "--native-json" in errors) == (1, True, True)
+    stdin(b'"12"' if topic == "prices" else b'{"bytes": "12"}')
+    assert cli("produce", topic, "--schema", "price.avsc", "--native-json") == (0, "", "")
+    assert cli("consume", topic, *ALL)[1].split() == ["1.50", "125.94"]
 
 
 @pytest.mark.wide
@@ -105,7 +103,7 @@ def test_decimal_whose_bytes_look_like_a_number_is_announced_once_or_refused_on_
         (("--schema", "missing.avsc"), "cannot read missing.avsc"),
         (("--schema", "note.avsc:Note"), "only Protobuf has messages"),
         (("--key-schema", "note.avsc"), "needs --key-separator"),
-        (("--strict-decimals",), "add --schema"),
+        (("--native-json",), "add --schema"),
     ],
 )
 def test_invalid_schema_option_gives_a_one_line_error(options, message, cli):

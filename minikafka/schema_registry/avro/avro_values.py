@@ -1,0 +1,466 @@
+"""Turns parsed JSON into Avro's binary encoding.
+
+In the default form, a decimal is a number, and the value of a union can be bare. In the native form, which
+Avro's specification defines, a decimal is its bytes, and the value of a union names its branch. A text
+such as "12" is valid in both for different amounts, so the caller chooses the form, and nothing is guessed.
+
+fastavro is not used, because it stores 1.5 and `true` as the long 1, and 1e39 as infinity.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable, Sequence
+from contextlib import suppress
+from datetime import date
+from decimal import Decimal
+from fractions import Fraction
+from functools import lru_cache
+from struct import pack
+from typing import Any, Literal, NamedTuple
+from uuid import UUID
+
+import msgspec
+
+from minikafka.schema_registry.avro.avro_types import AvroType
+from minikafka.schema_registry.record_values import (
+    EXPONENT_MAX,
+    NOT_FINITE,
+    NUMERAL,
+    ByteReader,
+    SchemaMismatch,
+    check_nesting,
+    convert_to_float,
+    decimal_from_bytes,
+    encode_signed,
+    encode_varint,
+    format_json,
+    is_number,
+    keeps_digits,
+    mismatch_error,
+    parse_exact_json,
+    split_decimal,
+    text_for_decimal_error,
+)
+from minikafka.schema_registry.schema_limits import count_toward_work_limit
+
+_BITS = {"int": 32, "long": 64}
+_NUMERIC_KINDS = (*_BITS, "float", "double")
+_PRECISION_MAX = 1_000
+_UNIONS_MAX = 4_096
+_DAY = re.compile(r"\d{4}-\d\d-\d\d")
+"""`date.fromisoformat` also accepts a whole week, and ignores the last two of ten digits."""
+_ISO_DURATION = re.compile(r"-?P[0-9T][0-9.,YMWDTHS]*[YMWDHS]")
+
+_EPOCH = date(1970, 1, 1)
+_CALENDAR_DAYS = range((date.min - _EPOCH).days, (date.max - _EPOCH).days + 1)
+_MS_PER_DAY = 86_400_000
+
+
+class _TimeType(NamedTuple):
+    """A logical type that counts units of time.
+
+    Attributes:
+        days: the days that its values can fall on.
+    """
+
+    meaning: str
+    units_per_day: int
+    days: range
+
+
+_TIME_TYPES = {
+    ("int", "date"): _TimeType("days since 1970-01-01", 1, _CALENDAR_DAYS),
+    ("int", "time-millis"): _TimeType("milliseconds since midnight", _MS_PER_DAY, range(1)),
+    ("long", "time-micros"): _TimeType("microseconds since midnight", _MS_PER_DAY * 1_000, range(1)),
+    **{
+        ("long", f"{name}-{unit}s"): _TimeType(f"{unit}seconds since {origin}", _MS_PER_DAY * factor, _CALENDAR_DAYS)
+        for name, origin in (("timestamp", "1970-01-01T00:00Z"), ("local-timestamp", "1970-01-01T00:00"))
+        for unit, factor in (("milli", 1), ("micro", 1_000), ("nano", 1_000_000))
+    },
+}
+
+
+class _Place(msgspec.Struct, gc=False):
+    """Where a value is in its record.
+
+    Attributes:
+        form: a schema's default is in the native form, except that its unions are bare.
+        choices: the results for the objects of this record that were tried with several branches.
+            Without them, the work would double with each level of a recursive union.
+        levels: the number of records, arrays and maps around the value.
+    """
+
+    form: Literal["default form", "native form", "schema's default"]
+    choices: dict[tuple[AvroType, int], bytes | str]
+    path: str = "$"
+    levels: int = 0
+
+    def inside(self, step: str) -> _Place:
+        """Return the place of a field or an item."""
+        return _Place(self.form, self.choices, self.path + step, self.levels + 1)
+
+    @property
+    def name(self) -> str:
+        """The name of the value in an error."""
+        return f"the default of {self.path}" if self.form == "schema's default" else self.path
+
+
+def build_avro_writer(root: AvroType, *, is_native: bool) -> Callable[[Any], bytes]:
+    """Return a function that encodes the result of `parse_exact_json`, or raises `SchemaMismatch`."""
+    # Confluent's serializers write plain bytes without their length.
+    encode = _encode_bytes if root.kind == "bytes" else _encode
+    return lambda value: encode(root, value, _Place("native form" if is_native else "default form", {}))
+
+
+def _encode(avro_type: AvroType, value: Any, place: _Place) -> bytes:
+    count_toward_work_limit(3)
+    kind = avro_type.kind
+    if kind == "union":
+        return _encode_union(avro_type, value, place)
+    if kind in ("bytes", "fixed"):
+        data = _encode_bytes(avro_type, value, place)
+        return data if kind == "fixed" else _prefix_with_length(data)
+    if kind == "array" and isinstance(value, list):
+        check_nesting(place.levels + 1)
+        items = [_encode(avro_type.parts[0], item, place.inside(f"[{at}]")) for at, item in enumerate(value)]
+    elif kind in ("record", "error", "map") and isinstance(value, dict):
+        check_nesting(place.levels + 1)
+        if kind != "map":
+            return _encode_record(avro_type, value, place)
+        items = [
+            _encode_string(name, f"a key of {place.name}") + _encode(avro_type.parts[0], item, place.inside(f".{name}"))
+            for name, item in value.items()
+        ]
+    else:
+        return _encode_scalar(avro_type, value, place)
+    return (encode_varint(len(items)) if items else b"") + b"".join(items) + b"\0"
+
+
+def _prefix_with_length(data: bytes) -> bytes:
+    return encode_varint(len(data)) + data
+
+
+def _encode_record(avro_type: AvroType, value: dict[str, Any], place: _Place) -> bytes:
+    names = {field.name: None for field in avro_type.fields}
+    for name in value:
+        if name not in names:
+            raise SchemaMismatch(f"{place.name} has no field {name}; its fields are: {', '.join(names)}")
+    parts = []
+    for field in avro_type.fields:
+        inner = place.inside(f".{field.name}")
+        if field.name in value:
+            parts.append(_encode(field.type, value[field.name], inner))
+        elif field.default is msgspec.UNSET:
+            raise SchemaMismatch(f"{inner.path} is missing, and has no default")
+        else:
+            inner.form = "schema's default"
+            parts.append(_encode(field.type, field.default, inner))
+    return b"".join(parts)
+
+
+# --- unions ------------------------------------------------------------------------------------
+
+
+class _Branches(NamedTuple):
+    """The indexes of a union's branches.
+
+    Attributes:
+        by_shape: the branches that a bare value may fit, by the result of `_shape_of`.
+        field_names: those of the records among the branches.
+    """
+
+    by_name: dict[str, int]
+    by_shape: dict[str, list[int]]
+    field_names: dict[int, frozenset[str]]
+
+
+_SHAPES = {type(None): "null", bool: "boolean", list: "array", dict: "object", str: "text"}
+
+
+def _shape_of(value: Any) -> str:
+    shape = _SHAPES.get(type(value), "number")
+    return "not finite" if shape == "text" and value in NOT_FINITE else shape
+
+
+def _shapes_of_type(avro_type: AvroType) -> Sequence[str]:
+    kind = avro_type.kind
+    if kind in ("null", "boolean", "array"):
+        return [kind]
+    if kind in ("record", "error", "map"):
+        return ["object"]
+    if kind in ("float", "double"):
+        return ["number", "not finite"]
+    if kind in _BITS:
+        return ["number", "text"] if avro_type.properties.get("logicalType") == "date" else ["number"]
+    return ["number"] if _is_decimal(avro_type) else ["text", "not finite"]
+
+
+@lru_cache(_UNIONS_MAX)
+def _index_branches(union: AvroType) -> _Branches:
+    branches = _Branches({}, {}, {})
+    for index, branch in enumerate(union.parts):
+        branches.by_name[branch.name_or_kind] = index
+        for shape in _shapes_of_type(branch):
+            branches.by_shape.setdefault(shape, []).append(index)
+        if branch.kind in ("record", "error"):
+            branches.field_names[index] = frozenset(field.name for field in branch.fields)
+    return branches
+
+
+def _named_branch(branches: _Branches, value: Any) -> int | None:
+    """Return the branch whose name is the only key of an object."""
+    return branches.by_name.get(next(iter(value))) if type(value) is dict and len(value) == 1 else None
+
+
+def _possible_branches(union: AvroType, branches: _Branches, value: Any) -> Sequence[int]:
+    """Return the branches that a bare value may fit, beginning with the one that loses least."""
+    indexes = branches.by_shape.get(_shape_of(value), ())
+    if len(indexes) < 2:
+        return indexes
+    count_toward_work_limit(len(indexes))
+    if isinstance(value, dict):
+        return [at for at in indexes if at not in branches.field_names or value.keys() <= branches.field_names[at]]
+    return sorted(indexes, key=lambda at: _expected_loss(union.parts[at], value))
+
+
+def _expected_loss(branch: AvroType, value: Any) -> tuple[bool, bool]:
+    """Return the rank of a branch. A text fits bytes and a number fits float, but another branch may lose less."""
+    if branch.kind in ("float", "double") and is_number(value):
+        is_rounded = not keeps_digits(branch.kind, value)
+        return is_rounded, branch.kind == "float"
+    return False, branch.kind in ("bytes", "float")
+
+
+def _encode_union(union: AvroType, value: Any, place: _Place) -> bytes:
+    branches = _index_branches(union)
+    indexes: Sequence[int]
+    if place.form == "schema's default":  # it belongs to the first branch that it fits
+        indexes = range(len(union.parts))
+    elif (index := _named_branch(branches, value)) is not None:
+        return encode_varint(index) + _encode(union.parts[index], *value.values(), place=place)
+    elif place.form == "native form" and value is not None:
+        expected = f"an object whose only key is the name of a branch ({', '.join(branches.by_name)})"
+        raise mismatch_error(place.name, expected, value, "for bare values, leave out --native-json")
+    else:
+        indexes = _possible_branches(union, branches, value)
+    must_be_unique = len(indexes) > 1 and isinstance(value, dict) and place.form == "default form"
+    result = place.choices.get((union, id(value))) if must_be_unique else None
+    if result is None:
+        fits, errors = {}, []
+        for index in indexes:
+            try:
+                data = encode_varint(index) + _encode(union.parts[index], value, place)
+            except SchemaMismatch as error:
+                errors.append(str(error))
+                continue
+            if not must_be_unique:
+                return data
+            fits[union.parts[index].name_or_kind] = data
+        result = data if len(fits) == 1 else _explain_refusal(union, value, place, list(fits), errors)
+        if must_be_unique:
+            place.choices[union, id(value)] = result
+    if isinstance(result, str):
+        raise SchemaMismatch(result)
+    return result
+
+
+def _explain_refusal(union: AvroType, value: Any, place: _Place, fitting: Sequence[str], errors: Sequence[str]) -> str:
+    """Return why a bare value has no branch, given the names of those that it fits and the errors of others."""
+    if fitting:
+        return f'{place.name} fits both {fitting[0]} and {fitting[1]}; name its branch, as in {{"{fitting[0]}": ...}}'
+    if errors and place.form != "schema's default":
+        return errors[0]
+    meant = [branch for branch in union.parts if branch.kind != "null"]
+    if len(meant) > 1 and isinstance(value, str):
+        meant = [branch for branch in meant if _is_decimal(branch)][:1]
+    try:
+        if len(meant) == 1 and value is not None:
+            _encode(meant[0], value, place)
+    except SchemaMismatch as error:
+        return str(error)
+    names = " or ".join(branch.name_or_kind for branch in union.parts)
+    return str(mismatch_error(place.name, f"of type {names}", value))
+
+
+def name_branch_if_needed(union: AvroType, index: int, value: Any) -> Any:
+    """Return a decoded value bare if it would be encoded in its branch again, or else under the name of the branch."""
+    branches = _index_branches(union)
+    if _named_branch(branches, value) is None:
+        if len(_possible_branches(union, branches, value)) == 1:
+            return value
+        with suppress(SchemaMismatch):
+            # A reader sees only the digits, so it takes the decimal 5 for an integer.
+            data = _encode_union(union, parse_exact_json(format_json(value)), _Place("default form", {}))
+            if data.startswith(encode_varint(index)):
+                return value
+    return {union.parts[index].name_or_kind: value}
+
+
+# --- scalars -----------------------------------------------------------------------------------
+
+
+def _encode_scalar(avro_type: AvroType, value: Any, place: _Place) -> bytes:
+    kind = avro_type.kind
+    if kind in _BITS:
+        return _encode_integer(avro_type, value, place)
+    if kind == "string" and isinstance(value, str):
+        if avro_type.properties.get("logicalType") == "uuid":
+            _check_uuid(value, place)
+        return _encode_string(value, place.name)
+    if kind == "null" and value is None:
+        return b""
+    if kind == "boolean" and isinstance(value, bool):
+        return bytes([value])
+    if kind in ("float", "double") and (is_number(value) or value in NOT_FINITE):
+        if Decimal(value).is_finite():
+            value = convert_to_float(kind, value, place.name)
+        return pack("<f" if kind == "float" else "<d", float(value))
+    if kind == "enum":
+        if value not in avro_type.symbols:
+            raise mismatch_error(place.name, f"one of {', '.join(avro_type.symbols)}", value)
+        return encode_varint(avro_type.symbols.index(value))
+    raise mismatch_error(place.name, f"of type {kind}", value, _advise_on_quotes(kind, value))
+
+
+def _advise_on_quotes(kind: str, value: Any) -> str:
+    is_quoted = kind in _NUMERIC_KINDS and isinstance(value, str) and NUMERAL.fullmatch(value)
+    return "write the number without quotes" if is_quoted else ""
+
+
+def _encode_integer(avro_type: AvroType, value: Any, place: _Place) -> bytes:
+    kind = avro_type.kind
+    logical_type = str(avro_type.properties.get("logicalType"))
+    time_type = _TIME_TYPES.get((kind, logical_type))
+    takes_dates = logical_type == "date" and place.form == "default form"
+    if takes_dates and isinstance(value, str) and _DAY.fullmatch(value):
+        with suppress(ValueError):
+            value = (date.fromisoformat(value) - _EPOCH).days
+    limit = 1 << (_BITS[kind] - 1)
+    if type(value) is int and -limit <= value < limit:
+        if time_type is not None and value // time_type.units_per_day not in time_type.days:
+            _refuse_time(logical_type, time_type, value, place)
+        return encode_varint(value)
+    if takes_dates:
+        fix = 'write a date such as "2030-12-31", or the days since 1970-01-01 without quotes'
+    elif time_type is not None:
+        fix = f"write the {time_type.meaning} as a whole number without quotes"
+    elif is_number(value):
+        fix = f"write a whole number from {-limit} to {limit - 1}, without a point or an exponent"
+    else:
+        fix = _advise_on_quotes(kind, value)
+    raise mismatch_error(place.name, f"of type {kind}", value, fix)
+
+
+def _refuse_time(logical_type: str, time_type: _TimeType, value: int, place: _Place) -> None:
+    """Refuse a time outside of its days, unless it is native JSON that Avro's specification allows.
+
+    A year beyond 9999 usually means a wrong unit, and stops Python's deserializers. Java's can read it.
+    """
+    fix = f"write the {time_type.meaning}"
+    if time_type.days is not _CALENDAR_DAYS:
+        if place.form != "schema's default":
+            raise mismatch_error(place.name, f"a {logical_type} from 0 to {time_type.units_per_day - 1}", value, fix)
+    elif place.form == "default form":
+        raise mismatch_error(place.name, f"a {logical_type} in the years 1 to 9999", value, fix)
+
+
+def _check_uuid(text: str, place: _Place) -> None:
+    try:
+        UUID(text)
+    except ValueError:
+        raise mismatch_error(place.name, 'a uuid such as "123e4567-e89b-12d3-a456-426614174000"', text) from None
+
+
+def _encode_string(text: str, name: str) -> bytes:
+    try:
+        return _prefix_with_length(text.encode())
+    except UnicodeEncodeError:
+        raise mismatch_error(name, "valid Unicode", text, "complete or remove its surrogate pair") from None
+
+
+# --- bytes and decimals ------------------------------------------------------------------------
+
+
+def _decimal_scale(avro_type: AvroType) -> int | None:
+    """Return the scale of a decimal; None for other types. Avro ignores an invalid logical type."""
+    if avro_type.properties.get("logicalType") != "decimal":
+        return None
+    scale = avro_type.properties.get("scale", 0)
+    precision = avro_type.properties.get("precision")
+    if isinstance(scale, int) and isinstance(precision, int):
+        return scale if 0 <= scale <= precision <= _PRECISION_MAX else None
+    return None
+
+
+def _is_decimal(avro_type: AvroType) -> bool:
+    if avro_type.properties.get("logicalType") == "big-decimal":
+        return avro_type.kind == "bytes"
+    return avro_type.kind in ("bytes", "fixed") and _decimal_scale(avro_type) is not None
+
+
+def decode_bytes_or_decimal(avro_type: AvroType, raw: bytes) -> Decimal | str:
+    """Return a decimal as a number; other bytes are characters of Latin-1, as in Avro's JSON.
+
+    Raises:
+        ValueError: the bytes are not a big-decimal, or the number has too many digits.
+    """
+    if (scale := _decimal_scale(avro_type)) is not None:
+        return decimal_from_bytes(raw, scale)
+    if not _is_decimal(avro_type):
+        return raw.decode("latin-1")
+    data = ByteReader(raw)
+    unscaled, scale = data.read_exactly(data.read_varint()), data.read_varint()
+    if data.read(1) or scale.bit_length() > 32:
+        raise ValueError("it has an invalid big-decimal")
+    return decimal_from_bytes(unscaled, scale)
+
+
+def _encode_bytes(avro_type: AvroType, value: Any, place: _Place) -> bytes:
+    """Return the bytes of a text in Latin-1, as in Avro's own JSON, or of a decimal."""
+    is_decimal = _is_decimal(avro_type)
+    if is_decimal and place.form == "default form":
+        if not is_number(value):
+            raise text_for_decimal_error(place.name, value)
+        return _encode_decimal(avro_type, Decimal(value), place)
+    is_fixed = avro_type.kind == "fixed"
+    if not isinstance(value, str) or (is_fixed and len(value) != avro_type.size) or max(value, default="") > "\xff":
+        size_text = f"{avro_type.size} " if is_fixed else ""
+        fix = "for a number, leave out --native-json" if is_decimal and is_number(value) else ""
+        raise mismatch_error(place.name, f"a text of {size_text}characters up to \\u00ff", value, fix)
+    raw = value.encode("latin-1")
+    if is_decimal and place.form == "native form" and not _are_bytes_of_decimal(avro_type, raw):
+        precision = avro_type.properties.get("precision")
+        expected = f"a decimal of at most {precision} digits" if precision else "a big-decimal"
+        raise mismatch_error(place.name, f"the bytes of {expected}", value)
+    is_duration = avro_type.properties.get("logicalType") == "duration" and avro_type.size == 12
+    if is_duration and place.form == "default form" and _ISO_DURATION.fullmatch(value):
+        fix = "write the months, days and milliseconds as four little-endian bytes each, from \\u0000 to \\u00ff"
+        raise mismatch_error(place.name, "the 12 bytes of a duration", value, fix)
+    return raw
+
+
+def _are_bytes_of_decimal(avro_type: AvroType, raw: bytes) -> bool:
+    if _decimal_scale(avro_type) is not None:
+        return bool(raw and abs(int.from_bytes(raw, signed=True)) < 10 ** avro_type.properties["precision"])
+    try:
+        decode_bytes_or_decimal(avro_type, raw)
+    except ValueError:
+        return False
+    return True
+
+
+def _encode_decimal(avro_type: AvroType, number: Decimal, place: _Place) -> bytes:
+    scale = _decimal_scale(avro_type)
+    if scale is None:  # a big-decimal has its own scale
+        unscaled, scale = split_decimal(number, place.name)
+        return _prefix_with_length(unscaled) + encode_varint(scale)
+    precision = avro_type.properties["precision"]
+    if number.is_finite() and abs(number.adjusted()) <= EXPONENT_MAX:
+        units = Fraction(number) * 10**scale
+        if units.denominator == 1 and abs(units) < 10**precision:
+            try:
+                return encode_signed(int(units), avro_type.size if avro_type.kind == "fixed" else None)
+            except OverflowError:
+                raise mismatch_error(place.name, f"a number that fits into {avro_type.size} bytes", number) from None
+    raise mismatch_error(place.name, f"a number of at most {precision} digits, {scale} of them after the point", number)
