@@ -116,7 +116,8 @@ Partitioner = Annotated[
     typer.Option(
         metavar="java|librdkafka",
         help="Choose each key's partition as this client does. Use librdkafka if your "
-        "application produces with confluent-kafka. Default: java.",
+        "application produces with confluent-kafka. Overrides the partitions of a dump. Default: java, "
+        "unless the topic's keys contradict it.",
     ),
 ]
 AffectsResponse = Annotated[
@@ -540,12 +541,19 @@ def consume(
         bool, typer.Option("--from-beginning", help="Read existing records too, not only new ones.")
     ] = False,
     from_position: StartPosition = None,
+    until: Annotated[
+        str | None,
+        typer.Option(
+            metavar="OFFSET|TIME",
+            help="Stop before this position, written as for --from, or at the current end if that comes first.",
+        ),
+    ] = None,
     tail: Tail = None,
     max_messages: Annotated[
         int | None, typer.Option("--max-messages", "-n", metavar="N", min=0, help="Stop after N records.")
     ] = None,
     exit_at_end: Annotated[
-        bool, typer.Option("--exit-at-end", "-e", help="Stop at the current end of the topic.")
+        bool, typer.Option("--exit-at-end", "-e", help="Stop at the current end. Starts at the beginning by default.")
     ] = False,
     partition: Annotated[
         list[int] | None, typer.Option(min=0, help="Read only this partition. Can be repeated.")
@@ -554,9 +562,9 @@ def consume(
         str,
         typer.Option(
             metavar="read_uncommitted|read_committed",
-            help="With read_committed, records of aborted and open transactions are hidden.",
+            help="With read_uncommitted, records of aborted and open transactions are printed too.",
         ),
-    ] = "read_uncommitted",
+    ] = "read_committed",
     format_: OutputFormat = "value",
     decode: Decode = False,
     schema_registry: RegistryUrl = None,
@@ -569,6 +577,7 @@ def consume(
         topic,
         from_beginning=from_beginning,
         from_position=from_position,
+        until=until,
         tail=tail,
         max_messages=max_messages,
         exit_at_end=exit_at_end,

@@ -15,11 +15,11 @@ import msgspec
 from minikafka.cli.arguments.parsing import parse_choice
 from minikafka.cli.data.positions import parse_position, recognize_timestamp, warn_about_positions_outside_log
 from minikafka.cli.data.target import ClusterClients, ConnectionOptions
-from minikafka.cli.terminal.failures import translate_errors
+from minikafka.cli.terminal.failures import CommandFailed, translate_errors
 from minikafka.cli.terminal.output import is_stdout_terminal, print_to_stderr
 from minikafka.cluster.admin.offset_reset import ResetTarget, find_log_positions
 from minikafka.cluster.client.admin_client import AdminClient
-from minikafka.cluster.client.consumer import RemoteConsumer
+from minikafka.cluster.client.consumer import IncompleteRead, RemoteConsumer
 from minikafka.cluster.views.fetched_records import ISOLATION_LEVELS, Isolation
 from minikafka.cluster.views.partition_state import Record
 from minikafka.core.base.words import escape_control_characters
@@ -74,6 +74,7 @@ def consume(
     *,
     from_beginning: bool,
     from_position: str | None,
+    until: str | None,
     tail: int | None,
     max_messages: int | None,
     exit_at_end: bool,
@@ -85,15 +86,20 @@ def consume(
 ) -> int:
     """Print records as they arrive, in order within each partition.
 
-    Ends after `max_messages`, at the end of the topic with `exit_at_end`, or on a signal.
+    Ends after `max_messages`, at `until`, at the end of the topic with `exit_at_end` or `until`, or on a signal.
     """
     with translate_errors(COMMAND):
         if from_beginning + (from_position is not None) + (tail is not None) > 1:
             raise ValueError("give only one of --from-beginning, --from and --tail")
         start = None if from_position is None else parse_position("--from", from_position)
+        stop = None if until is None else parse_position("--until", until)
+        if start and stop and start.kind == stop.kind and stop.value < start.value:
+            raise ValueError("--until is before --from; swap them")
         line_of = FORMATS[parse_choice("--format", form, tuple(FORMATS))]
         level = cast("Isolation", parse_choice("--isolation", isolation, tuple(ISOLATION_LEVELS)))
-    prints_nothing = exit_at_end and not from_beginning and tail is None and start is None
+    exit_at_end = exit_at_end or stop is not None
+    if tail is None and not (from_beginning or exit_at_end):
+        tail = 0
 
     async def consume_topic(clients: ClusterClients) -> None:
         decoder = None
@@ -108,16 +114,30 @@ def consume(
             return [_format_decoded_record(line_of, record, await decoder.decode(record)) for record in records]
 
         consumer = RemoteConsumer(
-            clients.cluster, topic, partitions=partitions, isolation=level, retry_s=target.timeout_s
+            clients.cluster, topic, partitions=partitions, isolation=level, retry_s=target.timeout_s, on_jump=_warn
         )
-        await clients.admin.call_with_retries(partial(consumer.start, tail=None if from_beginning else tail or 0))
+        ends = None if stop is None else await _find_ends(clients.admin, topic, partitions, stop)
+        await clients.admin.call_with_retries(partial(consumer.start, tail=tail, until=ends))
         if start is not None:
             await _seek(consumer, clients.admin, topic, start)
-        elif prints_nothing and sys.stderr and sys.stderr.isatty() and any(consumer.positions.values()):
-            print_to_stderr(f"{COMMAND}: reading starts at the end; to print earlier records, add --from-beginning")
-        await _print_fetched_records(consumer, format_records, max_messages, exit_at_end=exit_at_end)
+        if max_messages != 0 and not (exit_at_end and tail == 0):
+            await _print_fetched_records(consumer, format_records, max_messages, exit_at_end=exit_at_end)
 
-    return target.run_with_clients(COMMAND, consume_topic, effect="reads", code_after_signal=0)
+    follows_topic = not exit_at_end and max_messages is None
+    return target.run_with_clients(COMMAND, consume_topic, effect="reads", is_complete=lambda: follows_topic)
+
+
+def _warn(message: str) -> None:
+    print_to_stderr(f"{COMMAND}: warning: {message}")
+
+
+async def _find_ends(
+    admin: AdminClient, topic: str, partitions: Sequence[int] | None, stop: ResetTarget
+) -> dict[int, int]:
+    numbers = partitions or list(await admin.call_with_retries(partial(admin.leaders_by_partition, topic)))
+    stop = await recognize_timestamp(admin, stop, {topic: numbers})
+    positions = await find_log_positions(admin, topic, numbers, stop)
+    return {number: position.offset for (_, number), position in positions.items()}
 
 
 async def _seek(consumer: RemoteConsumer, admin: AdminClient, topic: str, start: ResetTarget) -> None:
@@ -156,13 +176,14 @@ async def _print_fetched_records(
     exit_at_end: bool,
 ) -> None:
     left = max_messages
-    if left == 0:
-        return
-    async with aclosing(consumer.fetch(stop_at_end=exit_at_end)) as fetches:
-        async for records in fetches:
-            shown = records if left is None else records[:left]
-            print_lines(await format_records(shown))
-            if left is not None:
-                left -= len(shown)
-            if left == 0:
-                return
+    try:
+        async with aclosing(consumer.fetch(stop_at_end=exit_at_end)) as fetches:
+            async for records in fetches:
+                shown = records if left is None else records[:left]
+                print_lines(await format_records(shown))
+                if left is not None:
+                    left -= len(shown)
+                if left == 0:
+                    return
+    except IncompleteRead as error:
+        raise CommandFailed(COMMAND, str(error)) from error

@@ -6,21 +6,19 @@ import asyncio
 import os
 import stat
 import sys
-from collections.abc import Callable, Iterator, Mapping, Sequence
-from contextlib import contextmanager, suppress
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import contextmanager
 from functools import partial
 
 from minikafka.cli.arguments.parsing import parse_choice
 from minikafka.cli.data.produce_input import LineFormat, read_records
+from minikafka.cli.data.produce_target import TargetTopic
 from minikafka.cli.data.record_writer import LineNotWritten, NumberedRecord, RecordWriter
 from minikafka.cli.data.target import ClusterClients, ConnectionOptions
 from minikafka.cli.terminal.failures import CommandFailed, translate_errors
 from minikafka.cli.terminal.output import print_to_stderr, progress_bar
-from minikafka.cluster.client.cluster_connections import RemoteCluster
-from minikafka.cluster.client.errors import ConnectionLost
-from minikafka.cluster.client.producer import PARTITIONERS, RemoteProducer
-from minikafka.cluster.runtime.seed_and_clock import wall_ms
-from minikafka.core.base.errors import KafkaError
+from minikafka.cluster.client.producer import RemoteProducer
+from minikafka.cluster.client.write_rules import PARTITIONERS
 from minikafka.core.base.words import format_count
 from minikafka.core.records.compressors import Codec
 from minikafka.harness.user_files import InvalidInput
@@ -59,22 +57,15 @@ def produce(
             raise ValueError("--partition sends all keys to one partition: leave out --partitioner")
         if native_json and schema is None and key_schema is None and registry is None:
             raise ValueError("--native-json applies to a schema: add --schema, or leave it out")
-        hash_name = parse_choice("--partitioner", partitioner or "java", tuple(PARTITIONERS))
+        hash_name = None if partitioner is None else parse_choice("--partitioner", partitioner, tuple(PARTITIONERS))
     if registry is not None and schema is None and key_schema is None:
         schema = f"{topic}-value"
     names = {"key": key_schema, "value": schema}
     schemas = {part: name for part, name in names.items() if name is not None}
+    senders: list[_Sender] = []
 
     async def produce_from_stdin(clients: ClusterClients) -> None:
-        producer = RemoteProducer(
-            clients.cluster,
-            topic,
-            partition=partition,
-            partitioner=hash_name,
-            acks=acks_number,
-            codec=codec,
-            retry_s=target.timeout_s,
-        )
+        producer = RemoteProducer(clients.cluster, topic, acks=acks_number, codec=codec, retry_s=target.timeout_s)
         encoder = None
         if schemas:
             from minikafka.cli.data.record_codecs import LineEncoder
@@ -82,39 +73,61 @@ def produce(
             encoder = await LineEncoder.from_schema_names(
                 clients.schema_registry_client(registry), topic, schemas, native_json=native_json
             )
-        await _send_stdin(
-            clients, producer, line_format.with_encoder(encoder, tuple(schemas)), is_compressed=codec != Codec.NONE
+        sender = _Sender(producer, TargetTopic(clients, producer, topic, partition, hash_name), codec)
+        senders.append(sender)
+        await sender.send_stdin(line_format.with_encoder(encoder, tuple(schemas)))
+
+    def has_sent_all_typed_lines() -> bool:
+        # A file or a pipe has more input until it ends.
+        return sys.stdin.isatty() and any(sender.is_idle for sender in senders)
+
+    return target.run_with_clients(COMMAND, produce_from_stdin, effect="changes", is_complete=has_sent_all_typed_lines)
+
+
+class _Sender:
+    """Sends the lines of stdin, up to the first one that is damaged or refused.
+
+    Attributes:
+        is_idle: True while all lines so far are written.
+    """
+
+    def __init__(self, producer: RemoteProducer, topic: TargetTopic, codec: Codec) -> None:
+        self.is_idle = True
+        self._producer = producer
+        self._topic = topic
+        self._is_compressed = codec != Codec.NONE
+        self._writer: RecordWriter | None = None
+
+    async def send_stdin(self, line_format: LineFormat) -> None:
+        """Send all lines; raise `CommandFailed` with the number of written records."""
+        stdin = sys.stdin.fileno()
+        try:
+            with _show_progress() as advance, _explain_invalid_input(self._count_written):
+                async for records in read_records(stdin, line_format, on_read=partial(advance, 0), check=self._check):
+                    await self._write(records)
+                    advance(len(records), 0)
+        except LineNotWritten as error:
+            raise CommandFailed(COMMAND, str(error)) from error
+        except asyncio.CancelledError:
+            if not (self.is_idle and sys.stdin.isatty()):
+                more = "" if self.is_idle else "; later ones may have been written, too"
+                print_to_stderr(f"{COMMAND}: interrupted after {format_count(self._count_written(), 'record')}{more}")
+            raise
+
+    async def _check(self, records: list[NumberedRecord]) -> None:
+        self.is_idle = False
+        await self._topic.check(records)
+
+    async def _write(self, records: list[NumberedRecord]) -> None:
+        self.is_idle = False
+        self._writer = self._writer or RecordWriter(
+            self._producer.send, self._topic.configs, _BATCH_BYTES_MAX, is_compressed=self._is_compressed
         )
+        await self._writer.write(self._topic.assign_partitions(records))
+        self.is_idle = True
 
-    return target.run_with_clients(COMMAND, produce_from_stdin, effect="changes", code_after_signal=0)
-
-
-async def _send_stdin(
-    clients: ClusterClients, producer: RemoteProducer, line_format: LineFormat, *, is_compressed: bool
-) -> None:
-    """Send the lines of stdin, up to the first one that is damaged or refused."""
-    writer = None
-    configs: dict[str, str] = {}
-    oldest_ms: int | None = None
-    written = 0
-    with _show_progress() as advance, _explain_invalid_input(lambda: written):
-        async for numbered in read_records(sys.stdin.fileno(), line_format, on_read=partial(advance, 0)):
-            lines = [entry.line for entry in numbered]
-            parsed = [entry.record for entry in numbered]
-            records = await producer.assign_partitions(parsed)
-            if writer is None:  # the topic may not have existed until now
-                configs = await _read_topic_configs(clients.cluster, line_format.topic)
-                writer = RecordWriter(producer.send, configs, _BATCH_BYTES_MAX, is_compressed=is_compressed)
-            try:
-                await writer.write(list(map(NumberedRecord, lines, records)))
-            except LineNotWritten as error:
-                raise CommandFailed(COMMAND, str(error)) from error
-            written += len(records)
-            advance(len(records), 0)
-            times = [record.timestamp_ms for record in records if record.timestamp_ms >= 0]
-            oldest_ms = min(times if oldest_ms is None else [oldest_ms, *times], default=None)
-    if oldest_ms is not None:
-        _warn_about_expired_records(clients, line_format.topic, configs, oldest_ms)
+    def _count_written(self) -> int:
+        return 0 if self._writer is None else self._writer.written
 
 
 @contextmanager
@@ -125,23 +138,6 @@ def _explain_invalid_input(count_written: Callable[[], int]) -> Iterator[None]:
         count = count_written()
         sent = f"Only the lines before it were sent ({format_count(count, 'record')})" if count else "Nothing was sent"
         raise CommandFailed(COMMAND, f"{error}. {sent}") from error
-
-
-async def _read_topic_configs(cluster: RemoteCluster, topic: str) -> dict[str, str]:
-    # A producer need not be allowed to read configs, and its own retries outlast a failover.
-    with suppress(KafkaError, ConnectionLost):
-        return {config.name: config.value or "" for config in await cluster.describe_configs(topic)}
-    return {}
-
-
-def _warn_about_expired_records(
-    clients: ClusterClients, topic: str, configs: Mapping[str, str], oldest_ms: int
-) -> None:
-    """Warn if retention may delete records at once, because they have kept an old timestamp."""
-    has_expired = 0 <= int(configs.get("retention.ms") or -1) < wall_ms() - oldest_ms
-    if has_expired and "delete" in configs.get("cleanup.policy", ""):
-        fix = clients.options.format_command("topics", "alter", topic, "--config", "retention.ms=-1")
-        print_to_stderr(f"{COMMAND}: some records are older than the topic's retention.ms; to keep them, run: {fix}")
 
 
 @contextmanager
@@ -161,9 +157,5 @@ def _show_progress() -> Iterator[Callable[[int, int], None]]:
             total += records
             progress.update(task, advance=read, description=format_count(total, "record"))
 
-        try:
-            yield update_progress
-        except asyncio.CancelledError:
-            print_to_stderr(f"{COMMAND}: interrupted after {format_count(total, 'record')}")
-            raise
+        yield update_progress
     print_to_stderr(f"{COMMAND}: sent {format_count(total, 'record')}")

@@ -14,6 +14,7 @@ from collections.abc import Awaitable, Callable, Iterator, Mapping, Sequence
 from msgspec import Struct
 
 from minikafka.cluster.client.errors import ConnectionLost, is_retriable_error
+from minikafka.cluster.client.producer import OutcomeUnknown
 from minikafka.cluster.client.values import OutgoingRecord
 from minikafka.cluster.runtime.seed_and_clock import wall_ms
 from minikafka.core.base.errors import ErrorCode, KafkaError
@@ -84,10 +85,10 @@ class RecordWriter:
 
     def _describe_failure(self, line: int, error: Exception) -> str:
         count = format_count(self.written, "record")
-        if is_retriable_error(error):
+        if isinstance(error, OutcomeUnknown) or is_retriable_error(error):
             return (
-                f"line {line} was not acknowledged: {error}. All lines before it were written, "
-                f"and later ones may have been (at least {count})"
+                f"line {line} was not acknowledged: {str(error).rstrip('.')}. All lines before it were written, "
+                f"and it and later ones may have been (at least {count})"
             )
         problem = f"line {line} was refused: {str(error).rstrip('.')}"
         if self._last_written_line > line:
@@ -135,7 +136,7 @@ class RecordWriter:
             return line, KafkaError(ErrorCode.MESSAGE_TOO_LARGE, f"it has {size} bytes, but {limit}")
         try:
             await self._send(first.partition, [numbered.record for numbered in batch])
-        except ConnectionLost as error:
+        except (ConnectionLost, OutcomeUnknown) as error:
             return line, error
         except KafkaError as error:
             if len(batch) == 1 or error.code not in _CAUSED_BY_RECORDS:

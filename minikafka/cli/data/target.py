@@ -16,7 +16,7 @@ from minikafka.cli.discovery.known_clusters import (
     refuse_cluster_of_other_project,
     refuse_to_destroy_in_unknown_cluster,
 )
-from minikafka.cli.terminal.failures import INTERRUPTED, ClusterUnreachable, translate_errors
+from minikafka.cli.terminal.failures import ClusterUnreachable, translate_errors
 from minikafka.cli.terminal.running import run_until_signal
 from minikafka.cluster.client.admin_client import AdminClient
 from minikafka.cluster.client.cluster_connections import RemoteCluster
@@ -66,7 +66,7 @@ class ConnectionOptions(Struct, frozen=True):
 
     Args:
         command_config: a properties file with the settings of a Java client.
-        timeout_s: the time limit for each response.
+        timeout_s: the time limit for each request, including its retries.
     """
 
     bootstrap_servers: str | None
@@ -88,12 +88,12 @@ class ConnectionOptions(Struct, frozen=True):
         work: Callable[[ClusterClients], Awaitable[object]],
         *,
         effect: Effect = "destroys",
-        code_after_signal: int = INTERRUPTED,
+        is_complete: Callable[[], bool] = lambda: False,
     ) -> int:
         """Connect, do the work and disconnect; return the exit code.
 
         Args:
-            code_after_signal: 0 if Ctrl-C is a normal way to end the command.
+            is_complete: returns True if a signal has left no work undone, so that the exit code is 0.
         """
         with translate_errors(command):
             addresses = find_cluster_addresses(
@@ -113,7 +113,7 @@ class ConnectionOptions(Struct, frozen=True):
                     await cluster.close()
             return 0
 
-        return run_until_signal(connect_and_run(), code_after_signal=code_after_signal)
+        return run_until_signal(connect_and_run(), is_complete=is_complete)
 
 
 async def _connect(command: str, addresses: ClusterAddresses, timeout_s: float) -> RemoteCluster:

@@ -7,6 +7,7 @@ import os
 from contextlib import suppress
 from typing import TYPE_CHECKING
 
+from minikafka.cli.discovery.failover_connections import FailoverCluster
 from minikafka.cluster.client.cluster_connections import RemoteCluster
 from minikafka.cluster.client.errors import ConnectionLost
 
@@ -21,22 +22,21 @@ _FIRST_TRY_S = 2.0
 
 async def connect(servers: str | None, security: ClientSecurity | None, timeout_s: float) -> RemoteCluster:
     """Connect to the brokers, or with None to those of `minikafka up`; see `RemoteCluster.connect`."""
-    if servers is None:
-        candidates = [f"127.0.0.1:{DEFAULT_PORT + index}" for index in range(_DEFAULT_BROKERS)]
-    else:
-        candidates = [address for address in servers.split(",") if address.strip()]
-    for index, address in enumerate(candidates if len(candidates) > 1 else ()):
+    if servers is not None:
+        return await FailoverCluster.connect(servers, timeout_s, security)
+    candidates = [f"127.0.0.1:{DEFAULT_PORT + index}" for index in range(_DEFAULT_BROKERS)]
+    for index, address in enumerate(candidates):
         with suppress(ConnectionLost, TimeoutError):
             async with asyncio.timeout(_FIRST_TRY_S):
-                cluster = await RemoteCluster.connect(address, timeout_s, security)
-            if servers is not None or index == 0 or _has_default_ports(cluster):
+                cluster = await FailoverCluster.connect(address, timeout_s, security)
+            if index == 0 or _has_default_ports(cluster):
                 return cluster
             await cluster.close()
-    if servers is None and any(name.startswith("KAFKA_") for name in os.environ):
+    if any(name.startswith("KAFKA_") for name in os.environ):
         from minikafka.cli.discovery.container_address import find_container_address
 
         servers = find_container_address()
-    return await RemoteCluster.connect(candidates[0] if servers is None else servers, timeout_s, security)
+    return await FailoverCluster.connect(servers or candidates[0], timeout_s, security)
 
 
 def _has_default_ports(cluster: RemoteCluster) -> bool:

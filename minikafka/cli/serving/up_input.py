@@ -2,16 +2,18 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 
 from msgspec import Struct
 from msgspec.structs import replace
 
 from minikafka.cli.arguments.parsing import TopicSpec
-from minikafka.cli.data.record_writer import NumberedRecord, RecordWriter
+from minikafka.cli.data.record_writer import LineNotWritten, NumberedRecord, RecordWriter
+from minikafka.cluster.client import write_rules
 from minikafka.cluster.client.values import OutgoingRecord
 from minikafka.cluster.cluster import AsyncCluster
 from minikafka.cluster.internals import admin_of, metadata_image_of
+from minikafka.cluster.runtime.seed_and_clock import wall_ms
 from minikafka.cluster.views.partition_state import Record
 from minikafka.harness.input_sources import InputSource, RecordMaker, read_input_option
 from minikafka.harness.record_reader import InputRecord
@@ -70,15 +72,33 @@ def build_records(source: InputSource, partitions: int) -> list[InputRecord]:
     return [maker.build_from_template(topic, source.template) for _ in range(RECORDS)]
 
 
+def _refuse_unfit_records(source: InputSource, partition_count: int, configs: Mapping[str, str]) -> None:
+    topic = str(source.topic)
+    expired = write_rules.expired_timestamps(configs, wall_ms())
+    for number, line in zip(source.line_numbers, source.lines, strict=False):
+        if not isinstance(line, InputRecord):
+            continue
+        if line.partition >= partition_count:
+            problem = write_rules.describe_missing_partition(topic, line.partition, partition_count)
+            fix = "give the topic more partitions, or load the file with `minikafka produce --partitioner`"
+            raise LineNotWritten(f"line {number} {problem}; {fix}. Nothing was written")
+        if line.timestamp_ms in expired:
+            fix = "remove its timestamp, or give the topic retention.ms=-1"
+            raise LineNotWritten(
+                f"line {number} {write_rules.describe_expiry(topic, configs)}; {fix}. Nothing was written"
+            )
+
+
 async def produce_initial_records(cluster: AsyncCluster, source: InputSource) -> None:
     """Write the records of one `--input` to its topic, which exists.
 
     Raises:
-        LineNotWritten: the brokers refuse a record.
+        LineNotWritten: a record does not fit the topic, or the brokers refuse it.
     """
     topic = str(source.topic)
     client = cluster.client()
-    records = build_records(source, len(metadata_image_of(cluster).topics[topic].partitions))
+    partition_count = len(metadata_image_of(cluster).topics[topic].partitions)
+    records = build_records(source, partition_count)
     outgoing = (
         OutgoingRecord(record.key, record.value, record.headers, record.timestamp_ms, record.partition)
         for record in records
@@ -92,5 +112,6 @@ async def produce_initial_records(cluster: AsyncCluster, source: InputSource) ->
         await client.produce(topic, partition, whole)
 
     configs = {entry.name: entry.value for entry in await admin_of(cluster).describe_configs(topic)}
+    _refuse_unfit_records(source, partition_count, configs)
     lines = source.line_numbers or range(1, RECORDS + 1)
     await RecordWriter(send, configs, BATCH_BYTES_MAX).write(list(map(NumberedRecord, lines, outgoing)))

@@ -33,17 +33,21 @@ OUT_OF_MEMORY = (
 
 
 def run_until_signal(
-    work: Coroutine[None, None, int], *, exit_on_second_signal: bool = False, code_after_signal: int = 0
+    work: Coroutine[None, None, int],
+    *,
+    exit_on_second_signal: bool = False,
+    is_complete: Callable[[], bool] = lambda: True,
 ) -> int:
-    """Return the exit code of `work`, or `code_after_signal` if a signal cancelled it.
+    """Return the exit code of `work`. After a signal, return 0 if `is_complete`, or else 128 + its number.
 
     Args:
         exit_on_second_signal: a second signal ends the process at once, with exit code 128 + signal number.
     """
+    received: list[int] = []
     try:
-        return asyncio.run(_run_with_signal_handlers(work, exit_on_second_signal=exit_on_second_signal))
+        return asyncio.run(_run_with_signal_handlers(work, received, exit_on_second_signal=exit_on_second_signal))
     except (asyncio.CancelledError, KeyboardInterrupt):
-        return code_after_signal
+        return 0 if is_complete() else 128 + next(iter(received), signal.SIGINT)
 
 
 @contextmanager
@@ -122,7 +126,9 @@ def collect_garbage_after_restart(fault: Fault) -> None:
         gc.collect()
 
 
-async def _run_with_signal_handlers(work: Coroutine[None, None, int], *, exit_on_second_signal: bool) -> int:
+async def _run_with_signal_handlers(
+    work: Coroutine[None, None, int], received: list[int], *, exit_on_second_signal: bool
+) -> int:
     has_no_application.set(True)
     task = asyncio.current_task()
     assert task is not None
@@ -130,13 +136,11 @@ async def _run_with_signal_handlers(work: Coroutine[None, None, int], *, exit_on
     format_default_warnings()
     report_lack_of_descriptors(loop)
     _exit_on_memory_error(loop)
-    signalled = False
 
     def cancel_on_signal(signal_number: int) -> None:
-        nonlocal signalled
-        if signalled and exit_on_second_signal:
+        if received and exit_on_second_signal:
             os._exit(128 + signal_number)
-        signalled = True
+        received.append(signal_number)
         task.cancel()
 
     install_signal_handlers(loop, cancel_on_signal)

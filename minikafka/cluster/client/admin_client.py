@@ -8,6 +8,7 @@ org.apache.kafka.clients.admin.Admin.
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Collection, Iterable, Mapping, Sequence
+from contextlib import suppress
 from functools import partial
 from typing import Any, TypeAlias, TypeVar
 from uuid import UUID
@@ -251,7 +252,7 @@ class AdminClient:
 
         await self.call_with_retries(alter)
 
-    # --- groups ------------------------------------------------------------------------------
+    # --- groups and transactions -------------------------------------------------------------
 
     async def coordinator(self, key: str, *, is_transactional: bool = False) -> int:
         """Return the broker that coordinates a group or a transactional id."""
@@ -261,6 +262,28 @@ class AdminClient:
         results = field_or_default(response, "coordinators", [response])
         _raise_first_error(results)
         return int(results[0].node_id)
+
+    async def describe_open_transaction(self, partition: TopicPartition, first_offset: int) -> str:
+        """Name the transaction that begins at an offset, as far as the brokers reveal it."""
+        owner = ""
+        # The caller reports a failure anyway, and the client may lack the rights for these requests.
+        with suppress(KafkaError, ConnectionLost):
+            leader = (await self.leaders_by_partition(partition.topic))[partition.partition]
+            shape: Shape = {"topics": [{"name": partition.topic, "partition_indexes": [partition.partition]}]}
+            (topic,) = (await self._send(leader, ApiKey.DESCRIBE_PRODUCERS, shape, None)).topics
+            for producer in topic.partitions[0].active_producers:
+                if producer.current_txn_start_offset == first_offset:
+                    owner = f" of producer {producer.producer_id}"
+                    owner += await self._describe_transactional_id(producer.producer_id)
+        return f"the open transaction{owner} at offset {first_offset} of {partition}"
+
+    async def _describe_transactional_id(self, producer_id: int) -> str:
+        cluster = await self._send(None, ApiKey.METADATA, {"topics": []}, None)
+        shape: Shape = {"state_filters": [], "producer_id_filters": [producer_id]}
+        for broker in cluster.brokers:
+            for state in (await self._send(broker.node_id, ApiKey.LIST_TRANSACTIONS, shape, None)).transaction_states:
+                return f" (transactional.id {state.transactional_id!a})"
+        return ""
 
     async def group_names(self, broker: int) -> list[str]:
         """Return the names of the groups that a broker coordinates."""

@@ -269,30 +269,37 @@ class RemoteCluster:
             KafkaError: LEADER_NOT_AVAILABLE if the broker is unknown, such as -1.
             ConnectionLost: the broker does not answer. The next request connects again.
         """
+        connection = await self._connection(broker_id)
         try:
-            connection = await self._connection(broker_id)
             version = connection.highest_common_version(key, max_version) if version is None else version
             if isinstance(request, Mapping):
                 request = build_request(key, version, request)
-            answer = await connection.request(key, version, request)
+            answer = await connection.request(key, version, request, self._response_timeout_s(key, request))
         except ConnectionLost:
-            if broker_id in self._connections:
+            # Another caller may already have replaced the connection.
+            if self._connections.get(broker_id) is connection:
                 await self._connections.pop(broker_id).close()
             raise
         return _parse_fetched_batches(answer) if key is ApiKey.FETCH else answer
+
+    def _response_timeout_s(self, key: ApiKey, request: Any) -> float:
+        return self._timeout_s
+
+    def _address(self, broker_id: int) -> tuple[str, int]:
+        broker = self.brokers.get(broker_id)
+        if broker is None:
+            raise KafkaError(ErrorCode.LEADER_NOT_AVAILABLE, "a partition has no leader")
+        advertised = broker.host, broker.port
+        return self.routes.get(format_host_port(*advertised), advertised)
 
     async def _connection(self, broker_id: int) -> ClientConnection:
         """Return the connection to a broker; open one if there is none, or if the broker has closed it."""
         known = self._connections.get(broker_id)
         if known is not None:
-            if not known.was_closed_by_broker:
+            if not (known.was_closed_by_broker or known.is_closed):
                 return known
             await self._connections.pop(broker_id).close()
-        broker = self.brokers.get(broker_id)
-        if broker is None:
-            raise KafkaError(ErrorCode.LEADER_NOT_AVAILABLE, "a partition has no leader")
-        advertised = broker.host, broker.port
-        host, port = self.routes.get(format_host_port(*advertised), advertised)
+        host, port = self._address(broker_id)
         connection = await self._open(host, port, CLIENT_ID, self._timeout_s)
         # Another caller may have opened one meanwhile; keep the first.
         if broker_id in self._connections:

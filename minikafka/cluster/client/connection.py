@@ -15,7 +15,14 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from typing import Any, NamedTuple
 
-from minikafka.cluster.client.errors import ConnectionClosed, ConnectionLost, TlsRefused, raise_for_error_code
+from minikafka.cluster.client.errors import (
+    ConnectionClosed,
+    ConnectionLost,
+    NoResponse,
+    RequestNotSent,
+    TlsRefused,
+    raise_for_error_code,
+)
 from minikafka.cluster.runtime.seed_and_clock import fresh_seed
 from minikafka.cluster.security.tls_failures import explain_tls_failure
 from minikafka.core.base.errors import ErrorCode, KafkaError
@@ -168,26 +175,34 @@ class ClientConnection:
         version = self.highest_common_version(key, max_version)
         return await self.request(key, version, build_request(key, version, shape))
 
-    async def request(self, key: ApiKey, version: int, request: object) -> Any:
+    async def request(self, key: ApiKey, version: int, request: object, timeout_s: float | None = None) -> Any:
         """Send one request and return the response; None for Produce with acks=0.
 
         Cancellation: closes the connection, because a response may be half read.
+
+        Args:
+            timeout_s: replaces the connection's time limit.
 
         Raises:
             ConnectionLost: the broker closed the connection, did not answer in time, or sent
                 something that is not Kafka's protocol.
         """
+        is_queued = self._turn.locked()
         async with self._turn:
+            if is_queued and self.is_closed:
+                raise RequestNotSent(f"an earlier request to {self.name} got no response")
             now_s = asyncio.get_running_loop().time()
             if self._login and self._renew_at_s is not None and now_s >= self._renew_at_s:
                 await self._log_in(self._login)
-            return await self._send_and_receive(key, version, request)
+            return await self._send_and_receive(key, version, request, timeout_s)
 
-    async def _send_and_receive(self, key: ApiKey, version: int, request: object) -> Any:
+    async def _send_and_receive(
+        self, key: ApiKey, version: int, request: object, timeout_s: float | None = None
+    ) -> Any:
         """Send a request and return the response. The caller must hold the lock `_turn`."""
         self.send(key, version, request)
         with self._close_on_error():
-            async with asyncio.timeout(self._timeout_s):
+            async with asyncio.timeout(timeout_s or self._timeout_s):
                 await self.stream.drain()
                 return await self._read_response() if self._in_flight else None
 
@@ -238,7 +253,7 @@ class ClientConnection:
 
     def _to_connection_error(self, error: Exception) -> ConnectionError:
         if isinstance(error, TimeoutError):
-            return ConnectionLost(f"{self.name} did not answer in time")
+            return NoResponse(f"{self.name} did not answer in time")
         if isinstance(error, FrameError):
             return ConnectionLost(f"{self.name} does not speak Kafka's protocol: {error}")
         message = f"{self.name} closed the connection"
@@ -302,7 +317,7 @@ async def _open_streams(
         async with asyncio.timeout(timeout_s):
             return await asyncio.open_connection(host, port, **tls)
     except TimeoutError:
-        raise ConnectionLost(f"cannot connect to {name}: timed out") from None
+        raise NoResponse(f"cannot connect to {name}: timed out") from None
     except OSError as error:
         if isinstance(error, ssl.SSLError) and not isinstance(error, ssl.SSLEOFError):
             raise TlsRefused(f"cannot connect to {name}: {explain_tls_failure(error, host)}") from error

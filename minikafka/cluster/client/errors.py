@@ -28,6 +28,14 @@ class ConnectionClosed(ConnectionLost):
     """The broker closed the connection."""
 
 
+class NoResponse(ConnectionLost):
+    """The broker was silent for the whole time limit."""
+
+
+class RequestNotSent(ConnectionLost):
+    """The connection failed before the request was sent, so the broker has not processed it."""
+
+
 class TlsRefused(ConnectionError):
     """Client and broker cannot agree on TLS, for example on a certificate. No retry helps."""
 

@@ -1,19 +1,28 @@
-"""RemoteProducer: writes to a topic of any Kafka cluster.
+"""RemoteProducer: writes to a topic of any Kafka cluster, and never stores a batch twice.
 
-Each call sends one batch to a partition and retries after a temporary error. There is no
-producer id, so a retry can write a batch twice, as in Kafka with enable.idempotence=false.
-Counterpart: the Java KafkaProducer; KIP-480 (records without a key stick together).
+With acks=all it is idempotent (KIP-98), so it can retry after any temporary error. Without a
+producer id, it retries only if the batch has certainly not been stored.
+Counterpart: the Java KafkaProducer.
 """
 
 from __future__ import annotations
 
-import zlib
-from collections.abc import Callable, Mapping, Sequence
+from collections import Counter
+from collections.abc import Awaitable, Callable, Sequence
 from functools import partial
+from typing import TypeVar
 
+from minikafka.cluster.client.admin_client import AdminClient
 from minikafka.cluster.client.cluster_connections import RemoteCluster, TopicLeaders
-from minikafka.cluster.client.errors import RETRIES, RETRY_S, ConnectionLost, raise_for_error_code, with_retries
-from minikafka.cluster.client.values import OutgoingRecord, partition_for_key
+from minikafka.cluster.client.errors import (
+    RETRIES,
+    RETRY_S,
+    ConnectionLost,
+    RequestNotSent,
+    is_retriable_error,
+    raise_for_error_code,
+)
+from minikafka.cluster.client.values import OutgoingRecord
 from minikafka.cluster.runtime.seed_and_clock import wall_ms
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import TopicPartition
@@ -21,25 +30,36 @@ from minikafka.core.records.batch_builder import build_batch
 from minikafka.core.records.compressors import Codec
 from minikafka.core.records.record_parser import DecodedRecord
 from minikafka.core.wire.produce import ProducePartition, ProduceRequest, ProduceTopic
+from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
+from minikafka.unpatched import asyncio
+
+T = TypeVar("T")
 
 # Later versions name topics by id (KIP-516); zstd needs 7, headers 3.
 _VERSION_MAX = 12
 _TIMEOUT_MS = 30_000
+_CREATION_S = 3.0
+_ALL = -1
+_NO_PRODUCER = (-1, -1)
+_SEQUENCES = 1 << 31
+_POSSIBLE_AFTER_APPEND = (
+    ErrorCode.REQUEST_TIMED_OUT,
+    ErrorCode.NOT_ENOUGH_REPLICAS_AFTER_APPEND,
+    ErrorCode.NETWORK_EXCEPTION,
+    ErrorCode.KAFKA_STORAGE_ERROR,
+    ErrorCode.UNKNOWN_SERVER_ERROR,
+)
 
-PARTITIONERS: Mapping[str, Callable[[bytes, int], int]] = {
-    "java": partition_for_key,
-    "librdkafka": lambda key, partitions: zlib.crc32(key) % partitions,
-}
-"""How each family of clients chooses the partition of a key by default."""
+
+class OutcomeUnknown(Exception):
+    """A batch may or may not have been stored, and cannot be sent again safely."""
 
 
 class RemoteProducer:
-    """Producer for one topic.
+    """Producer for one topic. A partition takes one batch at a time, and none after an unknown outcome.
 
     Args:
-        partition: the partition for all records; None chooses by key, and in turn for records without one.
-        partitioner: a name in `PARTITIONERS`.
         acks: -1, 0 or 1.
         retry_s: how long to retry a batch, as during a failover.
     """
@@ -49,76 +69,108 @@ class RemoteProducer:
         cluster: RemoteCluster,
         topic: str,
         *,
-        partition: int | None = None,
-        partitioner: str = "java",
-        acks: int = -1,
+        acks: int = _ALL,
         codec: Codec = Codec.NONE,
         retry_s: float = RETRIES * RETRY_S,
     ) -> None:
         self._cluster = cluster
         self._topic = topic
-        self._partition = partition
-        self._partition_for_key = PARTITIONERS[partitioner]
         self._acks = acks
         self._codec = codec
-        self._next_keyless = 0
-        self._retries = int(retry_s / RETRY_S)
+        self._retry_s = retry_s
         self._leaders = TopicLeaders(cluster, [topic])
+        self._id_and_epoch: tuple[int, int] | None = None if acks == _ALL else _NO_PRODUCER
+        self._id_lock = asyncio.Lock()
+        self._sequences: Counter[int] = Counter()
 
-    async def assign_partitions(self, records: Sequence[OutgoingRecord]) -> list[OutgoingRecord]:
-        """Return the records with their partitions. The broker may create the topic for this."""
-        await with_retries(self._find_leaders)
-        count = self._leaders.partition_count(self._topic)
-        keyless = self._keyless_partition(count)
-        assigned = []
-        for key, value, headers, timestamp_ms, given in records:
-            number = keyless
-            if self._partition is None and given >= 0:
-                number = given % count
-            elif self._partition is None and key is not None:
-                number = self._partition_for_key(key, count)
-            assigned.append(OutgoingRecord(key, value, headers, timestamp_ms, number))
-        return assigned
+    async def partition_count(self) -> int:
+        """Return the number of the topic's partitions. The broker may create the topic for this."""
+        # A topic that is still unknown after a short time is not being created.
+        wait_for_topic = partial(self._retry, self._find_leaders, _CREATION_S, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
+        await self._retry(wait_for_topic, self._retry_s)
+        return self._leaders.partition_count(self._topic)
 
     async def send(self, partition: int, records: Sequence[OutgoingRecord]) -> None:
         """Write one batch.
 
         Raises:
-            KafkaError: the last error, for example MESSAGE_TOO_LARGE or NOT_ENOUGH_REPLICAS.
-            ConnectionLost: the leader cannot be reached.
+            KafkaError: the batch is not stored, for example after MESSAGE_TOO_LARGE or NOT_ENOUGH_REPLICAS.
+            ConnectionLost: the batch is not stored, because the leader cannot be reached.
+            OutcomeUnknown: the batch may be stored.
         """
+        producer_id, epoch = await self._producer_id_and_epoch()
         now_ms = wall_ms()
-        batch = [
-            DecodedRecord(index, now_ms if time_ms < 0 else time_ms, key, value, headers)
-            for index, (key, value, headers, time_ms, _) in enumerate(records)
-        ]
-        await with_retries(partial(self._send_batch, partition, batch), retries=self._retries)
+        batch = build_batch(
+            [
+                DecodedRecord(index, now_ms if time_ms < 0 else time_ms, key, value, headers)
+                for index, (key, value, headers, time_ms, _) in enumerate(records)
+            ],
+            codec=self._codec,
+            producer_id=producer_id,
+            producer_epoch=epoch,
+            base_sequence=-1 if producer_id < 0 else self._sequences[partition] % _SEQUENCES,
+        )
+        await self._deliver(partition, memoryview(batch.view), is_idempotent=producer_id >= 0)
+        self._sequences[partition] += len(records)
 
-    def _keyless_partition(self, partition_count: int) -> int:
-        if self._partition is not None:
-            if self._partition >= partition_count:
-                raise KafkaError(
-                    ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, f"topic {self._topic!r} has {partition_count} partitions"
-                )
-            return self._partition
-        self._next_keyless += 1
-        return (self._next_keyless - 1) % partition_count
+    async def _deliver(self, partition: int, batch: memoryview, *, is_idempotent: bool) -> None:
+        topic = ProduceTopic(self._topic, None, [ProducePartition(partition, batch)])
+        request = ProduceRequest(None, self._acks, _TIMEOUT_MS, [topic])
+        may_be_stored = False
+
+        async def attempt() -> None:
+            nonlocal may_be_stored
+            leader = None
+            try:
+                await self._find_leaders()
+                leader = self._leaders.leader(TopicPartition(self._topic, partition))
+                answer = await self._cluster.request(leader, ApiKey.PRODUCE, request, _VERSION_MAX)
+                result = answer and answer.topics[0].partitions[0]
+                if result and result.error_code != ErrorCode.DUPLICATE_SEQUENCE_NUMBER:
+                    raise_for_error_code(result.error_code, result.error_message)
+            except (KafkaError, ConnectionLost) as error:
+                self._leaders.clear_cache()
+                may_be_stored |= leader is not None and self._leaves_outcome_open(error)
+                if may_be_stored and not is_idempotent:
+                    reason = "without acks=all and a producer id, sending it again could store it twice"
+                    raise OutcomeUnknown(f"{str(error).rstrip('.')}; {reason}") from error
+                raise
+
+        try:
+            await self._retry(attempt, self._retry_s, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
+        except (KafkaError, ConnectionLost) as error:
+            if may_be_stored:
+                raise OutcomeUnknown(str(error)) from error
+            raise
+
+    def _leaves_outcome_open(self, error: KafkaError | ConnectionLost) -> bool:
+        if isinstance(error, ConnectionLost):
+            return not isinstance(error, RequestNotSent)
+        # A leader can be replaced while it waits for its followers.
+        has_waited = self._acks == _ALL and error.code == ErrorCode.NOT_LEADER_OR_FOLLOWER
+        return has_waited or error.code in _POSSIBLE_AFTER_APPEND
+
+    async def _producer_id_and_epoch(self) -> tuple[int, int]:
+        async def request_id() -> tuple[int, int]:
+            shape: Shape = {"transactional_id": None, "transaction_timeout": 0, "producer_id": -1, "producer_epoch": -1}
+            answer = await self._cluster.send_admin_request(None, ApiKey.INIT_PRODUCER_ID, shape, None)
+            raise_for_error_code(answer.error_code)
+            return answer.producer_id, answer.producer_epoch
+
+        async with self._id_lock:
+            if self._id_and_epoch is None:
+                try:
+                    self._id_and_epoch = await self._retry(request_id, self._retry_s / 3)
+                except KafkaError as error:
+                    # An id needs a controller, and before Kafka 2.8 an ACL of its own. Writing needs neither.
+                    if not is_retriable_error(error) and error.code != ErrorCode.CLUSTER_AUTHORIZATION_FAILED:
+                        raise
+                    self._id_and_epoch = _NO_PRODUCER
+            return self._id_and_epoch
+
+    async def _retry(self, step: Callable[[], Awaitable[T]], seconds: float, also_on: ErrorCode | None = None) -> T:
+        return await AdminClient(self._cluster.send_admin_request, retry_s=seconds).call_with_retries(step, also_on)
 
     async def _find_leaders(self) -> None:
         if not self._leaders.is_cached:
             await self._leaders.refresh(create=True)
-
-    async def _send_batch(self, partition: int, records: list[DecodedRecord]) -> None:
-        await self._find_leaders()
-        part = ProducePartition(partition, memoryview(build_batch(records, codec=self._codec).view))
-        topic = ProduceTopic(self._topic, None, [part])
-        request = ProduceRequest(None, self._acks, _TIMEOUT_MS, [topic])
-        try:
-            leader = self._leaders.leader(TopicPartition(self._topic, partition))
-            answer = await self._cluster.request(leader, ApiKey.PRODUCE, request, _VERSION_MAX)
-            if answer is not None:
-                result = answer.topics[0].partitions[0]
-                raise_for_error_code(result.error_code, result.error_message)
-        except (KafkaError, ConnectionLost):
-            self._leaders.clear_cache()
-            raise

@@ -86,9 +86,9 @@ def test_tail_counts_records_and_not_offsets(cluster: Cluster, cli: Cli) -> None
         end()
     cluster.wait_until(lambda: len(cluster.records("orders", 0, isolation="read_committed")) == 6)
     consume = "consume orders -e --partition 0"
-    assert cli(f"{consume} --tail 2")[0] == ["undone", "done"]
-    assert cli(f"{consume} --tail 2 --isolation read_committed")[0] == ["4", "done"]
-    assert len(cli(f"{consume} --tail 99")[0]) == 7
+    assert cli(f"{consume} --tail 2 --isolation read_uncommitted")[0] == ["undone", "done"]
+    assert cli(f"{consume} --tail 2")[0] == ["4", "done"]
+    assert len(cli(f"{consume} --tail 99")[0]) == 6
     assert "only one of" in cli(f"{consume} --tail 0 --from-beginning", 2)[1]
 
 
@@ -204,8 +204,13 @@ def test_replayed_key_gets_the_partition_that_its_client_chose(
 
 
 def test_advice_about_expired_records_runs_as_printed(cluster: Cluster, cli: Cli) -> None:
-    _, err = cli("produce old -f json", records=[{"value": "tea", "timestamp_ms": 5}])
-    advice = err.partition("run: minikafka ")[2].split()
+    records: list[dict[str, object]] = [{"value": "new"}, {"value": "tea", "timestamp_ms": 5}]
+    _, err = cli("produce old -f json", 1, records)
+    assert "line 2 is older than the retention.ms" in err
+    assert cluster.records("old") == []
+    advice = err.split("`")[1].split()[1:]
     assert cluster.bootstrap_servers in advice
     assert main(advice) == 0
     cluster.wait_until(lambda: cluster.overview().topics["old"].config == {"retention.ms": "-1"})
+    cli("produce old -f json", 0, records)
+    assert len(cluster.records("old")) == 2

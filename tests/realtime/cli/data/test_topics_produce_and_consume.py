@@ -125,12 +125,13 @@ def test_consume_honors_max_messages_and_prints_all_fields_as_json(
     }
 
 
-def test_consume_starts_at_the_latest_offset_by_default(
+def test_read_to_the_end_starts_at_the_beginning_by_default(
     cluster: Cluster, cli: Callable[..., tuple[int, str, str]]
 ) -> None:
     cluster.create_topic("tools.latest")
     cluster.client().produce("tools.latest", 0, [b"old"])
-    assert cli("consume", "tools.latest", "--exit-at-end") == (0, "", "")
+    assert cli("consume", "tools.latest", "--exit-at-end") == (0, "old\n", "")
+    assert cli("consume", "tools.latest", "--exit-at-end", "--tail", "0") == (0, "", "")
 
 
 def test_nonexistent_partition_is_an_error(
@@ -227,7 +228,7 @@ def test_produce_honors_the_partition_in_a_json_line_only_if_the_line_names_the_
     [
         ("json", b'{"value": 1}\n\n{"value": 2},\n', 1, "line 3 is not a record"),
         ("json", b'{"value": 1, "value_schema": 4}', 1, "add --schema"),
-        ("json", b'{"value": 1, "timestamp_ms": 5}', 0, "older than the topic's retention.ms"),
+        ("json", b'{"value": 1, "timestamp_ms": 5}', 1, "older than the retention.ms"),
         ("value", b"id,item\n1,tea\n", 0, "looks like CSV"),
         ("value", b'{"key": 1, "value": 2}\n', 0, "add --format json"),
     ],
