@@ -56,6 +56,10 @@ class PartitionReader:
         """Return the first offset of the partition, and the offset after its last record."""
         return await self._list_offset(_EARLIEST), await self._list_offset(_LATEST)
 
+    async def high_watermark(self) -> int:
+        """Return the offset after the last record, including those that open transactions hide."""
+        return await self._list_offset(_LATEST, "read_uncommitted")
+
     async def offset_for_timestamp(self, timestamp_ms: int) -> int | None:
         """Return the offset of the first record that is not older; None if there is none."""
         offset = await self._list_offset(timestamp_ms)
@@ -128,9 +132,9 @@ class PartitionReader:
             batches = without_aborted(batches, result.aborted_transactions or ())
         return [batch for batch in batches if not batch.is_control], after
 
-    async def _list_offset(self, timestamp_ms: int) -> int:
+    async def _list_offset(self, timestamp_ms: int, isolation: Isolation | None = None) -> int:
         self._require_leader()
-        asked = self._client.list_offsets(*self.partition, timestamp_ms, isolation=self._isolation)
+        asked = self._client.list_offsets(*self.partition, timestamp_ms, isolation=isolation or self._isolation)
         return (await self._await_with_timeout(asked)).offset
 
     def _require_leader(self) -> int:

@@ -8,7 +8,6 @@ from typing import Any, TypeVar
 
 from minikafka.broker.net.http.errors import CONFLICT, GATEWAY_TIMEOUT, HttpError, bad_request
 from minikafka.cluster.client.single_requests import ProduceResult
-from minikafka.cluster.client.values import partition_for_key
 from minikafka.cluster.internals import waits_of
 from minikafka.cluster.views.partition_state import Record
 from minikafka.core.base.errors import ErrorCode, KafkaError
@@ -16,6 +15,7 @@ from minikafka.core.records.record_parser import DecodedRecord
 from minikafka.http.routes import ApiRequest
 from minikafka.http.structs import NewRecordBody
 from minikafka.http.views import partition_indexes_of
+from minikafka.http.write_checks import choose_partition, refuse_expired_records
 from minikafka.schema_registry.record_decoding import SCHEMA_HEADERS
 
 T = TypeVar("T")
@@ -29,6 +29,7 @@ async def append_records(call: ApiRequest) -> dict[str, Any]:
     """Append the records as one batch, with the given producer id, epoch and sequence."""
     given = call.given
     body = call.body
+    await refuse_expired_records(call.cluster, given["topic"], body.records)
     sending = call.cluster.client().produce(
         given["topic"],
         given["partition"],
@@ -51,14 +52,19 @@ async def append_record(call: ApiRequest) -> dict[str, Any]:
     """Append one record, encoded with its schemas, to the partition of its key or a given one."""
     body = call.body
     topic = call.given["topic"]
+    if body.partition is not None and body.partitioner is not None:
+        raise bad_request("give partition or partitioner, not both")
     numbers = partition_indexes_of(call.cluster, topic, body.partition)
+    await refuse_expired_records(call.cluster, topic, [body])
     for part, choice in (("key", body.key_schema), ("value", body.value_schema)):
         if choice is not None:
             if (text := getattr(body, part)) is None:
                 raise bad_request(f"a {part} that is null has no schema; leave out {part}_schema")
             setattr(body, part, await call.server.schemas.encode_key_or_value(part, text, choice))
             body.headers = [header for header in body.headers if header.key != SCHEMA_HEADERS[part]]
-    number = numbers[0 if body.key is None else partition_for_key(body.key, len(numbers))]
+    number = numbers[0]
+    if body.key is not None:
+        number = numbers[await choose_partition(call.cluster, topic, body.key, len(numbers), body.partitioner)]
     sending = call.cluster.client().produce(
         topic, number, [_record_from_body(body)], acks=body.acks, timeout_ms=_TIMEOUT_MS
     )

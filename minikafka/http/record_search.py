@@ -13,8 +13,8 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
 from typing import Any
 
-from minikafka.broker.net.http.errors import UNAVAILABLE, HttpError
-from minikafka.cluster.internals import waits_of
+from minikafka.broker.net.http.errors import CONFLICT, UNAVAILABLE, HttpError
+from minikafka.cluster.internals import admin_of, waits_of
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.records.record_parser import DecodedRecord
@@ -31,6 +31,10 @@ SLICE_SECONDS = 3.0
 RESPONSE_BYTES = 4 << 20
 """A response ends with the record that reaches this size."""
 
+TRANSACTION_SECONDS = 3.0
+"""How long a request waits for open transactions that hide some of its offsets."""
+
+_POLL_SECONDS = 0.05
 _DECODED_RECORDS = 1_000
 _DECODED_BYTES = 256 << 10
 _STEP_RECORDS = 100
@@ -113,6 +117,7 @@ class _Search:
         self.unavailable: dict[int, str] = {}
         self.results: list[dict[str, Any]] = []
         self.searched = 0
+        self._transaction_deadline = asyncio.get_running_loop().time() + TRANSACTION_SECONDS
 
     async def open_partition_readers(self) -> None:
         """Find the offsets to search in each partition, and read its first records."""
@@ -141,6 +146,8 @@ class _Search:
 
     async def _offsets_to_search(self, reader: PartitionReader, requested_range: OffsetRangeBody) -> tuple[int, int]:
         body = self._body
+        if body.isolation == "read_committed" and not body.allow_open_transactions:
+            await self._wait_for_open_transactions(reader, requested_range)
         start, end = self.spans[requested_range.partition] = await reader.offset_range()
         # Backward, the record at the given offset or time is the last one of the range.
         shift = 1 if self._backward else 0
@@ -152,6 +159,26 @@ class _Search:
             return (start, min(end, edge)) if self._backward else (max(start, edge), end)
         given_end = end if requested_range.end_offset is None else requested_range.end_offset
         return max(start, requested_range.start_offset), min(end, given_end)
+
+    async def _wait_for_open_transactions(self, reader: PartitionReader, requested_range: OffsetRangeBody) -> None:
+        """Wait until no transaction hides the requested offsets; raise a 409 if one stays open."""
+        end = await reader.high_watermark()
+        if requested_range.end_offset is not None:
+            end = min(end, requested_range.end_offset)
+        if self._backward and self._body.offset is not None:
+            end = min(end, self._body.offset + 1)
+        if self._backward and self._body.timestamp_ms is not None:
+            later = await reader.offset_for_timestamp(self._body.timestamp_ms + 1)
+            end = end if later is None else later
+        while (stable := (await reader.offset_range())[1]) < end:
+            if asyncio.get_running_loop().time() >= self._transaction_deadline:
+                transaction = await admin_of(self._call.cluster).describe_open_transaction(reader.partition, stable)
+                message = (
+                    f"{transaction} hides the offsets up to {end - 1}; try again when it has ended, "
+                    'or pass "allow_open_transactions": true to search only the records before it'
+                )
+                raise HttpError(CONFLICT, ErrorCode.CONCURRENT_TRANSACTIONS, message)
+            await asyncio.sleep(_POLL_SECONDS)
 
     @contextmanager
     def _skip_partition_on_error(self, partition_index: int) -> Iterator[None]:

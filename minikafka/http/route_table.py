@@ -114,7 +114,7 @@ _DATA = (
           seconds=None),
     Route("POST", "/v1/topics/{topic}/search", "search",
           "Read or search the records of all partitions, one slice for each request.",
-          search_records, structs.FoundBody, body=structs.SearchBody, errors=(404,)),
+          search_records, structs.FoundBody, body=structs.SearchBody, errors=(404, 409)),
     Route("POST", "/v1/groups/reset-offsets", "reset_offsets",
           "Reset the offsets of a group without members.", admin_routes.reset_offsets,
           structs.MovedOffsetsBody, body=structs.OffsetResetBody, errors=(404, 409)),

@@ -447,7 +447,7 @@ class FetchQuery(Fields):
         Meta(ge=1, le=FETCH_BYTES_MAX),
         openapi_description("Limit for the response; the first batch may be larger."),
     ] = 1 << 20
-    isolation: Literal["read_uncommitted", "read_committed"] = "read_uncommitted"
+    isolation: Literal["read_uncommitted", "read_committed"] = "read_committed"
     decode: Annotated[bool, openapi_description("Decode keys and values with their schemas.")] = False
 
 
@@ -488,7 +488,10 @@ class SearchBody(Fields):
         openapi_description("The `remaining` of the last response, in place of partition, offset and time."),
     ] = None
     limit: Annotated[int, Meta(ge=1, le=1_000), openapi_description("Most records in the response.")] = 50
-    isolation: Literal["read_uncommitted", "read_committed"] = "read_uncommitted"
+    isolation: Literal["read_uncommitted", "read_committed"] = "read_committed"
+    allow_open_transactions: Annotated[
+        bool, openapi_description("End before a transaction that stays open, instead of failing.")
+    ] = False
     decode: Annotated[bool, openapi_description("Decode keys and values with their schemas.")] = True
 
     def __post_init__(self) -> None:
@@ -539,6 +542,10 @@ class SingleRecordBody(NewRecordBody):
     """A record to append. A key or value with a schema is a JSON text."""
 
     partition: Annotated[Id | None, openapi_description("Null: chosen by the key; 0 without a key.")] = None
+    partitioner: Annotated[
+        Literal["java", "librdkafka"] | None,
+        openapi_description("Hashes the key. Null means java, and is refused if the topic's keys contradict it."),
+    ] = None
     acks: Literal[-1, 0, 1] = -1
     key_schema: SchemaChoiceBody | None = None
     value_schema: SchemaChoiceBody | None = None

@@ -5,6 +5,7 @@ import { byId, count, setOptions, showLine, setText, onSubmit } from "./dom.js";
 import { errorText } from "./notices.js";
 import { TYPES } from "./record.js";
 
+const PARTITIONERS = ["java", "librdkafka"];
 const PARTS = ["key", "value"];
 let current = { topic: null };
 let types = new Map();
@@ -14,7 +15,8 @@ export async function openProduce(topic, partitions, partition, done) {
   const same = current.topic === topic;
   current = { topic, done };
   setText(byId("produce-title"), `Produce to ${topic}`);
-  setOptions("to-partition", [["", "by the key"], ...Array.from({ length: partitions }, (_, n) => [n, n])]);
+  const hashes = PARTITIONERS.map((name) => [name, `by the key, with the partitioner ${name}`]);
+  setOptions("to-partition", [["", "by the key"], ...hashes, ...Array.from({ length: partitions }, (_, n) => [n, n])]);
   byId("to-partition").value = partition;
   showLine("produced", "");
   try {
@@ -38,6 +40,8 @@ function updateFields() {
 }
 
 async function send() {
+  const place = byId("to-partition").value;
+  const partitioner = PARTITIONERS.includes(place) ? place : null;
   const body = {
     key: byId("key").value || null,
     value: byId("tombstone").checked ? null : byId("value").value,
@@ -45,7 +49,8 @@ async function send() {
       const at = line.indexOf("=");
       return at < 0 ? { key: line } : { key: line.slice(0, at), value: line.slice(at + 1) };
     }),
-    partition: byId("to-partition").value === "" ? null : Number(byId("to-partition").value),
+    partition: place === "" || partitioner ? null : Number(place),
+    partitioner,
     acks: Number(byId("acks").value),
   };
   for (const part of PARTS) {

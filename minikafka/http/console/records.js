@@ -107,6 +107,7 @@ export class Records {
       text: text.trim(),
       order: ["newest", "before"].includes(from) ? "newest" : "oldest",
       isolation: byId("committed").checked ? "read_committed" : "read_uncommitted",
+      allow_open_transactions: true,
     };
     this.#search = { topic, body, shown: [], searched: 0, remaining: [], spans: null, missing: new Map() };
     byId("records").replaceChildren();

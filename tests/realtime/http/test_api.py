@@ -83,7 +83,7 @@ async def test_invalid_topic_is_400_with_kafkas_error_name(topic: dict[str, Any]
 async def test_records_come_back_as_they_were_sent_in_json() -> None:
     """Text as text, other bytes as base64, null as null; headers in order, each time it is there."""
     async with serving() as api:
-        await api.cluster.create_topic("orders")
+        await api.cluster.create_topic("orders", config={"retention.ms": -1})
         sent = [
             {
                 "key": "k",

@@ -77,7 +77,10 @@ def test_protobuf_records_with_imported_or_nested_message_types_are_decoded(serv
         for number, each in enumerate(values)
     ]
     found = [each["decoded_value"]["json"] for each in shown(served, "proto", records)]
-    assert found == ['{"source_context":{"file_name":"a"}}', '{"google.protobuf.DescriptorProto.ReservedRange":{"start":7}}']
+    assert found == [
+        '{"source_context":{"file_name":"a"}}',
+        '{"google.protobuf.DescriptorProto.ReservedRange":{"start":7}}',
+    ]
 
 
 @pytest.mark.long

@@ -135,9 +135,10 @@ async def test_search_skips_compaction_gaps() -> None:
 
 
 @pytest.mark.client
-async def test_read_committed_search_omits_aborted_and_open_transactions() -> None:
+async def test_read_committed_search_omits_aborted_and_open_transactions(monkeypatch: pytest.MonkeyPatch) -> None:
     from aiokafka import AIOKafkaProducer
 
+    monkeypatch.setattr(record_search, "TRANSACTION_SECONDS", 0.1)
     async with serving() as api:
         await api.cluster.create_topic("orders")
         servers = api.cluster.bootstrap_servers
@@ -149,10 +150,17 @@ async def test_read_committed_search_omits_aborted_and_open_transactions() -> No
                     is_kept = value != "aborted"
                     await (producer.commit_transaction if is_kept else producer.abort_transaction)()
             for order, step in (("oldest", 1), ("newest", -1)):
-                found = await searched(api, order=order, limit=1, isolation="read_committed")
+                found = await searched(api, order=order, limit=1, allow_open_transactions=True)
                 assert [each["value"] for each in found] == ["kept", "kept too"][::step]
-            assert len(await searched(api)) == 4
-            await producer.abort_transaction()
+            assert len(await searched(api, isolation="read_uncommitted")) == 4
+            assert [each["value"] for each in await searched(api, offset=2)] == ["kept"]
+            blocked = await api.post(PATH, {})
+            assert blocked.status == 409
+            assert "(transactional.id 't') at offset 6 of orders-0" in blocked.value["error"]["message"]
+
+            monkeypatch.setattr(record_search, "TRANSACTION_SECONDS", 300)
+            found, _ = await asyncio.gather(searched(api), producer.commit_transaction())
+            assert [each["value"] for each in found] == ["open", "kept too", "kept"]
 
 
 async def test_search_lists_an_unavailable_partition_and_reads_the_others() -> None:
