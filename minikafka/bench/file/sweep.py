@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import math
-import tomllib
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import contextmanager, suppress
 from copy import deepcopy
@@ -28,6 +27,7 @@ from minikafka.bench.file.tables import (
     to_snake_case,
 )
 from minikafka.core.base.seeds import Seeds
+from minikafka.harness.toml_files import parse_toml
 
 FILE_CHARACTERS_MAX = 200_000
 ROWS_MAX = 1_000
@@ -67,8 +67,8 @@ def parse_override_value(text: str) -> Any:
     (5, 'all', [1, 'all'])
     """
     try:
-        return tomllib.loads(f"value = {text}")["value"]
-    except tomllib.TOMLDecodeError:
+        return parse_toml(f"value = {text}")["value"]
+    except ValueError:
         return text.strip()
 
 
@@ -86,8 +86,8 @@ def parse_and_expand_sweep(
     if len(text) > FILE_CHARACTERS_MAX:
         raise ValueError(f"{file} has more than {FILE_CHARACTERS_MAX:,} characters: shorten it")
     try:
-        tables = _ExperimentToml(tomllib.loads(text), {})
-    except (tomllib.TOMLDecodeError, RecursionError) as error:
+        tables = _ExperimentToml(parse_toml(text), {})
+    except ValueError as error:
         raise ValueError(f"{file} is not valid TOML: {error}") from None
     with tables.add_location_to_errors(text, file):
         sweep = tables.resolve_sweep(changes)

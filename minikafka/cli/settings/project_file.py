@@ -7,13 +7,13 @@ means is checked later, in the same place as on the command line.
 from __future__ import annotations
 
 import re
-import tomllib
 from collections.abc import Iterator, Mapping
 from decimal import Decimal
 from pathlib import Path
 from typing import Any
 
 from minikafka.cli.settings.up_options import DOCKER_HOST_NAME, UP_OPTIONS
+from minikafka.harness.toml_files import parse_toml
 from minikafka.harness.user_files import read_text
 
 _FIELDS = {
@@ -91,8 +91,8 @@ def read_declared_options(path: Path) -> dict[str, Any]:
 def _read_tables(path: Path) -> dict[str, Any]:
     text = read_text(path, "the project file")
     try:
-        return tomllib.loads(text, parse_float=Decimal)  # as a float, 3.10 would be 3.1
-    except (tomllib.TOMLDecodeError, RecursionError) as error:
+        return parse_toml(text, parse_float=Decimal)  # as a float, 3.10 would be 3.1
+    except ValueError as error:
         raise ValueError(f"{path} is not valid TOML: {error}{_suggest_syntax_fix(str(error), text)}") from None
 
 

@@ -8,6 +8,7 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 
 from minikafka.cli.terminal.text import write_text
+from minikafka.core.base.words import shorten_message
 from minikafka.system import discard_buffered_stdout, is_closed_pipe, use_utf8_output
 
 INTERRUPTED = 130
@@ -80,7 +81,7 @@ def run_and_report_failures(command: Callable[[], int]) -> int:
     except CommandFailed as error:
         # Only line breaks go, because other spaces can be part of a name in a recommended command.
         lines = (line.strip(" \t\r") for line in str(error).split("\n"))
-        message = " ".join(filter(None, lines))
+        message = shorten_message(" ".join(filter(None, lines)))
         write_text(sys.stderr, f"{error.command}: {message}")
         return 2 if isinstance(error, UsageFailed) else 1
     except MemoryError:

@@ -19,6 +19,25 @@ _LISTENER_PREFIX = "listener.name."
 # Configs of earlier releases. Some resemble a current config that means something else.
 _REMOVED = ("zookeeper.",)
 _RESEMBLANCE = 0.8
+# The configs of the Java clients and of librdkafka that people paste into a broker's file.
+_OF_CLIENTS = """acks allow.auto.create.topics auto.commit.interval.ms auto.offset.reset batch.num.messages batch.size
+    bootstrap.servers buffer.memory check.crcs client.dns.lookup client.id client.rack compression.codec
+    compression.level default.api.timeout.ms delivery.timeout.ms enable.auto.commit enable.auto.offset.store
+    enable.idempotence enable.metrics.push enable.partition.eof exclude.internal.topics fetch.error.backoff.ms
+    fetch.max.wait.ms fetch.message.max.bytes fetch.min.bytes fetch.wait.max.ms group.id group.instance.id
+    group.protocol group.remote.assignor heartbeat.interval.ms interceptor.classes isolation.level key.deserializer
+    key.serializer linger.ms max.block.ms max.in.flight max.in.flight.requests.per.connection
+    max.partition.fetch.bytes max.poll.interval.ms max.poll.records max.request.size message.copy.max.bytes
+    message.send.max.retries message.timeout.ms metadata.broker.list metadata.max.age.ms metadata.max.idle.ms
+    metadata.recovery.rebootstrap.trigger.ms metadata.recovery.strategy partition.assignment.strategy partitioner
+    partitioner.adaptive.partitioning.enable partitioner.availability.timeout.ms partitioner.class
+    partitioner.ignore.keys queue.buffering.max.kbytes queue.buffering.max.messages queue.buffering.max.ms
+    queued.max.messages.kbytes queued.min.messages receive.buffer.bytes receive.message.max.bytes
+    reconnect.backoff.max.ms reconnect.backoff.ms request.required.acks retries retry.backoff.max.ms retry.backoff.ms
+    sasl.mechanism sasl.mechanisms sasl.password sasl.username security.protocol send.buffer.bytes session.timeout.ms
+    share.acknowledgement.mode socket.keepalive.enable socket.timeout.ms ssl.ca.location ssl.certificate.location
+    ssl.key.location statistics.interval.ms topic.metadata.refresh.interval.ms transaction.timeout.ms
+    transactional.id value.deserializer value.serializer"""
 
 
 def unknown_configs_with_suggestions(names: Iterable[str]) -> list[str]:
@@ -35,6 +54,9 @@ def unknown_configs_with_suggestions(names: Iterable[str]) -> list[str]:
             continue
         if name in DYNAMIC_KEYS:
             unknown.append(f"{name} (only a running broker accepts it)")
+            continue
+        if _is_client_config(name):
+            unknown.append(f"{name} (a setting of clients)")
             continue
         near = nearest_broker_config(name)
         unknown.append(name if near is None else f"{name} (did you mean {near}?)")
@@ -55,7 +77,7 @@ def nearest_broker_config(name: str) -> str | None:
     """
     if name in TOPIC_SYNONYMS:
         return TOPIC_SYNONYMS[name][0].name
-    return None if name.startswith(_REMOVED) else _closest_name(name, BROKER_KEYS)
+    return None if name.startswith(_REMOVED) or _is_client_config(name) else _closest_name(name, BROKER_KEYS)
 
 
 def nearest_topic_config(name: str) -> str | None:
@@ -67,7 +89,12 @@ def nearest_topic_config(name: str) -> str | None:
     for topic_name, synonyms in TOPIC_SYNONYMS.items():
         if any(synonym.name == name for synonym in synonyms):
             return topic_name
-    return _closest_name(name, TOPIC_KEYS)
+    return None if _is_client_config(name) else _closest_name(name, TOPIC_KEYS)
+
+
+def _is_client_config(name: str) -> bool:
+    """Return True for a config that only clients have, also with the prefix that Kafka Connect and Streams use."""
+    return name.removeprefix("consumer.").removeprefix("producer.") in _OF_CLIENTS.split()
 
 
 def _is_listener_config(name: str) -> bool:

@@ -8,6 +8,8 @@ from collections.abc import Iterable
 # All control characters but the tab, those that change the direction of text, and surrogates.
 _CONTROL = "[\x00-\x08\x0a-\x1f\x7f-\x9f\u202a-\u202e\u2066-\u2069\ud800-\udfff]"
 _CLASSIC_MEMBER_ID = r".*[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}"
+_WORD_CHARACTERS_MAX = 500
+_MESSAGE_CHARACTERS_MAX = 4_000
 _BASE64_UUID = r"[\w+/-]{22}"
 
 
@@ -63,3 +65,15 @@ def escape_control_characters(text: str) -> str:
     if text.isprintable():
         return text
     return re.sub(_CONTROL, lambda match: ascii(match[0])[1:-1], text)
+
+
+def shorten_message(text: str) -> str:
+    """Leave out the middle of a huge word or text, which is the echo of a wrong value.
+
+    >>> len(shorten_message("no version " + "9" * 10**6)), len(shorten_message("a b " * 10**6))
+    (132, 801)
+    """
+    if len(text) > _WORD_CHARACTERS_MAX:
+        words = text.split(" ")
+        text = " ".join(f"{word[:80]}…{word[-40:]}" if len(word) > _WORD_CHARACTERS_MAX else word for word in words)
+    return f"{text[:400]}…{text[-400:]}" if len(text) > _MESSAGE_CHARACTERS_MAX else text

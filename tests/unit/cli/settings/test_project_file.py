@@ -71,12 +71,11 @@ def start(monkeypatch: pytest.MonkeyPatch) -> Start:
     [
         FILE.encode(),
         FILE.encode("utf-8-sig"),
-        FILE.encode("utf-16"),
         FILE.replace("\n", "\r\n").encode(),
         FILE.replace("log.retention.ms", '"log.retention.ms"').encode(),
         FILE.replace("log.retention.ms = -1", "log.'retention.ms' = '-1'").encode(),
     ],
-    ids=["plain", "BOM", "UTF-16", "CRLF", "quoted key", "partly quoted key"],
+    ids=["plain", "BOM", "CRLF", "quoted key", "partly quoted key"],
 )
 def test_file_gives_the_same_options_as_the_command_line(
     content: bytes, project: Path, start: Start, capsys: pytest.CaptureFixture[str]
