@@ -14,8 +14,10 @@ from msgspec import Struct
 
 from minikafka.core.base.config_listeners import listener_protocols
 from minikafka.core.base.config_own import JAAS_FILE, LIKE_ZOOKEEPER
-from minikafka.core.base.properties import decode_text_file, parse_properties
+from minikafka.core.base.properties import parse_properties
+from minikafka.core.base.text_files import decode_text_file
 from minikafka.core.security.sasl.login_modules import PLAIN_MODULE, SCRAM_MODULE, LoginModule
+from minikafka.system import read_limited
 
 _SECRETS = "etc/kafka/secrets"
 _MOUNTED = "mnt/shared/config/server.properties"
@@ -177,7 +179,7 @@ def _config_name(variable: str) -> str:
 def _read_text_file(path: Path, source: str) -> str:
     """Return the text of a file without the line ends at its end, as a shell reads it."""
     try:
-        return decode_text_file(path.read_bytes()).rstrip("\r\n")
+        return decode_text_file(read_limited(path)).rstrip("\r\n")
     except (OSError, ValueError) as error:
         reason = error.strerror if isinstance(error, OSError) else error
         raise ValueError(f"cannot read {path} for {source}: {reason}") from error

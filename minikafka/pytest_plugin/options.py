@@ -151,9 +151,10 @@ def _read_client_settings(text: str) -> ClientSettingsFile:
     """Read, validate and return the client settings in a properties file."""
     from minikafka.cluster.client.client_security import ClientSecurity
     from minikafka.core.base.properties import parse_properties
+    from minikafka.system import read_limited
 
     try:
-        settings = parse_properties(Path(text).read_bytes())
+        settings = parse_properties(read_limited(Path(text)))
         ClientSecurity(settings)
     except OSError as error:
         raise ArgumentTypeError(f"cannot read {text}: {error.strerror}") from error

@@ -16,6 +16,20 @@ from minikafka.unpatched.modules import new_instance_of_c_module
 
 _DEVICES = frozenset(("con", "prn", "aux", "nul", *(f"{port}{n}" for port in ("com", "lpt") for n in range(10))))
 _HELD = ".held"
+_SETTINGS_BYTES_MAX = 1 << 20
+
+
+def read_limited(path: Path, bytes_max: int = _SETTINGS_BYTES_MAX) -> bytes:
+    """Return the content of a file that a user has named, which can be endless, like /dev/zero.
+
+    Raises:
+        OSError: the file cannot be read, or has more than `bytes_max` bytes.
+    """
+    with path.open("rb") as file:
+        data = file.read(bytes_max + 1)
+    if len(data) > bytes_max:
+        raise OSError(errno.EFBIG, f"it has more than {bytes_max >> 20} MiB")
+    return data
 
 
 def descriptor_limit() -> int | None:

@@ -18,8 +18,8 @@ from minikafka.core.base.config_listeners import has_secured_listener
 from minikafka.core.base.config_names import unknown_configs_with_suggestions
 from minikafka.core.base.config_unused import configs_without_effect
 from minikafka.core.base.properties import parse_properties, security_lines
-from minikafka.core.base.words import escape_control_characters
-from minikafka.system import expand_home
+from minikafka.core.base.words import escape_control_characters, shorten_message
+from minikafka.system import expand_home, read_limited
 
 if TYPE_CHECKING:
     from minikafka.cluster.security.client_settings import ConnectionDetails
@@ -36,7 +36,7 @@ def read_properties(path: str, option: str = "--properties") -> dict[str, str]:
         ValueError: the file cannot be read, or is not a properties file.
     """
     try:
-        data = Path(expand_home(path)).read_bytes()
+        data = read_limited(Path(expand_home(path)))
     except OSError as error:
         raise ValueError(f"cannot read {option} {path}: {error.strerror}") from error
     try:
@@ -104,7 +104,7 @@ def read_container_settings(command: str) -> ImageSettings:
 def show_warnings(command: str, lines: Iterable[str]) -> None:
     """Write each warning as one line."""
     for line in lines:
-        print_to_stderr(f"{command}: {escape_control_characters(line)}")
+        print_to_stderr(f"{command}: {escape_control_characters(shorten_message(line))}")
 
 
 def format_client_security_properties(command: str, access: ConnectionDetails) -> str:

@@ -11,10 +11,11 @@ from urllib.parse import urlsplit
 
 from minikafka.core.base.config import ConfigError
 from minikafka.core.base.logs import BrokerLogger
-from minikafka.core.base.properties import decode_text_file
+from minikafka.core.base.text_files import decode_text_file
 from minikafka.core.security.listener_configs import ListenerConfigs
 from minikafka.core.security.sasl.bearer_tokens import SignatureCheck, UnknownKey
 from minikafka.core.security.sasl.login_modules import parse_login_module
+from minikafka.system import read_limited
 from minikafka.unpatched import asyncio
 from minikafka.unpatched.files import Path
 
@@ -121,7 +122,7 @@ class OauthProviderKeys:
 
         try:
             if self._is_file:
-                return file_url_to_path(self._url).read_bytes()
+                return read_limited(file_url_to_path(self._url))
             return _download(self._url, self._context)
         except (OSError, ValueError, HTTPException) as error:
             cause = error if hasattr(error, "code") else getattr(error, "reason", None) or error

@@ -12,7 +12,9 @@ from collections.abc import Callable, Mapping
 from functools import partial
 
 from minikafka.core.base.config import ConfigError
-from minikafka.core.base.properties import decode_text_file, parse_properties
+from minikafka.core.base.properties import parse_properties
+from minikafka.core.base.text_files import decode_text_file
+from minikafka.system import read_limited
 from minikafka.unpatched.files import Path, os
 
 PLACEHOLDER = re.compile(r"\$\{([^}:]{0,200}+):(?:([^}:]*+):)?([^}]*+)\}")
@@ -82,8 +84,8 @@ def _read_value_from_file(provider_type: str, path: Path, key: str) -> str:
     if provider_type == _DIRECTORY:
         if Path(key).name != key:
             raise ValueError(f"{key} must be the name of a file directly in {path}")
-        return decode_text_file((path / key).read_bytes())
-    values = parse_properties(path.read_bytes(), trim=False)
+        return decode_text_file(read_limited(path / key))
+    values = parse_properties(read_limited(path), trim=False)
     if key not in values:
         raise ValueError(f"{path} has no setting {key}")
     return values[key]

@@ -8,8 +8,9 @@ from collections.abc import Mapping
 from minikafka.cluster.listeners.provider_keys import file_url_to_path
 from minikafka.core.base.config import ConfigError
 from minikafka.core.base.config_own import ALLOWED_URLS, JAAS_FILE
-from minikafka.core.base.properties import decode_text_file
+from minikafka.core.base.text_files import decode_text_file
 from minikafka.core.security.sasl.login_modules import LoginModule, parse_jaas_sections
+from minikafka.system import read_limited
 from minikafka.unpatched.files import Path, os
 
 
@@ -35,7 +36,7 @@ def read_jaas_file(location: str) -> dict[str, list[LoginModule]]:
     location = location.strip().removeprefix("=")
     path = file_url_to_path(location) if location.startswith("file:") else Path(location)
     try:
-        text = decode_text_file(path.read_bytes())
+        text = decode_text_file(read_limited(path))
     except (OSError, ValueError) as error:
         reason = error.strerror if isinstance(error, OSError) else error
         raise ConfigError(f"cannot read {JAAS_FILE}={location}: {reason}") from error

@@ -2,45 +2,21 @@
 
 from __future__ import annotations
 
-import codecs
 from collections.abc import Mapping
 
-_BYTE_ORDER_MARKS = (
-    (codecs.BOM_UTF8, "utf-8-sig"),
-    (codecs.BOM_UTF32_LE, "utf-32"),
-    (codecs.BOM_UTF32_BE, "utf-32"),
-    (codecs.BOM_UTF16_LE, "utf-16"),
-    (codecs.BOM_UTF16_BE, "utf-16"),
-)
-
-
-def decode_text_file(data: bytes) -> str:
-    """Return the text of a file in UTF-8, in Latin-1, or in the encoding of its byte-order mark.
-
-    Raises:
-        ValueError: the data is not text.
-    """
-    encoding = next((name for mark, name in _BYTE_ORDER_MARKS if data.startswith(mark)), None)
-    try:
-        text = data.decode(encoding or "utf-8")
-    except UnicodeDecodeError:
-        text = data.decode("latin-1").removeprefix(codecs.BOM_UTF8.decode("latin-1"))
-    if "\0" in text:
-        raise ValueError("it is not text")
-    # A file that was joined from several ones has a mark at the start of each part.
-    return text.replace("\n\ufeff", "\n")
+from minikafka.core.base.text_files import decode_text_file
 
 
 def parse_properties(data: bytes, *, trim: bool = True) -> dict[str, str]:
     r"""Return the settings in the format of java.util.Properties; the last one of a name wins.
 
-    Java reads Latin-1. Files in UTF-8 and files with a byte-order mark are accepted, too.
+    Java reads Latin-1, but editors save UTF-8, so that is the encoding here.
 
     Args:
         trim: remove the spaces around values, as Kafka does with its configs.
 
     Raises:
-        ValueError: the data is not text, or a `\u` escape is malformed.
+        ValueError: the data is not UTF-8, or a `\u` escape is malformed.
 
     >>> parse_properties(b"num.partitions : 3\nlog.dirs=/a,\\\n  /b")
     {'num.partitions': '3', 'log.dirs': '/a,/b'}
@@ -59,16 +35,6 @@ def client_properties_file(settings: Mapping[str, str]) -> str:
 
 def security_lines(settings: Mapping[str, str]) -> str:
     """Return the settings of a Java client that concern security, as lines of a properties file."""
-    return "".join(
-        f"{name}={''.join(map(_escape_for_properties, text))}\n"
-        for name, text in settings.items()
-        if name != "bootstrap.servers"
-    )
+    from javaproperties import dumps
 
-
-def _escape_for_properties(character: str) -> str:
-    """Return a character as Java reads it: `\\` is doubled, and non-ASCII is escaped."""
-    if character.isascii():
-        return character * 2 if character == "\\" else character
-    units = character.encode("utf-16-be").hex()
-    return "".join(f"\\u{units[start : start + 4]}" for start in range(0, len(units), 4))
+    return dumps({name: text for name, text in settings.items() if name != "bootstrap.servers"}, timestamp=False)

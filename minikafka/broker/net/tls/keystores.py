@@ -11,16 +11,18 @@ from typing import TYPE_CHECKING
 from msgspec import Struct
 
 from minikafka.core.base.config import ConfigError
-from minikafka.core.base.properties import decode_text_file
+from minikafka.core.base.text_files import decode_text_file
 from minikafka.core.security.extra import require_cryptography
 from minikafka.core.security.listener_configs import ListenerConfigs
 from minikafka.core.security.tls.pem_blocks import pem_blocks
+from minikafka.system import read_limited
 from minikafka.unpatched.files import Path
 
 if TYPE_CHECKING:
     from cryptography.hazmat.primitives.serialization.pkcs12 import PKCS12KeyAndCertificates
 
 _JKS = (b"\xfe\xed\xfe\xed", b"\xce\xce\xce\xce")
+_STORE_BYTES_MAX = 16 << 20
 _CERTIFICATES = ("CERTIFICATE", "X509 CERTIFICATE", "TRUSTED CERTIFICATE")
 
 
@@ -55,7 +57,7 @@ def read_keystore(configs: ListenerConfigs) -> KeyStore | None:
     if not location:
         return None
     data = _read_store_file("ssl.keystore.location", location)
-    text = _pem_text(data)
+    text = _pem_text(data, location)
     if text is not None:
         pem = _extract_private_key(text, location) + _extract_certificates(text, location)
         return KeyStore(pem.encode(), key_password)
@@ -90,7 +92,7 @@ def read_truststore(configs: ListenerConfigs) -> str | None:
     if not location:
         return None
     data = _read_store_file("ssl.truststore.location", location)
-    text = _pem_text(data)
+    text = _pem_text(data, location)
     if text is not None:
         return _extract_trusted_certificates(text, location)
     store = _load_pkcs12(location, data, configs, "ssl.truststore.password")
@@ -100,11 +102,13 @@ def read_truststore(configs: ListenerConfigs) -> str | None:
     return b"".join(entry.certificate.public_bytes(Encoding.PEM) for entry in certificates).decode()
 
 
-def _pem_text(data: bytes) -> str | None:
+def _pem_text(data: bytes, location: str) -> str | None:
     """Return the text of a file in the format PEM; None for other files."""
     try:
         text = decode_text_file(data)
-    except ValueError:
+    except ValueError as error:
+        if b"-BEGIN" in data.replace(b"\0", b""):
+            raise ConfigError(f"cannot read {location}: {error}") from error
         return None
     return text if "-BEGIN" in text or "-END" in text else None
 
@@ -130,7 +134,7 @@ def _extract_trusted_certificates(text: str, source: str) -> str:
 
 def _read_store_file(name: str, location: str) -> bytes:
     try:
-        return Path(location.strip()).read_bytes()
+        return read_limited(Path(location.strip()), _STORE_BYTES_MAX)
     except OSError as error:
         raise ConfigError(f"cannot read {name}={location}: {error.strerror}") from error
 

@@ -14,7 +14,7 @@ from minikafka.core.base.properties import parse_properties, security_lines
     ("data", "message"),
     [
         (b"a=\\u12", "is not a properties file: "),
-        (b"\x7fELF\0\0", "is not a properties file: it is not text"),
+        (b"\x7fELF\0\0", "is not a properties file: line 1 is not UTF-8"),
         (None, "cannot read --properties "),
     ],
 )
@@ -57,5 +57,22 @@ def test_non_ascii_password_is_escaped_for_java_properties() -> None:
     """Java takes a file for Latin-1, so other characters need a code."""
     settings = {"bootstrap.servers": "a:1", "sasl.jaas.config": r'password="a\\ü€😀";'}
     lines = security_lines(settings)
-    assert lines == 'sasl.jaas.config=password="a\\\\\\\\\\u00fc\\u20ac\\ud83d\\ude00";\n'
+    assert lines == 'sasl.jaas.config=password\\="a\\\\\\\\\\u00fc\\u20ac\\ud83d\\ude00";\n'
     assert parse_properties(lines.encode()) == {"sasl.jaas.config": r'password="a\\ü€😀";'}
+
+
+def test_line_break_in_a_password_does_not_begin_another_setting() -> None:
+    settings = {"sasl.jaas.config": ' a\nb=c\r"'}
+    assert parse_properties(security_lines(settings).encode(), trim=False) == settings
+
+
+@pytest.mark.parametrize("name", ["fetch.min.bytes", "max.request.size", "consumer.session.timeout.ms"])
+def test_setting_of_clients_is_not_called_a_typo(capsys: pytest.CaptureFixture[str], name: str) -> None:
+    warn_about_unused_settings("minikafka up", {name: "1"})
+    assert capsys.readouterr().err.endswith(f"no effect: {name} (a setting of clients)\n")
+
+
+def test_huge_properties_file_is_refused_before_it_is_parsed(tmp_path: Path) -> None:
+    (tmp_path / "huge").write_bytes(b"a=1\n" * 300_000)
+    with pytest.raises(ValueError, match="it has more than 1 MiB"):
+        read_properties(str(tmp_path / "huge"))

@@ -78,7 +78,7 @@ def test_jaas_file_has_a_section_for_each_listener(tmp_path: Path) -> None:
     """The config of a listener comes first, then its section, then `KafkaServer`."""
     path = tmp_path / "jaas.conf"
     text = f"KafkaServer {{ {SHOP.replace('pw', 'all')} }};\nb.KafkaServer {{ {SHOP.replace('pw', 'b')} }};"
-    path.write_text(text, "utf-16")
+    path.write_text(text, "utf-8-sig")
     config = {
         "listeners": "A://127.0.0.1:0,B://127.0.0.1:0,C://127.0.0.1:0",
         "listener.security.protocol.map": "A:SASL_PLAINTEXT,B:SASL_PLAINTEXT,C:SASL_PLAINTEXT",

@@ -23,9 +23,14 @@ def test_properties_are_parsed_as_in_java(data: bytes, expected: str) -> None:
     assert [f"{name}={text}".replace(" ", "_") for name, text in found.items()] == (expected.split(" "))
 
 
-@pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16", "latin-1"])
-def test_properties_are_read_in_utf8_utf16_and_latin1(encoding: str) -> None:
-    """Latin-1 is Java's; editors write the others."""
+@pytest.mark.parametrize("encoding", ["utf-16", "utf-16-le", "utf-32", "latin-1"])
+def test_properties_in_another_encoding_are_refused(encoding: str) -> None:
+    with pytest.raises(ValueError, match="is not UTF-8; save the file as UTF-8"):
+        parse_properties("broker.rack=Zürich".encode(encoding))
+
+
+@pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig"])
+def test_properties_are_read_in_utf8(encoding: str) -> None:
     text = "num.partitions=3\r\nbroker.rack=Zürich"
     found = parse_properties(text.encode(encoding))
     assert found == {"num.partitions": "3", "broker.rack": "Zürich"}

@@ -92,7 +92,7 @@ def test_missing_keystore_or_unsupported_tls_protocol_is_rejected() -> None:
 FORMS: dict[str, Callable[[str], bytes]] = {
     "comments": lambda text: text.replace("-----BEGIN", "# Müller CA\n-----BEGIN").encode(),
     "mark of UTF-8": lambda text: text.encode("utf-8-sig"),
-    "UTF-16": lambda text: text.replace("\n", "\r\n").encode("utf-16"),
+    "CRLF": lambda text: text.replace("\n", "\r\n").encode(),
     "joined": lambda text: text.replace("-\n-", "--").strip().encode(),
     "indented": lambda text: textwrap.indent(text, "    ").encode(),
     "one line": lambda text: text.replace("\n", " ").encode(),
