@@ -67,14 +67,14 @@ KeySchema = Annotated[
     str | None, typer.Option("--key-schema", metavar="FILE|SUBJECT|ID", help="Encode JSON keys with this schema.")
 ]
 InputFormat = Annotated[
-    str,
+    str | None,
     typer.Option(
         "--format",
         "-f",
         metavar="value|json",
-        help="Format of the input lines. With 'value', each line is a record's value. With "
-        '\'json\', it is a whole record, such as {"key": ..., "value": ...} or a line '
-        "printed by `consume --format json` or `recover`.",
+        help="With 'value', each line is a record's value exactly as it is. With "
+        '\'json\', the input has whole records, such as {"key": ..., "value": ...} or the output '
+        "of `consume --format json` or `recover`. Default: a value for each line of text or JSON value.",
     ),
 ]
 Decode = Annotated[bool, typer.Option("--decode", help="Print Avro, Protobuf and JSON Schema records as JSON.")]
@@ -465,7 +465,7 @@ def faults_add(
 def produce(
     target: Any,
     topic: TopicName,
-    format_: InputFormat = "value",
+    format_: InputFormat = None,
     key_separator: Annotated[
         str | None,
         typer.Option(help="Split each line into a key and a value at this text. Default: records have no key."),

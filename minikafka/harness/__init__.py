@@ -6,8 +6,8 @@ a kill reaches them too. `template.py` fills in the placeholders of input record
 formats the timed steps of a record's history, also for the simulator. The callers decide which
 faults to cause and how to judge a run.
 
-`record_reader.py` is the only reader of record files, and `input_sources.py` applies it to
-`--input`. `schema_files.py` and `registry_client.py` register the schemas of such records.
+`input_splitter.py` and `record_reader.py` are the only readers of record files, and `input_sources.py`
+applies them to `--input`. `schema_files.py` and `registry_client.py` register the schemas of such records.
 `image_variables.py` turns the environment of a Kafka container into broker configs, for
 `--from-env` and for `testcontainers/`.
 

@@ -16,17 +16,21 @@ from minikafka.cluster.client.values import partition_for_key
 from minikafka.harness.record_reader import (
     CSV_NOTE,
     InputRecord,
+    describe_second_topic,
     has_csv_header,
     looks_like_record,
     parse_topic_dump_or_plain_values,
 )
 from minikafka.harness.template import fill_record_template
-from minikafka.harness.user_files import InvalidInput, read_text
+from minikafka.harness.user_files import InvalidInput, read_bytes
 from minikafka.system import join_shell_command
 
 TOPIC = r"[A-Za-z0-9._-]{1,249}"
 
-_FILE_NAME = re.compile(r"(?!\w+://)[^{}\s]+\.(jsonl?|ndjson|[ct]sv|txt)", re.IGNORECASE)
+_FILE_NAME = re.compile(
+    r"(?!\w+://)[^{}\n]+\.(jsonl?|ndjson|[ct]sv|txt|log|dat|dump|xml|ya?ml|avro|gz)|(\.\.?|~)[/\\][^{}\s]+|/dev/stdin",
+    re.IGNORECASE,
+)
 
 _NumberedLines = Sequence[tuple[int, str | InputRecord]]
 
@@ -93,32 +97,30 @@ def read_input_option(
     topic, rest = split_topic_prefix(text, topics, "--input")
     path = Path(folder, os.path.expanduser(rest.removeprefix("@").strip()))
     if not rest.startswith("@"):
-        fixed = f"{text.removesuffix(rest)}@{rest}"
-        evidence = os.path.isfile(path), _FILE_NAME.fullmatch(rest.strip())
-        if all(evidence):
-            raise InvalidInput(f"--input needs an @ before a file name: write --input {fixed}")
-        if any(evidence):  # it may also be meant as the value
-            logger.warning("--input: %s is used as a value; to load a file, write --input %s", rest, fixed)
+        if os.path.isfile(path) or _FILE_NAME.fullmatch(rest.strip()):
+            fixed = join_shell_command([f"{text.removesuffix(rest)}@{rest}"])
+            raise InvalidInput(
+                f"--input needs an @ before a file name: write --input {fixed}. "
+                "If this text is meant as a value, put it into a file"
+            )
         return [InputSource(topic, rest)]
-    lines = parse_topic_dump_or_plain_values(read_text(path, "--input"), str(path), "--input")
+    lines = parse_topic_dump_or_plain_values(read_bytes(path, "--input"), str(path), "--input")
     if not lines:
         raise InvalidInput(f"--input: {path} has no records: write one value a line")
     if not has_schema:
         _refuse_decoded_records(lines, path)
     values = [line for _, line in lines[:2] if isinstance(line, str)]
+    if any(looks_like_record(value.encode()) for value in values) and not has_schema:
+        raise InvalidInput(
+            f'--input: {path} has "key" and "value" in its lines, so they may be whole records or only values. '
+            'For records, add "topic", "partition" and "offset" to the first line; '
+            'for values, write a dump, which has each in its field "value"'
+        )
     if values and (path.suffix.lower() in (".csv", ".tsv") or has_csv_header(values)):
         logger.warning("--input: %s %s", path, CSV_NOTE)
-    elif any(map(looks_like_record, values)):
-        logger.warning(
-            "--input: every line of %s is loaded as a value; to take keys from its lines, "
-            "run: minikafka produce --format json %s < %s",
-            path,
-            topic or "TOPIC",
-            join_shell_command([str(path)]),
-        )
     return [
         InputSource(name, lines=[line for _, line in own], line_numbers=[number for number, _ in own], file=str(path))
-        for name, own in _group_by_topic(topic, lines[:records_max], topics)
+        for name, own in _group_by_topic(topic, lines[:records_max], topics, path)
     ]
 
 
@@ -133,12 +135,16 @@ def _refuse_decoded_records(lines: _NumberedLines, path: Path) -> None:
 
 
 def _group_by_topic(
-    topic: str | None, lines: _NumberedLines, topics: Mapping[str, int]
+    topic: str | None, lines: _NumberedLines, topics: Mapping[str, int], path: Path
 ) -> Iterator[tuple[str | None, _NumberedLines]]:
     """Yield the lines of a file by topic. Consumed records keep their topic if it may be read."""
     records = [(number, line) for number, line in lines if isinstance(line, InputRecord)]
     named = {record.topic for _, record in records if record.topic}
     if topic is not None or not named or (topics and not named <= topics.keys()):
+        first = next((record.topic for _, record in records if record.topic), "")
+        for number, record in records:
+            if record.topic not in ("", first):
+                raise InvalidInput(describe_second_topic(f"--input: line {number} of {path}", record.topic, first))
         yield topic, lines
         return
     for name in sorted(named):

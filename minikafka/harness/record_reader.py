@@ -10,32 +10,39 @@ import base64
 import csv
 import json
 import re
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Sequence, Set
 from contextlib import suppress
 from typing import Any
 
 import msgspec
 from msgspec import Raw, Struct
 
-from minikafka.harness.user_files import InvalidInput
+from minikafka.harness.input_splitter import Entry, InputSplitter, put_json_on_one_line
+from minikafka.harness.user_files import InvalidInput, decode_text
 from minikafka.system import join_shell_command
 
 _POSITION = {"topic", "partition", "offset"}
 """Fields of each record in the dumps of `minikafka consume --format json`, kcat and rpk."""
 _OF_RPK = {*_POSITION, "timestamp", "key", "value", "value_size", "headers"}
+_FIELDS_BY_TOOL: dict[str | None, tuple[str, str, str]] = {
+    "kcat": ("payload", "ts", "_schema_id"),
+    "rpk": ("value", "timestamp", "_schema"),
+}
+"""The names of the value and the time, and the suffix of the field that marks a part as decoded."""
 _NOT_WHOLE = ("value_size", "key_error", "payload_error")
 
 # Numbers stay text: a float would change their digits.
 _DECODER = json.JSONDecoder(parse_float=Raw, parse_constant=Raw)
-_SPACES = re.compile(r"\s*")
-_COMMA = re.compile(r"\s*,?\s*")
-_LAYOUT = re.compile(r'("(?>(?:[^"\\]++|\\.)*)")|([,:])|\s+')
-_LOG_LINE = r"\[[^][\n\"]*\] *[^,\s]"  # for example `[INFO] a, b,`
-_DOCUMENT = re.compile(r'(?>(?:\s*(?:```|//|/\*|#).*\n)*)\s*(?:\[\s*\{\s*"|[\[{] *\n|' rf"(?!{_LOG_LINE})\[.*, *\n)")
-"""The start of a file that is meant as a JSON document, also after a fence or a comment."""
+_decode_names = msgspec.json.Decoder(dict[str, Raw]).decode
+_ARRAY_OF_OBJECTS = re.compile(rb'(?:\xef\xbb\xbf)?\s*+\[ *(?:\{ *["}]|\](?=\s*\Z))[^\r\n]*+\s*\Z')
+"""A file that is one line, as `json.dump` writes a list."""
+_TIME_NAME = re.compile(r"(?i)time|date|^ts$|(?-i:[a-z]At$)|_at$")
+_REPLACEMENT = "\N{REPLACEMENT CHARACTER}".encode()
 _HAND_WRITTEN = {"key", "value", "headers", "topic", "partition", "timestamp_ms"}
 _OF_CONSUME = {*_HAND_WRITTEN, "offset", "key_schema", "value_schema"}
-_DUMP_START = re.compile(r'\{"topic": ?"[^"]*", ?"partition": ?\d+, ?"offset": ?\d+, ?"timestamp_ms": ?-?\d+, ?"key"')
+_DUMP_START = re.compile(
+    rb'\{"topic": ?"[^"]*", ?"partition": ?\d+, ?"offset": ?\d+, ?(?:"timestamp_ms": ?-?\d+, ?"key"|"tstype")'
+)
 _COLUMN_NAME = re.compile(r"\s*[^\W\d][^\d{}:=@]*\d?\s*")
 
 CSV_NOTE = (
@@ -65,85 +72,56 @@ class InputRecord(Struct, frozen=True):
     decoded: tuple[tuple[str, bytes], ...] = ()
 
 
-def parse_topic_dump_or_plain_values(text: str, name: str, option: str) -> Sequence[tuple[int, str | InputRecord]]:
-    """Return the records of a dump, or the plain values of any other text, with line numbers.
+def parse_topic_dump_or_plain_values(data: bytes, name: str, option: str) -> Sequence[tuple[int, str | InputRecord]]:
+    """Return the records of a dump, or the plain values of any other file, with line numbers.
 
     Args:
         name: the name of the file, for error messages.
 
     Raises:
-        InvalidInput: a JSON document or a line of a dump is damaged.
+        InvalidInput: the file is not UTF-8, or a JSON document or a line of a dump is damaged.
     """
-    entries = split_into_lines_or_json_values(text, f"{option}: {name}")
-    values = [entry for _, entry in entries]
-    if not is_topic_dump(values):
-        return entries
-    return [(line, parse_record(entry, f"{option}: line {line} of {name}")) for line, entry in entries]
-
-
-def split_into_lines_or_json_values(text: str, where: str) -> list[tuple[int, str]]:
-    """Return the lines of a text, or the values of a JSON document, with their line numbers.
-
-    Raises:
-        InvalidInput: the text is meant as a JSON document, and is not valid.
-    """
-    numbered = enumerate(text.split("\n" if "\n" in text else "\r"), 1)
-    lines = [(number, line) for number, line in numbered if line.strip()]
-    values: list[tuple[int, str]] = []
+    entries: list[Entry] = []
+    mode: Any = "records" if _ARRAY_OF_OBJECTS.match(data) else "values"
     try:
-        for entry in _split_json_values(text, _SPACES, 1):
-            values.append(entry)  # noqa: PERF402 - the values before an error count
-    except (ValueError, RecursionError) as error:
-        if any("\n" in value for _, value in values) or (not values and _DOCUMENT.match(text)):
-            message = f"{where} is not valid JSON: {error}; repair it, or write one value a line"
-            raise InvalidInput(message) from error
-        return lines
-    if len(values) == 1 and values[0][1].startswith("["):
-        first_line, array = values[0]
-        values = list(_split_json_values(array[1:-1], _COMMA, first_line))
-        if len(lines) == 1 and not all(value.startswith("{") for _, value in values):
-            return lines
-    elif not any("\n" in value for _, value in values):
-        return lines
-    return [(number, _json_on_one_line(value)) for number, value in values]
+        InputSplitter(name, mode, "write one value a line").split(data, entries, is_last=True)
+        # The decision is for the whole file, so that a damaged record never passes as a value.
+        if any(is_dumped_record(entry) for _, entry in entries):
+            return [(line, parse_record(entry, f"line {line} of {name}")) for line, entry in entries]
+        decode_text(data, name)
+    except InvalidInput as error:
+        raise InvalidInput(f"{option}: {error}") from error
+    return [(line, entry.decode()) for line, entry in entries]
 
 
-def _split_json_values(text: str, between: re.Pattern[str], line: int) -> Iterator[tuple[int, str]]:
-    """Yield the line number and the text of JSON values that follow each other."""
-    start = end = 0
-    while (gap := between.match(text, end)) and gap.end() < len(text):
-        line += text.count("\n", start, gap.end())
-        start = gap.end()
-        _, end = _DECODER.raw_decode(text, start)
-        yield line, text[start:end]
+def is_dumped_record(entry: bytes) -> bool:
+    """Return True if an entry was printed by a tool that dumps topics."""
+    if b'"offset"' not in entry or b'"partition"' not in entry:
+        return False
+    if _DUMP_START.match(entry):
+        return True
+    names = _read_field_names(entry)
+    # An event of an application can have just a position and a time, too.
+    return _detect_dump_tool(names) is not None and names != {*_POSITION, "timestamp"}
 
 
-def _json_on_one_line(text: str) -> str:
-    """Return JSON with the spaces of `json.dumps`; its numbers and strings do not change."""
-    return _LAYOUT.sub(lambda match: match[1] or (f"{match[2]} " if match[2] else ""), text)
-
-
-def is_topic_dump(entries: Sequence[str]) -> bool:
-    """Return True if any entry was printed by a tool that dumps topics.
-
-    The decision is for the whole file, so that a damaged record never passes as a value.
-    """
-    for entry in entries:
-        if _DUMP_START.match(entry):
-            return True
-        with suppress(ValueError):
-            fields = _parse_json_object(entry) if '"offset"' in entry else {}
-            # An event of an application can have just a position and a time, too.
-            if _detect_dump_tool(fields) and fields.keys() != {*_POSITION, "timestamp"}:
-                return True
-    return False
-
-
-def looks_like_record(entry: str) -> bool:
+def looks_like_record(entry: bytes) -> bool:
     """Return True for `{"key": ..., "value": ...}`, which may also be an application's event."""
-    with suppress(ValueError):
-        return {"key", "value"} <= _parse_json_object(entry).keys() <= _HAND_WRITTEN
-    return False
+    return {"key", "value"} <= _read_field_names(entry) <= _OF_CONSUME
+
+
+def _read_field_names(entry: bytes) -> Set[str]:
+    with suppress(ValueError, RecursionError):
+        return _decode_names(entry).keys()
+    return set()
+
+
+def describe_second_topic(where: str, topic: str, first_topic: str) -> str:
+    """Return the refusal of a dump that would mix several topics in one."""
+    return (
+        f"{where} is a record of the topic {topic}, but earlier lines are of {first_topic}; "
+        'load each topic from its own dump, or remove the field "topic" to merge them'
+    )
 
 
 def _parse_json_object(text: str) -> dict[str, Any]:
@@ -158,9 +136,8 @@ def _parse_json_object(text: str) -> dict[str, Any]:
     return fields
 
 
-def _detect_dump_tool(fields: dict[str, Any]) -> str | None:
+def _detect_dump_tool(names: Set[str]) -> str | None:
     """Return the name of the tool that prints records with these fields, or None."""
-    names = fields.keys()
     if not names >= _POSITION:
         return None
     if "payload" in names and ("tstype" in names or {"key", "broker"} <= names):
@@ -170,61 +147,89 @@ def _detect_dump_tool(fields: dict[str, Any]) -> str | None:
     return "minikafka" if {"key", "value"} <= names else None
 
 
-def parse_record(text: str, where: str) -> InputRecord:
+def parse_record(entry: bytes, where: str) -> InputRecord:
     """Return the record in a JSON object.
 
     Args:
         where: the start of an error message, for example `line 3`.
 
     Raises:
-        InvalidInput: the text is not a complete record.
+        InvalidInput: the entry is not a complete record.
     """
     try:
+        text, is_utf8 = entry.decode(), True
+    except UnicodeDecodeError:
+        text, is_utf8 = entry.decode(errors="surrogateescape"), False
+    tool = None
+    try:
         fields = _parse_json_object(text)
-        tool = _detect_dump_tool(fields)
-        record = _record_from_fields(fields, tool)
+        tool = _detect_dump_tool(fields.keys())
+        # kcat writes the bytes of a record as they are, so only its dumps need not be UTF-8.
+        record = _record_from_fields(fields, tool, "surrogateescape" if tool == "kcat" else "strict")
     except (TypeError, ValueError) as error:
+        if tool != "kcat" and b'"tstype"' not in entry and (not is_utf8 or b"\0" in entry):
+            raise InvalidInput(f"{where} is not UTF-8: save the file as UTF-8") from error
         fix = 'write {"key": ..., "value": ...}, or remove the line'
         raise InvalidInput(f"{where} is not a record: {error}; {fix}") from error
-    # Go writes this escape only for bytes that are not UTF-8.
-    has_replacement = tool == "rpk" and re.search(r"(?<!\\)\\ufffd", text)
-    if has_replacement or any(name in fields for name in _NOT_WHOLE):
+    if tool in ("kcat", "rpk") and (not fields.keys().isdisjoint(_NOT_WHOLE) or (is_utf8 and _has_replacement(record))):
+        cause = "has U+FFFD in place of" if _has_replacement(record) else "lacks"
         raise InvalidInput(
-            f"{where} lacks bytes of its key or value: dump the topic with `minikafka consume "
+            f"{where} {cause} bytes of its record: dump the topic with `minikafka consume "
             f"--format json --from-beginning --exit-at-end {join_shell_command([record.topic])}`"
         )
     return record
 
 
-def _record_from_fields(fields: dict[str, Any], tool: str | None) -> InputRecord:
-    if tool is None:
-        if "value" not in fields:
-            raise ValueError('it has no "value" (a tombstone has the value null)')
-        if unknown := sorted(fields.keys() - _OF_CONSUME):
-            raise ValueError(f"it has the unknown field {unknown[0]!r}")
-    time_field = {"kcat": "ts", "rpk": "timestamp"}.get(tool or "", "timestamp_ms")
+def _has_replacement(record: InputRecord) -> bool:
+    """Return True if a record has the character that rpk, jq and editors write for a byte that is not UTF-8."""
+    parts = [record.key, record.value, *(value for _, value in record.headers)]
+    return any(_REPLACEMENT in part for part in parts if part)
+
+
+def _record_from_fields(fields: dict[str, Any], tool: str | None, errors: str) -> InputRecord:
+    if tool is None and "value" not in fields:
+        raise ValueError('it has no "value" (a tombstone has the value null)')
+    if tool in (None, "minikafka") and not fields.keys() <= _OF_CONSUME:
+        _check_other_fields(fields, is_dump=tool is not None)
+    value_field, time_field, schema_suffix = _FIELDS_BY_TOOL.get(tool, ("value", "timestamp_ms", "_schema"))
+    key, value, headers = fields.get("key"), fields.get(value_field), fields.get("headers")
+    decoded: tuple[tuple[str, bytes], ...] = ()
+    if f"key{schema_suffix}" in fields:
+        decoded += (("key", msgspec.json.encode(key)),)
+    if f"value{schema_suffix}" in fields:
+        decoded += (("value", msgspec.json.encode(value)),)
+    texts = dict(decoded)
     return InputRecord(
-        name="",
-        topic=str(fields.get("topic") or ""),
-        partition=_integer_field(fields, "partition"),
-        key=_to_bytes(fields.get("key")),
-        value=_to_bytes(fields.get("payload" if tool == "kcat" else "value")),
-        headers=tuple(_parse_headers(fields.get("headers") or [], is_flat=tool == "kcat")),
-        timestamp_ms=_integer_field(fields, time_field),
-        decoded=tuple(
-            (part, msgspec.json.encode(fields.get(part))) for part in ("key", "value") if f"{part}_schema" in fields
-        ),
+        "",
+        str(fields.get("topic") or ""),
+        _integer_field(fields, "partition"),
+        texts.get("key") or _to_bytes(key, errors),
+        texts.get("value") or _to_bytes(value, errors),
+        tuple(_parse_headers(headers, errors, is_flat=tool == "kcat")) if headers else (),
+        _integer_field(fields, time_field),
+        decoded,
     )
 
 
+def _check_other_fields(fields: dict[str, Any], *, is_dump: bool) -> None:
+    """Refuse an unknown field. A dump may have notes besides its record, unless they hide its time."""
+    for name in sorted(fields.keys() - _OF_CONSUME):
+        if "timestamp_ms" not in fields and _TIME_NAME.search(name) and not name.lower().endswith("type"):
+            raise ValueError(f'it has the unknown field {name!r}, but the time of a record is "timestamp_ms"')
+        if not is_dump:
+            raise ValueError(f"it has the unknown field {name!r}")
+
+
 def _integer_field(fields: dict[str, Any], name: str) -> int:
-    text = str(fields.get(name, -1))
-    if not re.fullmatch(r"-1|[0-9]{1,18}", text):
+    number = fields.get(name, -1)
+    if type(number) is int and -1 <= number < 10**18:
+        return number
+    if not re.fullmatch(r"-1|[0-9]{1,18}", str(number)):
         raise ValueError(f'its "{name}" is not a non-negative integer')
-    return int(text)
+    return int(number)
 
 
-def _parse_headers(raw_headers: object, *, is_flat: bool) -> Iterator[tuple[str, bytes | None]]:
+def _parse_headers(raw_headers: object, errors: str, *, is_flat: bool) -> Iterator[tuple[str, bytes | None]]:
     if isinstance(raw_headers, dict):
         raw_headers = list(raw_headers.items())
         is_flat = False
@@ -233,18 +238,20 @@ def _parse_headers(raw_headers: object, *, is_flat: bool) -> Iterator[tuple[str,
     for header in zip(raw_headers[::2], raw_headers[1::2], strict=True) if is_flat else raw_headers:
         match header:
             case [str() as name, value] | {"key": str() as name, "value": value}:
-                yield name, _to_bytes(value)
+                name.encode()  # Kafka's header names are UTF-8
+                yield name, _to_bytes(value, errors)
             case _:
                 raise TypeError(f"the header {header!r} is not a name with a value")
 
 
-def _to_bytes(value: object) -> bytes | None:
+def _to_bytes(value: object, errors: str) -> bytes | None:
     if value is None:
         return None
+    if isinstance(value, str):
+        return value.encode("utf-8", errors)
     if isinstance(value, dict) and value.keys() == {"base64"}:
         return base64.b64decode(value["base64"], validate=True)
-    text = value if isinstance(value, str) else _json_on_one_line(msgspec.json.encode(value).decode())
-    return text.encode()
+    return put_json_on_one_line(msgspec.json.encode(value).decode()).encode()
 
 
 def has_csv_header(lines: Sequence[str]) -> bool:

@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
-import codecs
 from pathlib import Path
+
+from minikafka.core.base.text_files import NotUtf8, decode_text_file
+from minikafka.system import read_limited
 
 FILE_BYTES_MAX = 256 << 20
 
@@ -13,30 +15,29 @@ class InvalidInput(ValueError):
 
 
 def read_text(path: Path, option: str) -> str:
-    """Return the text of a file in UTF-8 or UTF-16, without its byte-order mark.
+    """Return the text of a file in UTF-8, with LF as its line end.
 
     Raises:
         InvalidInput: the file cannot be read, is too large, or has another encoding.
     """
+    data = read_bytes(path, option)
     try:
-        with path.open("rb") as file:
-            data = file.read(FILE_BYTES_MAX + 1)
+        return decode_text(data, str(path)).replace("\r\n", "\n")
+    except InvalidInput as error:
+        raise InvalidInput(f"{option}: {error}") from error
+
+
+def read_bytes(path: Path, option: str) -> bytes:
+    """Return the content of a file; raise `InvalidInput` if it cannot be read or is too large."""
+    try:
+        return read_limited(path, FILE_BYTES_MAX)
     except OSError as error:
         raise InvalidInput(f"{option}: cannot read {path}: {error.strerror}") from error
-    return decode_text(data, str(path), option)
 
 
-def decode_text(data: bytes, name: str, option: str) -> str:
-    """Return the text of a file that has been read; see `read_text`."""
-    if len(data) > FILE_BYTES_MAX:
-        raise InvalidInput(f"{option}: {name} has more than 256 MiB: use a part of it")
-    is_wide = data.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE))
+def decode_text(data: bytes, name: str) -> str:
+    """Return the text of a file that has been read; raise `InvalidInput` if it is not UTF-8."""
     try:
-        text = data.decode("utf-16" if is_wide else "utf-8-sig")
-    except UnicodeDecodeError as error:
-        line = data.count(b"\n", 0, error.start) + 1
-        message = f"{option}: line {line} of {name} is not UTF-8: save the file as UTF-8"
-        raise InvalidInput(message) from error
-    if "\0" in text:
-        raise InvalidInput(f"{option}: {name} contains NUL bytes: save the file as UTF-8 text")
-    return text.replace("\r\n", "\n")
+        return decode_text_file(data)
+    except NotUtf8 as error:
+        raise InvalidInput(f"line {error.line} of {name} is not UTF-8: save the file as UTF-8") from error

@@ -55,7 +55,7 @@ def run(tmp_path):
 def test_isolated_leader_loses_records_only_with_acks_1(run, capsys):
     """The figures, the story and the exit code agree."""
     text = f'{ISOLATED}[sweep]\n"producers.config.acks" = ["1", "all"]\n[expect]\nlost = 0\n'
-    one, every = run(text, "--virtual", code=1, encoding="utf-16")
+    one, every = run(text, "--virtual", code=1, encoding="utf-8-sig")
     assert one["settings"] == {"producers.config.acks": "1"}
     assert (one["acknowledged"], one["stored"]) == (500, 500 - one["lost"])
     assert one["lost"] > 100

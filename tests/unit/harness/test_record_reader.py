@@ -8,7 +8,7 @@ import pytest
 
 from minikafka.cluster.client.values import partition_for_key
 from minikafka.harness.input_sources import RecordMaker, read_input_option
-from minikafka.harness.record_reader import parse_topic_dump_or_plain_values
+from minikafka.harness.record_reader import InputRecord, parse_topic_dump_or_plain_values
 from minikafka.harness.user_files import InvalidInput
 
 DUMPED = '{"topic": "t", "partition": 0, "offset": 0, "timestamp_ms": 5, "key": "k", "value": "v"}'
@@ -16,7 +16,7 @@ HAND_WRITTEN = '{"key": "k", "value": {"price": 1.10}, "headers": {"try": 3}}'
 
 
 def test_json_input_record_without_a_partition_is_partitioned_by_its_key() -> None:
-    _, (_, entry) = parse_topic_dump_or_plain_values(f"{DUMPED}\n{HAND_WRITTEN}", "in", "--input")
+    _, (_, entry) = parse_topic_dump_or_plain_values(f"{DUMPED}\n{HAND_WRITTEN}".encode(), "in", "--input")
     record = RecordMaker({"t": 50}).build_from_line("t", entry)
     assert (record.key, record.value) == (b"k", b'{"price": 1.10}')
     assert record.headers == (("try", b"3"),)
@@ -25,14 +25,37 @@ def test_json_input_record_without_a_partition_is_partitioned_by_its_key() -> No
 
 def test_json_object_with_extra_fields_is_read_as_a_plain_record_value() -> None:
     line = '{"key": "k", "value": 1, "unit": "kg"}'
-    assert parse_topic_dump_or_plain_values(line, "in", "--input") == [(1, line)]
+    assert parse_topic_dump_or_plain_values(line.encode(), "in", "--input") == [(1, line)]
 
 
-def test_ambiguous_json_with_key_and_value_fields_is_read_as_a_value_with_a_warning(tmp_path, caplog) -> None:
+def test_lines_that_may_be_records_or_values_are_refused(tmp_path: Path) -> None:
     (tmp_path / "events").write_text(HAND_WRITTEN)
-    (source,) = read_input_option("@events", {}, tmp_path)
-    assert source.lines == [HAND_WRITTEN]
-    assert "produce --format json" in caplog.text
+    with pytest.raises(InvalidInput, match="may be whole records or only values"):
+        read_input_option("@events", {}, tmp_path)
+
+
+@pytest.mark.parametrize(("option", "topics"), [("t=@dump", {}), ("@dump", {"t": 1})])
+def test_dump_of_two_topics_is_not_loaded_into_one(tmp_path: Path, option: str, topics: dict[str, int]) -> None:
+    (tmp_path / "dump").write_text(DUMPED + "\n" + DUMPED.replace('"t"', '"u"'))
+    assert [source.topic for source in read_input_option("@dump", {}, tmp_path)] == ["t", "u"]
+    with pytest.raises(InvalidInput, match=r"line 2 .* topic u, but earlier lines are of t"):
+        read_input_option(option, topics, tmp_path)
+
+
+def test_binary_dump_of_kcat_is_loaded_exactly() -> None:
+    line = b'{"topic":"t","partition":0,"offset":0,"tstype":"create","ts":5,"broker":1,"headers":["h","\xfe"],'
+    line += b'"key":"\x85\xc3\xa9","payload":"\\u0000\x89\xef\xbf\xbd"}'
+    [(_, record)] = parse_topic_dump_or_plain_values(line, "in", "--input")
+    assert record == InputRecord("", "t", 0, b"\x85\xc3\xa9", b"\0\x89\xef\xbf\xbd", (("h", b"\xfe"),), 5)
+    with pytest.raises(InvalidInput, match=r"has U\+FFFD in place of bytes"):
+        parse_topic_dump_or_plain_values(line.decode(errors="replace").encode(), "in", "--input")
+
+
+@pytest.mark.parametrize("name", ["timestamp", "ts", "createTime"])
+def test_dump_with_an_unknown_time_field_is_refused(name: str) -> None:
+    line = DUMPED.replace('"timestamp_ms"', f'"size": 1, "{name}"')
+    with pytest.raises(InvalidInput, match=f"unknown field '{name}'"):
+        parse_topic_dump_or_plain_values(line.encode(), "in", "--input")
 
 
 @pytest.mark.parametrize(
@@ -41,7 +64,7 @@ def test_ambiguous_json_with_key_and_value_fields_is_read_as_a_value_with_a_warn
         DUMPED + ",",
         DUMPED[:30],
         DUMPED.replace(', "value": "v"', ""),
-        "# a comment",
+        "a title",
         '{"kye": "k", "value": 1}',
         '{"value": {"base64": "?"}}',
         '{"value": 1, "partition": 1.5}',
@@ -49,9 +72,9 @@ def test_ambiguous_json_with_key_and_value_fields_is_read_as_a_value_with_a_warn
 )
 def test_damaged_record_is_refused_with_its_line_number(damaged: str) -> None:
     with pytest.raises(InvalidInput, match="line 3 of in is not a record"):
-        parse_topic_dump_or_plain_values(f"{DUMPED}\n\n{damaged}\n{DUMPED}\n", "in", "--input")
+        parse_topic_dump_or_plain_values(f"{DUMPED}\n\n{damaged}\n{DUMPED}\n".encode(), "in", "--input")
     with pytest.raises(InvalidInput, match="line 1 of in is not a record"):
-        parse_topic_dump_or_plain_values(f"{damaged}\n{DUMPED}\n", "in", "--input")
+        parse_topic_dump_or_plain_values(f"{damaged}\n{DUMPED}\n".encode(), "in", "--input")
 
 
 def test_input_option_rejects_a_file_name_that_lacks_the_at_sign_prefix(tmp_path: Path) -> None:
@@ -60,12 +83,11 @@ def test_input_option_rejects_a_file_name_that_lacks_the_at_sign_prefix(tmp_path
         read_input_option("orders=orders.jsonl", {}, tmp_path)
 
 
-@pytest.mark.parametrize("name", ["existing", "missing.jsonl"])
-def test_input_value_that_looks_like_a_file_name_is_used_literally_with_a_warning(tmp_path, caplog, name) -> None:
+@pytest.mark.parametrize("name", ["existing", "missing.jsonl", "my orders.txt", "./missing"])
+def test_file_name_is_never_loaded_as_a_value(tmp_path: Path, name: str) -> None:
     (tmp_path / "existing").write_text("tea")
-    (source,) = read_input_option(f"orders={name}", {}, tmp_path)
-    assert source.template == name
-    assert f"write --input orders=@{name}" in caplog.text
+    with pytest.raises(InvalidInput, match=f"orders=@{name}"):
+        read_input_option(f"orders={name}", {}, tmp_path)
 
 
 @pytest.mark.parametrize(

@@ -72,13 +72,14 @@ def test_schema_file_is_registered_for_keys_and_values(cluster, client, cli, std
     assert cli("consume", "files", *ALL)[1].count('{"name":"more"}') == 2
 
 
-def test_produce_stops_at_the_first_line_that_violates_the_schema(cluster, cli, stdin):
+def test_produce_writes_nothing_of_a_file_with_a_line_that_violates_the_schema(cluster, cli, stdin):
     """The error has no control character of the line."""
     stdin(b'{"name": "a"}\n' + json.dumps({EVIL: 1}).encode() + b'\n{"name": "c"}\n')
     code, _, errors = cli("produce", "wrong", "--schema", "note.avsc")
     assert (code, "line 2: the value does not fit" in errors) == (1, True)
     assert errors.removesuffix("\n").isprintable()
-    assert len(cluster.records("wrong")) == 1
+    assert "Nothing was sent" in errors
+    assert cluster.records("wrong") == []
 
 
 @pytest.mark.wide
@@ -89,6 +90,8 @@ def test_decimal_is_a_number_and_in_native_json_its_bytes(topic, cli, stdin, tmp
     stdin(b'1.5\n"12"\n')
     code, _, errors = cli("produce", topic, "--schema", "price.avsc")
     assert (code, "line 2: the value does not fit" in errors, "--native-json" in errors) == (1, True, True)
+    stdin(b"1.5")
+    assert cli("produce", topic, "--schema", "price.avsc") == (0, "", "")
     stdin(b'"12"' if topic == "prices" else b'{"bytes": "12"}')
     assert cli("produce", topic, "--schema", "price.avsc", "--native-json") == (0, "", "")
     assert cli("consume", topic, *ALL)[1].split() == ["1.50", "125.94"]

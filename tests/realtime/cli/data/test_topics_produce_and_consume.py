@@ -187,7 +187,7 @@ def contents(cluster: Cluster, topic: str) -> list[tuple[object, ...]]:
 
 
 @pytest.mark.wide
-@pytest.mark.parametrize("layout", ["lines", "utf-16", "array", "pretty"])
+@pytest.mark.parametrize("layout", ["lines", "crlf", "array", "pretty"])
 def test_json_output_of_consume_round_trips_through_produce(
     cluster: Cluster, cli: Cli, stdin: Callable[[bytes], None], layout: str
 ) -> None:
@@ -201,7 +201,7 @@ def test_json_output_of_consume_round_trips_through_produce(
     objects = [json.loads(line) for line in dump.split("\n") if line]
     files = {
         "lines": dump.encode(),
-        "utf-16": dump.replace("\n", "\r\n").encode("utf-16"),
+        "crlf": dump.replace("\n", "\r\n").encode("utf-8-sig"),
         "array": json.dumps(objects).encode("utf-8-sig"),
         "pretty": "\n".join(json.dumps(entry, indent=2) for entry in objects).encode(),
     }
@@ -229,14 +229,14 @@ def test_produce_honors_the_partition_in_a_json_line_only_if_the_line_names_the_
         ("json", b'{"value": 1}\n\n{"value": 2},\n', 1, "line 3 is not a record"),
         ("json", b'{"value": 1, "value_schema": 4}', 1, "add --schema"),
         ("json", b'{"value": 1, "timestamp_ms": 5}', 1, "older than the retention.ms"),
-        ("value", b"id,item\n1,tea\n", 0, "looks like CSV"),
-        ("value", b'{"key": 1, "value": 2}\n', 0, "add --format json"),
+        (None, b"id,item\n1,tea\n", 0, "looks like CSV"),
+        (None, b'{"key": 1, "value": 2}\n', 1, "add --format json"),
     ],
 )
 def test_produce_warns_or_fails_on_malformed_lines_or_timestamps_older_than_the_retention(
-    cli: Cli, stdin: Callable[[bytes], None], form: str, data: bytes, code: int, message: str
+    cli: Cli, stdin: Callable[[bytes], None], form: str | None, data: bytes, code: int, message: str
 ) -> None:
     stdin(data)
-    exit_code, _, err = cli("produce", "doubtful", "--format", form)
+    exit_code, _, err = cli("produce", "doubtful", *(["--format", form] if form else []))
     assert exit_code == code
     assert message in err

@@ -50,7 +50,7 @@ def test_each_input_topic_can_have_its_own_record_template() -> None:
     assert [(each.topic, each.value) for each in found] == [("payments", b"paid payment-1"), ("orders", b"order-2")]
 
 
-@pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16"])
+@pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig"])
 def test_input_file_gives_one_value_per_line(tmp_path: Path, encoding: str) -> None:
     """The byte-order mark and CRLF are removed, and placeholders are not expanded."""
     (tmp_path / "in").write_bytes("café\r\n\r\n{id}\r\n".encode(encoding))
@@ -113,8 +113,8 @@ PLACE = '"topic": "orders", "partition": 1, "offset": 7'
         ('// orders\n[\n {"a": 1}\n]\n', "not valid JSON"),
         ('```json\n[{"a": 1}]\n```\n', "not valid JSON"),
         ('{\n "a": 1\n}\n{\n "a":', "not valid JSON"),
-        ("{" + PLACE + ', "timestamp": 5, "value_size": 3}', "lacks bytes"),
-        ("{" + PLACE + ', "timestamp": 5, "value": "\\ufffd"}', "lacks bytes"),
+        ("{" + PLACE + ', "timestamp": 5, "value_size": 3}', "bytes of its record"),
+        ("{" + PLACE + ', "timestamp": 5, "value": "\\ufffd"}', "bytes of its record"),
         ("{" + PLACE + ', "key": null, "value": "", "headers": ["ab"]}', "the header 'ab'"),
     ],
 )
