@@ -269,8 +269,7 @@ class Simulation:
         self.operations = 0
         self.down_at_once = 1
         self.random_faults = True
-        # `check`, experiments and the trials set this, because they judge dead clients and idle faults themselves.
-        self.has_own_verdict = False
+        self.has_own_verdict = False  # `check`, experiments and trials judge dead clients and idle faults themselves
         self._has_ended = False
         self.config = dict(config or {})
         self.topics: dict[str, int] = {}

@@ -8,6 +8,9 @@ import pytest
 
 from tests.house.tree import ROOT, modules, plant
 
+ACROSS_FOLDERS = ("examples", "near_misses")
+"""The tests of the examples, and correct users' tests that come close to a failure of any part."""
+
 
 def code_folder(root: Path, tests: Path) -> Path:
     """Return the folder of the code that a folder of tests mirrors. Only the trials are outside the package."""
@@ -32,7 +35,7 @@ def stray_unit_tests(root: Path) -> list[str]:
 
 
 def stray_scenario_tests(root: Path) -> list[str]:
-    """Return the simulated and real-time tests that are not in a folder of the package, or of the examples.
+    """Return the simulated and real-time tests that are not in a folder of the package, or in `ACROSS_FOLDERS`.
 
     Such a test runs many modules, so its file is named after a behaviour.
     """
@@ -40,7 +43,7 @@ def stray_scenario_tests(root: Path) -> list[str]:
     for tier in ("realtime", "simulation"):
         for path in modules(root, f"tests/{tier}"):
             folder = path.parent.relative_to(root / "tests" / tier)
-            has_subject = folder == Path("examples") or (folder.name and any(code_folder(root, folder).glob("*.py")))
+            has_subject = str(folder) in ACROSS_FOLDERS or (folder.name and any(code_folder(root, folder).glob("*.py")))
             if path.name.startswith("test_") and not has_subject:
                 complaints.append(f"{path.relative_to(root)}: move it to the folder of the code that it tests")
     return complaints
