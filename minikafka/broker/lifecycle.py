@@ -107,10 +107,9 @@ class BrokerLifecycle:
     async def register_and_send_heartbeats(self) -> None:
         """Register and send heartbeats until `request_controlled_shutdown`.
 
-        Cancellation: safe at any point.
+        As in Kafka, a broker that has lost its registration does not register again.
 
-        DIVERGENCE(unregistered-brokers): with shortcuts, a broker that has lost its registration
-        registers again.
+        Cancellation: safe at any point.
         """
         is_registered = False
         while not self._leaving:
@@ -125,10 +124,6 @@ class BrokerLifecycle:
                 self.refusal = str(error)
                 code = error.code if isinstance(error, KafkaError) else None
                 self.is_duplicate = code == ErrorCode.DUPLICATE_BROKER_REGISTRATION
-                # Any other failure is followed by a heartbeat, as in Kafka. A registration would
-                # wait for a commit, which may always take too long on a slow link.
-                if self._services.config.shortcuts_enable:
-                    is_registered &= code != ErrorCode.STALE_BROKER_EPOCH
                 await self._services.purgatory.sleep(self._interval_ms)
 
     async def request_controlled_shutdown(self) -> None:

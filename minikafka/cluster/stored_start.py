@@ -96,8 +96,8 @@ async def wait_for_replicas(brokers: Brokers, waits: Waits) -> None:
     with suppress(TimeoutError):
         await waits.wait_until(lambda: _are_running_replicas_in_sync(brokers), CATCH_UP_S)
     runners = [runner for node in brokers.nodes.values() for runner in node.broker.groups.all_runners()]
-    with suppress(TimeoutError):
-        await waits.wait_until(lambda: not any(runner.loading for runner in runners), CATCH_UP_S)
+    with suppress(TimeoutError):  # until its log is committed again, a coordinator returns older offsets
+        await waits.wait_until(lambda: not any(runner.has_uncommitted_past for runner in runners), CATCH_UP_S)
 
 
 def _logs_in_comparison(brokers: Brokers) -> Iterator[str]:

@@ -1,4 +1,4 @@
-"""Without shortcuts, producer state and the high watermark are those of Apache Kafka."""
+"""Producer state and the high watermark are those of Apache Kafka."""
 
 import pytest
 
@@ -32,17 +32,6 @@ ON_KAFKA = {
         "next write, which no follower copies": 1,
     },
 }
-WITH_SHORTCUTS = {
-    observe_restarts: dict.fromkeys(ON_KAFKA[observe_restarts], 4)
-    | {
-        "sequence gap of a producer with old timestamps": "OUT_OF_ORDER_SEQUENCE_NUMBER",
-        "the same after a restart": "OUT_OF_ORDER_SEQUENCE_NUMBER",
-    },
-    observe_truncations: dict.fromkeys(ON_KAFKA[observe_truncations], 4)
-    | {"sequence gap after DeleteRecords and a truncation": "OUT_OF_ORDER_SEQUENCE_NUMBER"},
-    observe_high_watermarks: ON_KAFKA[observe_high_watermarks]
-    | {"idle follower is in sync after a new leader epoch": False, "minimum is lowered": 1, "another broker stops": 1},
-}
 each_scenario = pytest.mark.parametrize("scenario", ON_KAFKA, ids=lambda scenario: scenario.__name__)
 
 
@@ -61,5 +50,5 @@ def test_brokers_without_shortcuts_have_the_outcomes_of_apache_kafka(scenario):
 
 @pytest.mark.long
 @each_scenario
-def test_brokers_with_shortcuts_remember_more_and_release_records_sooner(scenario):
-    assert simulate(scenario, CONFIG | {"shortcuts.enable": True}) == WITH_SHORTCUTS[scenario]
+def test_brokers_with_shortcuts_have_the_same_outcomes(scenario):
+    assert simulate(scenario, CONFIG | {"shortcuts.enable": True}) == ON_KAFKA[scenario]

@@ -4,7 +4,7 @@ Behaviour
     Extends the broker's session. Unfences the broker after it has applied the metadata up to
     its own registration. Fences it, or permits its shutdown, if it requests that. If the broker
     epoch is not that of the registration, the error is STALE_BROKER_EPOCH, and the broker must
-    register again.
+    restart to register again.
 
 Versions
     0   KIP-631

@@ -4,7 +4,7 @@ Behaviour
     The active controller removes the broker from every ISR and leadership, and deletes its
     registration; other brokers forward the request. An unknown id is BROKER_ID_NOT_REGISTERED.
     The broker remains a replica of its partitions, so reassign them first. A broker that is
-    still running registers again.
+    still running is rejected until it restarts.
 
 Versions
     0   KIP-500

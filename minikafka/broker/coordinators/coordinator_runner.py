@@ -140,9 +140,8 @@ class CoordinatorRunner(Watcher, Generic[C]):
         coordinator: an empty machine, which belongs to this runner.
         codec: the format of the topic's records.
         commit_timeout_ms: how long a record may take to be committed.
-        awaits_commit: keep loading until everything that the log held at the start is committed,
-            so that no client reads an older offset than the former coordinator has confirmed.
-            Kafka starts as soon as the log is read: DIVERGENCE(coordinator-loads-committed).
+        awaits_commit: keep loading until everything that the log held at the start is committed.
+            Otherwise the runner starts as soon as the log is read, as the coordinators of Kafka 4 do.
     """
 
     __slots__ = (
@@ -170,7 +169,7 @@ class CoordinatorRunner(Watcher, Generic[C]):
         replicas: ReplicaManager,
         *,
         commit_timeout_ms: int,
-        awaits_commit: bool = True,
+        awaits_commit: bool = False,
     ) -> None:
         assert partition.leader is not None
         self.tenure = partition.leader.tenure

@@ -180,7 +180,7 @@ class GroupCoordinatorRegistry(CoordinatorRegistry["GroupCoordinator"]):
             commit_timeout_ms=services.config.offsets_commit_timeout_ms,
             # The coordinator of releases before 4.0 answers heartbeats without waiting for commits,
             # as one that is loading does.
-            awaits_commit=services.config.shortcuts_enable or services.config.release < "4.0",
+            awaits_commit=services.config.release < "4.0",
             release=services.config.release,
             observer=self._observer,
             history=self.history,

@@ -78,7 +78,7 @@ class GroupCoordinatorRunner(CoordinatorRunner[GroupCoordinator]):
         replicas: ReplicaManager,
         *,
         commit_timeout_ms: int,
-        awaits_commit: bool = True,
+        awaits_commit: bool = False,
         release: str = NEWEST_RELEASE,
         observer: GroupObserver | None = None,
         history: MemberHistory | None = None,

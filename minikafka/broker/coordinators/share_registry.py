@@ -43,7 +43,6 @@ class ShareCoordinatorRegistry(CoordinatorRegistry["ShareCoordinator"]):
             RecordFormat(encode_share_record, decode_share_record),
             self._replicas,
             commit_timeout_ms=services.config.get_int("share.coordinator.write.timeout.ms"),
-            awaits_commit=services.config.shortcuts_enable,
         )
 
     def _partition_exists(self, topic_id: TopicId, partition: int) -> bool:

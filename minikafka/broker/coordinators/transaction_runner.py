@@ -56,7 +56,6 @@ class TransactionCoordinatorRunner(CoordinatorRunner[TransactionCoordinator]):
             _CODEC,
             replicas,
             commit_timeout_ms=services.config.request_timeout_ms,
-            awaits_commit=services.config.shortcuts_enable,
         )
 
     def _visible_end_at_load(self) -> Offset:

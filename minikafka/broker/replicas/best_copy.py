@@ -268,7 +268,8 @@ class IncompleteLogRecovery:
                 logger.warning(
                     "waiting for %s, which may have newer records of %s%s. Start each missing "
                     "broker, with an empty data directory if its files are lost. To go on without "
-                    "its records, set unclean.leader.election.enable=true for the topics.",
+                    "its records, set unclean.leader.election.enable=true for the topics, and run "
+                    "`minikafka elect-leader TOPIC PARTITION --unclean` if a partition still has no leader.",
                     named(brokers),
                     ", ".join(logs[:_NAMES_MAX]),
                     f" and {more} more" if more > 0 else "",

@@ -207,18 +207,13 @@ class ReplicaManager:
     # progress of logs and followers
 
     def on_appended(self, partition: Partition, acks: int) -> None:
-        """Wake the requests that wait for new records.
-
-        The high watermark may advance, too. With shortcuts, that is tried only if the leader is the
-        only in-sync replica, because `_update_isr_and_watermark` covers the rare other cases.
-        """
+        """Wake the requests that wait for new records, and advance the high watermark if possible."""
         leader = partition.leader
         assert leader is not None
         if self._on_produced is not None:
             self._on_produced(partition, acks)
         partition.log_end_moved.notify_watchers()
-        may_advance = len(leader.isr) == 1 or not self._config.shortcuts_enable
-        if may_advance and leader.maybe_advance_high_watermark(self.clock.unadvanced_monotonic_ms()):
+        if leader.maybe_advance_high_watermark(self.clock.unadvanced_monotonic_ms()):
             partition.high_watermark_moved.notify_watchers()
         self.events.leaders.on_appended(partition, acks)
 
@@ -245,19 +240,9 @@ class ReplicaManager:
         """Find followers that have fallen behind; runs twice in each replica.lag.time.max.ms."""
         for count, partition in enumerate(self, 1):
             if partition.leader is not None:
-                self._update_isr_and_watermark(partition, partition.leader)
+                self._on_isr_wanted(partition)
             if count % _CHECKED_AT_ONCE == 0:
                 yield
-
-    def _update_isr_and_watermark(self, partition: Partition, leader: PartitionLeader) -> None:
-        """Request another ISR if needed, and with shortcuts advance the high watermark if possible.
-
-        DIVERGENCE(watermark-without-write): Kafka advances it only after an append, after a fetch
-        from a new offset, and after a change of the partition.
-        """
-        self._on_isr_wanted(partition)
-        if self._config.shortcuts_enable and leader.maybe_advance_high_watermark(self.clock.unadvanced_monotonic_ms()):
-            partition.high_watermark_moved.notify_watchers()
 
     def flush_all_logs(self) -> None:
         """Make every log durable; raise KafkaError KAFKA_STORAGE_ERROR if that fails."""
@@ -357,15 +342,11 @@ class ReplicaManager:
             self._log_observer.on_stray_logs_deleted(strays)
 
     def _recompute_isrs_after_broker_change(self) -> None:
-        """Recompute ISRs after a broker joined or left.
-
-        A returning replica may rejoin at once, and a dead one must not hold back the high
-        watermark.
-        """
+        """Recompute ISRs after a broker joined or left, because a returning replica may rejoin at once."""
         for partition in self:
             leader = partition.leader
             if leader is not None and len(leader.isr) < len(leader.replicas):
-                self._update_isr_and_watermark(partition, leader)
+                self._on_isr_wanted(partition)
 
     def _is_isr_eligible(self, broker_id: BrokerId, broker_epoch: int) -> bool:
         """Return True if the controller would accept the broker into an ISR."""
@@ -419,8 +400,7 @@ class ReplicaManager:
             segments=segments,
             memory=self._log_memory,
             wall_ms=self.clock.wall_ms,
-            # DIVERGENCE(five-batches-survive): with shortcuts, a log always knows five batches.
-            reloads=None if self._config.shortcuts_enable else ProducerReloads(self._producer_expiry_timestamp_ms),
+            reloads=ProducerReloads(self._producer_expiry_timestamp_ms),
             committed_end=self.events.knowledge.committed_end,
         )
         partition = self._partitions[topic_partition] = Partition(topic_partition, topic_id, log)
@@ -492,8 +472,7 @@ class ReplicaManager:
             tenure=None if leader is None else leader.tenure,
             rules=self._config.rules,
         )
-        # DIVERGENCE(followers-reset-each-epoch): with shortcuts, each epoch starts without their offsets.
-        if leader is not None and not self._config.shortcuts_enable:
+        if leader is not None:
             partition.leader.adopt_follower_offsets(leader)
         self.events.leaders.on_led(partition)
         self._on_led(partition)

@@ -12,6 +12,7 @@ from minikafka.cluster.waits.client_report import ClientReport
 from minikafka.cluster.waits.group_starts import describe_group_starts, describe_unjoined_groups, find_group_starts
 from minikafka.cluster.waits.known_clients import KnownClients
 from minikafka.cluster.waits.likely_causes import (
+    describe_delayed_elections,
     describe_expiries,
     describe_failed_logins,
     describe_losses,
@@ -37,7 +38,7 @@ def explain_activity(brokers: Brokers, clients: KnownClients) -> list[str]:
     if image is None:
         return []
     lines = lines_or_error("lost records", lambda: describe_losses(brokers.losses))
-    lines += describe_short_isrs(image) if brokers.nodes else []
+    lines += [*describe_delayed_elections(image), *describe_short_isrs(image)] if brokers.nodes else []
     lines += lines_or_error("clients", lambda: _describe_clients(brokers, clients))
     lines += _describe_races(brokers.events)
     lines = truncate_lines(lines, LINES_MAX - _EVENTS_MIN)

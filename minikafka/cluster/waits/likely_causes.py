@@ -1,4 +1,4 @@
-"""Lines of a summary about lost records, short ISRs, failed logins and expired state."""
+"""Lines of a summary about lost records, delayed elections, short ISRs, failed logins and expired state."""
 
 from __future__ import annotations
 
@@ -11,6 +11,7 @@ from minikafka.cluster.waits.group_starts import GroupStart, name_some
 from minikafka.cluster.waits.summary import Cause
 from minikafka.core.base.events import Event, OffsetsExpired, TransactionalIdExpired
 from minikafka.core.base.words import format_count
+from minikafka.core.metadata.elections import unclean_election_records
 from minikafka.core.metadata.image import MetadataImage
 from minikafka.core.metadata.names import is_internal_topic
 from minikafka.core.replication.isr import effective_min_isr
@@ -31,6 +32,23 @@ def describe_losses(losses: ClusterLosses) -> list[str]:
         total = format_count(sum(event.count for event in events), "record")
         shown.append(Cause(f"in all, {total} of {name_some(sorted({str(event.topic) for event in events}))} are lost"))
     return shown
+
+
+def describe_delayed_elections(image: MetadataImage) -> list[str]:
+    """Name the partitions that will get a leader only when the controller's timer for unclean elections fires."""
+    places = [(image.topic_names[change.topic_id], change.partition) for change in unclean_election_records(image)]
+    if not places:
+        return []
+    names = name_some([f"{topic}-{number}" for topic, number in places])
+    timer = f"unclean.leader.election.interval.ms={image.static_config.unclean_leader_election_interval_ms}"
+    topic, number = places[0]
+    others = ", and likewise for the other partitions" if len(places) > 1 else ""
+    return [
+        Cause(
+            f"{names}: unclean elections are enabled, but the controller waits for its timer, as in Kafka ({timer}). "
+            f"To elect a leader now, call elect_leader({topic!r}, {number}, unclean=True){others}"
+        )
+    ]
 
 
 def describe_short_isrs(image: MetadataImage) -> list[str]:

@@ -59,9 +59,8 @@ having the records. So the check changes nothing, the update follows the write (
 a truncation rebuilds the state, as in step 5.
 
 Five batches are enough because an idempotent client has at most five requests in flight. All
-five are needed, because the responses to all of them can be lost together. Kafka nevertheless
-keeps only the last one when a replica restarts, and so does a broker without shortcuts
-(`producer_reload.py`).
+five are needed, because the responses to all of them can be lost together. As in Kafka, a
+replica nevertheless keeps only the last one when it restarts (`producer_reload.py`).
 
 A gap is refused because the missing batch may still be retried, as in step 3. A producer that
 gives a batch up continues in a new epoch, from sequence number 0 (KIP-360). Refusing the old

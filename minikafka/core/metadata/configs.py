@@ -272,8 +272,8 @@ def partition_changes_for_configs(image: MetadataImage, records: Sequence[Metada
     change of that config therefore clears the ELR: of its topic, or for a default of all topics.
     Counterpart: ClearElrRecord; KIP-966.
 
-    DIVERGENCE(unclean-election-at-once): with shortcuts, partitions without a leader get one as
-    soon as unclean.leader.election.enable becomes true. Kafka waits for a timer of 5 minutes.
+    With ZooKeeper, a partition without a leader gets one as soon as unclean.leader.election.enable
+    becomes true. A KRaft controller waits for its timer.
 
     Args:
         image: the state before `records`.
@@ -284,8 +284,7 @@ def partition_changes_for_configs(image: MetadataImage, records: Sequence[Metada
         return []
     cleared = {(c.resource_type, c.resource_name) for c in configs if c.name == _MIN_ISR}
     after, _ = image.apply(records, image.offset + len(records))
-    static = image.static_config
-    elects_at_once = static.shortcuts_enable or static.rules.elects_on_config_change
+    elects_at_once = image.static_config.rules.elects_on_config_change
     changes = []
     for topic, number, partition in all_partitions(after):
         change = None

@@ -104,7 +104,10 @@ class PartitionLeader:
         }
 
     def adopt_follower_offsets(self, previous: PartitionLeader) -> None:
-        """Keep the followers' offsets if this broker also led the preceding leader epoch.
+        """Keep the offsets of the in-sync followers if this broker also led the preceding leader epoch.
+
+        Any other follower must fetch before it joins the ISR, as in Kafka. It may have been removed
+        and added again in the meantime, and have deleted its log.
 
         DIVERGENCE(skipped-leader-epoch): Kafka keeps them even if it has missed an epoch, in which
         another leader may have made the followers truncate their logs.
@@ -112,7 +115,7 @@ class PartitionLeader:
         if previous.leader_epoch + 1 != self.leader_epoch:
             return
         for replica, progress in self.progress.items():
-            if replica in previous.progress:
+            if replica in self.isr and replica in previous.progress:
                 progress.adopt_offsets(previous.progress[replica], self.leader_epoch_start_offset)
 
     @property

@@ -149,8 +149,7 @@ class BatchHashChain:
         log: the log of the running broker, or of the last process if the broker is down.
         disk_losses: how often the disk had lost data when the log was opened.
         earlier_watermark: the highest high watermark with which an earlier process ended.
-        loaded_snapshot: the offset of the producer snapshot that Kafka would have loaded last; 0
-            for a broker with shortcuts.
+        loaded_snapshot: the offset of the producer snapshot that Kafka would have loaded last.
     """
 
     __slots__ = (

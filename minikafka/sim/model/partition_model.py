@@ -102,7 +102,7 @@ class PartitionModel:
             checked separately.
         forgotten: offsets of tombstones that a compaction has removed.
         given_up: the offsets of holes that a user has given up, as ranges with an exclusive end.
-        expired_producers: the producers that a replica without shortcuts has skipped as expired
+        expired_producers: the producers that a replica has skipped as expired
             when it loaded a producer snapshot.
         revived: a replica has copied the log after such a tombstone was removed, and has kept
             the records that the tombstone deleted.

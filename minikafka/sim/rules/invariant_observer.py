@@ -75,10 +75,6 @@ class InvariantObserver:
         self._id = broker_id
         self._broker: Broker | None = None
 
-    @property
-    def _has_shortcuts(self) -> bool:
-        return self._broker is None or self._broker.config.shortcuts_enable
-
     def on_broker_created(self, broker: Broker) -> None:
         """Store the broker, and whether its previous process ended uncleanly."""
         self._broker = broker
@@ -122,9 +118,9 @@ class InvariantObserver:
     def _record_producer_reload(
         self, partition_model: PartitionModel, chain: BatchHashChain, *, is_start: bool
     ) -> None:
-        """Store what a replica without shortcuts forgets when it starts or truncates its log."""
+        """Store what a replica forgets when it starts or truncates its log."""
         broker = self._broker
-        if broker is None or self._has_shortcuts:
+        if broker is None:
             return
         chain.record_producer_reload(is_start=is_start)
         expiry_ms = broker.clock.wall_ms() - broker.image.broker_config().producer_id_expiration_ms
@@ -329,8 +325,7 @@ class InvariantObserver:
         if log.partition.topic == TRANSACTIONS_TOPIC:
             # A new coordinator acts on its loaded state before the high watermark moves again.
             self._model.transactions.record_possible_state_loss(may_have_lost=partition_model.may_have_lost)
-            if not self._has_shortcuts:
-                self._adopt_transaction_log(log, partition_model)
+            self._adopt_transaction_log(log, partition_model)
 
     def on_metadata_applied(self, image: MetadataImage, delta: MetadataDelta) -> None:
         """Store the newest committed metadata and check it."""

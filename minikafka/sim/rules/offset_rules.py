@@ -252,8 +252,8 @@ def _check_acknowledged_offsets_are_committed(answer: ResponseEvent) -> str | No
 def _check_offset_fetch_returns_last_commit(answer: ResponseEvent) -> str | None:
     """OffsetFetch returns a committed offset, not older than any returned or acknowledged one.
 
-    A deposed coordinator may still return an older committed offset. Without shortcuts, so may a
-    new one until its high watermark has caught up, as in Kafka.
+    A deposed coordinator may still return an older committed offset. So may a new one until its
+    high watermark has caught up, as in Kafka.
     """
     for group_id, topics in _offset_fetch_groups(answer):
         responder = responding_coordinator(answer, group_id)
@@ -279,8 +279,6 @@ def _check_offset_fetch_returns_last_commit(answer: ResponseEvent) -> str | None
 
 
 def _serves_before_commit(answer: ResponseEvent, group_id: str) -> bool:
-    if answer.broker.config.shortcuts_enable:
-        return False
     partition = answer.broker.replicas.partition((OFFSETS_TOPIC, answer.model.offsets_partition_of(group_id)))
     return partition is not None and has_uncommitted_start(partition)
 

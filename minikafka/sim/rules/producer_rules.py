@@ -186,7 +186,7 @@ def _check_producer_state(broker: BrokerId, log: PartitionLog, partition_model: 
     """Return how a log's producer state differs from its batches, or None.
 
     State from before the log start offset, or from compacted batches, is optional. The state
-    has the last five batches of each producer; without shortcuts, only one of them precedes the
+    has the last five batches of each producer, but only one of them precedes the
     producer snapshot that the replica loaded last. It may have those that a user has given up.
     """
     if partition_model.given_up:

@@ -88,12 +88,11 @@ def _check_reads_stop_at_last_stable_offset(answer: ResponseEvent) -> str | None
 
     That is the first offset of a transaction that is open, or whose marker is not committed. A
     producer snapshot has only the open transactions, so Kafka forgets the markers before one that it
-    loads (ProducerStateManager.truncateAndReload). A broker with shortcuts forgets only committed
-    markers, but it may start with an older high watermark.
+    loads (ProducerStateManager.truncateAndReload).
     """
     for partition, result in _read_committed_results(answer):
         chain = answer.model.get_or_create_partition(partition.log).chains[answer.broker.node_id]
-        stable = scan_transactions(partition.log, max(chain.loaded_snapshot, chain.earlier_watermark)).stable
+        stable = scan_transactions(partition.log, chain.loaded_snapshot).stable
         # The high watermark may have moved since the read, but that only raises `stable`.
         if result.last_stable_offset > stable:
             return Problem(

@@ -1,5 +1,4 @@
 seed: 902
-divergence: unclean-election-at-once
 cluster: separate
 client: aiokafka
 transactions: false

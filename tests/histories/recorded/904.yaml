@@ -1,5 +1,4 @@
 seed: 904
-divergence: coordinator-loads-committed
 cluster: separate
 client: aiokafka
 transactions: false

@@ -1,4 +1,4 @@
-"""Each shortcut saves time by default, and is off with `defaults="kafka"`."""
+"""Each shortcut saves time by default, and is off with `defaults="kafka"`. Other outcomes are Kafka's either way."""
 
 import pytest
 
@@ -24,7 +24,7 @@ def outcomes(scenario, **options):
 
 
 @pytest.mark.long
-def test_unclean_election_waits_for_its_interval_only_without_shortcuts():
+def test_unclean_election_waits_for_its_interval():
     async def scenario(s):
         client = Requests(s.bootstrap_servers)
         await client.create_topic("orders", [2, 3])
@@ -36,9 +36,25 @@ def test_unclean_election_waits_for_its_interval_only_without_shortcuts():
         return s.now
 
     config = {"unclean.leader.election.interval.ms": 30_000}
-    quick_s, kafka_s = outcomes(scenario, voters=1, config=config)
-    assert quick_s < 15
-    assert kafka_s == pytest.approx(30, abs=1)
+    assert outcomes(scenario, voters=1, config=config) == pytest.approx([30, 30], abs=1)
+
+
+def test_wait_that_meets_the_timer_for_unclean_elections_names_the_call_that_ends_it():
+    async def scenario(s):
+        client = Requests(s.bootstrap_servers)
+        await client.create_topic("orders", [2, 3])
+        await s.cluster.stop(3)
+        await s.cluster.stop(2)
+        await s.cluster.restart(3)
+        with pytest.raises(TimeoutError) as disabled:
+            await s.cluster.wait_for_leader("orders", timeout=1)
+        assert "timer" not in str(disabled.value)
+        await client.admin.alter_configs("orders", {"unclean.leader.election.enable": "true"})
+        with pytest.raises(TimeoutError, match=r"its timer, .* call elect_leader\('orders', 0, unclean=True\)"):
+            await s.cluster.wait_for_leader("orders", timeout=1)
+        return await s.cluster.elect_leader("orders", 0, unclean=True)
+
+    assert outcomes(scenario, voters=1) == [3, 3]
 
 
 @pytest.mark.long
@@ -138,7 +154,7 @@ def test_unregistered_broker_does_not_register_again():
         await s.sleep(10)
         return len((await client.ask(ApiKey.METADATA, {"topics": []})).brokers)
 
-    assert outcomes(scenario, brokers=2) == [2, 1]
+    assert outcomes(scenario, brokers=2) == [1, 1]
 
 
 def test_broker_is_fenced_if_its_round_trip_exceeds_the_heartbeat_interval():
@@ -181,10 +197,7 @@ def test_new_group_coordinator_below_min_isr_serves_offsets_but_fails_heartbeats
             await client.error_of(ApiKey.HEARTBEAT, member, 0),
         )
 
-    assert outcomes(scenario, brokers=2) == [
-        ("COORDINATOR_LOAD_IN_PROGRESS", "NONE"),
-        ("NONE", "COORDINATOR_NOT_AVAILABLE"),
-    ]
+    assert outcomes(scenario, brokers=2) == [("NONE", "COORDINATOR_NOT_AVAILABLE")] * 2
 
 
 @pytest.mark.long

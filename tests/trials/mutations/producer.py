@@ -151,7 +151,7 @@ PRODUCER_MUTATIONS: dict[str, Mutation] = {
         ancestor="KIP-98",
     ),
     "five-batches-reloaded": Mutation(
-        "a replica without shortcuts keeps the batches that Kafka's producer snapshot lacks",
+        "a replica keeps the batches that Kafka's producer snapshot lacks",
         ("P4",),
         patch_to_return(ProducerStates, "reduce_to_snapshot", None),
         ("kill", "pipelined_producer"),

@@ -167,7 +167,7 @@ async def test_next_heartbeat_unfences_a_broker_without_a_new_registration() -> 
     assert host.count(ApiKey.BROKER_REGISTRATION) == 1
 
 
-async def test_broker_registers_again_after_its_epoch_becomes_stale() -> None:
+async def test_broker_does_not_register_again_after_its_epoch_becomes_stale() -> None:
     host = Host()
 
     def replaced() -> bool:
@@ -175,11 +175,14 @@ async def test_broker_registers_again_after_its_epoch_becomes_stale() -> None:
         other = RegisterBroker(NEWCOMER, uuid.UUID(int=1), "newcomer", 9_094)
         return host.commit(host.controller.register_broker(other, 0)).broker_epoch > 0
 
-    def back() -> bool:
-        return host.lifecycle.is_unfenced and host.image.brokers[NEWCOMER].incarnation_id == INCARNATION
+    def sent_twice_more() -> bool:
+        counts.append(host.count(ApiKey.BROKER_HEARTBEAT))
+        return counts[-1] >= counts[0] + 2
 
-    await running(host, lambda: host.lifecycle.is_unfenced, replaced, back)
-    assert host.count(ApiKey.BROKER_REGISTRATION) >= 2
+    counts: list[int] = []
+    await running(host, lambda: host.lifecycle.is_unfenced, replaced, sent_twice_more)
+    assert host.image.brokers[NEWCOMER].incarnation_id != INCARNATION
+    assert not host.lifecycle.is_unfenced
 
 
 async def test_registration_is_retried_until_the_controller_responds() -> None:

@@ -7,8 +7,8 @@ from tests.support import uncommitted_marker
 from tests.support.uncommitted_marker import CONFIG, TOPIC
 
 
-@pytest.mark.parametrize(("defaults", "after"), [("kafka", (1, 1)), (None, (0, 1))])
-def test_restarted_leader_forgets_an_uncommitted_marker_only_without_shortcuts(defaults, after):
+@pytest.mark.parametrize("defaults", ["kafka", None])
+def test_restarted_leader_forgets_an_uncommitted_marker(defaults):
     """tests/conformance/test_uncommitted_marker.py has Apache Kafka's answer."""
 
     async def scenario(s):
@@ -20,7 +20,7 @@ def test_restarted_leader_forgets_an_uncommitted_marker_only_without_shortcuts(d
 
     result = sim.run(scenario, seed=1, voters=1, defaults=defaults, config=CONFIG, keep_trace=False)
     assert result.error is None, result.text()
-    assert result.value == ((0, 1), after)
+    assert result.value == ((0, 1), (1, 1))
 
 
 def test_marker_that_was_committed_before_a_crash_stays_stable_above_the_stored_high_watermark():

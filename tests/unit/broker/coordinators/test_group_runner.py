@@ -154,17 +154,14 @@ async def test_new_coordinator_loads_the_latest_committed_offset() -> None:
     stub.close()
 
 
-async def test_coordinator_stays_loading_until_its_log_is_fully_replicated() -> None:
+async def test_new_coordinator_shows_an_offset_only_when_it_is_replicated() -> None:
     """Its high watermark may lag behind what the old leader has answered."""
     stub = await coordinating(replicas=(1, 2))
     commit(stub, 5)
     fresh = again(stub)
-    with pytest.raises(KafkaError, match="COORDINATOR_LOAD_IN_PROGRESS"):
-        commit(stub, 6)
-    with pytest.raises(KafkaError, match="COORDINATOR_LOAD_IN_PROGRESS"):
-        committed(stub)
-    stub.followed(OFFSETS_TOPIC)
     assert not fresh.loading
+    assert committed(stub) is None
+    stub.followed(OFFSETS_TOPIC)
     assert committed(stub) == 5
     stub.close()
 

@@ -163,7 +163,7 @@ def test_topic_and_broker_config_changes_are_applied_to_existing_partition_logs(
 
 
 def test_fenced_follower_outside_the_isr_does_not_hold_back_the_high_watermark(cell: Cell) -> None:
-    """Out of the ISR and fenced, it need not be waited for until it lags (KIP-841)."""
+    """It need not be waited for (KIP-841). As in Kafka, the leader notices that at the next write."""
     cell.links.cut_links([3], [1, 2])
     answer = cell[1].produce(b"a")
     cell.loop.run()
@@ -171,6 +171,8 @@ def test_fenced_follower_outside_the_isr_does_not_hold_back_the_high_watermark(c
     cell.change(leader=1, leader_epoch=0, isr=(1, 2), partition_epoch=1)
     assert not answer.done, "it was caught up a moment ago, and may come back"
     cell.write(BrokerFenced(3, BROKER_EPOCH + 3))
+    assert not answer.done
+    cell[1].produce(b"b")
     assert produced(answer.result()) == ErrorCode.NONE
 
 

@@ -1,4 +1,4 @@
-"""A log without shortcuts knows the producer batches that Kafka knows."""
+"""A replica's log knows the producer batches that Kafka knows."""
 
 import pytest
 from hypothesis import example, given
@@ -93,7 +93,7 @@ def test_log_knows_the_batches_of_kafkas_last_snapshot_and_the_later_ones(has_fi
 
 
 @pytest.mark.parametrize(("reloads", "known"), [(True, [3]), (False, [0, 1, 2, 3])])
-def test_recovery_point_opens_with_and_without_shortcuts(reloads, known):
+def test_recovery_point_opens_with_and_without_a_reload(reloads, known):
     storage, memory = MemoryStorage(), LogMemory(2_000, 150, 300)
     log = open_log(storage, memory, reloads=not reloads)
     for sequence in range(4):

@@ -60,9 +60,12 @@ def test_partition_stays_offline_if_min_isr_changed_while_its_isr_was_empty() ->
 
 
 @pytest.mark.parametrize("resource", [TOPIC, EVERY_BROKER])
-def test_enabling_unclean_election_immediately_gives_an_offline_partition_a_leader(resource: tuple[int, str]) -> None:
-    """A partition without a leader does not wait for the timer."""
-    cluster = Cluster(2)
+@pytest.mark.parametrize("has_zookeeper", [True, False])
+def test_enabling_unclean_election_elects_at_once_only_with_zookeeper(
+    resource: tuple[int, str], has_zookeeper: bool
+) -> None:
+    """A KRaft controller waits for its timer."""
+    cluster = Cluster(2, {"zookeeper.errors.enable": has_zookeeper}, release="3.9")
     cluster.create_assigned("t", (1, 2))
     cluster.fence(2)
     cluster.fence(1)
@@ -70,8 +73,9 @@ def test_enabling_unclean_election_immediately_gives_an_offline_partition_a_lead
     assert cluster.partition("t").leader == NO_LEADER
     alter(cluster, resource, UNCLEAN, "true")
     state = cluster.partition("t")
-    assert (state.leader, state.isr, state.recovering) == (2, (2,), True)
-    assert cluster.controller.election_counts.unclean == 1
+    expected = (2, (2,), True) if has_zookeeper else (NO_LEADER, (1,), False)
+    assert (state.leader, state.isr, state.recovering) == expected
+    assert cluster.controller.election_counts.unclean == int(has_zookeeper)
 
 
 def test_unrelated_config_change_does_not_affect_partitions() -> None:

@@ -72,12 +72,11 @@ class GroupCell:
     def answered(self, key: ApiKey, request: dict[str, Any], response: dict[str, Any]) -> None:
         """Let the rules look at an answer of the latest coordinator."""
         partition = SimpleNamespace(
-            log=SimpleNamespace(topic_id="o", partition=TopicPartition("o", 0)),
-            leader=SimpleNamespace(leader_epoch=self.offsets.epoch),
+            log=SimpleNamespace(topic_id="o", partition=TopicPartition("o", 0), high_watermark=0),
+            leader=SimpleNamespace(leader_epoch=self.offsets.epoch, leader_epoch_start_offset=0),
         )
         broker = SimpleNamespace(
             node_id=1,
-            config=SimpleNamespace(shortcuts_enable=True),
             replicas=SimpleNamespace(partition=lambda name: partition),
         )
         asked = SimpleNamespace(**{"group_id": "g", **request})
