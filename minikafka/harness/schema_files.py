@@ -2,13 +2,12 @@
 
 from __future__ import annotations
 
-import json
 from pathlib import Path
 from typing import Any
 
+from minikafka.harness.neighbour_schemas import NeighbourSchemas, parse_schema_file
 from minikafka.harness.registry_client import InputSchema, RegistryClient
 from minikafka.harness.user_files import InvalidInput, read_text
-from minikafka.schema_registry.avro.avro_types import strip_comments
 from minikafka.schema_registry.parsed_schema import InvalidSchema
 from minikafka.schema_registry.record_encoding import Encoder, build_payload_encoder
 from minikafka.schema_registry.whole_schema import WELL_KNOWN
@@ -39,16 +38,20 @@ class SchemaFiles:
         if path.suffix.lower() == ".proto":
             return await self._register_protobuf(subject, path, path.parent)
         text = read_text(path, self._option)
-        try:
-            schema = json.loads(strip_comments(text))
-        except (InvalidSchema, ValueError, RecursionError) as error:
-            raise InvalidInput(
-                f"{self._option}: {path} is not valid JSON ({error}): name an .avsc, .proto or JSON Schema file"
-            ) from error
+        schema = parse_schema_file(text, path, self._option)
         is_record = isinstance(schema, dict) and schema.get("type") == "record"
-        is_avro = is_record or path.suffix.lower() == ".avsc"
-        body = {"schema": text, "schemaType": "AVRO" if is_avro else "JSON"}
-        return await self._register_schema(subject, body)
+        neighbours = NeighbourSchemas(path, self._option)
+        if is_record or path.suffix.lower() == ".avsc":
+            body = {"schema": neighbours.complete_avro(text), "schemaType": "AVRO"}
+        else:
+            body = {"schema": neighbours.complete_json_schema(text), "schemaType": "JSON"}
+        try:
+            return await self._register_schema(subject, body)
+        except InvalidInput as error:
+            if name := next((name for name in neighbours.missing if name in str(error)), None):
+                fix = "put that file at this relative path, or give it this $id and put it into the same folder"
+                raise InvalidInput(f"{self._option}: {path} needs {name}, which was not found; {fix}") from error
+            raise
 
     async def _register_schema(self, subject: str, body: dict[str, Any]) -> int:
         number = await self._registry.register_schema(subject, body, self._option)
@@ -62,14 +65,17 @@ class SchemaFiles:
         for name in names:
             if name not in self._versions:
                 self._versions[name] = 1  # the registry refuses a cycle
-                candidates = [folder / name for folder in (root, *root.parents)]
-                file = next((candidate for candidate in candidates if candidate.is_file()), candidates[0])
-                await self._register_protobuf(name, file, root)
+                await self._register_protobuf(name, _find_import(name, root), root)
                 body = self.registered[-1].body
                 self._versions[name] = await self._registry.fetch_schema_version(name, body)
         references = [{"name": name, "subject": name, "version": self._versions[name]} for name in names]
         body = {"schema": text, "schemaType": "PROTOBUF", "references": references}
         return await self._register_schema(subject, body)
+
+
+def _find_import(name: str, root: Path) -> Path:
+    candidates = (folder / name for folder in (root, *root.absolute().parents))
+    return next((candidate for candidate in candidates if candidate.is_file()), root / name)
 
 
 def _imported_files(text: str) -> list[str]:

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import math
 import re
-from collections.abc import Iterable, Mapping
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import Any, TypeAlias
 
 import msgspec
@@ -41,17 +41,8 @@ _PYTHON_TYPES: Mapping[str, tuple[type, ...]] = {
 AvroTypes: TypeAlias = dict[str, "AvroType"]
 """Named types by their full names."""
 
-
-class UndefinedName(InvalidSchema):
-    """A schema uses a name that it does not define.
-
-    Attributes:
-        full_names: what the name can mean, in the order of preference.
-    """
-
-    def __init__(self, full_names: tuple[str, ...]) -> None:
-        super().__init__(f"Undefined schema: {full_names[0]}")
-        self.full_names = full_names
+FindDefinition: TypeAlias = Callable[[Sequence[str]], Sequence[str]]
+"""Gets the full names that an undefined name can mean, and returns the schemas that define one of them."""
 
 
 class AvroField(msgspec.Struct, eq=False):
@@ -107,13 +98,28 @@ class AvroType(msgspec.Struct, eq=False):
         return self.name or self.kind
 
 
-def parse_avro(text: str, known_types: AvroTypes, *, is_new: bool) -> AvroType:
+def parse_avro(
+    text: str, known_types: AvroTypes, *, is_new: bool, find_definition: FindDefinition | None = None
+) -> AvroType:
     """Return the type that a text defines, and add its named types to `known_types`.
 
     Raises:
         InvalidSchema: the text is not a valid schema.
     """
-    return _Parser(known_types, is_new=is_new).parse_root(parse_json(strip_comments(text)))
+    parser = _Parser(known_types, is_new=is_new, find_definition=find_definition)
+    return parser.parse_root(parse_json(strip_comments(text)))
+
+
+def list_definitions(text: str) -> dict[str, bool]:
+    """Return the names that a text defines, with True for those at its top. It may use undefined names.
+
+    Raises:
+        InvalidSchema: the text is not a valid schema.
+    """
+    known_types: AvroTypes = {}
+    root = _Parser(known_types, is_new=False).parse_unresolved(parse_json(strip_comments(text)))
+    top = {avro_type.name for avro_type in (root, *root.parts)}
+    return {name: name in top for name in known_types}
 
 
 def strip_comments(text: str) -> str:
@@ -135,16 +141,21 @@ def _strip_comment(match: re.Match[str]) -> str:
 class _Parser:
     """Reads one text. A name can be used before its definition, so names are resolved last."""
 
-    def __init__(self, known: AvroTypes, *, is_new: bool) -> None:
+    def __init__(self, known: AvroTypes, *, is_new: bool, find_definition: FindDefinition | None = None) -> None:
+        self._find_definition = find_definition
         self._known = known
         self._is_new = is_new
         self._parsed_types: list[AvroType] = []
         self._redefinitions: list[AvroType] = []
         self._primitives = {name: AvroType(name) for name in sorted(PRIMITIVES)}
 
+    def parse_unresolved(self, node: Any) -> AvroType:
+        """Return the type of a text's JSON value, with placeholders for the names that are not defined yet."""
+        return self._parse_type(node, "", 0)
+
     def parse_root(self, node: Any) -> AvroType:
         """Return the type of the text's JSON value."""
-        root = self._resolve_forward_reference(self._parse_type(node, "", 0))
+        root = self._resolve_forward_reference(self.parse_unresolved(node))
         for kind in self._parsed_types:
             kind.parts = tuple(map(self._resolve_forward_reference, kind.parts))
             for field in kind.fields:
@@ -163,10 +174,14 @@ class _Parser:
         count_toward_work_limit()
         if avro_type.kind != _UNRESOLVED:
             return self._known.get(avro_type.name, avro_type)
+        if self._find_definition is not None and self._known.keys().isdisjoint(avro_type.aliases):
+            # This extends `_parsed_types`, so `parse_root` also resolves the names in those texts.
+            for text in self._find_definition(avro_type.aliases):
+                self.parse_unresolved(parse_json(strip_comments(text)))
         for name in avro_type.aliases:
             if name in self._known:
                 return self._known[name]
-        raise UndefinedName(avro_type.aliases)
+        raise InvalidSchema(f"Undefined schema: {avro_type.aliases[0]}")
 
     def _parse_type(self, node: Any, namespace: str, depth: int) -> AvroType:
         check_depth(depth)

@@ -51,8 +51,8 @@ _KEYWORDS = {
         "contains",
     ),
 }
-_DATA = ("enum", "const", "default", "examples")
-_BY_NAME = ("properties", "patternProperties", "definitions", "$defs")
+DATA_KEYWORDS = ("enum", "const", "default", "examples")
+BY_NAME_KEYWORDS = ("properties", "patternProperties", "definitions", "$defs")
 _NO_BASE = "file:///"
 
 
@@ -109,7 +109,7 @@ class JsonDocuments:
         base = self._index_document(self.root, _ReferenceBase(_NO_BASE, draft))
         for name, node in self._by_name.items():
             own = detect_draft_version(node) if isinstance(node, dict) and "$schema" in node else draft
-            self._index_document(node, _ReferenceBase(_join_uri(base, name), own))
+            self._index_document(node, _ReferenceBase(join_uri(base, name), own))
         self._types: dict[int, JsonType] = {id(True): ANYTHING, id(False): _NOTHING}
         self._targets: dict[int, Any] = {}
         self._parse_reachable_schemas()
@@ -139,9 +139,9 @@ class JsonDocuments:
             elif isinstance(node, dict):
                 reference_base = self._scopes[id(node)] = self._register_ids_and_anchors(node, reference_base)
                 waiting += [
-                    (child, reference_base, not has_names and name in _BY_NAME)
+                    (child, reference_base, not has_names and name in BY_NAME_KEYWORDS)
                     for name, child in reversed(node.items())
-                    if isinstance(child, dict | list) and (has_names or name not in _DATA)
+                    if isinstance(child, dict | list) and (has_names or name not in DATA_KEYWORDS)
                 ]
         return self._scopes.get(id(root), reference_base).base
 
@@ -150,7 +150,7 @@ class JsonDocuments:
         stated = node.get("$id", node.get("id"))
         if isinstance(stated, str):
             name, _, anchor = stated.partition("#")
-            uri = _join_uri(reference_base.base, name)
+            uri = join_uri(reference_base.base, name)
             self._by_uri.setdefault(f"{uri}#{anchor}" if anchor else uri, node)
             if ("id" if reference_base.draft == 4 else "$id") in node and not anchor.startswith("/"):
                 reference_base = _ReferenceBase(uri, reference_base.draft)
@@ -186,7 +186,7 @@ class JsonDocuments:
     def _resolve_reference(self, reference: str, reference_base: _ReferenceBase) -> Any:
         """Return the schema that `$ref` names."""
         name, _, fragment = reference.partition("#")
-        uri = _join_uri(reference_base.base, name)
+        uri = join_uri(reference_base.base, name)
         node = self._by_uri.get(uri, self._by_name.get(name))
         if node is None:
             problem = f"has no schema: add it to the references, with the name {name!r:.200}"
@@ -204,7 +204,7 @@ class JsonDocuments:
         return True
 
 
-def _join_uri(base: str, name: str) -> str:
+def join_uri(base: str, name: str) -> str:
     """Return the URI that a name without a fragment means."""
     if not name:
         return base
@@ -248,7 +248,7 @@ def _declared_or_implied_types(node: Any, keywords: Mapping[str, Any], *, is_mod
     if stated is None:
         names = set(keywords)
         if is_modern_draft:  # json-sKema drops these keywords
-            names -= {"format", *(keyword for keyword in _BY_NAME if keywords.get(keyword) == {})}
+            names -= {"format", *(keyword for keyword in BY_NAME_KEYWORDS if keywords.get(keyword) == {})}
         for kind, restricting in _KEYWORDS.items():
             if not names.isdisjoint(restricting):
                 yield JsonType(kind, keywords, node, is_modern=is_modern_draft)

@@ -144,3 +144,18 @@ def test_consume_prints_no_control_characters_from_records_to_a_terminal(form, c
     assert [each.replace("\t", "").isprintable() for each in lines.splitlines()] == [True] * 3
     assert "<script>" in lines.splitlines()[0]
     assert errors.count("the registry has no schema 999") == 1
+
+
+def test_schema_file_finds_its_types_in_other_files(cluster, cli, stdin, tmp_path, monkeypatch):
+    (tmp_path / "notes.avsc").write_text(json.dumps({"type": "array", "items": json.loads(AVRO)["name"]}))
+    stdin(b'[{"name": "a"}]')
+    assert cli("produce", "lists", "--schema", "notes.avsc", "--format", "value") == (0, "", "")
+    assert cli("consume", "lists", *ALL)[1] == '[{"name":"a"}]\n'
+    (tmp_path / "bill.json").write_text('{"$ref": "sum.json"}')
+    assert "needs sum.json, which was not found" in cli("produce", "bills", "--schema", "bill.json")[2]
+    (tmp_path / "shop").mkdir()
+    monkeypatch.chdir(tmp_path / "shop")
+    (tmp_path / "shop/id.proto").write_text('syntax = "proto3"; message Id { int32 n = 1; }')
+    (tmp_path / "shop/cart.proto").write_text('syntax = "proto3"; import "shop/id.proto"; message Cart { Id id = 1; }')
+    stdin(b'{"id": {"n": 1}}')
+    assert cli("produce", "carts", "--schema", "cart.proto") == (0, "", "")
