@@ -68,6 +68,29 @@ def test_record_of_an_earlier_test_that_arrives_late(pytester):
     pytester.runpytest_subprocess("-pno:asyncio").assert_outcomes(passed=2)
 
 
+def test_lazy_application_that_keeps_its_producer_on_the_shared_cluster(pytester):
+    pytester.makepyfile("""
+        import functools
+        import pytest
+        from confluent_kafka import Producer
+
+        @pytest.fixture(scope="session")
+        def kafka_session_options():
+            return {"brokers": 1, "topics": ["orders"]}
+
+        @functools.cache
+        def producer(servers):
+            return Producer({"bootstrap.servers": servers})
+
+        @pytest.mark.parametrize("item", ["coffee", "tea"])
+        def test_order_survives_a_refusal(kafka_session, item):
+            kafka_session.fail_next("Produce", "NOT_ENOUGH_REPLICAS")
+            producer(kafka_session.bootstrap_servers).produce("orders", item)
+            kafka_session.wait_for_records("orders", 1, timeout=60)
+    """)
+    pytester.runpytest_subprocess("-pno:asyncio").assert_outcomes(passed=2)
+
+
 def test_tasks_that_are_cancelled_or_awaited():
     async def scenario(s):
         running = [s.host("shop").start(lambda: asyncio.sleep(100)), asyncio.create_task(asyncio.sleep(100))]
