@@ -65,9 +65,11 @@ class ConnectedClients:
         reader = self._readers.get(connection_id)
         last = next((batch for batch in reversed(batches) if not batch.is_control), None)
         if reader is not None and last is not None:
-            reader.deliveries[key] = Delivery(
-                self._clock.unadvanced_monotonic_ms(), batches[0].base_offset, last.next_offset
-            )
+            now_ms = self._clock.unadvanced_monotonic_ms()
+            reader.deliveries[key] = Delivery(now_ms, batches[0].base_offset, last.next_offset)
+            if (reading := reader.readings.get(key)) is not None:
+                for batch in batches[:1] if batches[0].leader_epoch == last.leader_epoch else batches:
+                    reading.record_sent(batch.leader_epoch, batch.base_offset, now_ms)
 
     def record_fetch_offset(self, reader: Reader, key: tuple[Any, int], offset: Offset, image: MetadataImage) -> None:
         """Store the offset at which a consumer fetches a partition, if it is the lowest so far."""

@@ -6,7 +6,7 @@ from collections.abc import Collection, Mapping
 from typing import TYPE_CHECKING
 
 from minikafka.cluster.losses.cluster_losses import KEPT_BYTES_MAX, ClusterLosses
-from minikafka.cluster.waits.doubts import announce_doubt_about_view
+from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.words import format_count
 
 if TYPE_CHECKING:
@@ -28,31 +28,32 @@ class LostRecords:
         started without it. The list is ordered by partition, and then in the order of the writes, so an
         offset can occur twice. `events.filter(kind="loss")` gives the causes.
 
-        While a partition has no leader, its next leader may add to the list. The call then returns with
-        a doubt: a warning in the log and in pytest's closing summary. Call `wait_for_leader` first.
+        Call `wait_for_leader` first, because the next leader of a partition may add to the list.
 
         Args:
             topic: name of the topic.
 
         Raises:
-            KafkaError: UNKNOWN_TOPIC_OR_PARTITION.
+            KafkaError: UNKNOWN_TOPIC_OR_PARTITION; LEADER_NOT_AVAILABLE while a partition has no leader, or
+                waits for a copy of damaged records. `wait_until` retries after this error.
             RuntimeError: the cluster has not kept all lost records, for example because they exceed
                 64 MiB. The message has their number.
         """
         report = self._losses.report(topic)
         if problem := _describe_records_not_kept(topic, report.losses):
             raise RuntimeError(f'{problem}. For their offsets, call events.filter(kind="loss")')
-        announce_doubt_about_view("lost_records", _describe_doubts(report.doubts))
+        if report.unsettled:
+            raise KafkaError(ErrorCode.LEADER_NOT_AVAILABLE, _describe_unsettled(topic, report.unsettled))
         return [record for loss in report.losses for record in loss.records()]
 
 
-def _describe_doubts(doubts: Mapping[TopicPartition, str]) -> str | None:
-    """Return a sentence about the partitions whose losses are not final; None if there are none."""
-    if not doubts:
-        return None
-    partition, reason = next(iter(doubts.items()))
-    others = f" The losses of {format_count(len(doubts) - 1, 'more partition')} are not final either."
-    return f"{partition} {reason}.{others if len(doubts) > 1 else ''}"
+def _describe_unsettled(topic: str, reasons: Mapping[TopicPartition, str]) -> str:
+    partition, reason = next(iter(reasons.items()))
+    others = f" (and {format_count(len(reasons) - 1, 'more partition')} likewise)" if len(reasons) > 1 else ""
+    return (
+        f"lost_records is not final yet: {partition} {reason}{others}. Restart any replica that it needs, and call "
+        f'wait_for_leader({topic!r}) first. For the losses so far, call events.filter(kind="loss")'
+    )
 
 
 def _describe_records_not_kept(topic: str, losses: Collection[Loss]) -> str | None:

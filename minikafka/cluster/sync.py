@@ -31,7 +31,6 @@ from minikafka.cluster.runtime.loop_thread import LoopThread
 from minikafka.cluster.short_repr import short_repr
 from minikafka.cluster.timing.cluster_clock import ClusterClock
 from minikafka.cluster.waits.conditions import predicate_condition
-from minikafka.cluster.waits.doubts import announce_doubt
 from minikafka.core.base.arguments import with_argument_type_checks
 from minikafka.core.base.config_keys import ConfigInput
 from minikafka.faults import Fault
@@ -261,7 +260,6 @@ class Cluster(Blocking):
         waits = self._cluster._waits
         condition = MatchingRecordsCondition(waits.observed, topic, count, where, self._thread.call)
         self._wait_in_this_thread(condition, timeout)
-        announce_doubt("wait_for_records", condition.doubt)
         self._thread.run(waits.catch_up.wait_for_leaders(topic))
         return condition.records()
 

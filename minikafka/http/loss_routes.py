@@ -80,7 +80,7 @@ async def get_losses(call: ApiRequest) -> dict[str, Any]:
     kept = sum(body["count"] - body["not_kept"] for body in bodies)
     return {
         "losses": bodies,
-        "doubts": [f"{partition} {reason}" for partition, reason in report.doubts.items()],
+        "doubts": [f"{partition} {reason}" for partition, reason in report.unsettled.items()],
         "next_skip": skip + count if skip + count < kept else None,
     }
 

@@ -14,8 +14,8 @@ Where to find the code
     a cluster for one test    cluster_per_test.py, cluster_setup.py, cluster_lifetime.py, seeds.py
     the shared cluster        shared_cluster.py, resets.py, wider_fixtures.py, environment.py
     in place of a cluster     bootstrap_option.py, container_hook.py, simulated_tests.py
-    after a test              failure_report.py, services.py, doubtful_waits.py, verdicts.py
-    the closing summary       summary_notes.py, closing_summary.py
+    after a test              failure_report.py, services.py, verdicts.py
+    the closing summary       closing_summary.py
 """
 
 from __future__ import annotations
@@ -180,7 +180,7 @@ def pytest_pyfunc_call(pyfuncitem: pytest.Function) -> bool | None:
 
 @pytest.hookimpl(hookwrapper=True)
 def pytest_runtest_makereport(item: pytest.Item, call: pytest.CallInfo[None]) -> Generator[None, Any, None]:
-    """Add the state of the test's services and cluster to the report of a failure, and notes for the summary."""
+    """Add the state of the test's services and cluster to the report of a failure."""
     outcome = yield
     if outcome.excinfo is not None:
         return
@@ -193,20 +193,3 @@ def pytest_runtest_makereport(item: pytest.Item, call: pytest.CallInfo[None]) ->
         from minikafka.pytest_plugin.failure_report import add_cluster_sections
 
         add_cluster_sections(item, report, None if call.excinfo is None else call.excinfo.value)
-    if "minikafka.cluster.waits.doubts" in sys.modules:
-        from minikafka.pytest_plugin.doubtful_waits import note_doubtful_waits
-
-        note_doubtful_waits(report)
-    if option_value(item.config, "--kafka-strict"):
-        from minikafka.pytest_plugin.summary_notes import fail_for_notes
-
-        fail_for_notes(item, report)
-
-
-def pytest_terminal_summary(terminalreporter: Any) -> None:
-    """Write the notes of all tests."""
-    reports = [each for kind in terminalreporter.stats.values() for each in kind if hasattr(each, "minikafka_notes")]
-    if reports:
-        from minikafka.pytest_plugin.summary_notes import write_notes
-
-        write_notes(terminalreporter, reports)

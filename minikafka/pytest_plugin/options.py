@@ -37,7 +37,6 @@ def _add_cluster_options(add: Callable[..., None]) -> None:
         "--kafka-testcontainers",
         help="run KafkaContainer and RedpandaContainer of testcontainers on minikafka, without Docker",
     )
-    add("--kafka-strict", help="fail a test that passes with a doubt")
     add("--kafka-races", help="let clients lose the races that Kafka has without any fault, in every cluster")
     add(
         "--kafka-seed",

@@ -15,7 +15,7 @@ from tests.house.tree import ROOT
 from tests.manual.blocks import blocks
 
 GUIDE = ROOT / "docs" / "guides" / "services.md"
-PYTEST = [sys.executable, "-m", "pytest", "--disable-plugin-autoload", "-pminikafka", "--tb=short", "--kafka-strict"]
+PYTEST = [sys.executable, "-m", "pytest", "--disable-plugin-autoload", "-pminikafka", "--tb=short"]
 REPEATS = 20
 REPEATING = """
 import pytest

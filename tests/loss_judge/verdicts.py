@@ -72,7 +72,7 @@ class Verdict:
         """Compare, unless the cluster says that its answer is not final. Return False in that case."""
         report = brokers_of(self.cluster).losses.report(TOPIC)
         stored = self.leader_records()
-        if report.doubts or stored is None:
+        if report.unsettled or stored is None:
             return False
         listed = [(loss.event.reason, record) for loss in report.losses for record in loss.records()]
         unknown = {

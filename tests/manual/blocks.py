@@ -14,8 +14,6 @@ documented ones. `pip` does nothing; tests/release/test_installed.py runs it.
 The new side of a `diff` block runs like a `python` block; the old side only has to compile. So do
 blocks that use a library in `OPTIONAL` that is not installed.
 
-Every pytest run gets `--kafka-strict`, so no test of the manual passes with a doubt.
-
 If a block cannot run in the gate, its first line gives the reason: ```` ```sh not run: needs Docker ````.
 """
 
@@ -281,7 +279,7 @@ def _run(command: list[str], folder: Path, environment: dict[str, str]) -> tuple
     process = subprocess.Popen(
         command,
         cwd=folder,
-        env={**environment, "PYTEST_ADDOPTS": "--kafka-strict"},
+        env=environment,
         stdin=subprocess.DEVNULL,
         stdout=subprocess.PIPE,
         stderr=subprocess.STDOUT,

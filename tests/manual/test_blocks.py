@@ -80,18 +80,6 @@ def test_failing_python_block_is_reported_with_its_line(tmp_path: Path) -> None:
     assert "a.md:7: in test_x" in found
 
 
-@pytest.mark.parametrize(
-    "command", ["", "```sh\npytest -c /dev/null --rootdir . test_x.py\n```\n"], ids=["alone", "shell"]
-)
-def test_block_that_passes_with_a_doubt_is_reported(command: str, tmp_path: Path) -> None:
-    test = "def test_x(kafka):\n    kafka.create_topic('a')\n    kafka.wait_for_records('a', 0)"
-    plant(tmp_path, "a.md", f"Save this as `test_x.py`:\n\n```python\n{test}\n```\n\n{command}")
-    folder = tmp_path / "folder"
-    folder.mkdir()
-    (found,) = broken_blocks(tmp_path / "a.md", folder)
-    assert "--kafka-strict: wait_for_records returned, but" in found
-
-
 def test_documented_output_matches_despite_different_numbers_and_elided_lines(tmp_path: Path) -> None:
     command = "$ printf 'a\\nb\\nc 7 1.5s 0123456789abcdef\\n'"
     shown = "…\nc 12 0.25s fedcba9876543210"

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 import inspect
-import logging
 from collections.abc import Awaitable, Callable, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field
@@ -52,7 +51,7 @@ class Call:
 
     Attributes:
         step: its position in the plan.
-        outcome: "returned", "warned" if it returned with a warning, or "timed out".
+        outcome: "returned" or "timed out".
         committed: the group's offsets when it ended; None if no coordinator was available.
         uncommitted: the offsets of the readable records in the log that `committed` does not cover.
         members: the argument of `wait_for_group`, if it is not the size of the service.
@@ -69,7 +68,6 @@ class Call:
     committed: dict[Partition, int] | None = None
     uncommitted: dict[Partition, list[int]] = field(default_factory=dict)
     members: int | None = None
-    timeout: float = inf
     probes: list[Written] = field(default_factory=list)
 
 
@@ -86,15 +84,6 @@ class History:
     fault_time: float = -inf
     fault_step: float = inf
     rewind_step: float = inf
-
-
-class _Warnings(logging.Handler):
-    def __init__(self) -> None:
-        super().__init__(logging.WARNING)
-        self.messages: list[str] = []
-
-    def emit(self, record: logging.LogRecord) -> None:
-        self.messages.append(record.getMessage())
 
 
 class GeneratedTest:
@@ -244,9 +233,7 @@ class GeneratedTest:
         return 2 * HOPELESS_S if service.paused_s == inf else self._world.patience_s + service.listener_s
 
     async def _call(self, name: str, wait: Callable[[], Awaitable[None]]) -> None:
-        call = Call(self._step, name, self._run, self._world.now(), timeout=self._timeout())
-        warnings = _Warnings()
-        logger = logging.getLogger("minikafka.cluster.waits")
+        call = Call(self._step, name, self._run, self._world.now())
 
         async def wait_and_look() -> None:
             try:
@@ -259,13 +246,7 @@ class GeneratedTest:
                     call.committed = {tuple(key): end for key, end in self._cluster.group(GROUP).committed.items()}
                     call.uncommitted = self._uncommitted_offsets(call.committed)
 
-        logger.addHandler(warnings)
-        try:
-            await self._world.run_wait(wait_and_look())
-        finally:
-            logger.removeHandler(warnings)
-        if warnings.messages and call.outcome == "returned":
-            call.outcome, call.message = "warned", " ".join(warnings.messages)
+        await self._world.run_wait(wait_and_look())
         self._history.calls.append(call)
 
     def _uncommitted_offsets(self, committed: dict[Partition, int]) -> dict[Partition, list[int]]:

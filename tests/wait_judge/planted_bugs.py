@@ -15,7 +15,7 @@ from minikafka.cluster.waits.group_work import GroupWorkReader
 from minikafka.cluster.waits.known_clients import KnownClients
 from minikafka.cluster.waits.log_progress import RecordFinder
 from minikafka.cluster.waits.observed_cluster import ObservedCluster
-from minikafka.cluster.waits.readiness import Readiness
+from minikafka.cluster.waits.unread_records import UnreadRecords
 
 BUGS: dict[str, tuple[Any, str, str, str]] = {
     "old-fetch-counts": (KnownClients, "_current_fetches", "fetch.at_ms >= called_ms", "fetch.at_ms >= 0"),
@@ -25,10 +25,12 @@ BUGS: dict[str, tuple[Any, str, str, str]] = {
     "start-is-one-too-high": (GroupWorkReader, "work", "reading.lowest_offset or 0", "reading.lowest_offset + 1"),
     "last-record-is-ignored": (RecordFinder, "has_unconsumed_record", "last_record >= offset", "last_record > offset"),
     "member-count-is-ignored": (observed_cluster, "describe_unstable_group", "len(group.members) == members", "True"),
-    "killed-member-counts": (ObservedCluster, "reason_group_unready", "if not gone:", "if True:"),
-    "warning-comes-at-once": (Readiness, "__call__", " + self._doubt_s", ""),
+    "killed-member-counts": (ObservedCluster, "reason_group_unready", "if gone:", "if False:"),
+    "nothing-need-be-consumed": (UnreadRecords, "excused_end", "not self._has_consumed", "False"),
+    "committed-skip-counts": (UnreadRecords, "describe_committed_skips", "if skipped else", "if False else"),
+    "first-start-is-not-excused": (UnreadRecords, "excused_end", "not self._has_consumed", "True"),
     "one-fetch-too-many": (KnownClients, "members_have_positions", "len(fetches) >=", "len(fetches) >"),
-    "skip-is-silent": (Consumption, "_look_for_skipped_records", "if skipped:", "if False:"),
+    "skip-is-silent": (Consumption, "_describe_skipped_records", "if skipped else", "if False else"),
     "start-overrules-a-reset": (GroupWorkReader, "_has_later_commit", "commit is not None", "False"),
     "own-reader-adds-its-topic": (GroupWorkReader, "_has_committed", "user.first_commit_ms is not None", "True"),
     "working-member-is-not-reading": (KnownClients, "_working_until_ms", "return working", "return {}"),

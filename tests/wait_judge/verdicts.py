@@ -5,7 +5,6 @@ The rules here are the promises of the waits. They use nothing that the brokers 
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterator
 from math import inf
 from typing import NamedTuple
@@ -15,7 +14,6 @@ from tests.wait_judge.plans import NEW_TOPIC, OUTPUT, Partition
 from tests.wait_judge.services import AUTO_COMMIT_MS, PAUSED, Note
 
 EXCEPTIONS = {
-    "announced": "The service did not fetch for five seconds, so the wait returned with a warning.",
     "just stopped": "The service stopped without closing its sockets, and its last fetch is still waiting.",
     "stopped amid work": "The service stopped without closing its sockets, and may have fetched records left.",
     "fetches for nobody": "librdkafka goes on fetching after the application has stopped polling.",
@@ -24,15 +22,13 @@ EXCEPTIONS = {
     "undiscovered topic": "A member of a classic group has not yet noticed a new topic that matches its pattern.",
     "not begun": "A process has not begun to read, so its partitions, isolation level and rebalance are unknown.",
     "own offsets": "With assign() and a seek, only a commit under its client id ties a process to a group's topic.",
-    "no commit yet": "A process with assign() that has never committed adds no topic, and a doubt says so.",
+    "no commit yet": "A process with assign() that has never committed adds no topic once it has closed.",
     "no group": "A service with assign() has committed nothing, so its group does not exist.",
 }
 """The cases in which the brokers cannot know the truth. The docstrings of the waits name them, too."""
 
 FETCH_WAIT_S = 0.5
 """The default of `fetch.max.wait.ms` in all libraries."""
-DOUBT_S = 5.0
-"""A wait for a consumer may return with a warning after this time, or at its timeout."""
 
 
 class Verdict(NamedTuple):
@@ -126,8 +122,6 @@ class _Ready(_Rules):
         call = self.call
         if call.members is not None:
             return () if call.outcome == "timed out" else ("early", "other number of members")
-        if call.outcome == "warned" and call.ended - call.began < 0.9 * min(DOUBT_S, call.timeout):
-            return "early", "warning without a wait"
         if self.has_stopped:
             if call.outcome == "timed out":
                 return ()
@@ -151,10 +145,6 @@ class _Ready(_Rules):
         return "old commit, or a restart" if has_committed else "no position yet"
 
     def _excuse_for_stopped(self) -> str:
-        # Without a fault, the brokers see that a process has closed its sockets.
-        may_be_there = self.had_fault or any(run.ending == "cancel" for run in self.history.runs)
-        if self.call.outcome == "warned" and may_be_there:
-            return "announced"
         if self.run.ending != "cancel":
             return ""
         if self.service.library.startswith("confluent"):
@@ -179,8 +169,6 @@ class _Ready(_Rules):
         return False
 
     def _excuse_for_lost(self, lost: Written) -> str:
-        if self.call.outcome == "warned" and (self.service.paused_s or not self.is_late(self.reading_since())):
-            return "announced"
         if self.moves_after_fetching():
             return "moves after fetching"
         if self.has_late_namesake_without_group(lost.partition[0]):
@@ -207,8 +195,6 @@ class _Consumed(_Rules):
         call = self.call
         if call.committed is None:
             return ()
-        if call.outcome != "timed out" and (fault := self._compare_with_log()):
-            return fault
         records = self._records_that_count()
         left = [record for record in records if not self._is_committed(record)]
         owed = [record for record in left if self._is_going_to_read(record)]
@@ -216,6 +202,11 @@ class _Consumed(_Rules):
             excuses = [self._excuse_for_early(record) for record in owed]
             record = owed[excuses.index(min(excuses))]
             return "early", self._circumstance(record), min(excuses), f"not committed: {record}; {call.committed}"
+        if call.outcome != "timed out":
+            if fault := self._compare_with_log(records):
+                return fault
+        elif self._may_fail(records):
+            return ()
         if all(map(self._never_reads, left)) and self.is_late(self._done_since(records)):
             kind = "skipped records" if left else "all is committed"
             if not left and self.plan.topics_argument:
@@ -224,28 +215,56 @@ class _Consumed(_Rules):
             return "needless", kind, self._excuse_for_needless(left), f"{call.outcome}: {call.message}"
         return ()
 
-    def _compare_with_log(self) -> tuple[str, ...]:
-        """Check that each readable record is committed or named in the doubt. This rule has no exception."""
-        call = self.call
-        details = f"{call.uncommitted}; {call.message}"
-        # An earlier release names only the partitions.
-        named = {
-            (topic, int(number)): range(int(first), int(last or first) + 1) if first else range(1 << 63)
-            for topic, number, first, last in re.findall(
-                r"([\w-]+)-(\d+)(?: \(offsets? (\d+)(?: to (\d+))?)?", call.message
-            )
-        }
-        if call.outcome == "warned" and not (named and named.keys() <= call.uncommitted.keys()):
-            return "needless", "doubt without an uncommitted record", "", details
-        unnamed = [
-            partition
-            for partition, offsets in call.uncommitted.items()
-            if self._counts(partition) and not all(offset in named.get(partition, ()) for offset in offsets)
-        ]
-        others = re.search(r" and (\d+) more", call.message)
-        if len(unnamed) > (int(others[1]) if others else 0):
-            return "early", "rewound offsets" if self._is_rewound else "uncommitted record without a doubt", "", details
+    def _compare_with_log(self, records: list[Written]) -> tuple[str, ...]:
+        """Check that a wait which has returned has left out only the records that a first start or a seek excuses."""
+        for record in self._unread(records):
+            if not self._counts(record.partition) or record.how == "aborted":
+                continue
+            excuse = "namesake" if any(map(self.has_namesake, self.service.topics)) else ""
+            details = f"not read: {record}; {self.call.committed}"
+            is_uncommitted = record.offset in self.call.uncommitted.get(record.partition, ())
+            if not self._has_consumed() and (is_uncommitted or not self.service.seek):
+                return "early", "nothing was consumed", excuse, details
+            if is_uncommitted and self._is_rewound and not self.service.seek:
+                return "early", "rewound offsets", "", details
+            if is_uncommitted and self._follows_first_start(record) and not self.service.seek:
+                return "early", "skipped by a restart", excuse, details
         return ()
+
+    def _may_fail(self, records: list[Written]) -> bool:
+        """Return True if the rules permit a timeout, although the service has nothing left to read."""
+        has_own_reader = any(record.partition[0] == OUTPUT for record in records)
+        unread = [record for record in self._unread(records) if not self._is_invisible(record)]
+        is_restart = self.run is not self.history.runs[0]
+        return (
+            has_own_reader  # it looks like a worker before its first commit
+            or (bool(unread) and not self._has_consumed())
+            or (is_restart and any(r.step > self.history.runs[0].step and not self._is_committed(r) for r in unread))
+        )
+
+    def _unread(self, records: list[Written]) -> list[Written]:
+        """Return the records that the service has not received, and that no commit of the test has covered."""
+        old_commits = {} if self._is_rewound else self.plan.old_commits
+        return [
+            record
+            for record in records
+            if record.offset >= old_commits.get(record.partition, 0) and not self.receipts(record, self.history.notes)
+        ]
+
+    def _has_consumed(self) -> bool:
+        """Return True if a commit covers a record that the service has received."""
+        assert self.call.committed is not None
+        return any(
+            note.kind == "received" and self.call.committed.get((note.topic, note.partition), 0) > note.offset
+            for note in self.history.notes
+        )
+
+    def _follows_first_start(self, record: Written) -> bool:
+        """Return True if the group was known to be reading before the record was written."""
+        return record.partition in self.plan.partitions and any(
+            call.wait == "wait_for_group" and call.outcome == "returned" and call.step < record.step
+            for call in self.history.calls
+        )
 
     def _counts(self, partition: Partition) -> bool:
         """Return True if a commit or a subscription has shown that the group reads a partition."""
@@ -352,11 +371,7 @@ class _Consumed(_Rules):
             for note in self.notes
             if note.kind == "handled" and note.text in values and note.time < self.call.ended + self.history.slack_s
         ]
-        # The test's own reader looks like a worker before its first commit.
-        has_reader = any(record.partition[0] == OUTPUT for record in records)
-        # The doubt about the test's own reader may use up the timeout, but that reader must not make the wait fail.
-        delay_s = self.call.timeout if self.call.outcome == "warned" else DOUBT_S
-        return max([self.reading_since(), *handled, self.call.began + delay_s if has_reader else -inf])
+        return max([self.reading_since(), *handled])
 
     def _circumstance(self, record: Written) -> str:
         if record.how == "aborted":
@@ -395,7 +410,7 @@ class _Consumed(_Rules):
                 return "not begun"
         is_new_topic = all(partition[0] != topic for partition in self.call.committed or ())
         if service.selection == "assign" and is_new_topic and len(self._committers()) < len(self.run.processes):
-            return "no commit yet" if "without ever committing" in self.call.message else ""
+            return "no commit yet" if self.has_stopped else ""
         return ""
 
     def _is_untied(self, topic: str) -> bool:

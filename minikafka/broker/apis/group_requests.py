@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Container, Iterable
 from functools import partial
 from typing import TYPE_CHECKING, Any, TypeAlias, TypeVar
 
@@ -90,7 +90,12 @@ def add_member_to_history(context: RequestContext, group_id: str, member_id: str
 
 
 def add_offset_user_to_history(
-    context: RequestContext, group_id: str, asked: Iterable[TopicPartition] = (), *, commits: bool = False
+    context: RequestContext,
+    group_id: str,
+    asked: Iterable[TopicPartition] = (),
+    with_offset: Container[TopicPartition] = (),
+    *,
+    commits: bool = False,
 ) -> None:
     """Record for the waits that a connection asks for a group's offsets in some partitions, or commits offsets."""
     if context.connection_record_id:
@@ -100,6 +105,8 @@ def add_offset_user_to_history(
         )
         for partition in asked:
             user.asked_ms.setdefault(partition, now_ms)
+            if partition not in with_offset:
+                user.found_none_ms.setdefault(partition, now_ms)
         if commits and user.first_commit_ms is None:
             user.first_commit_ms = now_ms
 

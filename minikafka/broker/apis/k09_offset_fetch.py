@@ -119,7 +119,7 @@ async def _fetch_group_offsets(
     if topics is None:
         return ErrorCode.NONE, group_offsets.all_topic_results()
     results = group_offsets.requested_topic_results(topics)
-    add_offset_user_to_history(context, group_id, group_offsets.requested)
+    add_offset_user_to_history(context, group_id, group_offsets.requested, offsets.keys() | unstable.keys())
     return ErrorCode.NONE, results
 
 

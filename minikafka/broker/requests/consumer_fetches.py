@@ -7,7 +7,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any, NamedTuple
 
-from minikafka.core.base.ids import Offset, TopicId, TopicPartition
+from minikafka.core.base.ids import LeaderEpoch, Offset, TopicId, TopicPartition
 
 RECENT_READERS_MAX = 100
 """The connections whose fetches a cluster keeps, even if they or their brokers have ended."""
@@ -93,11 +93,19 @@ class PartitionReading:
 
     Attributes:
         lowest_offset: the connection has got no record below it; None if the broker has refused its offset.
+        first_sent: for each leader epoch, the lowest offset that the connection has got, and the steady time
+            of that response. After a loss, only the epoch tells a new record from the former one at its offset.
     """
 
     reader: Reader
     began_ms: int
     lowest_offset: Offset | None
+    first_sent: dict[LeaderEpoch, tuple[Offset, int]] = field(default_factory=dict)
+
+    def record_sent(self, epoch: LeaderEpoch, offset: Offset, at_ms: int) -> None:
+        """Note that the connection has got the records of an epoch from this offset on."""
+        if epoch not in self.first_sent or offset < self.first_sent[epoch][0]:
+            self.first_sent[epoch] = offset, at_ms
 
 
 class FetchHistory:
@@ -124,6 +132,9 @@ class FetchHistory:
             heir = next((each for each in readings if each.reader.client_id == oldest.reader.client_id), None)
             if heir is not None and heir.lowest_offset is not None and oldest.lowest_offset is not None:
                 heir.lowest_offset = min(heir.lowest_offset, oldest.lowest_offset)
+            if heir is not None:
+                for epoch, sent in oldest.first_sent.items():
+                    heir.record_sent(epoch, *sent)
 
     def readings_of(self, topic_id: TopicId, index: int) -> Sequence[PartitionReading]:
         """Return the latest readings of a partition, in the order in which they began."""

@@ -47,6 +47,7 @@ class OffsetUser:
 
     Attributes:
         asked_ms: when it first asked for the committed offset of each partition.
+        found_none_ms: when it first learned that the group has no offset in a partition.
         first_commit_ms: None if it has not committed.
         is_before_restore: True if the cluster has been restored since its first request.
     """
@@ -54,6 +55,7 @@ class OffsetUser:
     client_id: str
     last_seen_ms: int = 0
     asked_ms: dict[TopicPartition, int] = field(default_factory=dict)
+    found_none_ms: dict[TopicPartition, int] = field(default_factory=dict)
     first_commit_ms: int | None = None
     is_before_restore: bool = False
 

@@ -59,14 +59,15 @@ def _show_losses(api: ApiClient, query: Mapping[str, str]) -> int:
     answer = _get_losses(api, {**query, "limit": _SHOWN_RECORDS_MAX if is_stdout_terminal() else 0})
     losses = answer["losses"]
     if not losses:
+        _require_final(answer)
         subject = f"record of {query['topic']}" if query else "record"
-        state = "has been lost so far" if answer["doubts"] else "has been lost since the cluster started"
-        (show_text if is_stdout_terminal() else print_to_stderr)(f"No acknowledged {subject} {state}.")
+        text = f"No acknowledged {subject} has been lost since the cluster started."
+        (show_text if is_stdout_terminal() else print_to_stderr)(text)
     elif is_stdout_terminal():
         _show_on_terminal(losses)
     else:
         show_verdict("\n".join(loss["text"] for loss in losses))
-    _announce_doubts(answer["doubts"])
+    _require_final(answer)
     return 1 if losses else 0
 
 
@@ -112,7 +113,7 @@ def _print_records(api: ApiClient, query: Mapping[str, str]) -> int:
         answer = _get_losses(api, {**query, "skip": answer["next_skip"]})
         if [loss["text"] for loss in answer["losses"]] != [loss["text"] for loss in first["losses"]]:
             raise CommandFailed(COMMAND, "the output is incomplete, because the losses have changed; try again")
-    _announce_doubts(answer["doubts"])
+    _require_final(answer)
     if not_kept := sum(loss["not_kept"] for loss in answer["losses"]):
         missing = format_count(not_kept, "lost record")
         raise CommandFailed(COMMAND, f"the output lacks {missing}, whose content the cluster has not kept")
@@ -129,7 +130,8 @@ def _format_record(loss: Mapping[str, Any], record: Mapping[str, Any]) -> bytes:
     return json.dumps(shown, ensure_ascii=False).encode()
 
 
-def _announce_doubts(doubts: Sequence[str]) -> None:
-    if doubts:
-        others = f"; so may {format_count(len(doubts) - 1, 'more partition')}" if len(doubts) > 1 else ""
-        print_to_stderr(f"{COMMAND}: this list may still grow: {doubts[0]}{others}")
+def _require_final(answer: Mapping[str, Any]) -> None:
+    if reasons := answer["doubts"]:
+        others = f" (and {format_count(len(reasons) - 1, 'more partition')} likewise)" if len(reasons) > 1 else ""
+        fix = "Restart any replica that it needs, and try again after `minikafka wait for-leader`"
+        raise CommandFailed(COMMAND, f"the list of losses is not final: {reasons[0]}{others}. {fix}")

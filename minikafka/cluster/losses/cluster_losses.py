@@ -34,11 +34,11 @@ class LossReport(NamedTuple):
     """The losses of some topics.
 
     Args:
-        doubts: for each partition that may lose more without a further fault, the reason.
+        unsettled: for each partition that may lose more without a further fault, the reason.
     """
 
     losses: list[Loss]
-    doubts: dict[TopicPartition, str]
+    unsettled: dict[TopicPartition, str]
 
 
 class ClusterLosses(LeaderWatch):
@@ -79,11 +79,11 @@ class ClusterLosses(LeaderWatch):
                 losses = self._partitions.get((image.topics[name].topic_id, number))
                 if losses is not None:
                     report.losses.extend(losses.losses())
-                if doubt := self._doubt(losses, state):
-                    report.doubts[TopicPartition(name, number)] = doubt
+                if reason := self._reason_unsettled(losses, state):
+                    report.unsettled[TopicPartition(name, number)] = reason
         return report
 
-    def _doubt(self, losses: PartitionLosses | None, state: PartitionImage) -> str | None:
+    def _reason_unsettled(self, losses: PartitionLosses | None, state: PartitionImage) -> str | None:
         leaderless = "has no leader, and its next leader may lack records"
         node = self._view.nodes.get(state.leader)
         if node is None:

@@ -33,7 +33,7 @@ from minikafka.cluster.polling import (
 )
 from minikafka.cluster.remote.cleanup import Cleanup, CleanupLog, Usage
 from minikafka.cluster.remote.remote_catch_up import CATCH_UP_S, RemoteCatchUp
-from minikafka.cluster.remote.remote_groups import SeenSubscriptions, SettlingGroup
+from minikafka.cluster.remote.remote_groups import SETTLE_S, SeenSubscriptions, SettlingGroup
 from minikafka.cluster.remote.remote_overview import read_overview, read_quorum
 from minikafka.cluster.remote.remote_reader import RemoteReader
 from minikafka.cluster.runtime.loop_thread import LoopThread
@@ -53,10 +53,8 @@ from minikafka.cluster.waits.conditions import (
     replicas_in_sync_condition,
 )
 from minikafka.cluster.waits.consumption import Consumption
-from minikafka.cluster.waits.doubts import announce_doubt
 from minikafka.cluster.waits.group_view import Group
 from minikafka.cluster.waits.log_progress import RecordCounter, records_condition
-from minikafka.cluster.waits.readiness import Readiness
 from minikafka.cluster.waits.summary import format_cluster_summary
 from minikafka.core.base.arguments import with_argument_type_checks
 from minikafka.core.base.clock import LoopClock
@@ -409,13 +407,13 @@ class ExistingCluster:
         self._usage.groups.add(name)
         now = self._thread.call(asyncio.get_running_loop).time
         group = SettlingGroup(self._reader, self._subscriptions, now, name, members)
-        condition = Readiness(group.reason_unready, group.doubt, now, doubt_s=default_wait_timeout_s() / 2)
         try:
-            self._wait(condition, timeout)
+            self._wait(group, timeout)
         except TimeoutError:
-            if condition.doubt is None:
+            if not group.is_settling:
                 raise
-        announce_doubt("wait_for_group", condition.doubt)
+        if group.is_settling:  # the group was ready in time, so our own allowance must not fail the test
+            self._wait(group, 3 * SETTLE_S)
 
     def wait_consumed(self, name: str, timeout: float | None = None, *, topics: Sequence[str] | None = None) -> None:
         """Wait until a group has committed everything, also in the topics of members that were seen to leave."""
@@ -424,7 +422,6 @@ class ExistingCluster:
         with suppress(KafkaError, ConnectionLost):  # the wait retries or reports it
             self._catch_up(topics or sorted({partition.topic for partition in self.group(name).offsets}))
         self._wait(condition, timeout)
-        announce_doubt("wait_consumed", condition.doubt_about_commits())
 
     def wait_for_records(
         self, topic: str, count: int, timeout: float | None = None, *, where: Callable[[Record], object] | None = None
@@ -433,7 +430,6 @@ class ExistingCluster:
         self._catch_up([topic])
         condition = records_condition(self._reader, topic, count, where)
         self._wait(condition, timeout)
-        announce_doubt("wait_for_records", condition.doubt)
         return condition.records()
 
     def wait_for_leader(

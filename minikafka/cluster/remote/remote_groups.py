@@ -10,7 +10,11 @@ from __future__ import annotations
 from collections.abc import Callable, Collection, Sequence
 
 from minikafka.cluster.remote.remote_reader import RemoteReader
-from minikafka.cluster.waits.conditions import describe_unassigned_partitions, describe_unstable_group
+from minikafka.cluster.waits.conditions import (
+    advise_waiting_for_stable_group,
+    describe_unassigned_partitions,
+    describe_unstable_group,
+)
 from minikafka.cluster.waits.consumption import GroupWork
 from minikafka.cluster.waits.group_view import Group, read_subscriptions, with_offsets
 
@@ -65,15 +69,19 @@ class SeenSubscriptions:
 
 
 class SettlingGroup:
-    """The two checks of one `wait_for_group` over TCP.
+    """The `Condition` of `wait_for_group` over TCP.
 
     Args:
         now: the time in seconds.
+
+    Attributes:
+        is_settling: True if only the time for the members' positions was missing in the last check.
     """
 
     def __init__(
         self, reader: RemoteReader, subscriptions: SeenSubscriptions, now: Callable[[], float], name: str, members: int
     ) -> None:
+        self.is_settling = False
         self._reader = reader
         self._subscriptions = subscriptions
         self._now = now
@@ -84,8 +92,9 @@ class SettlingGroup:
         self._unchanged_since = 0.0
         self._unchanged_checks = 0
 
-    def reason_unready(self) -> str | None:
-        """Return None if the group is stable with the expected members."""
+    def __call__(self) -> str | None:
+        """Return None if the group is stable with the expected members, and they have had time for their positions."""
+        self.is_settling = False
         previous, self._group = self._group, None  # an error interrupts the observation
         group = self._reader.group(self._name, offsets=False)
         self._topics = self._subscriptions.observe(group)
@@ -94,23 +103,21 @@ class SettlingGroup:
             self._unchanged_checks = 0
         self._unchanged_checks += 1
         self._group = group
-        return describe_unstable_group(group, self._members)
+        return describe_unstable_group(group, self._members) or self._reason_without_positions(group)
 
-    def doubt(self) -> str | None:
-        """Return None if the members of the stable group have had time for their positions, or else a warning."""
-        group, name = self._group, self._name
-        assert group is not None
+    def _reason_without_positions(self, group: Group) -> str | None:
         if group.kind == "streams":
             return None  # a task pauses its partitions while it restores its state
-        if (doubt := describe_unassigned_partitions(group, self._reader.partition_counts(self._topics))) is not None:
-            return doubt
-        if not self._topics and group.protocol_type == "consumer":
-            return f"the group {name!r} has no topics yet, so it can miss the next record."  # a pattern is unresolved
+        if (reason := describe_unassigned_partitions(group, self._reader.partition_counts(self._topics))) is not None:
+            return reason
+        if not self._topics and group.protocol_type == "consumer":  # a pattern is unresolved
+            advice = advise_waiting_for_stable_group(group.name)
+            return f"the group {group.name!r} has no topics yet, so it can miss the next record. {advice}"
         if self._now() >= self._unchanged_since + SETTLE_S and self._unchanged_checks >= _SETTLE_CHECKS:
             return None
+        self.is_settling = True
         return (
-            f"the members of the group {name!r} may not have their positions yet, so one with "
-            "auto.offset.reset=latest can miss the next record. Give the wait a longer timeout."
+            f"the members of the group {group.name!r} may not have their positions yet. Give the wait a longer timeout"
         )
 
 

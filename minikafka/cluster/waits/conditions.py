@@ -11,7 +11,6 @@ from inspect import isawaitable
 from typing import TYPE_CHECKING, NamedTuple, Protocol
 
 from minikafka.cluster.polling import AsyncCondition, Condition, is_true
-from minikafka.cluster.waits.doubts import HeldDoubts, announce_doubt
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.base.words import format_count
 
@@ -61,36 +60,24 @@ def predicate_condition(predicate: Callable[[], object]) -> Condition:
     Raises:
         TypeError: from the `Condition`, if the predicate is a coroutine function.
     """
-
-    def reason_unmet() -> str | None:
-        with HeldDoubts() as doubts:
-            result = predicate()
-        return _reason_false(result, doubts)
-
-    return reason_unmet
+    return lambda: _reason_false(predicate())
 
 
 def async_predicate_condition(predicate: Callable[[], object]) -> AsyncCondition:
     """Return a condition that checks a plain or an async predicate of the caller."""
 
     async def await_reason(result: Awaitable[object]) -> str | None:
-        with HeldDoubts() as doubts:
-            value = await result
-        return _reason_false(value, doubts)
+        return _reason_false(await result)
 
     def reason_unmet() -> str | Awaitable[str | None] | None:
-        with HeldDoubts() as doubts:
-            result = predicate()
-        return await_reason(result) if isawaitable(result) else _reason_false(result, doubts)
+        result = predicate()
+        return await_reason(result) if isawaitable(result) else _reason_false(result)
 
     return reason_unmet
 
 
-def _reason_false(result: object, doubts: list[str]) -> str | None:
-    if not is_true(result):
-        return "the condition is still false"
-    announce_doubt("wait_until", next(iter(doubts), None))
-    return None
+def _reason_false(result: object) -> str | None:
+    return None if is_true(result) else "the condition is still false"
 
 
 class LeadersCondition:
@@ -133,7 +120,7 @@ def describe_unstable_group(group: Group, members: int) -> str | None:
 
 
 def describe_unassigned_partitions(group: Group, partition_counts: Mapping[str, int]) -> str | None:
-    """Return a warning if a stable group has given a partition of its topics to no member, and otherwise None.
+    """Return None if a stable group has given each partition of its topics to a member, or else the others.
 
     A classic leader that joins before it has its metadata assigns nothing, and rebalances again.
     """
@@ -146,8 +133,13 @@ def describe_unassigned_partitions(group: Group, partition_counts: Mapping[str, 
         return None
     return (
         f"the group {group.name!r} has assigned {format_truncated_list(unassigned)} to no member yet, "
-        "so it can miss the next record there."
+        f"so it can miss the next record there. {advise_waiting_for_stable_group(group.name)}"
     )
+
+
+def advise_waiting_for_stable_group(name: str) -> str:
+    """Return the advice for a group that does not read all its partitions on purpose."""
+    return f"If that is intended, use wait_until(lambda: kafka.group({name!r}).is_stable) instead"
 
 
 def replicas_in_sync_condition(cluster: ConditionSource, topic: str | None) -> Condition:

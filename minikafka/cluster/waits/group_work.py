@@ -1,14 +1,14 @@
 """What a group in this process is going to read: its partitions, and where it began in each.
 
 A Fetch names no group, so only its client id and its time connect it with one. A start is therefore a
-guess, and `wait_consumed` announces the records that it excuses.
+guess, and `unread_records.py` decides which of the records before it are excused.
 """
 
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Container, Iterator, Sequence
-from functools import cached_property
+from collections.abc import Container, Iterator, Mapping, Sequence
+from functools import cached_property, partial
 from math import inf
 from typing import NamedTuple
 
@@ -20,6 +20,7 @@ from minikafka.cluster.waits.consumption import GroupWork
 from minikafka.cluster.waits.group_view import Group, committed_offsets, with_offsets
 from minikafka.cluster.waits.known_clients import KnownClients
 from minikafka.cluster.waits.local_groups import LocalGroups
+from minikafka.cluster.waits.unread_records import UnreadRecords
 from minikafka.core.base.ids import Offset, TopicPartition
 from minikafka.core.log.partition_log import PartitionLog
 from minikafka.core.records.batch import Batch
@@ -81,7 +82,20 @@ class GroupWorkReader:
             reads_aborted = bool(readings) and not any(reading.reader.is_read_committed for reading in readings)
             if _has_record_outside_view(log, first, reads_aborted=reads_aborted):
                 held_back.add(partition)
-        return GroupWork(group, starts, held_back, {} if topics else self._partitions_of_other_readers())
+        unproven = {} if topics else self._partitions_of_other_readers()
+        excused = {
+            partition: self._unread.excused_end(partition, start) for partition, start in starts.items() if start
+        }
+        partitions = [partition for partition in group.offsets if partition not in unproven]
+        return GroupWork(group, starts, held_back, unproven, excused, partial(self._describe_wrong_commits, partitions))
+
+    def _describe_wrong_commits(self, partitions: Sequence[TopicPartition]) -> str | None:
+        return self._unread.describe_reused_offsets(partitions) or self._unread.describe_committed_skips(partitions)
+
+    @cached_property
+    def _unread(self) -> UnreadRecords:
+        users = [user for name, _, user in self._users if name == self._group.name]
+        return UnreadRecords(self._brokers, self._group, self._committed, users)
 
     def _partitions_of_other_readers(self) -> dict[TopicPartition, bool]:
         """A test often reads the output with the settings of its service, including the group id."""
@@ -221,8 +235,9 @@ class GroupWorkReader:
                     yield partition, readings[0].began_ms
 
     @cached_property
-    def _committed(self) -> list[TopicPartition]:
-        return list(committed_offsets(LocalGroups(self._brokers.logs), self._group.coordinator, self._group.name))
+    def _committed(self) -> Mapping[TopicPartition, Offset]:
+        offsets = committed_offsets(LocalGroups(self._brokers.logs), self._group.coordinator, self._group.name)
+        return {partition: offset for partition, (offset, _) in offsets.items()}
 
     @cached_property
     def _users(self) -> list[tuple[str, int, OffsetUser]]:

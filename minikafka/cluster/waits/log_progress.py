@@ -67,9 +67,17 @@ class RecordsCondition:
 
     Args:
         keep_records: keep the batches, so that `records` does not read them again.
+
+    Raises:
+        ValueError: `count` is less than 1.
     """
 
     def __init__(self, source: LogSource, topic: str, count: int, *, keep_records: bool = True) -> None:
+        if count < 1:
+            raise ValueError(
+                f"count must be at least 1, because a wait for {count} records returns before one can arrive in "
+                f"{topic!r}. To show that none does, send a later input, wait for its output, and compare all records"
+            )
         self._source = source
         self._topic = topic
         self._count = count
@@ -105,16 +113,6 @@ class RecordsCondition:
             for batch in cursor.batches
             for record in consumer_records(cursor.partition, batch, cursor.offsets.start)
         ]
-
-    @property
-    def doubt(self) -> str | None:
-        """A warning for the caller if the condition holds whatever the topic contains; otherwise None."""
-        if self._count > 0:
-            return None
-        return (
-            f"a count of {self._count} does not wait, so a record can still arrive in {self._topic!r}. To show that "
-            "none does, send a later input, wait for its output, and then compare all records."
-        )
 
     def details(self) -> list[str]:
         """Return the last records of the topic, for the message of a timeout."""

@@ -14,6 +14,7 @@ from minikafka.cluster.views.replica_reading import CommittedLog
 from minikafka.cluster.waits.conditions import (
     LeaderState,
     ReplicaSet,
+    advise_waiting_for_stable_group,
     describe_unassigned_partitions,
     describe_unstable_group,
     format_truncated_list,
@@ -37,7 +38,7 @@ from minikafka.core.base.words import escape_control_characters, format_count, f
 from minikafka.core.log.partition_log import PartitionLog
 
 _MEMBER_CAUSES_MAX = 2
-_NOT_READING = "A consumer that is paused, still starting or no longer polling can miss the next record."
+_NOT_READING = "Let the consumer poll during the wait, and give one that starts slowly a longer timeout"
 
 
 class ObservedCluster:
@@ -117,46 +118,40 @@ class ObservedCluster:
         )
         return [*causes, text]
 
-    def reason_group_unready(self, name: str, members: int) -> str | None:
-        """Return None if a group is stable with this many members, none of which is gone."""
-        group = self.group(name, offsets=False)
-        gone = KnownClients(self._brokers).members_with(Presence.GONE, group)
-        if not gone:
-            return describe_unstable_group(group, members)
-        names = format_truncated_list([format_member(member.client_id, member.member_id) for member in gone])
-        are = "is" if len(gone) == 1 else "are"
-        return f"group {name!r} has {format_count(len(group.members), 'member')}, but {names} {are} disconnected"
-
-    def doubt_about_members(self, name: str, called_ms: int) -> str | None:
-        """Return None if all members of a stable group have been seen to read since a steady time, or else a warning."""
+    def reason_group_unready(self, name: str, members: int, called_ms: int) -> str | None:
+        """Return None if a group is stable with this many members, which have all read since a steady time."""
         group = self.group(name, offsets=False)
         clients = KnownClients(self._brokers)
+        gone = clients.members_with(Presence.GONE, group)
+        if gone:
+            names = format_truncated_list([format_member(member.client_id, member.member_id) for member in gone])
+            are = "is" if len(gone) == 1 else "are"
+            return f"group {name!r} has {format_count(len(group.members), 'member')}, but {names} {are} disconnected"
+        if (reason := describe_unstable_group(group, members)) is not None:
+            return reason
         if clients.members_with(Presence.CONNECTED, group) != list(group.members):
-            return f"not all members of the group {name!r} have connected to its coordinator again, so one may be gone."
+            return f"not all members of the group {name!r} have connected to its coordinator again, so one may be gone"
         image = self._view.image()
         topics = {topic for topics in clients.subscriptions(group).values() for topic in topics}
         counts = {topic: len(image.topics[topic].partitions) for topic in topics if topic in image.topics}
-        if (doubt := describe_unassigned_partitions(group, counts)) is not None:
-            return doubt
+        if (reason := describe_unassigned_partitions(group, counts)) is not None:
+            return reason
         if clients.members_have_positions(group, called_ms):
             return None
         return (
-            f"not all members of the group {name!r} have fetched from their partitions during the wait. {_NOT_READING}"
+            f"not all members of the group {name!r} have fetched from their partitions during the wait. "
+            f"{_NOT_READING}. A paused one never fetches. {advise_waiting_for_stable_group(name)}"
         )
 
-    def reason_topic_unread(self, topic: str) -> str | None:
-        """Return None if a connected client has fetched each partition of a topic."""
-        unread = KnownClients(self._brokers).partitions_without_reader(topic)
-        return f"no connected client reads {format_truncated_list(list(map(str, unread)))}" if unread else None
-
-    def doubt_about_readers(self, topic: str, called_ms: int) -> str | None:
-        """Return None if each partition of a topic has been read since a steady time, or else a warning."""
-        unread = list(map(str, KnownClients(self._brokers).partitions_without_reader(topic, called_ms)))
-        return (
-            f"no client has fetched {format_truncated_list(unread)} during the wait, outside a rebalance. {_NOT_READING}"
-            if unread
-            else None
-        )
+    def reason_topic_unread(self, topic: str, called_ms: int) -> str | None:
+        """Return None if a connected client has been reading each partition of a topic since a steady time."""
+        clients = KnownClients(self._brokers)
+        if unread := list(map(str, clients.partitions_without_reader(topic))):
+            return f"no connected client reads {format_truncated_list(unread)}"
+        if unread := list(map(str, clients.partitions_without_reader(topic, called_ms))):
+            names = format_truncated_list(unread)
+            return f"no client has fetched {names} during the wait, outside a rebalance. {_NOT_READING}"
+        return None
 
     def record_finder(self) -> RecordFinder:
         """Return a new finder for the logs of the cluster."""

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import math
 from collections.abc import Callable, Sequence
 from functools import cached_property, partial
 from typing import TYPE_CHECKING
@@ -12,7 +11,6 @@ from minikafka.cluster.brokers import Brokers
 from minikafka.cluster.open_services import first_failure
 from minikafka.cluster.polling import (
     AsyncCondition,
-    Condition,
     ConditionPoller,
     Countdown,
     default_wait_timeout_s,
@@ -24,7 +22,6 @@ from minikafka.cluster.waits.conditions import (
     async_predicate_condition,
     replicas_in_sync_condition,
 )
-from minikafka.cluster.waits.doubts import announce_doubt
 from minikafka.core.base.arguments import with_argument_type_checks
 from minikafka.unpatched import asyncio
 
@@ -157,9 +154,8 @@ class Waits:
         its session expires. The `restart` of a `service` skips that time. If you have killed a consumer
         in another way, wait for its process to exit, and skip its session with `clock.advance`.
 
-        The brokers cannot tell a member that is paused, frozen or cut off from one that is about to
-        fetch. So a stable group gets at most half of the default timeout; then the wait returns with a
-        warning in the log and in pytest's closing summary.
+        A member that is paused, frozen, cut off or not polled does not fetch, so the wait fails. If that is
+        intended, wait until `group(name).is_stable` instead.
 
         The brokers cannot see that an application has stopped while its last fetch is waiting, while it has
         fetched records left, or while its library goes on fetching. Nor can they see that it is going to seek or
@@ -171,13 +167,10 @@ class Waits:
             timeout: seconds to wait; see `wait_until` for the default.
 
         Raises:
-            TimeoutError: the group did not become stable with these members.
+            TimeoutError: the group did not become stable with these members, or one of them is not reading.
         """
-        reason_absent = partial(self.observed.reason_group_unready, name, members)
-        doubt_since = partial(self.observed.doubt_about_members, name)
-        announce_doubt(
-            "wait_for_group", await self._wait_until_ready(reason_absent, doubt_since, timeout, _GROUP_REST_S)
-        )
+        condition = partial(self.observed.reason_group_unready, name, members, self._steady_ms())
+        await self._wait_for_clients(condition, timeout, _GROUP_REST_S)
 
     async def wait_for_reader(self, topic: str, timeout: float | None = None) -> None:
         """Wait until each partition of a topic has a client that is reading it.
@@ -188,8 +181,7 @@ class Waits:
         without a group. Any consumer counts, including one of your test, so use `wait_for_group` to wait for
         a particular group and all its members.
 
-        If a connected client has only fetched earlier, the wait returns with a warning after half of
-        the default timeout. What `wait_for_group` cannot see, this wait cannot see either.
+        What `wait_for_group` cannot see, this wait cannot see either.
 
         Args:
             topic: name of the topic. It need not exist yet.
@@ -198,29 +190,26 @@ class Waits:
         Raises:
             TimeoutError: the message names the partitions without a reader.
         """
-        reason_absent = partial(self.observed.reason_topic_unread, topic)
-        doubt_since = partial(self.observed.doubt_about_readers, topic)
-        announce_doubt("wait_for_reader", await self._wait_until_ready(reason_absent, doubt_since, timeout))
+        await self._wait_for_clients(partial(self.observed.reason_topic_unread, topic, self._steady_ms()), timeout)
 
     async def wait_consumed(
         self, name: str, timeout: float | None = None, *, topics: Sequence[str] | None = None
     ) -> None:
         """Wait until a group has committed every acknowledged record that it is going to read.
 
-        The wait returns without a doubt only if the committed offsets cover every record in the partitions
-        that the group reads. Records in or behind an open transaction do not count.
+        The committed offsets must cover the records in the partitions that the group reads. Records in or
+        behind an open transaction do not count.
 
-        If the group seems to have skipped the remaining records, by `auto.offset.reset` or a seek, the wait
-        returns with a doubt that names them: a warning in the log and in pytest's closing summary. That
-        happens when the consumer has closed or has kept its position for a second, unless the partition's
-        offset has been committed or reset since the consumer began to read. It also returns with a doubt if
-        a committed offset lies beyond the end of its log, as it can after a loss of records.
+        The records that the group has skipped at its first start, by `auto.offset.reset=latest`, or by a seek,
+        do not count once it has consumed any record. If it has consumed none, the wait fails, even if the group
+        has committed its position. It also fails if, after a loss, a commit covers new records at reused offsets
+        that the group has not consumed. If your test skips records on purpose, wait for `group(name).committed`.
 
         A group reads the topics in which it has an offset, and those that its members subscribe to. The
         topics of a member that has left or died still count, unless a later member subscribes to at least
         one of them and so replaces it. With `assign()`, it reads the partitions whose offsets its
-        consumers have asked for, but a consumer adds a new topic only once it has committed. While it is
-        connected, it has until the timeout for that; then a doubt names its partitions. A consumer
+        consumers have asked for, but a consumer adds a new topic only once it has committed. Until then,
+        the wait fails if that consumer is connected and has records left; pass `topics` to leave them out. A consumer
         that chooses its own offsets is known from its first commit on, by what its client id fetches in
         the topics of the group's offsets.
 
@@ -242,13 +231,7 @@ class Waits:
         from minikafka.cluster.waits.consumption import Consumption
 
         condition = Consumption(self.observed.group_work, self.observed.record_finder, name, topics)
-        # A consumer that is still connected may be a worker before its first commit.
-        await self._wait_until_ready(
-            condition, lambda _: condition.doubt_about_other_readers(only_connected=True), timeout, doubt_s=math.inf
-        )
-        announce_doubt("wait_consumed", condition.doubt)
-        announce_doubt("wait_consumed", condition.doubt_about_commits())
-        announce_doubt("wait_consumed", condition.doubt_about_other_readers())
+        await self._wait_for_clients(condition, timeout)
         await self.catch_up.wait_for_leaders(OFFSETS_TOPIC)
 
     async def wait_for_records(
@@ -257,7 +240,7 @@ class Waits:
         """Wait until a topic has at least `count` committed records, and return its records.
 
         The records are ordered by partition, and then by offset. More can arrive after the wait, so the
-        result does not show that a service writes nothing else. A count of 0 returns with a doubt.
+        result does not show that a service writes nothing else.
 
         Args:
             topic: name of the topic. It need not exist yet.
@@ -269,12 +252,12 @@ class Waits:
 
         Raises:
             TimeoutError: there are fewer records; the message says how many, and shows the last ones.
+            ValueError: `count` is less than 1, so the wait would prove nothing.
         """
         from minikafka.cluster.waits.log_progress import records_condition
 
         condition = records_condition(self.observed, topic, count, where)
         await self._wait_for(condition, timeout)
-        announce_doubt("wait_for_records", condition.doubt)
         # The caller may go on with a client, which must find these records.
         await self.catch_up.wait_for_leaders(topic)
         return condition.records()
@@ -285,7 +268,6 @@ class Waits:
 
         condition = RecordsCondition(self.observed, topic, count, keep_records=False)
         await self._wait_for(condition, timeout)
-        announce_doubt("wait_for_records", condition.doubt)
         await self.catch_up.wait_for_leaders(topic)
 
     async def wait_for_leader(
@@ -345,34 +327,16 @@ class Waits:
         config = next(iter(self._brokers.configs.values()))
         return default_wait_timeout_s(config.get_int("broker.session.timeout.ms"))
 
-    async def _wait_until_ready(
-        self,
-        reason_absent: Condition,
-        doubt_since: Callable[[int], str | None],
-        timeout: float | None,
-        rest_min_s: float = 0.0,
-        doubt_s: float | None = None,
-    ) -> str | None:
-        """Wait for a condition, give a doubt some time to clear, and return the doubt that is left.
+    def _steady_ms(self) -> int:
+        return self._brokers.hosting.clock.unadvanced_monotonic_ms()
 
-        Args:
-            doubt_since: gets the steady time of the call.
-            doubt_s: that time, unless the timeout comes first; None for half of the default timeout.
-        """
-        from minikafka.cluster.waits.readiness import Readiness
-
-        hosting = self._brokers.hosting
-        doubt = partial(doubt_since, hosting.clock.unadvanced_monotonic_ms())
-        condition = Readiness(reason_absent, doubt, hosting.time.time, doubt_s or self.seconds(None) / 2)
+    async def _wait_for_clients(
+        self, condition: AsyncCondition, timeout: float | None, rest_min_s: float = 0.0
+    ) -> None:
         # Let the brokers notice which clients have just exited.
         for _ in range(0 if self._brokers.is_simulated else _DISCONNECT_TURNS):
             await asyncio.sleep(0)
-        try:
-            await self._wait_for(condition, timeout, rest_min_s)
-        except TimeoutError:
-            if condition.doubt is None:
-                raise
-        return condition.doubt
+        await self._wait_for(condition, timeout, rest_min_s)
 
     async def _wait_for(self, condition: AsyncCondition, timeout: float | None, rest_min_s: float = 0.0) -> None:
         await self._changes.wait_until(

@@ -12,7 +12,6 @@ from aiokafka.errors import KafkaError
 from minikafka import AsyncCluster, Cluster
 from minikafka.cli import main
 from minikafka.cluster.waits.conditions import predicate_condition
-from minikafka.cluster.waits.doubts import take_doubts
 from tests.support.running_up import running
 
 
@@ -86,8 +85,7 @@ def test_restore_returns_to_the_losses_of_its_snapshot_including_a_pending_one()
             assert lost_values(cluster) == expected
 
 
-def test_polling_in_another_thread_has_no_doubt_about_earlier_answers():
-    take_doubts()
+def test_polling_in_another_thread_outlasts_a_failover():
     with Cluster(2, controllers=1, topics=["orders"]) as cluster:
         leader, follower = cluster.describe("orders", 0).replicas
         cluster.network.partition(leader, follower)
@@ -95,7 +93,6 @@ def test_polling_in_another_thread_has_no_doubt_about_earlier_answers():
         cluster.produce("orders", b"cake", acks=1)
         cluster.crash(leader)
         cluster.wait_until(lambda: cluster.lost_records("orders"))
-    assert take_doubts() == []
 
 
 def test_wait_until_raises_a_frozen_exception_of_its_predicate():
@@ -136,7 +133,7 @@ def test_command_prints_every_page_of_records_as_consume_does(capsys, monkeypatc
         stored = run("consume", "orders", "--from-beginning", "--exit-at-end", "--format", "json").out.splitlines()
         assert run("lost").out == ""
         run("crash", "1")
-        assert "may still grow: orders-0 has no leader" in run("lost").err
+        assert "not final: orders-0 has no leader" in run("lost", code=1).err
         run("replace-disk", "1")
         run("restart", "1")
         run("wait", "for-leader", "orders", "--timeout", "300")

@@ -27,8 +27,6 @@ TOPICS = ["orders", "refunds"]
 CONFIG = {
     "group.consumer.session.timeout.ms": SESSION_MS,
     "group.consumer.max.session.timeout.ms": SESSION_MS,
-    # The waits get a long time for the first fetches of a service, so they do not give up on a busy machine.
-    "broker.session.timeout.ms": 120_000,
 }
 ENDINGS = ("closed", "killed", "frozen", "cut off", "never started")
 STILL_THERE = ("frozen", "cut off")
@@ -39,8 +37,6 @@ IN_GATE = [
     ("aiokafka", "killed", ""),
 ]
 BRIEF_S = 0.3
-WAITS_FOR_A_FETCH = ("wait_for_group", "wait_for_reader")
-"""If a client is there but cannot fetch, these use up their timeout, and then return with a warning."""
 
 
 @contextmanager
@@ -86,9 +82,12 @@ def cluster_after(kind: str, ending: str, group: str) -> Iterator[Cluster]:
 
 def waits_and_verdicts(kafka: Cluster, ending: str, group: str) -> Iterator[tuple[str, Callable[..., object], bool]]:
     """Yield the name of each wait, the wait, and whether it has to succeed."""
+    if ending in STILL_THERE:
+        # A fetch that is still waiting counts as reading.
+        kafka.wait_until(lambda: not succeeds(partial(kafka.wait_for_reader, "orders"), 0), PATIENCE_S)
     if group:
-        yield "wait_for_group", partial(kafka.wait_for_group, group), ending in STILL_THERE
-    yield "wait_for_reader", lambda timeout: kafka.wait_for_reader("orders", timeout), ending in STILL_THERE
+        yield "wait_for_group", partial(kafka.wait_for_group, group), False
+    yield "wait_for_reader", lambda timeout: kafka.wait_for_reader("orders", timeout), False
     if group:
         # The work that a service has finished stays finished.
         yield "wait_consumed, all done", partial(kafka.wait_consumed, group), ending != "never started"
@@ -121,8 +120,7 @@ def test_no_wait_succeeds_for_a_client_that_is_gone(kind: str, ending: str, grou
         pytest.skip("freezes a process")
     with cluster_after(kind, ending, group) as kafka:
         for name, wait, expected in waits_and_verdicts(kafka, ending, group):
-            is_patient = expected and name not in WAITS_FOR_A_FETCH
-            assert succeeds(wait, PATIENCE_S if is_patient else BRIEF_S) == expected, f"{name}\n{kafka.summary()}"
+            assert succeeds(wait, PATIENCE_S if expected else BRIEF_S) == expected, f"{name}\n{kafka.summary()}"
 
 
 @pytest.mark.parametrize(
@@ -147,7 +145,10 @@ def test_member_that_loses_its_connection_through_a_fault_is_not_taken_for_gone(
             kafka.network.disconnect("clients")
         else:
             kafka.network.partition(kafka.brokers, "clients", oneway=True)
-        kafka.wait_for_group("billing", timeout=BRIEF_S if fault == "one-way cut" else PATIENCE_S)
+            with pytest.raises(TimeoutError, match="not all members of the group 'billing' have fetched"):
+                kafka.wait_until(lambda: kafka.wait_for_group("billing", timeout=0), PATIENCE_S)
+            kafka.network.heal()
+        kafka.wait_for_group("billing", timeout=PATIENCE_S)
         assert len(kafka.group("billing").members) == 1
 
 

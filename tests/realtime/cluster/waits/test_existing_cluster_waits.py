@@ -12,7 +12,6 @@ from confluent_kafka.admin import AdminClient, NewPartitions
 from minikafka import Cluster
 from minikafka.cluster.remote import remote_groups
 from minikafka.cluster.remote.existing_cluster import ExistingCluster
-from minikafka.cluster.waits.doubts import take_doubts
 from tests.support.late_reader_suite import LATE_READERS
 from tests.support.offset_commits import commit_offset
 from tests.support.patience import PATIENCE_S
@@ -54,19 +53,17 @@ def test_wait_for_group_gives_consumers_time_to_look_up_their_start_offsets(kafk
         began = time.monotonic()
         existing.wait_for_group("billing", timeout=PATIENCE_S)
         assert time.monotonic() - began >= remote_groups.SETTLE_S
-        assert not take_doubts()
-
-        existing.wait_for_group("billing", timeout=0)
-        assert "may not have their positions yet" in "".join(take_doubts())
 
 
+@pytest.mark.long
 @each_protocol
-def test_old_commit_is_no_position(kafka, existing, protocol):
+def test_members_get_their_time_despite_an_old_commit_and_a_short_timeout(kafka, existing, protocol):
     commit_offset(kafka, "billing", "orders", 0)
     with billing(kafka, protocol, "orders"):
         kafka.wait_for_group("billing", timeout=PATIENCE_S)
+        began = time.monotonic()
         existing.wait_for_group("billing", timeout=0)
-    assert "may not have their positions yet" in "".join(take_doubts())
+        assert time.monotonic() - began >= remote_groups.SETTLE_S
 
 
 @pytest.mark.long
@@ -80,30 +77,30 @@ def test_wait_consumed_can_be_limited_to_topics(kafka, existing):
 
 
 @pytest.mark.long
-def test_wait_for_group_warns_if_a_partition_is_unassigned(kafka, existing):
+def test_wait_for_group_fails_if_a_partition_is_unassigned(kafka, existing):
     commit_offset(kafka, "billing", "orders", 0)
     with billing(kafka, "classic", "orders"):
         # The consumer notices a new partition only when it refreshes its metadata, after five minutes.
         admin = AdminClient(kafka.client_settings("confluent-kafka"))
         admin.create_partitions([NewPartitions("orders", 2)])["orders"].result(PATIENCE_S)
         existing.wait_for_leader("orders", 1)
-        existing.wait_for_group("billing", timeout=0)
-    assert "has assigned orders-1 to no member yet" in "".join(take_doubts())
+        with pytest.raises(TimeoutError, match="has assigned orders-1 to no member yet"):
+            existing.wait_for_group("billing", timeout=0)
 
 
 @pytest.mark.long
 @each_protocol
 def test_member_that_leaves_before_it_has_had_its_time_is_not_ready(kafka, existing, protocol, monkeypatch):
-    doubt_about_members = remote_groups.SettlingGroup.doubt
+    check = remote_groups.SettlingGroup._reason_without_positions
     with billing(kafka, protocol, "orders") as consumer:
 
         def look_and_leave(*arguments):
-            doubt = doubt_about_members(*arguments)
+            reason = check(*arguments)
             consumer.close()
             kafka.wait_until(lambda: not kafka.group("billing").members, PATIENCE_S)
-            return doubt
+            return reason
 
-        monkeypatch.setattr(remote_groups.SettlingGroup, "doubt", look_and_leave)
+        monkeypatch.setattr(remote_groups.SettlingGroup, "_reason_without_positions", look_and_leave)
         with pytest.raises(TimeoutError, match="has 0 members"):
             existing.wait_for_group("billing", timeout=5)
 

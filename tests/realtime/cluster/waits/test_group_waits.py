@@ -12,7 +12,6 @@ import pytest
 from kafka import KafkaConsumer
 
 from minikafka import Cluster, FaultRule
-from minikafka.cluster.waits.doubts import take_doubts
 from tests.support.patience import PATIENCE_S
 
 pytestmark = [pytest.mark.client, pytest.mark.kafka(brokers=1, topics={"orders": 2})]
@@ -75,9 +74,7 @@ def test_wait_for_group_supports_share_groups(kafka: Cluster) -> None:
             kafka.wait_consumed("billing")
 
 
-# The long session gives the members a long time for their positions.
 @pytest.mark.long
-@pytest.mark.kafka(config={"broker.session.timeout.ms": 120_000})
 def test_wait_for_group_returns_once_the_members_have_their_fetch_positions(kafka: Cluster) -> None:
     """The fetches of another group with the same client id do not count."""
     from confluent_kafka import Consumer
@@ -90,8 +87,8 @@ def test_wait_for_group_returns_once_the_members_have_their_fetch_positions(kafk
                 running.enter_context(polling(late))
                 waiting = pool.submit(kafka.wait_for_group, "billing", timeout=PATIENCE_S)
                 kafka.wait_until(lambda: kafka.group("billing").is_stable, PATIENCE_S)
-                kafka.wait_for_group("billing", timeout=0.6)  # returns without the positions
-                assert take_doubts()
+                with pytest.raises(TimeoutError, match="have fetched"):
+                    kafka.wait_for_group("billing", timeout=0.6)
                 assert not waiting.done()
             waiting.result()
             kafka.produce("orders", "input")
@@ -99,11 +96,7 @@ def test_wait_for_group_returns_once_the_members_have_their_fetch_positions(kafk
 
 
 @pytest.mark.long
-@pytest.mark.parametrize("timeout", [None, 0, 3_600])
-def test_wait_for_group_returns_with_a_warning_if_a_consumer_is_paused(
-    kafka: Cluster, timeout: float | None, caplog: pytest.LogCaptureFixture
-) -> None:
-    """It never fetches. A short timeout is not an error, a long one is not used up, and both warn."""
+def test_wait_for_group_fails_if_a_consumer_is_paused(kafka: Cluster) -> None:
     from confluent_kafka import Consumer
 
     def pause(consumer: Any, partitions: Any) -> None:
@@ -113,10 +106,9 @@ def test_wait_for_group_returns_with_a_warning_if_a_consumer_is_paused(
     with closing(Consumer(config(kafka))) as consumer:
         consumer.subscribe(["orders"], on_assign=pause)
         kafka.wait_until(lambda: consumer.poll(0.05) or consumer.assignment(), PATIENCE_S)
-        kafka.wait_for_group("billing", timeout=timeout)
+        with pytest.raises(TimeoutError, match=r"not all members of the group 'billing' have fetched.*is_stable"):
+            kafka.wait_for_group("billing", timeout=0.2)
         assert kafka.group("billing").is_stable
-        assert "not all members of the group 'billing' have fetched" in caplog.text
-        assert take_doubts()  # or pytest's summary would name this test
         assert "Fetch" not in {each.api for each in kafka.requests}
         with pytest.raises(TimeoutError, match="expected 2 members"):
             kafka.wait_for_group("billing", 2, timeout=0)
@@ -131,4 +123,3 @@ def test_kafka_python_is_reading_while_it_has_fetched_records_left(kafka):
         kafka.wait_until(lambda: consumer.poll(1_000, max_records=1), PATIENCE_S)
         kafka.wait_for_group("billing", timeout=PATIENCE_S)
         kafka.wait_for_reader("orders", timeout=PATIENCE_S)
-    assert take_doubts() == []

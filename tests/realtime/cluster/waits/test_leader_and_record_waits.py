@@ -10,7 +10,6 @@ import pytest
 
 from minikafka import AsyncCluster, Cluster, Record
 from minikafka.cluster.remote.existing_cluster import ExistingCluster
-from minikafka.cluster.waits.doubts import take_doubts
 from tests.support.patience import PATIENCE_S
 
 
@@ -112,10 +111,9 @@ def test_timeout_shows_the_last_field_of_an_event_and_a_late_header(any_cluster)
 
 
 @pytest.mark.parametrize("where", [None, lambda record: True])
-def test_wait_for_zero_records_returns_with_a_doubt(any_cluster, where):
-    assert any_cluster.wait_for_records("orders", 0, where=where) == []
-    [doubt] = take_doubts()
-    assert doubt.startswith("wait_for_records returned, but a count of 0 does not wait")
+@pytest.mark.parametrize("count", [0, -1])
+def test_wait_for_no_records_is_an_error(any_cluster, where, count):
+    with pytest.raises(ValueError, match="count must be at least 1"):
+        any_cluster.wait_for_records("orders", count, where=where)
     any_cluster.produce("orders", "coffee")
     any_cluster.wait_for_records("orders", 1, where=where)
-    assert take_doubts() == []

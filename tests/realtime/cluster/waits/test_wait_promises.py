@@ -2,7 +2,6 @@
 
 import pytest
 
-from minikafka.cluster.waits.doubts import take_doubts
 from tests.wait_judge.seeds import run_seed
 from tests.wait_judge.verdicts import judge
 
@@ -13,6 +12,5 @@ pytestmark = [pytest.mark.client, pytest.mark.long]
 def test_no_wait_ends_too_early(seed):
     """A busy machine can delay a wait, so only the simulated sample judges delays."""
     verdicts = list(judge(run_seed(seed, sockets=True)))
-    take_doubts()  # the judge has seen them
     assert verdicts
     assert [verdict for verdict in verdicts if verdict.is_wrong and verdict.fault == "early"] == []

@@ -8,7 +8,6 @@ from aiokafka.errors import KafkaError
 
 from minikafka import sim
 from minikafka.cluster.internals import admin_of
-from minikafka.cluster.waits.doubts import take_doubts
 from minikafka.core.base.ids import TopicPartition
 
 ORDERS = TopicPartition("orders", 0)
@@ -70,15 +69,3 @@ def test_expired_transactional_id_is_the_cause_of_its_producers_error():
         assert "the transactional id shop of producer" in causes(s)
 
     play(scenario, {"transaction.state.log.num.partitions": 1})
-
-
-def test_wait_consumed_has_a_doubt_only_for_a_commit_beyond_the_end_of_the_log():
-    async def scenario(s):
-        await s.cluster.produce("orders", b"tea")
-        take_doubts()
-        for offset, expected in ((1, []), (4, [True])):
-            await admin_of(s.cluster, 5).commit_offsets("billing", {ORDERS: offset})
-            await s.cluster.wait_consumed("billing")
-            assert ["offset 4 in orders-0, which ends at offset 1" in doubt for doubt in take_doubts()] == expected
-
-    play(scenario, {})

@@ -9,13 +9,11 @@ from aiokafka import AIOKafkaProducer
 
 from minikafka import KafkaError, sim
 from minikafka.cluster.internals import admin_of
-from minikafka.cluster.waits.doubts import take_doubts
 
 FAST = {"broker.session.timeout.ms": 2_000, "broker.heartbeat.interval.ms": 500, "replica.lag.time.max.ms": 3_000}
 
 
 def play(scenario, brokers=3, config=None, **options):
-    take_doubts()
     result = sim.run(scenario, seed=1, brokers=brokers, controllers=1, config={**FAST, **(config or {})}, **options)
     assert result.error is None, result.text()
     return result.value
@@ -57,7 +55,6 @@ def test_loss_has_the_records_and_an_event_while_the_former_leader_is_down():
         assert s.cluster.events.filter(reason="unclean") == s.cluster.events.filter(kind="leader", reason="unclean")
 
     play(scenario)
-    assert take_doubts() == []
 
 
 def test_records_return_with_their_leader_and_those_of_its_successor_are_lost():
@@ -164,19 +161,19 @@ def test_replaced_leader_loses_each_write_at_once_but_has_only_two_events():
     play(scenario)
 
 
-def test_answer_has_a_doubt_while_a_partition_has_no_leader_unless_a_wait_asks_again():
+def test_call_raises_while_a_partition_has_no_leader_and_a_wait_asks_again():
     async def scenario(s):
         leader, follower = await leave_leader_alone(s, **{"unclean.leader.election.enable": True})
         await s.cluster.produce("orders", b"cake")
         await s.cluster.crash(leader)
-        assert s.lost_records("orders") == []
-        await s.wait_until(lambda: not s.lost_records("orders"))
-        assert ["orders-0 has no leader" in doubt for doubt in take_doubts()] == [True, True]
+        with pytest.raises(KafkaError, match=r"LEADER_NOT_AVAILABLE.*orders-0 has no leader.*wait_for_leader"):
+            s.lost_records("orders")
+        with pytest.raises(TimeoutError, match="not final"):
+            await s.wait_until(lambda: not s.lost_records("orders"), 1)
         s.broker(follower).restart()
         await s.wait_until(lambda: s.lost_records("orders"))
 
     play(scenario)
-    assert take_doubts() == []
 
 
 def test_count_stays_right_beyond_the_memory_limit_and_the_call_raises():

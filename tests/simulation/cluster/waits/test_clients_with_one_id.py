@@ -10,7 +10,6 @@ from aiokafka.errors import InconsistentGroupProtocolError
 from minikafka import FaultRule, sim
 from minikafka.cluster.client.cluster_connections import RemoteCluster
 from minikafka.cluster.waits import explanation, member_report
-from minikafka.cluster.waits.doubts import take_doubts
 from minikafka.cluster.waits.summary import failure_report
 from minikafka.core.wire.versions import ApiKey
 
@@ -79,8 +78,8 @@ async def test_share_group_is_not_ready_before_it_has_its_partitions(s):
     join = {"group_id": "billing", "member_id": "a", "member_epoch": 0, "subscribed_topic_names": ["orders"]}
     await call_coordinator(s, "ShareGroupHeartbeat", 1, join)
     assert s.cluster.group("billing").is_stable
-    await s.cluster.wait_for_group("billing", timeout=1)
-    assert "has assigned orders-0 to no member yet" in "".join(take_doubts())
+    with pytest.raises(TimeoutError, match="has assigned orders-0 to no member yet"):
+        await s.cluster.wait_for_group("billing", timeout=1)
 
 
 @simulated

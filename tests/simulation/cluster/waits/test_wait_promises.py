@@ -4,7 +4,6 @@ import pytest
 from aiokafka import AIOKafkaConsumer, AIOKafkaProducer, TopicPartition
 
 from minikafka import FaultRule, sim
-from minikafka.cluster.waits.doubts import take_doubts
 from tests.wait_judge.planted_bugs import plant
 from tests.wait_judge.seeds import run_seed
 from tests.wait_judge.verdicts import EXCEPTIONS, judge
@@ -21,7 +20,9 @@ SEED_THAT_FINDS = {
     "last-record-is-ignored": 2,
     "member-count-is-ignored": 0,
     "killed-member-counts": 50,
-    "warning-comes-at-once": 4,
+    "nothing-need-be-consumed": 0,
+    "committed-skip-counts": 0,
+    "first-start-is-not-excused": 0,
     "one-fetch-too-many": 0,
     "skip-is-silent": 12,
     "start-overrules-a-reset": 34,
@@ -34,7 +35,6 @@ SEED_THAT_FINDS = {
 
 def wrong_verdicts(seed):
     verdicts = list(judge(run_seed(seed, sockets=False)))
-    take_doubts()  # the judge has seen them, so they need not appear in pytest's summary
     assert {verdict.exception for verdict in verdicts} <= {"", *EXCEPTIONS}
     return [verdict for verdict in verdicts if verdict.is_wrong]
 
@@ -88,8 +88,8 @@ async def test_mistakes_in_the_topics_are_explained(s):
 async def test_skip_in_a_deleted_topic_does_not_apply_to_a_new_one_of_that_name(s):
     await s.cluster.produce("orders", ["one", "two"])
     async with consumer(s, "orders"):
-        await s.cluster.wait_consumed("billing")
-    assert take_doubts()
+        with pytest.raises(TimeoutError, match="has skipped"):
+            await s.cluster.wait_consumed("billing", 2)
     await s.cluster.delete_topic("orders")
     await s.cluster.create_topic("orders")
     await s.cluster.produce("orders", "three")
@@ -109,25 +109,23 @@ async def test_partition_does_not_count_because_a_tool_has_asked_for_its_offset(
 
 
 @simulated
-async def test_doubt_names_the_records_that_a_restart_has_skipped(s):
+async def test_timeout_names_the_records_that_a_restart_has_skipped(s):
     async with consumer(s, "orders") as service:
         await service.commit({FIRST: 0})
     await s.cluster.produce("orders", ["one", "two"], partition=1)
     async with consumer(s, "orders"):
-        await s.cluster.wait_consumed("billing")
-    [doubt] = take_doubts()
-    assert "seems to have skipped the records in orders-1 (offsets 0 to 1)." in doubt
+        with pytest.raises(TimeoutError, match=r"has skipped the records in orders-1 \(offsets 0 to 1\)"):
+            await s.cluster.wait_consumed("billing", 2)
 
 
 @simulated
-async def test_start_after_deleted_records_raises_no_doubt(s):
+async def test_start_after_deleted_records_has_skipped_nothing(s):
     await s.cluster.produce("orders", ["one", "two"], partition=0)
     topics = [{"name": "orders", "partitions": [{"partition_index": 0, "offset": 2}]}]
     await s.cluster.client().call(1, "DeleteRecords", 2, {"topics": topics, "timeout": 5_000})
     async with consumer(s, "orders"):
         await s.cluster.wait_for_group("billing")
     await s.cluster.wait_consumed("billing")
-    assert take_doubts() == []
 
 
 @simulated
@@ -189,10 +187,9 @@ async def test_member_that_has_fetched_ahead_is_reading_until_it_has_committed_i
         service.pause(*service.assignment())
         await s.sleep(1)
         await s.cluster.wait_for_group("billing")
-        assert take_doubts() == []
         await service.commit()
-        await s.cluster.wait_for_group("billing")
-        assert len(take_doubts()) == 1
+        with pytest.raises(TimeoutError, match="have fetched"):
+            await s.cluster.wait_for_group("billing", timeout=6)
 
 
 @simulated
@@ -208,24 +205,23 @@ async def test_member_that_commits_before_its_work_is_reading_as_long_as_it_send
     s.host("service").spawn(serve())
     await s.sleep(2)
     await s.cluster.wait_for_group("billing")
-    assert take_doubts() == []
     s.host("service").pause()
     await s.sleep(1)
-    await s.cluster.wait_for_group("billing")
-    assert len(take_doubts()) == 1
+    with pytest.raises(TimeoutError, match="have fetched"):
+        await s.cluster.wait_for_group("billing", timeout=6)
 
 
 @simulated
-async def test_assigning_consumer_gets_time_for_its_first_commit_and_is_then_left_out_with_a_doubt(s):
+async def test_assigning_consumer_holds_up_the_wait_until_its_first_commit(s):
     await s.cluster.produce("changelog", "one")
     async with consumer(s) as first, consumer(s, auto_offset_reset="earliest") as second:
         first.assign([FIRST])
         await first.commit({FIRST: 0})
         second.assign([TopicPartition("changelog", 0)])
         await second.getone()
-        await s.cluster.wait_consumed("billing", 1)
-        assert "it left out changelog-0" in "".join(take_doubts())
+        with pytest.raises(TimeoutError, match="reads changelog-0 without ever committing"):
+            await s.cluster.wait_consumed("billing", 1)
+        await s.cluster.wait_consumed("billing", 0, topics=["orders"])
         s.at(s.now + 100, second.commit)
         await s.cluster.wait_consumed("billing", 120)
         assert s.cluster.group("billing").committed["changelog", 0] == 1
-        assert take_doubts() == []
