@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Mapping
 
 from minikafka.core.base.text_files import decode_text_file
@@ -37,4 +38,6 @@ def security_lines(settings: Mapping[str, str]) -> str:
     """Return the settings of a Java client that concern security, as lines of a properties file."""
     from javaproperties import dumps
 
-    return dumps({name: text for name, text in settings.items() if name != "bootstrap.servers"}, timestamp=False)
+    lines = dumps({name: text for name, text in settings.items() if name != "bootstrap.servers"}, timestamp=False)
+    # A value needs no escape before punctuation, and people copy values into code and into the files of other clients.
+    return re.sub(r"(\\\\)|\\(?=[=:#!])", r"\1", lines)

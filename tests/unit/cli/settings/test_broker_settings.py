@@ -57,12 +57,12 @@ def test_non_ascii_password_is_escaped_for_java_properties() -> None:
     """Java takes a file for Latin-1, so other characters need a code."""
     settings = {"bootstrap.servers": "a:1", "sasl.jaas.config": r'password="a\\ü€😀";'}
     lines = security_lines(settings)
-    assert lines == 'sasl.jaas.config=password\\="a\\\\\\\\\\u00fc\\u20ac\\ud83d\\ude00";\n'
+    assert lines == 'sasl.jaas.config=password="a\\\\\\\\\\u00fc\\u20ac\\ud83d\\ude00";\n'
     assert parse_properties(lines.encode()) == {"sasl.jaas.config": r'password="a\\ü€😀";'}
 
 
 def test_line_break_in_a_password_does_not_begin_another_setting() -> None:
-    settings = {"sasl.jaas.config": ' a\nb=c\r"'}
+    settings = {"sasl.jaas.config": ' a\nb=c\r"\\=:#!'}
     assert parse_properties(security_lines(settings).encode(), trim=False) == settings
 
 
