@@ -27,7 +27,7 @@ Where to find the code
     state                     views.py, coordinator_queries.py, replica_routes.py, loss_routes.py,
                               metrics.py
     records                   partition_records.py, partition_reader.py, record_search.py,
-                              record_schemas.py
+                              record_schemas.py, write_checks.py
     changes                   actions.py, admin_routes.py, settings_routes.py
     faults and waits          broker_fault_routes.py, fault_routes.py
     the event feed            feed.py, changes.py, history_events.py, lag_history.py
