@@ -5,7 +5,7 @@ from __future__ import annotations
 import inspect
 import os
 import sys
-from collections.abc import AsyncIterator, Callable, Iterator, Mapping
+from collections.abc import AsyncIterator, Callable, Generator, Iterator, Mapping
 from contextlib import suppress
 from types import ModuleType
 from typing import TYPE_CHECKING, Any
@@ -109,8 +109,8 @@ def kafka_session_options() -> Mapping[str, Any]:
 def kafka_session(request: pytest.FixtureRequest, kafka_session_options: Mapping[str, Any]) -> Iterator[Cluster]:
     """One `minikafka.Cluster` that all tests share. It is reset after each test.
 
-    Session, module and class fixtures can also use it, and the reset keeps their data. With this
-    fixture, `@pytest.mark.kafka` can only set `topics`.
+    Session, module and class fixtures can also use it, and what they set up lasts until they end. With
+    this fixture, `@pytest.mark.kafka` can only set `topics`.
     """
     from minikafka.pytest_plugin.environment import get_or_start_cluster_for_kafka_env
     from minikafka.pytest_plugin.shared_cluster import session_cluster
@@ -161,8 +161,7 @@ def kafka_session_state(request: pytest.FixtureRequest) -> Iterator[None]:
     cluster = getattr(config, "_minikafka_cluster", None)
     # The project may have a fixture of its own with this name, with or without a cluster.
     requested = fixture_value_if_set_up(request, "kafka_session")
-    is_cluster = any(base.__module__.startswith("minikafka.cluster.") for base in type(requested).__mro__)
-    if is_cluster and not has_kafka_env_setting(config):
+    if _is_cluster(requested) and not has_kafka_env_setting(config):
         cluster = requested
     elif getattr(config, "_minikafka_pid", None) not in (None, os.getpid()):
         cluster = None  # a forked test cannot call the cluster, and has not asked for it
@@ -175,13 +174,22 @@ def kafka_session_state(request: pytest.FixtureRequest) -> Iterator[None]:
         yield
 
 
+def _is_cluster(value: object) -> bool:
+    return any(base.__module__.startswith("minikafka.cluster.") for base in type(value).__mro__)
+
+
 @pytest.hookimpl(hookwrapper=True)
-def pytest_fixture_setup(fixturedef: Any, request: pytest.FixtureRequest) -> Iterator[None]:
-    """Keep what a fixture with a wider scope than the test writes to the shared cluster."""
+def pytest_fixture_setup(fixturedef: Any, request: pytest.FixtureRequest) -> Generator[None, Any, None]:
+    """Keep what a fixture with a wider scope than the test sets up in the shared cluster, until it ends."""
     if request.scope == "function" or fixturedef.func.__module__ == __name__:
         yield
         return
     from minikafka.pytest_plugin.wider_fixtures import wider_scoped_fixtures
 
-    with wider_scoped_fixtures(request.config).exempt_fixture_changes_from_cleanup():
-        yield
+    wider = wider_scoped_fixtures(request.config)
+    with wider.keep_changes_until_fixture_ends(request):
+        outcome = yield
+    is_override = fixturedef.argname == "kafka_session" and getattr(request.config, "_minikafka_cluster", None) is None
+    if is_override and outcome.excinfo is None and _is_cluster(outcome.get_result()):
+        wider.resets_for(outcome.get_result())
+        request.addfinalizer(wider.forget_cluster)

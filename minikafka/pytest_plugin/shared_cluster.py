@@ -56,7 +56,12 @@ def session_cluster(config: pytest.Config, session_options: Mapping[str, Any]) -
         patch.setattr(config, "_minikafka_cluster", cluster, raising=False)
         patch.setattr(config, "_minikafka_has_own_seed", options.get("seed") is not None, raising=False)
         patch.setattr(config, "_minikafka_pid", os.getpid(), raising=False)
-        yield cluster
+        wider = wider_scoped_fixtures(config)
+        wider.resets_for(cluster)
+        try:
+            yield cluster
+        finally:
+            wider.forget_cluster()
 
 
 def _cluster_options_from_ini(config: pytest.Config) -> dict[str, Any]:
@@ -88,7 +93,8 @@ def isolate_test_in_shared_cluster(request: pytest.FixtureRequest, cluster: Clus
             "fixture kafka_session_options, or use the setting kafka_options"
         )
 
-    resets = _cluster_resetter_for(request.config, cluster)
+    wider = wider_scoped_fixtures(request.config)
+    resets = wider.resets_for(cluster)
 
     def was_used() -> object:
         # Most tests of a project have nothing to do with Kafka.
@@ -96,7 +102,6 @@ def isolate_test_in_shared_cluster(request: pytest.FixtureRequest, cluster: Clus
             return True
         return is_exporting if is_existing_cluster(cluster) else resets.cluster_was_used()
 
-    wider = wider_scoped_fixtures(request.config)
     with resets.clean_up_after_test(was_used), report_cluster_state_on_failure(request.node, cluster, was_used):
         # An explicit seed keeps the sequence of placements that it has always given.
         if not is_existing_cluster(cluster) and not getattr(request.config, "_minikafka_has_own_seed", True):
@@ -104,15 +109,3 @@ def isolate_test_in_shared_cluster(request: pytest.FixtureRequest, cluster: Clus
         create_topics(request.config, cluster, wider.without_topics_kept_for_fixtures(cluster, topics))
         with wider.track_running_test(resets, topics):
             yield
-
-
-def _cluster_resetter_for(config: pytest.Config, cluster: Cluster) -> Any:
-    """Return the object that undoes the changes of tests in a shared cluster."""
-    if is_existing_cluster(cluster):
-        return cluster
-    resets = vars(config).get("_minikafka_resets")
-    if resets is None or resets.cluster is not cluster:
-        from minikafka.pytest_plugin.resets import ClusterResetter
-
-        resets = vars(config)["_minikafka_resets"] = ClusterResetter(cluster)
-    return resets

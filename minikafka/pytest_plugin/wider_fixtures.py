@@ -1,7 +1,8 @@
-"""Protects the data of fixtures that outlive a test from the reset of the shared cluster."""
+"""Follows the set-up and the end of the fixtures that outlive a test, for the reset of the shared cluster."""
 
 from __future__ import annotations
 
+import os
 import sys
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import contextmanager
@@ -15,54 +16,97 @@ if TYPE_CHECKING:
     from minikafka.cluster.initial_topics import Topics
     from minikafka.cluster.open_services import OpenService
     from minikafka.cluster.sync import Cluster
+    from minikafka.pytest_plugin.resets import ClusterResetter
 
 
 class WiderScopedFixtures:
-    """Keeps the data and the services of session, module and class fixtures that are set up during a test.
+    """Lets the changes and the services of session, package, module and class fixtures last as long as the fixture.
 
-    That happens if a test, or one of its fixtures, calls `request.getfixturevalue`.
+    Such a fixture is set up during a test if the test, or one of its fixtures, calls `request.getfixturevalue`.
     """
 
     def __init__(self) -> None:
-        self._resets: Any = None
-        self._is_setting_up = False
+        self._resetter: ClusterResetter | None = None
+        self._pid = 0
+        self._resets_of_test: Any = None
+        self._setting_up: list[object] = []
         self._end_keeping: Callable[[], None] | None = None
         self._marked: Iterable[str] = ()
         self._maybe_kept: set[str] = set()
         self._kept_services: list[OpenService] = []
 
+    def resets_for(self, cluster: Cluster) -> Any:
+        """Return the object that undoes the changes of tests in a shared cluster, and follow that cluster."""
+        if is_existing_cluster(cluster):
+            return cluster
+        if self._resetter is None or self._resetter.cluster is not cluster:
+            from minikafka.pytest_plugin.resets import ClusterResetter
+
+            self._resetter = ClusterResetter(cluster)
+            self._pid = os.getpid()
+        return self._resetter
+
+    def forget_cluster(self) -> None:
+        """Stop following the shared cluster, which is about to close."""
+        self._resetter = None
+
+    def _usable_resetter(self) -> ClusterResetter | None:
+        return self._resetter if self._pid == os.getpid() else None  # a forked test cannot call the cluster
+
     @contextmanager
     def track_running_test(self, resets: Any, marker_topics: Iterable[str]) -> Iterator[None]:
         """Note that a test runs, which has created these topics of its marker. Its services end with it."""
-        self._resets = resets
+        self._resets_of_test = resets
         self._marked = marker_topics
-        if self._is_setting_up:  # the fixture itself has asked for the cluster
-            self._end_keeping = resets.begin_exempting_changes_from_cleanup()
+        self._attribute_next_changes()  # a fixture may have asked for the cluster by name
         from minikafka.pytest_plugin.services import close_services_of_test
 
         try:
             with close_services_of_test() as self._kept_services:
                 yield
         finally:
-            self._resets = None
+            self._resets_of_test = None
+            self._marked = ()
 
     @contextmanager
-    def exempt_fixture_changes_from_cleanup(self) -> Iterator[None]:
-        """Exempt the changes of a fixture from the reset after the running test."""
-        if self._is_setting_up:
-            yield
-            return
-        self._end_keeping = None if self._resets is None else self._resets.begin_exempting_changes_from_cleanup()
-        self._is_setting_up = True
+    def keep_changes_until_fixture_ends(self, request: pytest.FixtureRequest) -> Iterator[None]:
+        """Run the set-up of a fixture, and undo its changes after its teardown."""
+        fixture = object()
+        undo: list[Callable[[], None]] = []
+
+        def before_teardown() -> None:
+            if (resetter := self._usable_resetter()) is not None:
+                undo.append(resetter.begin_teardown_of(fixture))
+
+        def after_teardown() -> None:
+            if undo and self._usable_resetter() is not None:
+                undo.pop()()
+
+        request.addfinalizer(after_teardown)  # pytest calls them in reverse order
         services_before = _open_services()
+        self._setting_up.append(fixture)
         try:
+            self._attribute_next_changes()
             yield
         finally:
-            self._is_setting_up = False
-            self._kept_services += [service for service in _open_services() if service not in services_before]
-            if self._end_keeping is not None:
-                self._end_keeping()
-                self._maybe_kept.update(self._marked)
+            self._setting_up.pop()
+            request.addfinalizer(before_teardown)
+            if self._resets_of_test is not None:
+                self._kept_services += [service for service in _open_services() if service not in services_before]
+            self._attribute_next_changes()
+
+    def _attribute_next_changes(self) -> None:
+        """Let the changes from now on belong to the innermost fixture that is being set up, if there is one."""
+        end_keeping, self._end_keeping = self._end_keeping, None
+        if end_keeping is not None:
+            end_keeping()
+            self._maybe_kept.update(self._marked)
+        if not self._setting_up:
+            return
+        if (resetter := self._usable_resetter()) is not None:
+            self._end_keeping = resetter.begin_changes_of(self._setting_up[-1])
+        elif self._resets_of_test is not None:
+            self._end_keeping = self._resets_of_test.begin_exempting_changes_from_cleanup()
 
     def without_topics_kept_for_fixtures(self, cluster: Cluster, topics: Topics) -> Topics:
         """Leave out the topics of a marker that have stayed because a fixture wrote to them."""

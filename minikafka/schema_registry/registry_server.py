@@ -28,6 +28,7 @@ from minikafka.broker.net.http.guard import AccessPolicy, Limits, negotiate_medi
 from minikafka.broker.net.listening import listen
 from minikafka.broker.net.socket_server import stop_accepting
 from minikafka.core.base.addresses import format_host_port, host_for_clients
+from minikafka.faults import FailSchemaRegistry
 from minikafka.schema_registry.commands import RegistryCommands
 from minikafka.schema_registry.errors import RegistryError
 from minikafka.schema_registry.routes import RegistryCall, route_request
@@ -98,6 +99,16 @@ class RegistryFaults:
     def status_and_delay(self) -> tuple[int | None, float | None]:
         """What the latest fault does to a request."""
         return (None, None) if self._failure is None else (self._failure.status, self._failure.delay_s)
+
+    @property
+    def remaining(self) -> FailSchemaRegistry | None:
+        """The fault for the requests that it has yet to affect."""
+        failure = self._failure
+        if failure is None or failure.left < 1:
+            return None
+        return FailSchemaRegistry(
+            failure.status, failure.delay_s, None if failure.left == math.inf else int(failure.left)
+        )
 
     def clear_fault(self) -> None:
         """End the fault. Requests that wait continue without an error."""
@@ -179,6 +190,11 @@ class SchemaRegistryServer:
     def is_running(self) -> bool:
         """True if the registry accepts requests."""
         return self._running is not None
+
+    @property
+    def users(self) -> Mapping[str, str] | None:
+        """A copy of the users of `set_users`."""
+        return dict(self._users) or None
 
     def set_users(self, users: Mapping[str, str] | None) -> None:
         """Require basic authentication as one of these users. None removes all users.

@@ -78,6 +78,17 @@ class ActiveFault:
             times = 1
         return times is not None and self.firings >= times
 
+    @property
+    def progress(self) -> tuple[int, int]:
+        """The numbers of requests that the rule has affected, and that it has matched."""
+        return self.firings, self._matched
+
+    def resume_from(self, progress: tuple[int, int], draw: Callable[[], float]) -> None:
+        """Go back to an earlier `progress`, with new random numbers."""
+        self.firings, self._matched = progress
+        self._draw = draw
+        self.released = False
+
     def count_match_and_try_fire(self, *, may_fire: bool) -> bool:
         """Count a matching request, and return True if the rule applies to it.
 
@@ -171,6 +182,11 @@ class FaultRules:
         fault = ActiveFault(rule, self._count, draw, remove or self.remove)
         self.active = (*self.active, fault)
         return fault
+
+    def put_back(self, fault: ActiveFault, progress: tuple[int, int]) -> None:
+        """Apply a removed rule again, as it was at an earlier moment."""
+        fault.resume_from(progress, self._generator(f"fault:{fault.number}"))
+        self.active = (*(other for other in self.active if other is not fault), fault)
 
     def remove(self, fault: ActiveFault) -> None:
         """Remove a rule, and release the requests that it holds."""

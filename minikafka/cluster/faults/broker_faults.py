@@ -34,7 +34,7 @@ class BrokerFaults:
     def __init__(self, brokers: Brokers, security: SecurityPlan) -> None:
         self._brokers = brokers
         self._security = security
-        self._pauses: dict[int, object] = {}  # identifies the latest pause of each broker
+        self.pauses: dict[int, faults.Pause] = {}  # identifies the latest pause of each broker
         self._has_invalid_certificate: dict[int, bool] = {}
 
     async def crash(self, broker: int, mode: CrashMode = "kill") -> None:
@@ -154,10 +154,10 @@ class BrokerFaults:
         self._brokers.logs.keep_decided_transactions_visible()
         node.pause()
         hosting.pause(broker, fault.seconds)
-        self._pauses[broker] = pause = object()
+        self.pauses[broker] = fault
 
         def resume_if_still_paused() -> None:
-            is_same = self._pauses[broker] is pause and self._brokers.nodes.get(broker) is node
+            is_same = self.pauses[broker] is fault and self._brokers.nodes.get(broker) is node
             if is_same and node.paused:
                 self.resume(broker)
 
@@ -231,11 +231,15 @@ class BrokerFaults:
             raise RuntimeError(f"there is no broker {broker}")
         hosting = self._brokers.hosting
         keys = self._security.issue_tls_keys_by_listener(expired=expired, trusted=trusted)
+        self.use_certificate(broker, keys, expired or not trusted)
+        hosting.notify_fault_callbacks(faults.RotateCertificate(broker, expired, trusted))
+
+    def use_certificate(self, broker: int, keys: Mapping[str, bytes], is_invalid: bool) -> None:
+        """Give a broker these keys, by the name of the listener."""
         self._brokers.rotated_keys[broker] = keys
-        self._has_invalid_certificate[broker] = expired or not trusted
+        self._has_invalid_certificate[broker] = is_invalid
         if broker in self._brokers.nodes:
             self._brokers.nodes[broker].use_tls_keys(keys)
-        hosting.notify_fault_callbacks(faults.RotateCertificate(broker, expired, trusted))
 
     def has_invalid_certificate(self, broker: int) -> bool:
         """Return True if `rotate_certificate` has given a broker an expired or untrusted certificate."""

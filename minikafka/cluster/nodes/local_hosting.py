@@ -89,7 +89,7 @@ class LocalHosting:
         self._timers = MovableTimers(network.time)
         self._storages: dict[int, SavedStorage] = {}
         self.fault_count = 0  # includes advances of the clock
-        self.has_link_faults = False  # until `Heal`
+        self.link_faults: dict[LinkFault, None] = {}  # those in effect, oldest first
         self._directories = DirectoryIds(seeds)
         self._seeds = seeds
         self.reserved_ports = ReservedPorts()
@@ -176,6 +176,7 @@ class LocalHosting:
     async def restart(self, broker: int, fault: Restart) -> None:
         """Start a broker that is down."""
         await self._reset_connections_after_power_loss(broker)
+        self.link_faults.pop(DropConnects(broker), None)
         await self._start(broker)
         self.notify_fault_callbacks(fault)
 
@@ -217,7 +218,7 @@ class LocalHosting:
             case DropConnects(broker):
                 self._nodes[broker].drop_connects()
             case Heal():
-                self.has_link_faults = False
+                self.link_faults.clear()
                 self._set_idle_drop_timeout(inf)
                 links.clear_link_faults()
                 for node in self._nodes.values():
@@ -225,7 +226,9 @@ class LocalHosting:
             case _:
                 missing = "packet loss" if isinstance(fault, SetLink) else fault.name
                 raise ValueError(f"links over sockets have no {missing}: use a simulation")
-        self.has_link_faults |= fault.repair is not None
+        if fault.repair is not None:
+            self.link_faults.pop(fault, None)
+            self.link_faults[fault] = None
         self.notify_fault_callbacks(fault)
 
     @cached_property

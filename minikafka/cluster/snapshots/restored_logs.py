@@ -18,7 +18,7 @@ from minikafka.broker.coordinators.transaction_registry import TRANSACTIONS_TOPI
 from minikafka.cluster.nodes.local_hosting import Disks
 from minikafka.cluster.views.observe import ClusterView
 from minikafka.core.base.ids import TopicPartition
-from minikafka.core.groups.records.group_records import decode_record
+from minikafka.core.groups.records.group_records import OffsetCommitted, decode_record
 from minikafka.core.log.damage.holes import placeholder_batches
 from minikafka.core.log.directory import claim_directory_for_topic
 from minikafka.core.log.partition_log import PartitionLog
@@ -27,6 +27,7 @@ from minikafka.core.log.storage import Storage
 from minikafka.core.metadata.image import TOPIC_RESOURCE, MetadataImage, PartitionImage
 from minikafka.core.records.batch import Batch
 from minikafka.core.records.record_parser import decode_records
+from minikafka.core.records.transaction_markers import decode_marker
 from minikafka.core.transactions.transaction_records import decode_transaction
 
 
@@ -35,10 +36,19 @@ class LogsAfterSnapshot:
 
     Attributes:
         image: the metadata of the snapshot; `find_newest_replicas` adds the internal topics that the clients need.
+        removed_commits: the commits of `groups_without_commits` that `extend_restored_logs` has left out.
     """
 
-    def __init__(self, image: MetadataImage, groups: Collection[str], clients: Collection[ConnectedClients]) -> None:
+    def __init__(
+        self,
+        image: MetadataImage,
+        groups: Collection[str],
+        clients: Collection[ConnectedClients],
+        groups_without_commits: Collection[str] = (),
+    ) -> None:
         self.image = image
+        self.removed_commits: list[OffsetCommitted] = []
+        self._groups_without_commits = groups_without_commits
         self._fetched = {fetch.partition for client in clients for fetch in client.last_fetches(image)}
         # A call within this process has the connection number 0, which never closes.
         ids = {name for client in clients for n, name in client.transactional_ids.items() if n}
@@ -87,9 +97,59 @@ class LogsAfterSnapshot:
             end = max((log.log_end_offset for _, log in replicas), default=0)
             for storage, log in replicas:
                 if log.log_end_offset == end < later.log_end_offset:  # the others catch up
-                    _extend_log_to_pre_restore_end_offset(log, later, self._owners.get(topic, ()))
+                    _extend_log_to_pre_restore_end_offset(log, later, self._keeps_batch)
                 assert isinstance(storage, SavedStorage)
                 storage.logs[log.name] = log.snapshot_state()
+
+    def _keeps_batch(self, batch: Batch, log: PartitionLog) -> bool:
+        topic = log.partition.topic
+        if not _batch_survives_restore(batch, log, self._owners.get(topic, ())):
+            return False
+        if topic != OFFSETS_TOPIC or batch.is_control or not self._groups_without_commits:
+            return True
+        records = [decode_record(record.key, record.value) for record in decode_records(batch)]
+        commits = [
+            each
+            for each in records
+            if isinstance(each, OffsetCommitted) and each.group_id in self._groups_without_commits
+        ]
+        if len(commits) < len(records):
+            return True
+        if not batch.is_transactional or _is_committed(batch, self._later, log.partition):
+            self.removed_commits += commits
+        return False
+
+
+def _is_committed(batch: Batch, logs: Collection[PartitionLog], partition: TopicPartition) -> bool:
+    """Return True if the next marker of a transactional batch's producer is a commit."""
+    markers = (
+        decode_marker(each)
+        for log in logs
+        if log.partition == partition
+        for each in log.batches()
+        if each.is_control and each.producer_id == batch.producer_id and each.base_offset > batch.base_offset
+    )
+    marker = next(markers, None)
+    return marker is not None and marker.committed
+
+
+def append_later_batches(
+    target: SavedStorage,
+    source: SavedStorage,
+    image: MetadataImage,
+    partition: TopicPartition,
+    start: int,
+    groups: Collection[str],
+) -> None:
+    """Continue a stored log with the batches from `start` on in another. Of earlier ones, those of `groups` stay."""
+    log = _open_stored_log(target, image, partition)
+    owners = groups if partition.topic == OFFSETS_TOPIC else ()
+    _extend_log_to_pre_restore_end_offset(
+        log,
+        _open_stored_log(source, image, partition),
+        lambda batch, log: batch.base_offset >= start or _batch_survives_restore(batch, log, owners),
+    )
+    target.logs[log.name] = log.snapshot_state()
 
 
 def _image_with_topic_created_after_snapshot(
@@ -128,14 +188,14 @@ def _open_stored_log(storage: Storage, image: MetadataImage, partition: TopicPar
 
 
 def _extend_log_to_pre_restore_end_offset(
-    log: PartitionLog, pre_restore_log: PartitionLog, kept_owner_ids: Collection[str]
+    log: PartitionLog, pre_restore_log: PartitionLog, keeps: Callable[[Batch, PartitionLog], bool]
 ) -> None:
     def append_placeholders_until(end: int) -> None:
         epoch = max(0, log.epochs.latest_epoch)
         log.append_as_follower([*placeholder_batches(log.log_end_offset, end, pre_restore_log.epochs, epoch)])
 
     for batch in pre_restore_log.batches():
-        if batch.base_offset >= log.log_end_offset and _batch_survives_restore(batch, log, kept_owner_ids):
+        if batch.base_offset >= log.log_end_offset and keeps(batch, log):
             append_placeholders_until(batch.base_offset)
             log.append_as_follower([batch])
     append_placeholders_until(pre_restore_log.log_end_offset)

@@ -3,10 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Mapping
-from typing import Any, TypeAlias
+from typing import TypeAlias
 
 from msgspec import Struct
-from msgspec.structs import replace
 
 from minikafka.broker.connected_clients import ConnectedClients
 from minikafka.cluster.losses.cluster_losses import SavedLosses
@@ -16,8 +15,7 @@ from minikafka.cluster.views.known_commits import CommitPoints
 from minikafka.core.base.config import BrokerConfig
 from minikafka.core.base.config_keys import ConfigInput
 from minikafka.core.base.ids import TopicId, TopicPartition
-from minikafka.core.metadata.image import TOPIC_RESOURCE, MetadataImage
-from minikafka.core.metadata.image_parts import MetadataContent
+from minikafka.core.metadata.image import MetadataImage
 from minikafka.core.quorum.voters import VoterSet
 from minikafka.faults import Fault
 
@@ -101,63 +99,6 @@ def changed_partitions(before: LogOffsetsByBroker, after: LogOffsetsByBroker) ->
     return changed
 
 
-def apply_snapshot_difference(base: SavedCluster, before: SavedCluster, after: SavedCluster) -> SavedCluster:
-    """Return `base` with the changes from `before` to `after`. Do not use `base` afterwards.
-
-    The same brokers must be running in all three. A changed topic is taken from `after` as a whole.
-    """
-    topics = {partition.topic for partition in changed_partitions(before.marks, after.marks)}
-    topics.update(_changed_keys(before.image.topics, after.image.topics))
-    resources = _changed_keys(before.image.configs, after.image.configs)
-    topics.update(name for kind, name in resources if kind == TOPIC_RESOURCE)
-    marks = {}
-    for broker, old in base.marks.items():
-        new = after.marks[broker]
-        partitions = [partition for partition in old | new if partition.topic in topics]
-        marks[broker] = _copy_with_keys_from(old, new, partitions)
-        source = after.disks.storages[broker]
-        for name in map(str, partitions):
-            base.disks.storages[broker].replace_log(name, source, source.logs.get(name))
-    members = _changed_keys(before.members, after.members)
-    with_losses = [partition for partition in {**base.losses, **after.losses} if partition.topic in topics]
-    configured = base if before.given == after.given else after
-    return replace(
-        base,
-        marks=marks,
-        image=_apply_image_difference(base.image, before.image, after.image, topics),
-        members=_copy_with_keys_from(base.members, after.members, members),
-        losses=_copy_with_keys_from(base.losses, after.losses, with_losses),
-        given=configured.given,
-        configs=configured.configs,
-        registry_faults=(base if before.registry_faults == after.registry_faults else after).registry_faults,
-    )
-
-
-def _apply_image_difference(
-    base: MetadataImage, before: MetadataImage, after: MetadataImage, topics: Collection[str]
-) -> MetadataImage:
-    fields = {}
-    for name in MetadataContent.__struct_fields__:
-        original, old, new = (getattr(image, name) for image in (base, before, after))
-        if isinstance(new, Mapping):
-            fields[name] = _copy_with_keys_from(original, new, _changed_keys(old, new))
-    fields["topics"] = _copy_with_keys_from(base.topics, after.topics, topics)
-    fields["topic_names"] = {topic.topic_id: name for name, topic in fields["topics"].items()}
-    resources = [(TOPIC_RESOURCE, name) for name in topics]
-    fields["configs"] = _copy_with_keys_from(fields["configs"], after.configs, resources)
-    return replace(base, **fields, acls=base.acls if have_same_acls(before, after) else after.acls)
-
-
 def have_same_acls(image: MetadataImage, other: MetadataImage) -> bool:
     """Return True if two images have the same ACLs."""
     return set(image.acls or ()) == set(other.acls or ())
-
-
-def _changed_keys(old: Mapping[Any, Any], new: Mapping[Any, Any]) -> list[Any]:
-    return [key for key in {**old, **new} if old.get(key) != new.get(key)]
-
-
-def _copy_with_keys_from(original: Mapping[Any, Any], new: Mapping[Any, Any], keys: Collection[Any]) -> dict[Any, Any]:
-    """Return a copy of `original` in which these keys are as in `new`, or absent as there."""
-    kept = {key: value for key, value in original.items() if key not in keys}
-    return kept | {key: value for key, value in new.items() if key in keys}
