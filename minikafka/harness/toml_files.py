@@ -10,10 +10,10 @@ from typing import Any
 _CHARACTERS_MAX = 1_000_000
 _DEPTH_MAX = 64
 
-_PART = r"""(?:[A-Za-z0-9_-]++|"(?:[^"\\\n]|\\.)*+"?|'[^'\n]*+'?)"""
+_PART = r"""(?:[A-Za-z0-9_-]++|"(?>(?:[^"\\\n]|\\.)*)"?|'[^'\n]*+'?)"""
 _NEXT_PART = rf"(?:[ \t]*+\.[ \t]*+{_PART})"
-_TEXT_OR_COMMENT = r'''"""(?:[^"\\]|\\[\s\S]|"(?!""))*+"{0,5}|''' r"'''(?:[^']|'(?!''))*+'{0,5}|#.*"
-_TOKEN = re.compile(rf"{_TEXT_OR_COMMENT}|{_PART}{_NEXT_PART}{{0,{_DEPTH_MAX - 1}}}+({_NEXT_PART})?")
+_TEXT_OR_COMMENT = r'''"""(?>(?:[^"\\]|\\[\s\S]|"(?!""))*)"{0,5}|''' r"'''(?>(?:[^']|'(?!''))*)'{0,5}|#.*"
+_TOKEN = re.compile(rf"{_TEXT_OR_COMMENT}|{_PART}(?>{_NEXT_PART}{{0,{_DEPTH_MAX - 1}}})({_NEXT_PART})?")
 """Its group matches if a key has too many parts, for which `tomllib` needs quadratic memory."""
 
 

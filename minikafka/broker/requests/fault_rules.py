@@ -79,13 +79,13 @@ class ActiveFault:
         return times is not None and self.firings >= times
 
     @property
-    def progress(self) -> tuple[int, int]:
+    def counts(self) -> tuple[int, int]:
         """The numbers of requests that the rule has affected, and that it has matched."""
         return self.firings, self._matched
 
-    def resume_from(self, progress: tuple[int, int], draw: Callable[[], float]) -> None:
-        """Go back to an earlier `progress`, with new random numbers."""
-        self.firings, self._matched = progress
+    def resume_from(self, counts: tuple[int, int], draw: Callable[[], float]) -> None:
+        """Go back to earlier `counts`, with new random numbers."""
+        self.firings, self._matched = counts
         self._draw = draw
         self.released = False
 

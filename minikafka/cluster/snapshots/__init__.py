@@ -4,5 +4,5 @@ Start with `restoring.py`. It uses `rewinding.py` if the running brokers can sim
 changed logs. Otherwise it restarts the brokers with the metadata from `restored_metadata.py`.
 `restored_logs.py` keeps the offsets of running clients valid.
 
-The reset of the pytest plugin also uses `arrangement.py`, `differences.py` and `withheld_commits.py`.
+`withheld_commits.py` undoes the commits of a consumer that a test has left open.
 """

@@ -238,7 +238,8 @@ def _encode_union(union: AvroType, value: Any, place: _Place) -> bytes:
     if place.form == "schema's default":  # it belongs to the first branch that it fits
         indexes = range(len(union.parts))
     elif (index := _named_branch(branches, value)) is not None:
-        return encode_varint(index) + _encode(union.parts[index], *value.values(), place=place)
+        [inner] = value.values()
+        return encode_varint(index) + _encode(union.parts[index], inner, place)
     elif place.form == "native form" and value is not None:
         expected = f"an object whose only key is the name of a branch ({', '.join(branches.by_name)})"
         raise mismatch_error(place.name, expected, value, "for bare values, leave out --native-json")

@@ -131,7 +131,8 @@ def _prepare_fields(descriptor: Any, value: dict[str, Any], path: str, is_native
     prepared = dict(value)
     fields = {**descriptor.fields_by_name, **{field.json_name: field for field in descriptor.fields}}
     for key, item in value.items():
-        if item is not None and (field := fields.get(key) or _find_extension(descriptor, key)):
+        field: Any = fields.get(key) or _find_extension(descriptor, key)
+        if item is not None and field is not None:
             if key != field.name and fields.get(field.name) is field and field.name in value:
                 raise SchemaMismatch(f"{path} has both {key} and {field.name}, which are the same field; remove one")
             prepared[key] = _prepare_field(field, item, f"{path}.{key}", is_native)

@@ -135,10 +135,9 @@ async def test_search_skips_compaction_gaps() -> None:
 
 
 @pytest.mark.client
-async def test_read_committed_search_omits_aborted_and_open_transactions(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_read_committed_search_omits_aborted_and_open_transactions() -> None:
     from aiokafka import AIOKafkaProducer
 
-    monkeypatch.setattr(record_search, "TRANSACTION_SECONDS", 0.1)
     async with serving() as api:
         await api.cluster.create_topic("orders")
         servers = api.cluster.bootstrap_servers
@@ -158,7 +157,6 @@ async def test_read_committed_search_omits_aborted_and_open_transactions(monkeyp
             assert blocked.status == 409
             assert "(transactional.id 't') at offset 6 of orders-0" in blocked.value["error"]["message"]
 
-            monkeypatch.setattr(record_search, "TRANSACTION_SECONDS", 300)
             found, _ = await asyncio.gather(searched(api), producer.commit_transaction())
             assert [each["value"] for each in found] == ["open", "kept too", "kept"]
 

@@ -4,18 +4,9 @@ from __future__ import annotations
 
 import zlib
 
-import pytest
-
-from minikafka.cluster.client import write_rules
 from tests.support.http_api import serving
-from tests.support.patience import PATIENCE_S
 
 ONE = "/v1/topics/orders/records"
-
-
-@pytest.fixture(autouse=True)
-def _patient_samples(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(write_rules, "SAMPLE_SECONDS", PATIENCE_S)
 
 
 async def test_record_that_retention_would_delete_is_refused() -> None:

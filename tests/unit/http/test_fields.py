@@ -82,7 +82,11 @@ def test_acks_field_accepts_a_number_or_a_string(given: object, acks: int) -> No
         (CutBody, {"a": [], "b": [1]}, "it.a must be array of length >= 1, not []"),
         (CutBody, {"a": [1], "b": [2, 2**70]}, "it.b[1] must be int <= 2147483647"),
         (AdvanceBody, {"days": float("nan")}, "it.days must be float >= 0.0, not nan"),
-        (NewRecordsBody, {"records": [{"value": None}, {"value": None, "headers": [{}]}]}, "it.records[1].headers[0]: "),
+        (
+            NewRecordsBody,
+            {"records": [{"value": None}, {"value": None, "headers": [{}]}]},
+            "it.records[1].headers[0]: ",
+        ),
         (NewRecordsBody, {"records": [{"value": None}], "acks": 2}, "acks must be one of -1, 0, 1, all"),
         (NewRecordsBody, {"records": [{"value": None}], "acks": True}, "it.acks must be int | str"),
         (FETCH["isolation"].type, "x", "known are: read_committed, read_uncommitted"),

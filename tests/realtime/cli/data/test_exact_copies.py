@@ -17,7 +17,6 @@ from confluent_kafka import Producer
 
 from minikafka import AsyncCluster, Cluster, FaultRule, Record
 from minikafka.cli import main
-from minikafka.cluster.client import write_rules
 from minikafka.cluster.client.cluster_connections import CLIENT_ID, RemoteCluster
 from minikafka.cluster.client.consumer import IncompleteRead, RemoteConsumer
 from tests.support.copy_judge import run_copy
@@ -38,7 +37,6 @@ def cluster(request: pytest.FixtureRequest) -> Iterator[Cluster]:
 @pytest.fixture
 def cli(cluster: Cluster, capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> Cli:
     """Runs a command, and returns the words of its output, and its stderr."""
-    monkeypatch.setattr(write_rules, "SAMPLE_SECONDS", PATIENCE_S)
 
     def run(line: str, code: int = 0, records: list[dict[str, object]] | None = None) -> tuple[list[str], str]:
         path = tmp_path / "stdin"

@@ -26,7 +26,7 @@ class Arrangement(Struct, frozen=True):
     """The faults, logins and callbacks of a cluster at one moment.
 
     Args:
-        rules: the request faults, each with its `progress`.
+        rules: the request faults, each with its `counts`.
         frozen: by broker, the stale metadata that it serves.
         certificates: by broker, its rotated keys, and whether they are invalid.
     """
@@ -50,7 +50,7 @@ def save_arrangement(cluster: AsyncCluster) -> Arrangement:
     views = {broker: node.broker.metadata.frozen for broker, node in brokers.nodes.items()}
     server = registry.server if registry.is_open else None
     return Arrangement(
-        rules={fault: fault.progress for fault in (() if rules is None else rules.active)},
+        rules={fault: fault.counts for fault in (() if rules is None else rules.active)},
         links=tuple(brokers.hosting.link_faults),
         pauses={broker: faults.pauses[broker] for broker, node in brokers.nodes.items() if node.paused},
         frozen={broker: image for broker, image in views.items() if image is not None},

@@ -11,7 +11,6 @@ from typing import Any, NamedTuple
 from msgspec.structs import asdict, replace
 
 from minikafka.broker.coordinators.transaction_registry import TRANSACTIONS_TOPIC
-from minikafka.cluster.snapshots.arrangement import Arrangement
 from minikafka.cluster.snapshots.restored_logs import append_later_batches
 from minikafka.cluster.snapshots.saved_cluster import SavedCluster, changed_partitions, have_same_acls
 from minikafka.core.base.ids import TopicId, TopicPartition
@@ -19,6 +18,7 @@ from minikafka.core.log.saved_log import SavedStorage
 from minikafka.core.log.storage import MemoryStorage
 from minikafka.core.metadata.image import TOPIC_RESOURCE, MetadataImage
 from minikafka.core.metadata.image_parts import MetadataContent
+from minikafka.pytest_plugin.arrangement import Arrangement
 
 _CUMULATIVE_TOPICS = (TRANSACTIONS_TOPIC, "_schemas")
 """Their later records can depend on earlier ones, so none is left out."""
@@ -76,7 +76,8 @@ def _take_partition(partition: TopicPartition, base: SavedCluster, before: Saved
     """Give the disks of `base` the replicas that `after` has."""
     name = str(partition)
     topic = after.image.topics.get(partition.topic)
-    own, old, new = (_longest_replica(each, partition, topic and topic.topic_id) for each in (base, before, after))
+    topic_id = None if topic is None else topic.topic_id
+    own, old, new = (_longest_replica(each, partition, topic_id) for each in (base, before, after))
     merged = None
     if (
         partition.topic not in _CUMULATIVE_TOPICS
