@@ -141,6 +141,22 @@ def test_price(request, kafka_session, turn):
     assert request.getfixturevalue("prices") == {"tea": 2}
 """
 
+FAULT_THAT_ONE_WORKER_MEETS = """
+@pytest.fixture(scope="module")
+def refusal(kafka_session):
+    kafka_session.create_topic("orders")
+    kafka_session.fail_next("Produce", "INVALID_RECORD")
+
+@pytest.mark.xdist_group("writer")
+def test_refused(kafka_session, refusal):
+    with pytest.raises(KafkaError, match="INVALID_RECORD"):
+        kafka_session.client().produce("orders", 0, [b"tea"])
+
+@pytest.mark.xdist_group("reader")
+def test_nothing_is_written(kafka_session, refusal):
+    assert values(kafka_session, "orders") == []
+"""
+
 TOPIC_OF_A_FIXTURE = """
 @pytest.fixture(scope="module")
 def orders(kafka_session):
@@ -174,6 +190,11 @@ def test_deletion(kafka, turn):
 )
 def test_suite_passes_on_the_shared_cluster(tmp_path, tests, count):
     assert f"{count} passed in" in run_pytest(tmp_path, {"test_shop.py": HEAD + tests}, "-Werror").stdout
+
+
+def test_suite_passes_if_only_one_worker_of_xdist_meets_the_fault_of_a_fixture(tmp_path):
+    files = {"test_shop.py": HEAD + FAULT_THAT_ONE_WORKER_MEETS}
+    assert "2 passed in" in run_pytest(tmp_path, files, "-pxdist.plugin", "-n2", "--dist=loadgroup").stdout
 
 
 @pytest.mark.parametrize("tests", [TOPIC_OF_A_FIXTURE, TOPIC_THAT_THE_TEST_DELETES], ids=["fixture", "deletion"])
