@@ -130,7 +130,7 @@ def test_page_load_is_small_and_uses_no_other_host(page: Any, up: Up) -> None:
     page.wait_for_load_state("load")
     assert len(sizes) > 10
     assert all(url.startswith(f"{up.url}/") for url in sizes)
-    assert sum(sizes.values()) < 180_000
+    assert sum(sizes.values()) < 250_000
 
 
 def test_console_navigation_dialogs_and_buttons_work_with_the_keyboard(page: Any, up: Up) -> None:

@@ -30,13 +30,13 @@ async def write(api: Api) -> None:
 
 
 async def test_group_offset_reset_supports_each_strategy_and_clamps_to_the_log_range() -> None:
-    """An offset outside of the log becomes its start or its end, as does a time after the end."""
+    """A shift out of the log stops at its start or its end, as does a time after the end."""
     async with serving() as api:
         await write(api)
         assert "no offset" in (await reset(api, "shift", 1)).value["error"]["message"]
         steps = [
             ("latest", None, 10), ("shift", -3, 7), ("shift", -30, 0), ("offset", 4, 4),
-            ("offset", 99, 10), ("timestamp", 21, 3), ("timestamp", 999, 10), ("earliest", None, 0),
+            ("shift", 99, 10), ("timestamp", 21, 3), ("timestamp", 999, 10), ("earliest", None, 0),
         ]  # fmt: skip
         previous = None
         for to, value, offset in steps:
@@ -47,7 +47,7 @@ async def test_group_offset_reset_supports_each_strategy_and_clamps_to_the_log_r
         planned = await reset(api, "latest", partition=0, dry_run=True)
         assert [each["offset"] for each in planned.value["offsets"]] == [10]
         assert api.cluster.group(GROUP).committed["orders", 0] == 0
-        for to, value in (("offset", None), ("latest", 1), ("timestamp", -1)):
+        for to, value in (("offset", None), ("latest", 1), ("timestamp", -1), ("offset", 99)):
             assert (await reset(api, to, value)).status == 400
         assert (await reset(api, "latest", partition=2)).status == 404
 

@@ -175,23 +175,21 @@ RIGHT_CALLS = [
 ]
 
 
-RELEASED_IN_SIMULATION = [
-    ("set_link", {"a": 1, "b": 2}),
-    ("set_link", {"a": 1, "b": 2, "oneway": True}),
+RIGHT_ONLY_IN_SIMULATION = [
     ("set_link", {"a": 1, "b": 2, "bandwidth": 0}),
     ("disconnect", {"client": "typo"}),
     ("disconnect", {"client": "shop", "broker": 9}),
     ("drop_idle", {"after": 0}),
 ]
-"""`Simulation.network` has accepted these calls in a release, so it keeps accepting them."""
+"""In a simulation, 0 lifts a limit or applies at once, and a host can be created after its fault."""
 
 
-def check_link_calls(network, on_fault, released=()):
+def check_link_calls(network, on_fault, allowed=()):
     """Check that the wrong calls raise an error and have no effect, and that the others work."""
     seen, accepted = [], []
     on_fault.append(seen.append)
     for name, calls in WRONG_CALLS.items():
-        for arguments in (call for call in calls if (name, call) not in released):
+        for arguments in (call for call in calls if (name, call) not in allowed):
             with suppress(TypeError, ValueError, RuntimeError):
                 getattr(network, name)(**arguments)
                 accepted.append((name, arguments))
@@ -227,22 +225,19 @@ def test_simulation_rejects_invalid_link_faults(network):
         s.host("shop")
         s.broker(3).crash()
         if network == "s.network":
-            check_link_calls(s.network, s.on_fault, RELEASED_IN_SIMULATION)
+            check_link_calls(s.network, s.on_fault, RIGHT_ONLY_IN_SIMULATION)
         else:
             check_link_calls(s.cluster.network, s.on_fault)
 
     assert sim.run(scenario, seed=1, voters=1).error is None
 
 
-def test_simulated_network_faults_accept_legacy_arguments_and_warn_if_they_have_no_effect(caplog):
+def test_simulation_can_drop_idle_connections_at_once():
     async def scenario(s):
-        s.host("shop")
-        for name, arguments in RELEASED_IN_SIMULATION:
-            getattr(s.network, name)(**arguments)
+        s.network.drop_idle(after=0)
         return s.network.drop_idle_ns
 
     assert sim.run(scenario, seed=1).value == 1
-    assert caplog.text.count("has no effect") == 4
 
 
 def test_simulation_can_partition_a_host_not_yet_created_and_lift_a_bandwidth_limit():

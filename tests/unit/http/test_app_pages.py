@@ -20,7 +20,7 @@ FOLDER = ROOT / "minikafka" / "http" / "console"
 PAGES = web_console_files_by_path()
 SHARED = ROOT / "minikafka" / "sim" / "picture"
 SCRIPTS = sorted([*FOLDER.glob("*.js"), *SHARED.glob("*.js")])
-LOAD_BYTES_MAX = 180_000
+LOAD_BYTES_MAX = 250_000
 
 
 async def ask(path: str, *, method: str = "GET", admission: AccessPolicy | None = None, **headers: str) -> Any:

@@ -57,10 +57,9 @@ async def test_input_is_encoded_with_an_avro_schema(tmp_path: Path, template: st
     assert reader.read(avro.io.BinaryDecoder(data)) == {"id": "order-1"}
 
 
-async def test_quoted_decimal_is_encoded_as_bytes_with_a_warning(tmp_path: Path, caplog) -> None:
-    assert await encoded(tmp_path, "price.avsc", '"{n}"') == b"\x02\x021"
-    (warning,) = [each.message for each in caplog.records if each.levelname == "WARNING"]
-    assert warning.startswith('--input: $ is the text "1", which Avro reads as the bytes of the decimal 0.49')
+async def test_quoted_decimal_is_refused(tmp_path: Path) -> None:
+    with pytest.raises(CheckImpossible, match='must be a number without quotes, not "1"'):
+        await encoded(tmp_path, "price.avsc", '"{n}"')
 
 
 async def test_input_is_encoded_with_a_protobuf_schema(tmp_path: Path) -> None:

@@ -71,6 +71,7 @@ def test_report_on_a_leaderless_partition_names_the_replica_with_all_records() -
 def test_network_partition_is_reported_as_one_line_per_isolated_host() -> None:
     async def scenario(s: Simulation) -> list[str]:
         await s.converged()
+        s.host("shop")
         s.network.partition("b2", ["b1", "b3", "shop"])
         found = s.standstill()
         s.network.heal()
