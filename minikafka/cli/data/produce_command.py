@@ -116,7 +116,9 @@ class _Sender:
 
     async def _check(self, records: list[NumberedRecord]) -> None:
         self.is_idle = False
-        await self._topic.check(records)
+        # The lines that arrived together with the refused one are not sent either.
+        with _explain_invalid_input(self._count_written, f"line {records[0].line}"):
+            await self._topic.check(records)
 
     async def _write(self, records: list[NumberedRecord]) -> None:
         self.is_idle = False
@@ -131,13 +133,13 @@ class _Sender:
 
 
 @contextmanager
-def _explain_invalid_input(count_written: Callable[[], int]) -> Iterator[None]:
+def _explain_invalid_input(count_written: Callable[[], int], first_unsent: str = "it") -> Iterator[None]:
     try:
         yield
     except InvalidInput as error:
         count = count_written()
-        sent = f"Only the lines before it were sent ({format_count(count, 'record')})" if count else "Nothing was sent"
-        raise CommandFailed(COMMAND, f"{error}. {sent}") from error
+        sent = f"Only the lines before {first_unsent} were sent ({format_count(count, 'record')})"
+        raise CommandFailed(COMMAND, f"{error}. {sent if count else 'Nothing was sent'}") from error
 
 
 @contextmanager

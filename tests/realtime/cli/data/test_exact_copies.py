@@ -151,6 +151,20 @@ def test_partition_that_the_topic_lacks_needs_a_partitioner(cluster: Cluster, cl
 
 
 @pytest.mark.long
+def test_late_refusal_names_the_first_line_that_was_not_sent(cluster: Cluster) -> None:
+    words = [sys.executable, "-m", "minikafka", "produce", "orders", "-f", "json", "-b", cluster.bootstrap_servers]
+    with subprocess.Popen(words, stdin=subprocess.PIPE, stderr=subprocess.PIPE, bufsize=0) as process:
+        assert process.stdin is not None
+        process.stdin.write(b'{"value": "tea"}\n{"value": "cake"}\n')
+        cluster.wait_for_records("orders", 2, PATIENCE_S)
+        _, err = process.communicate(b'{"value": "bagel"}\n{"value": "jam", "partition": 7}\n')
+    assert process.returncode == 1
+    assert b"line 4 belongs to partition 7" in err
+    assert b"Only the lines before line 3 were sent (2 records)" in err
+    assert values(cluster) == [b"tea", b"cake"]
+
+
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("field", "problem"), [("partition", "belongs to partition 5"), ("timestamp_ms", "is older than the retention.ms")]
 )
