@@ -114,7 +114,7 @@ def read_input_option(
         raise InvalidInput(
             f'--input: {path} has "key" and "value" in its lines, so they may be whole records or only values. '
             'For records, add "topic", "partition" and "offset" to the first line; '
-            'for values, write a dump, which has each in its field "value"'
+            "for values, load the file with: minikafka produce TOPIC --format value < FILE"
         )
     if values and (path.suffix.lower() in (".csv", ".tsv") or has_csv_header(values)):
         logger.warning("--input: %s %s", path, CSV_NOTE)
