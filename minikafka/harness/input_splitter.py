@@ -43,16 +43,19 @@ class InputSplitter:
 
     Args:
         name: names the input in error messages.
-        mode: "values" is described above. "records" splits every array, also on one line. "lines"
-            knows no JSON. "literal" also keeps blank lines, and ends a line only at LF or CRLF.
+        mode: "values" is described above. "records" splits every array, also on one line, and "arrays"
+            splits none. "lines" knows no JSON. "literal" also keeps blank lines, and ends a line only at LF or CRLF.
         other_fix: what the user can do if a text is not meant as JSON.
     """
 
-    def __init__(self, name: str, mode: Literal["values", "records", "lines", "literal"], other_fix: str) -> None:
+    def __init__(
+        self, name: str, mode: Literal["values", "records", "arrays", "lines", "literal"], other_fix: str
+    ) -> None:
         self._name = name
         self._other_fix = other_fix
         self._is_literal = mode == "literal"
         self._splits_all_arrays = mode == "records"
+        self._splits_no_arrays = mode == "arrays"
         self._is_plain_text = mode in ("lines", "literal")
         self._line_end = b"\n" if self._is_literal else b""
         self._unfinished_line = bytearray()
@@ -228,6 +231,8 @@ class InputSplitter:
         return end
 
     def _begins_array_of_entries(self, text: str, start: int) -> bool:
+        if self._splits_no_arrays:
+            return False
         if not self._splits_all_arrays:
             end = text.index("\n", start) + 1
             # One line alone may be a damaged value that the user sends on purpose.

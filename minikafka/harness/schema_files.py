@@ -10,7 +10,10 @@ from minikafka.harness.registry_client import InputSchema, RegistryClient
 from minikafka.harness.user_files import InvalidInput, read_text
 from minikafka.schema_registry.parsed_schema import InvalidSchema
 from minikafka.schema_registry.record_encoding import Encoder, build_payload_encoder
-from minikafka.schema_registry.whole_schema import WELL_KNOWN
+from minikafka.schema_registry.whole_schema import WELL_KNOWN, SchemaWithReferences
+
+_COMMON_PROTOS = ("google/api/", "google/rpc/")
+"""Projects often import these files without keeping them, but a registry needs them as references."""
 
 
 class SchemaFiles:
@@ -24,13 +27,13 @@ class SchemaFiles:
 
     async def register_and_build_encoder(
         self, subject: str, path: Path, message: str | None, *, native_json: bool = False
-    ) -> tuple[int, Encoder]:
-        """Register the schema of a subject; return its id and its encoder."""
+    ) -> tuple[SchemaWithReferences, Encoder]:
+        """Register the schema of a subject; return it and its encoder."""
         number = await self._register_file(subject, path)
         schema = await self._registry.fetch_schema_with_references(number)
         assert schema is not None, "it is registered"
         try:
-            return number, build_payload_encoder(schema, message, native_json=native_json)
+            return schema, build_payload_encoder(schema, message, native_json=native_json)
         except ValueError as error:
             raise InvalidInput(f"{self._option}: {path}: {error}") from error
 
@@ -65,17 +68,22 @@ class SchemaFiles:
         for name in names:
             if name not in self._versions:
                 self._versions[name] = 1  # the registry refuses a cycle
-                await self._register_protobuf(name, _find_import(name, root), root)
+                await self._register_protobuf(name, self._find_import(name, path, root), root)
                 body = self.registered[-1].body
                 self._versions[name] = await self._registry.fetch_schema_version(name, body)
         references = [{"name": name, "subject": name, "version": self._versions[name]} for name in names]
         body = {"schema": text, "schemaType": "PROTOBUF", "references": references}
         return await self._register_schema(subject, body)
 
-
-def _find_import(name: str, root: Path) -> Path:
-    candidates = (folder / name for folder in (root, *root.absolute().parents))
-    return next((candidate for candidate in candidates if candidate.is_file()), root / name)
+    def _find_import(self, name: str, importer: Path, root: Path) -> Path:
+        for folder in (root, *root.absolute().parents):
+            if (folder / name).is_file():
+                return folder / name
+        source = " from the package googleapis-common-protos" if name.startswith(_COMMON_PROTOS) else ""
+        raise InvalidInput(
+            f"{self._option}: {importer} imports {name}, which was not found; "
+            f"copy that file{source} to this path in {root.absolute()} or in a folder above it"
+        )
 
 
 def _imported_files(text: str) -> list[str]:

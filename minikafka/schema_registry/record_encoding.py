@@ -16,6 +16,7 @@ from typing import Any, TypeAlias
 import msgspec
 
 from minikafka.schema_registry.avro.avro_values import build_avro_writer
+from minikafka.schema_registry.json.json_types import COMBINATIONS, JsonDocuments
 from minikafka.schema_registry.json.json_validation import build_json_validator
 from minikafka.schema_registry.parsed_schema import InvalidSchema
 from minikafka.schema_registry.protobuf.protobuf_messages import FileMessages
@@ -34,6 +35,8 @@ from minikafka.schema_registry.whole_schema import SchemaWithReferences, import_
 
 Encoder: TypeAlias = Callable[[str | bytes], bytes]
 """Returns the id of the schema and the data for a JSON text; raises `NoJson` or `SchemaMismatch`."""
+
+_REASON_MAX = 300
 
 
 class NoJson(ValueError):
@@ -94,9 +97,29 @@ def build_payload_encoder(
             raise SchemaMismatch("it is nested too deeply, or has too many values") from None
         except Exception as error:  # each library has errors of its own
             why = str(getattr(error, "message", error)).strip().partition("\n")[0]
-            raise SchemaMismatch(f"{why:.300}") from error
+            raise SchemaMismatch(why if len(why) <= _REASON_MAX else f"{why[:_REASON_MAX]}…") from error
 
     return encode
+
+
+def describes_array(schema: SchemaWithReferences) -> bool:
+    """Return True if a valid schema names an array as its value, or as one of its alternatives."""
+    if schema.schema_type == "PROTOBUF":
+        return False
+    if schema.schema_type == "AVRO":
+        root = schema.avro_type()
+        return any(branch.kind == "array" for branch in (root.parts if root.kind == "union" else [root]))
+    documents = JsonDocuments(schema.text, dict(schema.references), strict=False)
+    seen = set()
+    waiting = [documents.root]
+    while waiting:
+        json_type = documents.type_of(waiting.pop())
+        if json_type.kind == "array":
+            return True
+        if json_type.kind in COMBINATIONS and json_type not in seen:
+            seen.add(json_type)
+            waiting += json_type.parts
+    return False
 
 
 def _refuse_write_rule(schema: SchemaWithReferences) -> None:

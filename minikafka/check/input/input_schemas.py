@@ -44,7 +44,8 @@ async def encode_input_with_schemas(options: CheckOptions, unencoded_input: Chec
                 message = match[2] if match else None
                 with reraise_invalid_input_as_check_impossible():
                     subject = f"{topic}-value"
-                    encoders[topic] = await schemas.register_and_build_encoder(subject, path, message)
+                    schema, encode = await schemas.register_and_build_encoder(subject, path, message)
+                    encoders[topic] = schema.id, encode
     return CheckInput(
         unencoded_input.topics,
         [_encode_record(record, encoders) for record in unencoded_input.records],

@@ -93,8 +93,11 @@ class RecordParser:
             self._splitter = InputSplitter("the input", "records", "write one record a line")
         elif line_format.form == "value":
             self._splitter = InputSplitter("the input", "literal", _LITERALLY)
+        elif line_format.separator:
+            self._splitter = InputSplitter("the input", "lines", _LITERALLY)
         else:
-            self._splitter = InputSplitter("the input", "lines" if line_format.separator else "values", _LITERALLY)
+            keeps_arrays = line_format.encoder is not None and line_format.encoder.value_is_array
+            self._splitter = InputSplitter("the input", "arrays" if keeps_arrays else "values", _LITERALLY)
         self._first_entries: list[str] = []
         self._source_topic = ""
 

@@ -15,8 +15,9 @@ from minikafka.harness.registry_client import RegistryClient
 from minikafka.harness.schema_files import SchemaFiles
 from minikafka.harness.user_files import InvalidInput
 from minikafka.schema_registry.record_decoding import drop_schema_header, split_schema_id
-from minikafka.schema_registry.record_encoding import Encoder, NoJson, build_payload_encoder
+from minikafka.schema_registry.record_encoding import Encoder, NoJson, build_payload_encoder, describes_array
 from minikafka.schema_registry.record_values import SchemaMismatch
+from minikafka.schema_registry.whole_schema import SchemaWithReferences
 
 _MESSAGE = re.compile(r"([^:].*):([A-Za-z_][\w.]*)")
 _SUFFIXES = (".avsc", ".proto", ".json")
@@ -24,10 +25,15 @@ _SCHEMAS_MAX = 1_000
 
 
 class LineEncoder:
-    """Encodes the keys and values of lines, which are JSON."""
+    """Encodes the keys and values of lines, which are JSON.
 
-    def __init__(self, encoders: Mapping[str, Encoder]) -> None:
+    Attributes:
+        value_is_array: the schema of the values describes an array.
+    """
+
+    def __init__(self, encoders: Mapping[str, Encoder], *, value_is_array: bool = False) -> None:
         self._encoders = encoders
+        self.value_is_array = value_is_array
 
     @classmethod
     async def from_schema_names(
@@ -40,15 +46,20 @@ class LineEncoder:
             ConnectionError: the registry does not answer.
         """
         encoders = {}
+        value_is_array = False
         for part, name in names.items():
             option = "--key-schema" if part == "key" else "--schema"
             try:
-                encoders[part] = await _load_encoder(registry, f"{topic}-{part}", name.strip(), option, native_json)
+                schema, encoders[part] = await _load_encoder(
+                    registry, f"{topic}-{part}", name.strip(), option, native_json
+                )
+                if part == "value":
+                    value_is_array = describes_array(schema)
             except InvalidInput:
                 raise  # its message names the option
             except ValueError as error:
                 raise ValueError(f"{option}: {error}") from error
-        return cls(encoders)
+        return cls(encoders, value_is_array=value_is_array)
 
     def encode(self, record: OutgoingRecord) -> OutgoingRecord:
         """Return the encoded record.
@@ -77,8 +88,10 @@ class LineEncoder:
             raise ValueError(f"the {part} does not fit its schema: {error}") from None
 
 
-async def _load_encoder(registry: RegistryClient, subject: str, name: str, option: str, native_json: bool) -> Encoder:
-    """Return the encoder of a file, which gets registered in `subject`, of an id or a subject."""
+async def _load_encoder(
+    registry: RegistryClient, subject: str, name: str, option: str, native_json: bool
+) -> tuple[SchemaWithReferences, Encoder]:
+    """Return the schema and the encoder of an id, a subject, or a file, which gets registered in `subject`."""
     message = None
     if match := _MESSAGE.fullmatch(name):
         name, message = match.groups()
@@ -90,10 +103,10 @@ async def _load_encoder(registry: RegistryClient, subject: str, name: str, optio
         schema = None if is_file else await registry.latest_schema(name)
         if is_file or (schema is None and name.lower().endswith(_SUFFIXES)):
             files = SchemaFiles(registry, option)
-            return (await files.register_and_build_encoder(subject, path, message, native_json=native_json))[1]
+            return await files.register_and_build_encoder(subject, path, message, native_json=native_json)
     if schema is None:
         raise ValueError(f"the registry has no subject or id {name!r}; name one that it has, or a schema file")
-    return build_payload_encoder(schema, message, native_json=native_json)
+    return schema, build_payload_encoder(schema, message, native_json=native_json)
 
 
 def _is_file(name: str) -> bool:

@@ -159,3 +159,27 @@ def test_schema_file_finds_its_types_in_other_files(cluster, cli, stdin, tmp_pat
     (tmp_path / "shop/cart.proto").write_text('syntax = "proto3"; import "shop/id.proto"; message Cart { Id id = 1; }')
     stdin(b'{"id": {"n": 1}}')
     assert cli("produce", "carts", "--schema", "cart.proto") == (0, "", "")
+    (tmp_path / "shop/job.proto").write_text('syntax = "proto3"; import "google/rpc/status.proto"; message Job {}')
+    errors = cli("produce", "jobs", "--schema", "job.proto")[2]
+    assert "job.proto imports google/rpc/status.proto, which was not found" in errors
+    assert "googleapis-common-protos" in errors
+
+
+@pytest.mark.parametrize(
+    ("name", "schema", "is_one_record"),
+    [
+        ("list.avsc", ["null", {"type": "array", "items": json.loads(AVRO)}], True),
+        ("element.avsc", json.loads(AVRO), False),
+        ("list.json", {"anyOf": [{"$ref": "#/definitions/a"}], "definitions": {"a": {"type": "array"}}}, True),
+        ("element.json", {"properties": {"tags": {"type": "array"}}}, False),
+    ],
+)
+def test_indented_array_is_one_record_if_the_schema_describes_an_array(
+    name, schema, is_one_record, cli, stdin, tmp_path
+):
+    notes = [{"name": "a"}, {"name": "b"}]
+    (tmp_path / name).write_text(json.dumps(schema))
+    stdin(json.dumps(notes, indent=2).encode())
+    assert cli("produce", name, "--schema", name) == (0, "", "")
+    stored = [json.loads(line) for line in cli("consume", name, *ALL)[1].splitlines()]
+    assert sorted(stored, key=str) == ([notes] if is_one_record else notes)
