@@ -11,7 +11,7 @@ from typing import Any, NamedTuple
 
 from minikafka.bench.matrix.kafka_runs import stored_kafka_runs
 from minikafka.bench.run.ledger import StoredRecords
-from minikafka.bench.run.number_ranges import NumberRanges
+from minikafka.core.base.number_ranges import NumberRanges
 from minikafka.sim.simulation import Simulation
 
 LETTERS: Mapping[str, str] = {"L": "lost", "D": "duplicated", "R": "reordered", "T": "torn", "U": "unavailable"}

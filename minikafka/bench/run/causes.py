@@ -24,9 +24,9 @@ from minikafka.bench.results import OutcomeCause, RoleChange
 from minikafka.bench.run.fault_history import FaultHistory
 from minikafka.bench.run.fidelity import rules_of
 from minikafka.bench.run.ledger import Ledger, SkippedRange, StreamKey
-from minikafka.bench.run.number_ranges import NumberRanges
 from minikafka.bench.run.partition_owners import Rewind
 from minikafka.core.base.ids import TopicPartition
+from minikafka.core.base.number_ranges import NumberRanges
 from minikafka.core.base.words import format_list
 
 UNCLEAN = "unclean.leader.election.enable"

@@ -17,10 +17,10 @@ from minikafka.bench.clients.events import AckedRun, FailedWork, ProcessedRun
 from minikafka.bench.clients.schedule import SendSchedule
 from minikafka.bench.experiment import ConsumerPlan, Experiment
 from minikafka.bench.results import Stall
-from minikafka.bench.run.number_ranges import NumberRanges
 from minikafka.bench.run.partition_owners import PartitionOwners, Rewind
 from minikafka.bench.run.time_series import LatencyHistogram, TimeSeries, latencies_ms_with_counts
 from minikafka.core.base.ids import TopicPartition
+from minikafka.core.base.number_ranges import NumberRanges
 
 StreamKey: TypeAlias = tuple[int, TopicPartition]
 """The index of a producer, and a partition."""

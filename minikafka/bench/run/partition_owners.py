@@ -9,8 +9,8 @@ from itertools import pairwise
 from typing import NamedTuple
 
 from minikafka.bench.clients.events import ProcessedRun
-from minikafka.bench.run.number_ranges import NumberRanges
 from minikafka.core.base.ids import TopicPartition
+from minikafka.core.base.number_ranges import NumberRanges
 
 _IDLE_SPANS_MAX = 20_000
 _STRAYS_MAX = 10

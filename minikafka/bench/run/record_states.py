@@ -27,8 +27,8 @@ from minikafka.bench.clients.events import OTHERS
 from minikafka.bench.clients.schedule import SendSchedule
 from minikafka.bench.experiment import ConsumerPlan, Experiment
 from minikafka.bench.run.ledger import Ledger, StreamKey
-from minikafka.bench.run.number_ranges import NumberRanges
 from minikafka.core.base.ids import TopicPartition
+from minikafka.core.base.number_ranges import NumberRanges
 
 RecordNumbersByState: TypeAlias = dict[str, NumberRanges]
 """The numbers of one stream's records, by their state."""

@@ -13,10 +13,10 @@ from minikafka.bench.experiment import Experiment
 from minikafka.bench.results import AffectedRecords, ExperimentRow, FaultSpan, GroupFigures, RoleChange, WriteFigures
 from minikafka.bench.run.ledger import Ledger, StreamKey
 from minikafka.bench.run.lower_bounds import LowerBounds
-from minikafka.bench.run.number_ranges import NumberRanges
 from minikafka.bench.run.rates import Rates
 from minikafka.bench.run.record_states import RecordNumbersByState, RecordStates
 from minikafka.bench.run.time_series import LatencyHistogram
+from minikafka.core.base.number_ranges import NumberRanges
 
 _HARMS_MAX = 200
 """The limit for each kind. Harms are merged if a drawing could not tell them apart."""

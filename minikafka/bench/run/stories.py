@@ -23,9 +23,9 @@ from minikafka.bench.run.fault_history import FaultHistory
 from minikafka.bench.run.fidelity import rules_of
 from minikafka.bench.run.ledger import Ledger, StallList, StreamKey
 from minikafka.bench.run.load import LoadClient
-from minikafka.bench.run.number_ranges import NumberRanges
 from minikafka.bench.run.record_states import RecordStates
 from minikafka.core.base.ids import TopicPartition
+from minikafka.core.base.number_ranges import NumberRanges
 from minikafka.core.base.words import format_count, format_list
 from minikafka.harness.story import Story, sort_by_time
 

@@ -9,10 +9,10 @@ from hypothesis import strategies as st
 from minikafka.bench.clients.events import AckedRun, ProcessedRun
 from minikafka.bench.experiment import ConsumerPlan, Experiment, ProducerPlan, TopicPlan
 from minikafka.bench.run.ledger import SAMPLES_MAX, Ledger, StoredRecords
-from minikafka.bench.run.number_ranges import NumberRanges
 from minikafka.bench.run.record_states import RecordStates
 from minikafka.bench.run.time_series import STEPS_MAX
 from minikafka.core.base.ids import TopicPartition
+from minikafka.core.base.number_ranges import NumberRanges
 
 PLACE = TopicPartition("orders", 0)
 CONSUMER = ConsumerPlan("orders", group="billing")

@@ -1,4 +1,4 @@
-"""A set of whole numbers whose memory grows with its gaps, not with its size. Pure."""
+"""A set of whole numbers whose memory grows with its gaps, not with its size."""
 
 from __future__ import annotations
 
@@ -7,12 +7,16 @@ from collections.abc import Iterable, Iterator
 
 
 class NumberRanges:
-    """Sorted ranges that do not touch each other.
+    """Sorted ranges that do not touch each other. Only `add` changes a set; the operators return a new one.
 
     >>> numbers = NumberRanges()
     >>> numbers.add(0, 5), numbers.add(3, 4), numbers.add(9, 1), list(numbers)
     (0, 2, 0, [range(0, 7), range(9, 10)])
+    >>> numbers - NumberRanges.between(2, 4), 7 in numbers
+    (NumberRanges([range(0, 2), range(4, 7), range(9, 10)]), False)
     """
+
+    __slots__ = ("_count", "_ends", "_starts")
 
     def __init__(self, parts: Iterable[range] = ()) -> None:
         self._starts: list[int] = []
@@ -20,6 +24,17 @@ class NumberRanges:
         self._count = 0
         for part in filter(None, parts):
             self.add(part.start, len(part))
+
+    @classmethod
+    def between(cls, first: int, end: int) -> NumberRanges:
+        """Return the numbers from `first` to before `end`."""
+        return cls([range(first, end)])
+
+    def __repr__(self) -> str:
+        return f"NumberRanges({list(self)})"
+
+    def __contains__(self, number: int) -> bool:
+        return any(self.ranges_within(number, number + 1))
 
     def __or__(self, other: NumberRanges) -> NumberRanges:
         return NumberRanges((*self, *other))
