@@ -141,7 +141,7 @@ def describe_skip(name: str, ranges: list[str]) -> str:
     return (
         f"group {name!r} has skipped the records in {format_truncated_list(ranges)}, because it began to read after "
         "them. Set auto.offset.reset=earliest, or write them after wait_for_group. If it skips them on purpose, "
-        "write a later record after wait_for_group, or use only wait_for_group"
+        "write a later record to each of these partitions after wait_for_group, or use only wait_for_group"
     )
 
 

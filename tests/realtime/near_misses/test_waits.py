@@ -97,6 +97,19 @@ def test_restart_at_latest_that_has_missed_nothing(kafka):
         assert billed == [value.encode()]
 
 
+def test_restart_that_skips_a_record_on_purpose_follows_the_advice(kafka):
+    with billing(kafka):
+        bill(kafka, "tea", partition=0)
+    kafka.produce("orders", "stale", partition=1)
+    with billing(kafka):
+        kafka.wait_for_group("billing", timeout=PATIENCE_S)
+    with pytest.raises(TimeoutError, match=r"orders-1 .*a later record to each of these partitions"):
+        kafka.wait_consumed("billing", 0)
+    with billing(kafka) as billed:
+        bill(kafka, "cake", partition=1)
+    assert billed == [b"cake"]
+
+
 def test_skipped_record_is_consumed_after_the_advice(kafka):
     kafka.produce("orders", "tea")
     with billing(kafka):
