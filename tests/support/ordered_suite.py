@@ -16,20 +16,13 @@ from urllib.error import HTTPError
 from urllib.request import urlopen
 
 import pytest
-from confluent_kafka import Consumer, TopicPartition
 
 from minikafka import FaultRule
 from minikafka.cluster.internals import lasting_faults_of, metadata_image_of
 from minikafka.cluster.sync import async_cluster_and_thread_of
 
-LEFT_OPEN = []
-
 def pytest_collection_modifyitems(items):
     random.Random(os.environ["ORDER"]).shuffle(items)
-
-def pytest_unconfigure():
-    while LEFT_OPEN:
-        LEFT_OPEN.pop().close()
 
 @pytest.fixture(scope="session")
 def kafka_session_options():
@@ -42,7 +35,7 @@ class Callback(str):
 
 def change(kafka, kind, owner):
     if kind == "topic":
-        kafka.create_topic(owner, replication_factor=1)
+        kafka.create_topic(owner, replication_factor=2)  # a later fixture may stop a broker
         kafka.produce(owner, owner)
     elif kind == "records":
         kafka.produce("shared", owner)
@@ -63,9 +56,11 @@ def change(kafka, kind, owner):
     elif kind == "crash" and 3 in running(kafka):
         kafka.stop(3)
     elif kind == "commit":
-        consumer = Consumer({"bootstrap.servers": kafka.bootstrap_servers, "group.id": owner, "log_level": 0})
-        consumer.commit(offsets=[TopicPartition("shared", 0, 0)], asynchronous=False)
-        consumer.close()
+        # A real consumer could ask only the broker with frozen metadata for its coordinator.
+        topics = [{"name": "shared", "partitions": [{"partition_index": 0, "committed_offset": 0}]}]
+        request = {"group_id": owner, "generation_id_or_member_epoch": -1, "member_id": "", "topics": topics}
+        commit = lambda: kafka.client().call(kafka.coordinator(group=owner), "OffsetCommit", 8, request)
+        kafka.wait_until(lambda: not commit().topics[0].partitions[0].error_code, 60)
     elif kind == "heal":
         kafka.faults.clear()
         kafka.network.heal()
