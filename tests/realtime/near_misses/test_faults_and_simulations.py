@@ -59,7 +59,8 @@ def test_record_of_an_earlier_test_that_arrives_late(pytester):
 
         def test_order_is_queued(kafka):
             left.append(Producer({"bootstrap.servers": kafka.bootstrap_servers, "linger.ms": 100_000}))
-            left[0].list_topics(timeout=60)
+            left[0].produce("orders", b"tea")
+            assert left[0].flush(60) == 0  # a cluster outlives its test only if a client is connected
             left[0].produce("orders", b"coffee")
 
         def test_next(kafka):
