@@ -133,8 +133,9 @@ def _prepare_fields(descriptor: Any, value: dict[str, Any], path: str, is_native
     for key, item in value.items():
         field: Any = fields.get(key) or _find_extension(descriptor, key)
         if item is not None and field is not None:
-            if key != field.name and fields.get(field.name) is field and field.name in value:
-                raise SchemaMismatch(f"{path} has both {key} and {field.name}, which are the same field; remove one")
+            name = field.name
+            if key != name and name in value and fields.get(name) is field:
+                raise SchemaMismatch(f"{path} has both {key} and {name}, which are the same field; remove one")
             prepared[key] = _prepare_field(field, item, f"{path}.{key}", is_native)
     return prepared
 
