@@ -18,7 +18,7 @@ from functools import partial
 from typing import TYPE_CHECKING, Any, NoReturn, TypeVar
 
 from minikafka.cluster.client.cluster_connections import RemoteCluster
-from minikafka.cluster.client.errors import ConnectionLost, NoResponse, RequestNotSent
+from minikafka.cluster.client.errors import RETRY_S, ConnectionClosed, ConnectionLost, NoResponse, RequestNotSent
 from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
 
@@ -33,6 +33,8 @@ _DOUBT_S = 1.0
 """How long a request waits before the client checks that its broker is still listed."""
 _FIRST_BOOTSTRAP_ID = -2
 """Bootstrap addresses count down from this id, because -1 stands for no broker."""
+_BOOTSTRAP_RETRIES = 3
+"""A listener with another security protocol closes every connection, but a lost response only one."""
 _FOR_ANY_BROKER = (ApiKey.METADATA, ApiKey.FIND_COORDINATOR, ApiKey.DESCRIBE_CONFIGS, ApiKey.INIT_PRODUCER_ID)
 _NOT_REPEATABLE = (ApiKey.CREATE_TOPICS, ApiKey.DELETE_TOPICS, ApiKey.CREATE_PARTITIONS, ApiKey.DELETE_GROUPS)
 
@@ -128,8 +130,13 @@ class FailoverCluster(RemoteCluster):
             await asyncio.sleep(_HEAD_START_S)
 
     async def _request_from_any_broker(self, key: ApiKey, shape: Shape) -> Any:
-        def ask(broker_id: int) -> Coroutine[Any, Any, Any]:
-            return RemoteCluster.request(self, broker_id, key, shape)
+        async def ask(broker_id: int) -> Any:
+            # Once the brokers are known, the callers retry.
+            for _ in range(0 if self.brokers else _BOOTSTRAP_RETRIES):
+                with suppress(ConnectionClosed):
+                    return await RemoteCluster.request(self, broker_id, key, shape)
+                await asyncio.sleep(RETRY_S)
+            return await RemoteCluster.request(self, broker_id, key, shape)
 
         self._last_responder, answer = await self._first_to_succeed(ask, self._last_responder)
         return answer

@@ -72,6 +72,12 @@ def test_lost_response_repeats_no_record(cluster: Cluster, cli: Cli, acks: str, 
     assert ("could store it twice" in err) == bool(code)
 
 
+def test_first_connection_outlasts_lost_responses(cluster: Cluster, cli: Cli) -> None:
+    cluster.produce("orders", "tea")
+    cluster.faults.add(FaultRule("Metadata", drop=True, after=True, client_id=CLIENT_ID, times=2))
+    assert cli("consume orders -e")[0] == ["tea"]
+
+
 def test_producer_without_an_id_writes_but_does_not_repeat(cluster: Cluster, cli: Cli) -> None:
     cluster.faults.add(FaultRule("InitProducerId", error="CLUSTER_AUTHORIZATION_FAILED"))
     cli("produce orders -f json", 0, [{"value": "tea"}])
