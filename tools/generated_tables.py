@@ -73,6 +73,7 @@ _WORDS_FOR_REASON: Mapping[str, Callable[[Any], str]] = {
     "leader": event_reasons.describe_election,
     "loss": lambda reason: event_reasons.describe_loss_cause(reason, 2, 1, 3),
     "expiry": lambda reason: f"{'offsets' if reason == 'offsets' else 'an id'} {event_reasons.describe_expiry(reason)}",
+    "retention": lambda reason: event_reasons.describe_retention_cause(reason, 60_000),
     "truncation": lambda reason: f"a replica {event_reasons.describe_truncation(reason)} records",
     "producer": lambda reason: event_reasons.describe_unstored_write(reason, 7, 1),
     "rebalance": lambda reason: event_reasons.describe_rebalance_trigger(reason, "a member"),

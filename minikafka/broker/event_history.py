@@ -16,7 +16,7 @@ from msgspec.structs import replace
 
 from minikafka.broker.leader_watch import LeaderWatch
 from minikafka.core.base.event_reasons import ControllerReason
-from minikafka.core.base.events import ControllerChanged, Event
+from minikafka.core.base.events import ControllerChanged, Event, RetentionApplied
 from minikafka.core.base.ids import BrokerId, LeaderEpoch, Offset, TopicPartition
 from minikafka.core.base.logs import BrokerLogger
 
@@ -27,6 +27,8 @@ logger = BrokerLogger("minikafka.events")
 
 EVENTS_MAX = 50_000
 """Enough for a broker with 10,000 partitions that fails and returns."""
+DELETIONS_MAX = 2_000
+"""Retention never stops, so its events have a limit of their own. Beyond it, the older half is dropped."""
 
 
 class ReplicaKnowledge:
@@ -77,6 +79,7 @@ class EventHistory:
         self.knowledge = knowledge or ReplicaKnowledge()
         self.leaders = LeaderWatch()
         self._wall_ms = wall_ms
+        self._deletion_count = 0
         self._proposals: dict[TopicPartition, list[_Proposal]] = {}
 
     def record(self, *events: Event) -> None:
@@ -87,13 +90,28 @@ class EventHistory:
         timed = [replace(event, time_ms=time_ms) for event in events]
         if self.start_ms is None:
             self.start_ms = time_ms
-        self.dropped += max(0, len(self.events) + len(timed) - EVENTS_MAX)
-        self.events.extend(timed)
+        self._deletion_count += sum(isinstance(event, RetentionApplied) for event in timed)
+        total = len(self.events) + len(timed)
+        if self._deletion_count > DELETIONS_MAX:
+            self._keep_latest_deletions([*self.events, *timed])
+        else:
+            self.events.extend(timed)
+        self.dropped += total - len(self.events)
         if not self.expects_failures and not self.is_quiet:
             self.expects_failures = any(event.reveals_failure for event in timed)
         self._log(timed)
         for listener in self.listeners:
             listener(timed)
+
+    def _keep_latest_deletions(self, events: Sequence[Event]) -> None:
+        places = [index for index, event in enumerate(events) if isinstance(event, RetentionApplied)]
+        kept = places[-DELETIONS_MAX // 2 :]
+        self._deletion_count = len(kept)
+        rest = (
+            event for index, event in enumerate(events) if not isinstance(event, RetentionApplied) or index >= kept[0]
+        )
+        # A new deque, because another thread may be copying the present one.
+        self.events = deque(rest, maxlen=EVENTS_MAX)
 
     def record_new_controller(self, event: ControllerChanged) -> None:
         """Add the election of a controller."""
@@ -128,7 +146,7 @@ class EventHistory:
     def clear(self) -> None:
         """Remove all events, and count seconds from now on."""
         self.events.clear()
-        self.dropped = 0
+        self.dropped = self._deletion_count = 0
         self.start_ms = self._wall_ms()
 
     def forget_proposals(self) -> None:

@@ -4,7 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
 
-from minikafka.core.base.events import Event, PartitionEvent
+from msgspec.structs import replace
+
+from minikafka.core.base.events import Event, PartitionEvent, RetentionApplied
 from minikafka.core.base.words import format_count, format_list
 from minikafka.core.metadata.names import INTERNAL_TOPICS
 
@@ -32,6 +34,22 @@ def merge_events(events: Iterable[Event]) -> list[list[Event]]:
         lines[number].append(event)
         latest_lines[partition] = number
     return lines
+
+
+def join_deletions(events: Iterable[Event]) -> list[Event]:
+    """Return the events, with one in place of the adjoining deletions of a partition that have the same cause."""
+    joined: dict[int, Event] = {}
+    latest: dict[tuple[str | None, int | None], tuple[int, RetentionApplied]] = {}
+    for index, event in enumerate(events):
+        joined[index] = event
+        if isinstance(event, RetentionApplied):
+            place, earlier = latest.get((event.topic, event.partition), (index, None))
+            whole = event
+            if earlier is not None and (earlier.end_offset, earlier.summary()) == (event.start_offset, event.summary()):
+                del joined[place]
+                whole = joined[index] = replace(event, start_offset=earlier.start_offset)
+            latest[event.topic, event.partition] = index, whole
+    return list(joined.values())
 
 
 def describe_merged(events: Sequence[Event]) -> str:

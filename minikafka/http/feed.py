@@ -12,6 +12,7 @@ import asyncio
 from collections import deque
 from collections.abc import Sequence
 from dataclasses import replace
+from heapq import merge
 from typing import Any, TypeVar
 
 from minikafka.cluster.brokers import Brokers
@@ -31,6 +32,7 @@ POLL_SECONDS = 0.1
 PAUSE_RATIO = 4
 """The pause after a poll is at least this many times the duration of the poll."""
 
+PAST_DELETIONS_MAX = 100
 PAST_EVENTS_MAX = 5_000
 
 QUEUE_EVENTS_MAX = 20_000
@@ -101,6 +103,8 @@ class EventFeed:
         self._refreshing = asyncio.Lock()
         self._translator = HistoryTranslator(self._brokers)
         self._past: deque[Event] = deque(maxlen=PAST_EVENTS_MAX)
+        # Retention never stops, and would push all other events out.
+        self._past_deletions: deque[Event] = deque(maxlen=PAST_DELETIONS_MAX)
 
     @property
     def has_max_listeners(self) -> bool:
@@ -132,7 +136,8 @@ class EventFeed:
         self._publish_quorum_problem()
         hello = _build_initial_state_event(self._brokers)
         listener = EventListener(offsets=offsets)
-        for event in [*self._past, hello] if replay_past_events else [hello]:
+        past = merge(self._past, self._past_deletions, key=lambda event: event.data["time_ms"])
+        for event in [*past, hello] if replay_past_events else [hello]:
             listener.enqueue_event(event)
         offset_changes = build_changed_offsets_event(None, self._without_deleted_topics(self._latest))
         if offset_changes is not None:
@@ -181,7 +186,9 @@ class EventFeed:
             self._publish(_with_timestamp(now_ms, Event("quorum", {"problem": problem})))
 
     def _publish(self, event: Event) -> None:
-        if event.kind not in ("watermark", "offsets"):
+        if event.kind == "retention":
+            self._past_deletions.append(event)
+        elif event.kind not in ("watermark", "offsets"):
             self._past.append(event)
         for listener in self._listeners:
             listener.enqueue_event(event)

@@ -10,6 +10,7 @@ from typing import Any
 from minikafka.cluster.cluster import AsyncCluster
 from minikafka.cluster.forwarding import is_background_observer
 from minikafka.cluster.polling import cancel_and_wait
+from minikafka.core.base.lag import sum_lags
 from minikafka.http.coordinator_queries import fetch_all_groups
 
 SAMPLE_SECONDS = 2.0
@@ -50,7 +51,7 @@ class LagHistory:
             has_room = name in self._samples or len(self._samples) < GROUPS_MAX
             if lags and None not in lags and has_room:
                 samples = self._samples.setdefault(name, deque(maxlen=SAMPLES_MAX))
-                samples.append((time_ms, sum(lags)))
+                samples.append((time_ms, sum_lags(lags)))
 
     def samples_by_group(self) -> list[dict[str, Any]]:
         """Return the samples of each group."""

@@ -25,6 +25,7 @@ Int16: TypeAlias = Annotated[int, Meta(ge=-1, le=2**15 - 1)]
 Int32: TypeAlias = Annotated[int, Meta(ge=-1, le=2**31 - 1)]
 Int64: TypeAlias = Annotated[int, Meta(ge=-1, le=2**63 - 1)]
 Count: TypeAlias = Annotated[int, Meta(ge=0, le=2**63 - 1)]
+Lag: TypeAlias = Annotated[int, Meta(le=2**63 - 1)]
 Id: TypeAlias = Annotated[int, Meta(ge=0, le=2**31 - 1)]
 Positive: TypeAlias = Annotated[int, Meta(ge=1, le=2**31 - 1)]
 WaitMs: TypeAlias = Annotated[int, Meta(ge=0, le=WAIT_MS_MAX)]
@@ -176,7 +177,7 @@ class GroupOffsetBody(Fields):
     committed_offset: Count
     metadata: str | None
     high_watermark: Annotated[Count | None, openapi_description("Null if the partition has no leader.")]
-    lag: Annotated[Count | None, openapi_description("High watermark minus committed offset.")]
+    lag: Annotated[Lag | None, openapi_description("High watermark minus committed offset; it can be negative.")]
 
 
 class GroupBody(Fields):
@@ -656,7 +657,7 @@ class GroupLagBody(Fields):
     """The lag of a group over time."""
 
     group_id: str
-    samples: Annotated[list[tuple[Count, Count]], openapi_description("Time in ms and lag, oldest first.")]
+    samples: Annotated[list[tuple[Count, Lag]], openapi_description("Time in ms and lag, oldest first.")]
 
 
 class LagBody(Fields):

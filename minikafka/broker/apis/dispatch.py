@@ -564,6 +564,8 @@ class Dispatcher:
         else:
             slot.set_response(buffers)
         if client_frame is not None:
+            if connection.client_has_left and header.api_key in (ApiKey.FETCH, ApiKey.SHARE_FETCH):
+                buffers, response = (), None  # a fetch can outlast its consumer, which then gets none of the records
             self._traffic.journal.add_socket_request(
                 self._broker.node_id, header, client_frame, request, buffers, response, faults, connection.record_id
             )

@@ -14,6 +14,7 @@ from minikafka.broker.partition import Partition
 from minikafka.broker.replicas.replica_manager import ReplicaManager
 from minikafka.broker.services import BrokerServices
 from minikafka.core.base.errors import KafkaError
+from minikafka.core.base.events import RetentionApplied
 from minikafka.core.base.ids import Offset, TopicPartition
 from minikafka.core.base.logs import BrokerLogger
 from minikafka.core.log.log_memory import DamagedRecords
@@ -59,16 +60,33 @@ class LogCleaner:
 
     def _apply_retention(self, partitions: Iterable[Partition]) -> None:
         now_timestamp_ms = self._clock.wall_ms()
+        deletions = []
         for partition in partitions:
             # Damage can make a segment look older than it is, and followers would delete it, too.
             is_known = not partition.log.awaits_copy and not partition.log.unverified_below
             # DIVERGENCE(retention-on-leader): Kafka's followers apply retention too.
             if partition.leader is not None and is_known:
-                before = partition.log.log_start_offset
+                before, size_bytes = partition.log.log_start_offset, _size_bytes(partition.log)
                 lead_ms = partial(self._clock_lead_ms_when_written, partition.log)
                 if apply_retention(partition.log, now_timestamp_ms, lead_ms) > before:
                     # Followers need the new log start to delete these records, too.
                     partition.wake_waiting_requests()
+                    if _size_bytes(partition.log) < size_bytes:  # compaction leaves empty segments
+                        deletions.append(self._describe_deletion(partition.log, before))
+        self._replicas.events.record(*deletions)
+
+    def _describe_deletion(self, log: PartitionLog, start_offset: Offset) -> RetentionApplied:
+        # retention.bytes never leaves less than its limit.
+        is_by_size = 0 <= log.config.retention_bytes <= _size_bytes(log)
+        return RetentionApplied(
+            reason="size" if is_by_size else "age",
+            broker=self._replicas.node_id,
+            topic=log.partition.topic,
+            partition=log.partition.partition,
+            start_offset=start_offset,
+            end_offset=log.log_start_offset,
+            limit=log.config.retention_bytes if is_by_size else log.config.retention_ms,
+        )
 
     def record_log_ends_before_clock_advance(self) -> None:
         """Remember which records are older than the advance of the clock that begins now.
@@ -181,3 +199,7 @@ def _compaction_backlog(log: PartitionLog, now_timestamp_ms: int) -> Backlog:
     from minikafka.core.log.compaction import compaction_backlog  # most clusters have no compacted topic
 
     return compaction_backlog(log, now_timestamp_ms)
+
+
+def _size_bytes(log: PartitionLog) -> int:
+    return sum(segment.size for segment in log.segments)

@@ -25,6 +25,7 @@ from minikafka.cli.terminal.output import (
 )
 from minikafka.cli.terminal.running import yield_elapsed_seconds_until_timeout
 from minikafka.cli.terminal.text import Harm, Health, harm_if
+from minikafka.core.base.lag import sum_lags
 from minikafka.core.base.words import format_count
 
 _OFFSETS_TOPIC = "__consumer_offsets"
@@ -72,13 +73,13 @@ def high_watermark(partition: Mapping[str, Any]) -> int | None:
 def total_lag(group: Mapping[str, Any]) -> int | None:
     """Return a group's lag over all partitions, or None if it has no committed offset or a part is unknown."""
     lags = [offset["lag"] for offset in group["offsets"]]
-    return sum(lags) if lags and None not in lags else None
+    return sum_lags(lags) if lags and None not in lags else None
 
 
 def format_lag(group: Mapping[str, Any]) -> str:
     """Return a group's lag for a terminal, where a dash only means that it has no offsets."""
     if (lag := total_lag(group)) is not None:
-        return f"{lag:,}"
+        return Harm(f"{lag:,}") if lag < 0 else f"{lag:,}"
     return Harm("unknown") if group["offsets"] else "-"
 
 

@@ -29,9 +29,11 @@ from minikafka.cluster.admin.offset_reset import (
     refuse_offset_beyond_all_ends,
 )
 from minikafka.cluster.client.admin_client import EARLIEST, LATEST
-from minikafka.cluster.waits.group_view import Group, read_group, read_groups_of_coordinator
+from minikafka.cluster.waits.group_view import Group, describe_negative_lag, read_group, read_groups_of_coordinator
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import TopicPartition
+from minikafka.core.base.lag import sum_lags
+from minikafka.core.base.words import escape_control_characters
 from minikafka.core.wire.shapes import Shape
 from minikafka.core.wire.versions import ApiKey
 
@@ -124,7 +126,7 @@ def list_groups(target: ConnectionOptions) -> int:
 
 def _group_summary_row(group: Group) -> tuple[str, ...]:
     lags = [offset.lag for offset in group.offsets.values() if offset.committed is not None]
-    total = None if not lags or None in lags else sum(filter(None, lags))
+    total = None if not lags or None in lags else sum_lags(list(filter(None, lags)))
     return (group.name, group.kind, group.state or "-", str(len(group.members)), _number_or_dash(total))
 
 
@@ -161,6 +163,8 @@ def describe_group(target: ConnectionOptions, name: str) -> int:
         if members:
             show_lines([""])
             print_aligned_columns(("MEMBER", "CLIENT-ID", "HOST", "PARTITIONS"), members)
+        if beyond := describe_negative_lag(group):
+            print_to_stderr(f"{command}: {escape_control_characters(beyond)}")
         if group.kind == "share":
             print_to_stderr(f"{command}: for the offsets of a share group, use kafka-share-groups.sh")
 

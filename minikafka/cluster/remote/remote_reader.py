@@ -169,6 +169,10 @@ class RemoteReader:
                 ranges[number] = ReadableRange(starts[number], ends[number], history)
         return ranges
 
+    def describe_deletions(self, topic: str) -> list[str]:
+        """Return nothing, because Kafka's protocol does not say why a log starts where it does."""
+        return []
+
     def read(self, partition: TopicPartition, offset: int, max_bytes: int) -> LogChunk:
         """Fetch committed batches from the leader that `readable_ranges` has found."""
         request = fetch_request({partition: offset}, 0, isolation="read_committed", partition_bytes_max=max_bytes)

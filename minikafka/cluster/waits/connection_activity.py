@@ -36,6 +36,7 @@ class Reading:
         first_offset, last_offset: None if they are unknown.
         looked_up: the offsets that the connection asked for before, as "earliest" or "latest".
         refused_offset: the last offset that was out of range.
+        deliveries: the offsets of the records in each response, with an exclusive end.
     """
 
     position: float = inf
@@ -44,6 +45,7 @@ class Reading:
     looked_up: dict[str, Offset] = field(default_factory=dict)
     refused_offset: Offset | None = None
     has_data: bool = False
+    deliveries: list[tuple[Offset, Offset]] = field(default_factory=list)
 
 
 @dataclass(frozen=True)
@@ -66,10 +68,12 @@ class Membership:
     Attributes:
         was_accepted: False if the coordinator is not known to have admitted the member.
         leave_reason: None if it has not left; empty if it gave no reason (KIP-800).
+        has_returned: True if the connection has joined the group again after the member had left.
     """
 
     was_accepted: bool = False
     leave_reason: str | None = None
+    has_returned: bool = False
 
 
 @dataclass(eq=False)
@@ -245,6 +249,8 @@ class ActivityReader:
         for partition, result in self._partitions_in(request.response):
             reading = connection.reading_of(partition)
             reading.has_data |= bool(result.size or result.records)
+            if reading.last_offset is not None and (end := _end_of_records(result, reading.last_offset)) is not None:
+                reading.deliveries.append((reading.last_offset, end))
             if result.error_code == ErrorCode.OFFSET_OUT_OF_RANGE and not reading.has_data:
                 # The consumer begins where its reset takes it.
                 reading.refused_offset = reading.last_offset
@@ -265,7 +271,7 @@ class ActivityReader:
 
     def _on_join_group(self, request: RecordedRequest, connection: ConnectionActivity) -> None:
         group = request.request.group_id
-        connection.joined_groups[group] = None
+        _add_join(connection, group)
         if _has_succeeded(request):
             membership = _membership(connection, group, _field(request.response, "member_id"))
             membership.was_accepted = True
@@ -277,7 +283,7 @@ class ActivityReader:
     def _on_group_heartbeat(self, request: RecordedRequest, connection: ConnectionActivity) -> None:
         wanted = request.request
         if wanted.member_epoch == 0:
-            connection.joined_groups[wanted.group_id] = None
+            _add_join(connection, wanted.group_id)
         membership = _membership(connection, wanted.group_id, wanted.member_id or _field(request.response, "member_id"))
         # Most heartbeats change nothing, and their responses need not be decoded.
         if (wanted.member_epoch <= 0 or not membership.was_accepted) and _has_succeeded(request):
@@ -324,9 +330,25 @@ class ActivityReader:
                 yield TopicPartition(name, _field(part, "partition_index", _field(part, "index"))), part
 
 
+def _end_of_records(result: Any, fetch_offset: Offset) -> Offset | None:
+    """Return the end of the records in a partition of a Fetch response; None if it has only markers, or nothing."""
+    if result.size and not result.records:
+        return fetch_offset + 1  # the journal has not kept the batches
+    with suppress(KafkaError):  # a fault has damaged them
+        ends = [batch.next_offset for batch in parse_complete_batches(result.records) if not batch.is_control]
+        return ends[-1] if ends and ends[-1] > fetch_offset else None
+    return None
+
+
 def _membership(connection: ConnectionActivity, group: str, member_id: str | None) -> Membership:
     """Return what the connection did under a member id; a request without one leaves no trace."""
     return connection.memberships.setdefault((group, member_id), Membership()) if member_id else Membership()
+
+
+def _add_join(connection: ConnectionActivity, group: str) -> None:
+    connection.joined_groups[group] = None
+    for (name, _), membership in connection.memberships.items():
+        membership.has_returned |= name == group and membership.leave_reason is not None
 
 
 def _add_producer(connection: ConnectionActivity, source: Any) -> None:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from itertools import dropwhile
 
 from minikafka.broker.event_history import EventHistory
-from minikafka.broker.event_text import format_timeline, merge_events
+from minikafka.broker.event_text import format_timeline, join_deletions, merge_events
 from minikafka.cluster.brokers import Brokers
 from minikafka.cluster.polling import lines_or_error
 from minikafka.cluster.waits.client_report import ClientReport
@@ -18,6 +18,7 @@ from minikafka.cluster.waits.likely_causes import (
     describe_losses,
     describe_short_isrs,
 )
+from minikafka.cluster.waits.repeated_delivery import describe_repeated_deliveries
 from minikafka.cluster.waits.summary import EVENTS_HEADING, Cause, truncate_lines
 from minikafka.core.base.events import Event, LeaderChanged, PartitionAdded, RaceLost, RebalanceStarted, RecordsLost
 from minikafka.core.base.words import escape_control_characters, format_count
@@ -72,6 +73,7 @@ def _describe_clients(brokers: Brokers, clients: KnownClients) -> list[str]:
     return [
         *describe_failed_logins(connections),
         *expiries,
+        *describe_repeated_deliveries(connections, starts, removals),
         *about_clients,
         *truncate_lines(about_groups, _GROUP_STARTS_MAX),
     ]
@@ -86,7 +88,7 @@ def _describe_races(history: EventHistory) -> list[str]:
 
 def _format_latest_events(history: EventHistory, lines_max: int) -> list[str]:
     since_start = dropwhile(lambda event: event.reason in _START_REASONS, tuple(history.events))
-    merged = merge_events(filter(_may_explain_failure, since_start))
+    merged = merge_events(join_deletions(filter(_may_explain_failure, since_start)))
     shown = merged[1 - lines_max :]
     if all(event.kind == "topic_created" for events in merged for event in events):
         return []  # the summary lists the topics already

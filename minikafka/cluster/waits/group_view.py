@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, Any, Protocol
 
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import TopicPartition
+from minikafka.core.base.lag import sum_lags
 from minikafka.core.base.words import format_count
 from minikafka.core.groups.embedded_protocol import read_assignment, read_subscription
 from minikafka.core.wire.shapes import Shape, field_or_default
@@ -57,7 +58,8 @@ class GroupOffset:
         high_watermark: the end of the partition for consumers. None if the partition has no
             running leader.
         lag: number of offsets from the committed one to the high watermark; without a committed
-            offset, from the start of the log. None if the high watermark is unknown.
+            offset, from the start of the log. It is negative if the committed offset is beyond the high
+            watermark, as in Kafka's tool. None if the high watermark is unknown.
     """
 
     committed: int | None
@@ -105,6 +107,8 @@ class Group:
     def lag(self) -> int:
         """The number of offsets that the group has not committed yet, summed over `offsets`.
 
+        If a committed offset is beyond the end of its log, this is the sum of the negative lags.
+
         Raises:
             KafkaError: LEADER_NOT_AVAILABLE if the end of a partition is unknown. `wait_until`
                 retries after this error.
@@ -112,13 +116,13 @@ class Group:
         """
         if self.kind == "share":
             raise ValueError(f"{self.name!r} is a share group, which commits no offsets")
-        total = 0
+        lags = []
         for partition, offset in self.offsets.items():
             if offset.lag is None:
                 message = f"the lag of group {self.name!r} is unknown: {partition} is unavailable"
                 raise KafkaError(ErrorCode.LEADER_NOT_AVAILABLE, message)
-            total += offset.lag
-        return total
+            lags.append(offset.lag)
+        return sum_lags(lags)
 
     @property
     def is_stable(self) -> bool:
@@ -130,6 +134,19 @@ class Group:
         is_unknown = self.kind == "share" or any(offset.lag is None for offset in self.offsets.values())
         lag = "unknown" if is_unknown else self.lag
         return f"group {self.name}: {self.state}, {members}, lag {lag}"
+
+
+def describe_negative_lag(group: Group) -> str | None:
+    """Return None unless a committed offset of a group is beyond the end of its log."""
+    beyond = [(partition, offset) for partition, offset in group.offsets.items() if (offset.lag or 0) < 0]
+    if not beyond:
+        return None
+    partition, offset = beyond[0]
+    others = f", and likewise in {format_count(len(beyond) - 1, 'more partition')}" if beyond[1:] else ""
+    return (
+        f"group {group.name} has committed offset {offset.committed} in {partition}, "
+        f"beyond the end of the log at offset {offset.high_watermark}{others}"
+    )
 
 
 class GroupSource(Protocol):
@@ -345,8 +362,7 @@ def _offset_with_lag(committed: int | None, metadata: str, offset_range: tuple[i
     if offset_range is None:
         return GroupOffset(committed, metadata, None, None)
     start, end = offset_range
-    # A group may commit an offset above the high watermark; its lag is 0.
-    return GroupOffset(committed, metadata, end, max(0, end - (start if committed is None else committed)))
+    return GroupOffset(committed, metadata, end, end - (start if committed is None else committed))
 
 
 def committed_offsets(source: GroupSource, broker_id: int, name: str) -> dict[TopicPartition, tuple[int, str]]:

@@ -115,8 +115,8 @@ class RecordsCondition:
         ]
 
     def details(self) -> list[str]:
-        """Return the last records of the topic, for the message of a timeout."""
-        return describe_last_records(self._source, self._topic)
+        """Return what retention has deleted and the last records of the topic, for the message of a timeout."""
+        return [*self._source.describe_deletions(self._topic), *describe_last_records(self._source, self._topic)]
 
     def _update_cursors(self) -> None:
         self._cursors = {
@@ -179,9 +179,9 @@ class MatchingRecordsCondition(RecordsCondition):
         return [record for cursor in self._cursors.values() for record in cursor.matches]
 
     def details(self) -> list[str]:
-        """Return the last records of the topic, whether they match or not."""
+        """Return the deletions and the last records of the topic, whether they match or not."""
         lines: list[str] = []
-        self._run_read(lambda: lines.extend(describe_last_records(self._source, self._topic)))
+        self._run_read(lambda: lines.extend(RecordsCondition.details(self)))
         return lines
 
     def _unread_offset_count(self) -> int:

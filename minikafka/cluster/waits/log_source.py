@@ -36,6 +36,10 @@ class LogSource(Protocol):
         """Return the range of each partition, or None for one without a running leader."""
         ...
 
+    def describe_deletions(self, topic: str) -> list[str]:
+        """Return a few lines about the records of a topic that retention is known to have deleted."""
+        ...
+
     def read(self, partition: TopicPartition, offset: int, max_bytes: int) -> LogChunk:
         """Read at least one batch, from an offset in the range that `readable_ranges` has returned."""
         ...

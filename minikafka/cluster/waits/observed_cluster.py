@@ -22,6 +22,7 @@ from minikafka.cluster.waits.conditions import (
 from minikafka.cluster.waits.consumption import GroupWork
 from minikafka.cluster.waits.group_view import (
     Group,
+    describe_negative_lag,
     read_group,
     read_groups_of_coordinator,
 )
@@ -91,7 +92,7 @@ class ObservedCluster:
         return GroupWorkReader(self._brokers, KnownClients(self._brokers), group).work(topics)
 
     def summary(self, state: Overview, clients: KnownClients) -> list[str]:
-        """Return a `Cause` for the first members that hold up their groups, and then the topics and groups as text."""
+        """Return each `Cause` among the members and offsets of the groups, and then the topics and groups as text."""
         from minikafka.cluster.waits.member_report import MemberReport
 
         causes: list[str] = []
@@ -113,6 +114,8 @@ class ObservedCluster:
                 self._require_coordinators_of_all_groups()
             except KafkaError as error:
                 problem = error
+        beyond = list(filter(None, map(describe_negative_lag, groups)))
+        causes += [Cause(escape_control_characters(line)) for line in beyond[:_MEMBER_CAUSES_MAX]]
         text = format_cluster_summary(
             state, groups, RecordCounter(self), problem, UnreadableCounter(self._logs), describe_members
         )
@@ -160,6 +163,12 @@ class ObservedCluster:
     def readable_ranges(self, topic: str) -> list[ReadableRange | None]:
         """Return the range of each partition, or None for one without a running leader."""
         return [None if log is None else _readable_range(log) for log in self._logs.of_partitions(topic)]
+
+    def describe_deletions(self, topic: str) -> list[str]:
+        """Return a few lines about the records of a topic that retention has deleted."""
+        from minikafka.cluster.waits.likely_causes import describe_deletions
+
+        return describe_deletions(tuple(self._brokers.events.events), topic)
 
     def read(self, partition: TopicPartition, offset: int, max_bytes: int) -> LogChunk:
         """Read committed batches from the log of a running leader."""

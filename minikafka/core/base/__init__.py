@@ -17,6 +17,6 @@ Start with `ids.py`, `errors.py` and `config.py`, which nearly every module impo
     history and logs       events.py, event_reasons.py, logs.py
     users' input           arguments.py, plain_values.py, placeholders.py, properties.py,
                            cluster_variables.py, text_files.py
-    sets of offsets        number_ranges.py
+    sets of offsets        number_ranges.py, lag.py
     text for users         words.py, extras.py
 """

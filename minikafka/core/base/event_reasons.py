@@ -29,6 +29,7 @@ IsrReason: TypeAlias = Literal[
 LeaderReason: TypeAlias = Literal["clean", "eligible", "unclean", "preferred", "restore", "offline", "epoch"]
 TruncationReason: TypeAlias = Literal["divergence", "disk"]
 LossReason: TypeAlias = Literal["failover", "stale_leader", "unflushed", "wiped", "damaged", "returned"]
+RetentionReason: TypeAlias = Literal["age", "size"]
 ProducerReason: TypeAlias = Literal["duplicate", "out_of_order", "fenced"]
 RebalanceReason: TypeAlias = Literal[
     "join", "leave", "session_timeout", "rebalance_timeout", "subscription", "topics", "rejoin", "coordinator"
@@ -47,6 +48,7 @@ REASONS: dict[str, tuple[str, ...]] = {
     "leader": get_args(LeaderReason),
     "truncation": get_args(TruncationReason),
     "loss": get_args(LossReason),
+    "retention": get_args(RetentionReason),
     "producer": get_args(ProducerReason),
     "rebalance": get_args(RebalanceReason),
     "transaction": get_args(TransactionReason),
@@ -166,6 +168,15 @@ def describe_loss_cause(reason: LossReason, leader: int | None, previous: int, c
             return f"the files of the leader, broker {leader}, are damaged"
         case "returned":
             return f"broker {leader} leads now, and has {them}"
+
+
+def describe_retention_cause(reason: RetentionReason, limit: int) -> str:
+    """Return why retention deleted records, with the config and its value."""
+    match reason:
+        case "age":
+            return f"the timestamps were older than retention.ms={limit}"
+        case "size":
+            return f"the log was larger than retention.bytes={limit}"
 
 
 def describe_unstored_write(reason: ProducerReason, sequence: int, producer_epoch: int) -> str:

@@ -402,6 +402,38 @@ class RecordsLost(PartitionEvent, frozen=True, kw_only=True):
         return f"lost {records}: {cause}" + (f"; prevent this with {self.setting}" if self.setting else "")
 
 
+class RetentionApplied(PartitionEvent, frozen=True, kw_only=True):
+    """The leader `broker` deleted the oldest records of a partition.
+
+    Attributes:
+        start_offset: the former start of the log.
+        end_offset: the end of the deleted offsets, exclusive, and now the start of the log.
+        limit: the value of `retention.ms` or of `retention.bytes`.
+    """
+
+    _kind = "retention"
+    reason: reasons.RetentionReason
+    start_offset: Offset
+    end_offset: Offset
+    limit: int
+
+    @property
+    def is_routine(self) -> bool:
+        """True: this is never the consequence of a fault."""
+        return True
+
+    def detail(self) -> str:
+        """Return the deleted offsets and the config."""
+        return self._describe_deletion(format_offsets(self.start_offset, self.end_offset))
+
+    def summary(self) -> str:
+        """Return the config."""
+        return self._describe_deletion("records")
+
+    def _describe_deletion(self, records: str) -> str:
+        return f"retention deleted {records}, because {reasons.describe_retention_cause(self.reason, self.limit)}"
+
+
 class WriteNotStored(PartitionEvent, frozen=True, kw_only=True):
     """The leader `broker` did not append a batch, because of its sequence number or its epoch."""
 

@@ -69,7 +69,9 @@ function fillGroup(card, group) {
   const { parts } = card;
   card.group = group;
   const lags = group.offsets.map((offset) => offset.lag);
-  const lag = lags.reduce((sum, value) => sum + value, 0);
+  // As in `sum_lags`, a backlog does not cancel out an offset beyond the end of a log.
+  const beyond = lags.filter((value) => value < 0);
+  const lag = (beyond.length > 0 ? beyond : lags).reduce((sum, value) => sum + value, 0);
   setText(parts.state, group.state);
   setAttribute(parts.state, "data-tone", TONES[group.state] ?? "warn");
   const facts = [group.type, formatCount(group.members.length, "member"), `coordinator ${group.coordinator}`];
@@ -77,8 +79,9 @@ function fillGroup(card, group) {
   setText(parts.lag, lags.length === 0 ? "no committed offsets" : `lag ${lags.includes(null) ? "unknown" : count(lag)}`);
   const times = group.samples.map(([time]) => time);
   const most = Math.max(0, ...group.samples.map(([, value]) => value));
+  const least = Math.min(0, ...group.samples.map(([, value]) => value));
   const span = times.at(-1) - times[0];
-  const points = group.samples.map(([time, value]) => `${((time - times[0]) / span) * 100},${39 - (value / (most || 1)) * 38}`).join(" ");
+  const points = group.samples.map(([time, value]) => `${((time - times[0]) / span) * 100},${39 - ((value - least) / (most - least || 1)) * 38}`).join(" ");
   for (const chart of [parts.spark, parts.chart]) {
     setAttribute(chart, "hidden", !(span > 0));
     if (!(span > 0)) continue;

@@ -42,6 +42,7 @@ const SENTENCES = {
   heal: () => ["All links healed", "", "good"],
   truncation: (e) => [e.text, "", e.committed_count > 0 ? "bad" : "warn"],
   loss: (e) => [e.text, "", e.reason === "returned" ? "good" : "bad"],
+  retention: (e) => [e.text, "", "plain"],
   producer: (e) => [e.text, "", "warn"],
   rebalance: (e) => [capitalize(e.text), "", e.reason.endsWith("timeout") ? "warn" : "plain"],
   transaction: (e) => [capitalize(e.text), "", "warn"],
@@ -64,6 +65,7 @@ const MANY = {
     return `${isrs} changed`;
   },
   replicas: (list) => `${formatCount(list.length, "partition")} have new replicas`,
+  retention: (list) => `Retention deleted records of ${formatCount(list.length, "partition")}`,
   truncation: (list) => `${formatCount(list.length, "replica")} lost ${list[0].committed_count > 0 ? "committed records" : "the end of their logs"}`,
 };
 

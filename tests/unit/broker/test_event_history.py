@@ -5,8 +5,8 @@ from types import SimpleNamespace
 
 import pytest
 
-from minikafka.broker.event_history import EVENTS_MAX, EventHistory
-from minikafka.core.base.events import BrokerChanged, ControllerChanged, RebalanceStarted
+from minikafka.broker.event_history import DELETIONS_MAX, EVENTS_MAX, EventHistory
+from minikafka.core.base.events import BrokerChanged, ControllerChanged, RebalanceStarted, RetentionApplied
 from minikafka.core.log.epoch_cache import EpochCache
 from tests.support.logs import own_messages, own_records
 
@@ -44,6 +44,22 @@ def test_full_history_counts_the_events_that_it_drops():
     assert (set(history.events), history.dropped) == ({UNFENCED}, 2)
     history.clear()
     assert (list(history.events), history.dropped) == ([], 0)
+
+
+@pytest.mark.parametrize("at_once", [1, 100, EVENTS_MAX + 1])
+def test_deletions_by_retention_push_no_other_event_out(at_once):
+    history = EventHistory()
+    history.record(FENCED)
+    deletions = [
+        RetentionApplied(reason="age", start_offset=offset, end_offset=offset + 1, limit=1)
+        for offset in range(EVENTS_MAX + 1)
+    ]
+    for start in range(0, len(deletions), at_once):
+        history.record(*deletions[start : start + at_once])
+    first, *kept = history.events
+    assert first == FENCED
+    assert DELETIONS_MAX // 2 <= len(kept) <= DELETIONS_MAX
+    assert (deletions[-len(kept) :], history.dropped) == (kept, len(deletions) - len(kept))
 
 
 def test_deposed_controller_that_notices_it_late_adds_no_event():
