@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING
 if TYPE_CHECKING:
     from minikafka.broker.partition import Partition
     from minikafka.core.base.ids import Offset
+    from minikafka.core.groups.committed_offsets import OffsetTable
 
 
 class LeaderWatch:
@@ -25,6 +26,9 @@ class LeaderWatch:
 
     def on_appended(self, partition: Partition, acks: int) -> None:
         """A leader has appended a batch."""
+
+    def on_offsets_loaded(self, partition: Partition, table: OffsetTable) -> None:
+        """A leader of `__consumer_offsets` has loaded the offsets of its groups, and keeps them in `table`."""
 
     def on_resigned(self, partition: Partition) -> None:
         """A replica does not lead, and has not truncated its log yet."""

@@ -1,18 +1,25 @@
-"""`lost_records`: the losses of `cluster/losses/` as a test reads them."""
+"""`lost_records` and `committed_by`: the losses of `cluster/losses/` as a test reads them."""
 
 from __future__ import annotations
 
 from collections.abc import Collection, Mapping
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, NamedTuple
 
 from minikafka.cluster.losses.cluster_losses import KEPT_BYTES_MAX, ClusterLosses
+from minikafka.cluster.views.partition_state import Record
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.words import format_count
 
 if TYPE_CHECKING:
-    from minikafka.cluster.losses.lost_batches import Loss
-    from minikafka.cluster.views.partition_state import Record
+    from minikafka.cluster.losses.lost_batches import Loss, LostBatch
     from minikafka.core.base.ids import TopicPartition
+
+
+class _CommitIndex(NamedTuple):
+    """The batches of a topic's lost records, so that a loop over these records reads the losses once."""
+
+    changes: int
+    batches: Mapping[Record, list[LostBatch]]
 
 
 class LostRecords:
@@ -20,6 +27,7 @@ class LostRecords:
 
     def __init__(self, losses: ClusterLosses) -> None:
         self._losses = losses
+        self._index: _CommitIndex | None = None
 
     def lost_records(self, topic: str) -> list[Record]:
         """Return the records that a topic has lost since the cluster started, each with its former offset.
@@ -45,6 +53,36 @@ class LostRecords:
         if report.unsettled:
             raise KafkaError(ErrorCode.LEADER_NOT_AVAILABLE, _describe_unsettled(topic, report.unsettled))
         return [record for loss in report.losses for record in loss.records()]
+
+    def committed_by(self, record: Record) -> list[str]:
+        """Return the sorted names of the groups that had committed past a record when it was lost.
+
+        These groups may process the record twice if you write it again. A later commit does not
+        count, because a new record may have the same offset.
+
+        Args:
+            record: one of `lost_records`.
+
+        Raises:
+            KafkaError: UNKNOWN_TOPIC_OR_PARTITION.
+            ValueError: the record is not lost.
+        """
+        index = self._index
+        if index is None or index.changes != self._losses.replay.changes or record not in index.batches:
+            batches: dict[Record, list[LostBatch]] = {}
+            for loss in self._losses.report(record.topic).losses:
+                for lost in loss.batches:
+                    for each in lost.records(loss.partition):
+                        batches.setdefault(each, []).append(lost)
+            index = self._index = _CommitIndex(self._losses.replay.changes, batches)
+        if record not in index.batches:
+            raise ValueError(
+                f"this record at offset {record.offset} of {record.topic}-{record.partition} is not lost; "
+                f"pass one of lost_records({record.topic!r})"
+            )
+        return sorted(
+            {name for lost in index.batches[record] for name, end in lost.commits.items() if record.offset < end}
+        )
 
 
 def _describe_unsettled(topic: str, reasons: Mapping[TopicPartition, str]) -> str:

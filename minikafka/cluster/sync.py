@@ -324,6 +324,7 @@ class Cluster(Blocking):
     describe = as_blocking_method(AsyncCluster.describe)
     records = as_blocking_method(AsyncCluster.records)
     lost_records = as_blocking_method(AsyncCluster.lost_records)
+    committed_by = as_blocking_method(AsyncCluster.committed_by)
     log_bytes = as_blocking_method(AsyncCluster.log_bytes)
     overview = as_blocking_method(AsyncCluster.overview)
     status = as_blocking_method(AsyncCluster.status)

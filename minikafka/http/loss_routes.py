@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Iterable, Iterator
+from collections import Counter
+from collections.abc import Iterable, Iterator, Sequence
 from typing import TYPE_CHECKING, Annotated, Any
 
 from msgspec import Meta
@@ -24,6 +25,7 @@ from minikafka.http.structs import (
 )
 
 if TYPE_CHECKING:
+    from minikafka.cluster.brokers import Brokers
     from minikafka.cluster.losses.lost_batches import Loss
     from minikafka.cluster.views.partition_state import Record
 
@@ -39,6 +41,13 @@ class LossesQuery(Fields):
     limit: Annotated[int, Meta(ge=0, le=RECORDS_MAX), openapi_description("The most records of all losses.")] = 10_000
 
 
+class CommittedBody(Fields):
+    """A group that had committed past lost records."""
+
+    group: str
+    count: Annotated[Count, openapi_description("Number of these records.")]
+
+
 class LossBody(Fields):
     """The records that one election has cost a partition, for one reason."""
 
@@ -52,7 +61,19 @@ class LossBody(Fields):
     setting: Annotated[str | None, openapi_description("What would have prevented the loss; null if nothing.")]
     text: Annotated[str, openapi_description("All of the above as one sentence.")]
     not_kept: Annotated[Count, openapi_description("Number of records whose content is unknown.")]
+    committed_by: Annotated[list[CommittedBody], openapi_description("The commits at the moment of the loss.")]
     records: Annotated[list[RecordBody], openapi_description("Those on this page, with their former offsets.")]
+
+
+class ReplayBody(Fields):
+    """How to write a topic's lost records again. An index counts the records of all pages, from 0."""
+
+    count: Annotated[Count, openapi_description("Number of records to write.")]
+    superseded: Annotated[list[Count], openapi_description("Leave out these indexes: their keys have newer records.")]
+    keyless: Annotated[list[Count], openapi_description("Leave out these indexes: the topic now requires keys.")]
+    compression: Annotated[str, openapi_description("The codec with which each record fits the topic.")]
+    configs: Annotated[dict[str, str], openapi_description("The topic configs to set first.")]
+    below_min_isr: Annotated[list[str], openapi_description("The partitions that need another in-sync replica first.")]
 
 
 class LossesBody(Fields):
@@ -61,13 +82,17 @@ class LossesBody(Fields):
     losses: list[LossBody]
     doubts: Annotated[list[str], openapi_description("The partitions whose losses are not final, and why.")]
     next_skip: Annotated[Count | None, openapi_description("The `skip` of the next page; null after the last.")]
+    replay: Annotated[ReplayBody | None, openapi_description("Only on the first page of one topic with losses.")]
 
 
 async def get_losses(call: ApiRequest) -> dict[str, Any]:
     """Return all losses of one topic or of all, with one page of their records."""
-    report = brokers_of(call.cluster).losses.report(call.given["topic"])
+    brokers = brokers_of(call.cluster)
+    report = brokers.losses.report(call.given["topic"])
     bodies = [_describe_loss(loss) for loss in report.losses]
     skip, limit = call.given["skip"], call.given["limit"]
+    has_replay = call.given["topic"] is not None and bool(report.losses) and not skip
+    replay = await _describe_replay(brokers, report.losses) if has_replay else None
     count = size = 0
     for index, record in _records_after(report.losses, skip) if limit else ():
         bodies[index]["records"].append(describe_record(record))
@@ -82,6 +107,25 @@ async def get_losses(call: ApiRequest) -> dict[str, Any]:
         "losses": bodies,
         "doubts": [f"{partition} {reason}" for partition, reason in report.unsettled.items()],
         "next_skip": skip + count if skip + count < kept else None,
+        "replay": replay,
+    }
+
+
+async def _describe_replay(brokers: Brokers, losses: Sequence[Loss]) -> dict[str, Any]:
+    from minikafka.cluster.losses.replay_plan import ReplayPlan, fill_plan  # most clusters never lose a record
+
+    plan = ReplayPlan()
+    image = brokers.view.commits.newest_image()
+    assert image is not None
+    for _ in fill_plan(plan, brokers.losses, image, losses, brokers.hosting.clock.wall_ms()):
+        await asyncio.sleep(0)
+    return {
+        "count": plan.count,
+        "superseded": plan.superseded,
+        "keyless": plan.keyless,
+        "compression": plan.codec.name.lower(),
+        "configs": {name: str(value) for name, value in plan.configs.items()},
+        "below_min_isr": list(map(str, plan.below_min_isr)),
     }
 
 
@@ -89,6 +133,11 @@ def _describe_loss(loss: Loss) -> dict[str, Any]:
     event = loss.event
     names = ("topic", "partition", "start_offset", "end_offset", "count", "reason", "setting")
     fields = {name: getattr(event, name) for name in names}
+    counts: Counter[str] = Counter()
+    for lost in loss.batches:
+        for group, end in lost.commits.items():
+            counts[group] += lost.count_below(end)
+    fields["committed_by"] = [{"group": group, "count": count} for group, count in sorted(counts.items()) if count]
     return {**fields, "cause": event.cause(), "text": str(event), "not_kept": loss.not_kept, "records": []}
 
 

@@ -55,6 +55,7 @@ def apply_snapshot_difference(base: SavedCluster, before: SavedCluster, after: S
         marks[broker] = _copy_with_keys_from(old, new, {each for each in old | new if each.topic in topics})
     members = _changed_keys(before.members, after.members)
     with_losses = [partition for partition in {**base.losses, **after.losses} if partition.topic in topics]
+    with_facts = [partition for partition in {**base.replay, **after.replay} if partition.topic in topics]
     configured = base if before.given == after.given else after
     running = tuple(sorted(_apply_to_items(base.running, before.running, after.running)))
     advanced_by_ms = base.disks.advanced_by_ms + after.disks.advanced_by_ms - before.disks.advanced_by_ms
@@ -67,6 +68,7 @@ def apply_snapshot_difference(base: SavedCluster, before: SavedCluster, after: S
         image=_apply_image_difference(base.image, before.image, after.image, topics),
         members=_copy_with_keys_from(base.members, after.members, members),
         losses=_copy_with_keys_from(base.losses, after.losses, with_losses),
+        replay=_copy_with_keys_from(base.replay, after.replay, with_facts),
         given=configured.given,
         configs=configured.configs,
     )

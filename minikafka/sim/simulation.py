@@ -474,6 +474,14 @@ class Simulation:
         """
         return self.cluster.lost_records(topic)
 
+    def committed_by(self, record: Record) -> list[str]:
+        """Return the groups that had committed past a lost record; see `AsyncCluster.committed_by`.
+
+        Args:
+            record: one of `lost_records`.
+        """
+        return self.cluster.committed_by(record)
+
     def _read_cached(self, key: object, read: Callable[[], list[Record]]) -> list[Record]:
         """Return the result of `read`. It is cached for the duration of one call of `check`."""
         if self._found is None:

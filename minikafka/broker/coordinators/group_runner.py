@@ -147,6 +147,10 @@ class GroupCoordinatorRunner(CoordinatorRunner[GroupCoordinator]):
         if self._observer is not None:
             self._observer.on_group_state_changed(self, decision, answer)
 
+    def _load_state_from_log(self) -> None:
+        super()._load_state_from_log()
+        self._replicas.events.leaders.on_offsets_loaded(self.partition, self.coordinator.written_offsets)
+
     def _decode_batch(self, batch: Batch) -> list[GroupRecord]:
         return decode_group_batch(batch)
 

@@ -9,6 +9,7 @@ from typing import Any
 from urllib.parse import urlencode
 
 from minikafka.cli.arguments.parsing import parse_choice
+from minikafka.cli.control.replay_advice import ReplayAddress, describe_left_out, show_groups, show_replay
 from minikafka.cli.discovery.api_client import ApiClient, RouteUnknown
 from minikafka.cli.discovery.cluster_lookup import find_cluster_http_api
 from minikafka.cli.terminal.failures import ClusterUnreachable, CommandFailed, UsageFailed, translate_errors
@@ -21,7 +22,6 @@ from minikafka.cli.terminal.output import (
 )
 from minikafka.cli.terminal.text import Harm
 from minikafka.core.base.words import escape_control_characters, format_count, format_offsets
-from minikafka.system import join_shell_command
 
 COMMAND = "minikafka lost"
 _SHOWN_RECORDS_MAX = 10
@@ -42,8 +42,8 @@ def print_losses(topic: str | None, form: str, url: str | None, servers: str | N
     query = {} if topic is None else {"topic": topic}
     try:
         with closing(find_cluster_http_api(COMMAND, url, timeout_s, servers=servers)) as api:
-            api.describe_cluster()
-            return _print_records(api, query) if is_json else _show_losses(api, query)
+            address = ReplayAddress.from_options(url, servers, api.describe_cluster()["bootstrap_servers"])
+            return _print_records(api, query) if is_json else _show_losses(api, query, address)
     except ClusterUnreachable as error:
         raise ClusterUnreachable(COMMAND, f"cannot know what was lost. {_ONLY_UP_KNOWS} Here, {error}") from error
     except RouteUnknown as error:
@@ -55,7 +55,7 @@ def _get_losses(api: ApiClient, query: Mapping[str, object]) -> Any:
     return api.get(f"/v1/losses?{urlencode(query, errors='surrogateescape')}")
 
 
-def _show_losses(api: ApiClient, query: Mapping[str, str]) -> int:
+def _show_losses(api: ApiClient, query: Mapping[str, str], address: ReplayAddress) -> int:
     answer = _get_losses(api, {**query, "limit": _SHOWN_RECORDS_MAX if is_stdout_terminal() else 0})
     losses = answer["losses"]
     if not losses:
@@ -65,6 +65,11 @@ def _show_losses(api: ApiClient, query: Mapping[str, str]) -> int:
         (show_text if is_stdout_terminal() else print_to_stderr)(text)
     elif is_stdout_terminal():
         _show_on_terminal(losses)
+        _require_final(answer)  # a replay now, and another of the final list, would write records twice
+        for topic in dict.fromkeys(loss["topic"] for loss in losses):
+            of_topic = answer if query else _get_losses(api, {"topic": topic, "limit": 0})
+            if replay := of_topic.get("replay"):
+                show_replay(topic, replay, address)
     else:
         show_verdict("\n".join(loss["text"] for loss in losses))
     _require_final(answer)
@@ -86,11 +91,8 @@ def _show_on_terminal(losses: Sequence[Mapping[str, Any]]) -> None:
             show_text(f"… and {hidden:,} more")
         if loss["not_kept"]:
             show_text(f"The content of {format_count(loss['not_kept'], 'record')} is unknown.")
+        show_groups(loss.get("committed_by", ()))
         show_text("")
-    if topic := next((loss["topic"] for loss in losses if loss["not_kept"] < loss["count"]), None):
-        name = join_shell_command([topic])
-        pipe = f"minikafka lost {name} --format json | minikafka produce {name} --format json"
-        show_text(f"To write the records of {topic} again, run: {pipe}")
 
 
 def _preview(data: str | Mapping[str, str] | None) -> str:
@@ -106,13 +108,20 @@ def _print_records(api: ApiClient, query: Mapping[str, str]) -> int:
     from minikafka.cli.data.consume_command import print_lines  # loads the client
 
     first = answer = _get_losses(api, query)
+    replay = first.get("replay")
+    left_out = {*replay["superseded"], *replay["keyless"]} if replay else set()
+    skip = 0
     while True:
-        print_lines(_format_record(loss, record) for loss in answer["losses"] for record in loss["records"])
+        page = ((loss, record) for loss in answer["losses"] for record in loss["records"])
+        print_lines(_format_record(*each) for index, each in enumerate(page, skip) if index not in left_out)
         if answer["next_skip"] is None:
             break
-        answer = _get_losses(api, {**query, "skip": answer["next_skip"]})
+        skip = answer["next_skip"]
+        answer = _get_losses(api, {**query, "skip": skip})
         if [loss["text"] for loss in answer["losses"]] != [loss["text"] for loss in first["losses"]]:
             raise CommandFailed(COMMAND, "the output is incomplete, because the losses have changed; try again")
+    for note in describe_left_out(query["topic"], replay) if replay else ():
+        print_to_stderr(note)
     _require_final(answer)
     if not_kept := sum(loss["not_kept"] for loss in answer["losses"]):
         missing = format_count(not_kept, "lost record")

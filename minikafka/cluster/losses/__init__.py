@@ -19,4 +19,11 @@ cannot change what they do. Design note 0040 has the reasons and the special cas
     lost_batches.py        turns missing offsets into records, within a memory limit
     causes.py              why a leader lacks records, and which setting prevents that
     offset_ranges.py       sets of offsets
+
+These modules know what writing lost records again would do:
+
+    replay_facts.py        notes the commits at each loss, and receives the writes after it
+    group_offsets.py       the offsets of groups, also while their coordinator is down or has lost them
+    later_writes.py        the writes that have replaced lost records in a compacted partition
+    replay_plan.py         the records that a replay leaves out, and what the topic needs for the others
 """

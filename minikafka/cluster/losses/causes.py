@@ -142,7 +142,7 @@ class Succession(NamedTuple):
     def _settings_for_more_copies(self, offset: Offset) -> list[str]:
         """Return the settings that refuse a write to as few replicas as these records had."""
         if self.replica_count == 1:
-            return ["replication.factor=3"]
+            return ["a replication factor of 3"]
         needed = max(len(self._holders(offset)), 1) + 1
         return [_ACKS, f"min.insync.replicas={needed}"] if needed <= self.replica_count else []
 

@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, NamedTuple, TypeAlias
 
 from minikafka import faults
 from minikafka.broker.leader_watch import LeaderWatch
+from minikafka.cluster.losses.replay_facts import ReplayFacts
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.metadata.names import is_internal_topic
 
@@ -15,12 +16,14 @@ if TYPE_CHECKING:
     from minikafka.broker.event_history import EventHistory
     from minikafka.broker.partition import Partition
     from minikafka.cluster.losses.causes import Harm, Harms
+    from minikafka.cluster.losses.leader_log import LeaderLog
     from minikafka.cluster.losses.lost_batches import Loss
     from minikafka.cluster.losses.partition_losses import PartitionLosses, SavedPartition
     from minikafka.cluster.losses.term import Term
     from minikafka.cluster.views.observe import ClusterView
     from minikafka.core.base.events import Event
     from minikafka.core.base.ids import Offset, TopicId
+    from minikafka.core.groups.committed_offsets import OffsetTable
     from minikafka.core.log.storage import Storage
     from minikafka.core.metadata.image import MetadataImage, PartitionImage
 
@@ -51,6 +54,7 @@ class ClusterLosses(LeaderWatch):
     def __init__(self, view: ClusterView, history: EventHistory, open_disk: Callable[[int], Storage]) -> None:
         self.harms: Harms = {}
         self.fault_count = 0
+        self.replay = ReplayFacts()
         self._view = view
         self._history = history
         self._open_disk = open_disk
@@ -82,6 +86,11 @@ class ClusterLosses(LeaderWatch):
                 if reason := self._reason_unsettled(losses, state):
                     report.unsettled[TopicPartition(name, number)] = reason
         return report
+
+    def latest_log(self, topic_id: TopicId, number: int) -> LeaderLog | None:
+        """Return the log of a partition's latest leader, even if it is down; None before the first leader."""
+        losses = self._partitions.get((topic_id, number))
+        return None if losses is None or losses.latest is None else losses.latest.batches
 
     def _reason_unsettled(self, losses: PartitionLosses | None, state: PartitionImage) -> str | None:
         leaderless = "has no leader, and its next leader may lack records"
@@ -132,6 +141,11 @@ class ClusterLosses(LeaderWatch):
                 term.promise(partition.log.last_appended_batch)
             if losses.follows_writes:
                 losses.on_appended(term, partition.log.last_appended_batch)
+                self.replay.on_appended(partition.log)
+
+    def on_offsets_loaded(self, partition: Partition, table: OffsetTable) -> None:
+        """Follow the commits of a coordinator's groups."""
+        self.replay.on_offsets_loaded(partition.topic_partition, table)
 
     def on_resigned(self, partition: Partition) -> None:
         """End the replica's term, if it has one."""
@@ -158,6 +172,7 @@ class ClusterLosses(LeaderWatch):
     def on_deleted(self, partition: Partition) -> None:
         """Forget a partition."""
         self._terms.pop(partition, None)
+        self.replay.on_deleted(partition.log)
         self._forget((partition.topic_id, partition.topic_partition.partition))
 
     def on_fault(self, fault: faults.Fault) -> None:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from bisect import bisect_right
-from collections.abc import Callable, Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from typing import NamedTuple
 
 from minikafka.cluster.losses.causes import Cause
@@ -26,6 +26,7 @@ class LostBatch(NamedTuple):
     Args:
         record_count: the number of records among the offsets.
         open_producer: the producer whose transaction may still abort the records.
+        commits: by group, the end of the offsets that it had committed when the records were lost.
     """
 
     epoch: LeaderEpoch
@@ -35,6 +36,7 @@ class LostBatch(NamedTuple):
     cause: Cause
     batch: Batch | None
     open_producer: ProducerId | None
+    commits: Mapping[str, Offset] = {}
 
     @property
     def kept_bytes(self) -> int:
@@ -49,6 +51,16 @@ class LostBatch(NamedTuple):
                 count = min(count, end - start) if self.batch is None else _count_records(self.batch, start, end)
             if count:
                 yield self._replace(start=start, end=end, record_count=count)
+
+    def count_below(self, end: Offset) -> int:
+        """Return the number of records below an offset."""
+        if end <= self.start or self.end <= end:
+            return self.record_count if self.end <= end else 0
+        return (
+            min(self.record_count, end - self.start)
+            if self.batch is None
+            else _count_records(self.batch, self.start, end)
+        )
 
     def records(self, partition: TopicPartition) -> list[Record]:
         """Return the records, or none if their bytes were not kept."""

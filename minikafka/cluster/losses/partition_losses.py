@@ -17,6 +17,7 @@ from minikafka.cluster.views.known_commits import epoch_ends
 if TYPE_CHECKING:
     from minikafka.cluster.losses.ledger import Ledger
     from minikafka.cluster.losses.lost_batches import Loss, LostBatch
+    from minikafka.cluster.losses.replay_facts import ReplayFacts
     from minikafka.cluster.losses.term import Term, UnmarkedCommit
     from minikafka.core.base.events import Event
     from minikafka.core.base.ids import BrokerId, LeaderEpoch, Offset, TopicId, TopicPartition
@@ -30,6 +31,7 @@ class Surroundings(Protocol):
 
     harms: Harms
     fault_count: int
+    replay: ReplayFacts
 
     def has_elr(self) -> bool:
         """Return True if the cluster has eligible leader replicas."""
@@ -274,7 +276,7 @@ class PartitionLosses:
                 awaited += reader.read(epoch, part, self._cause_of_damage(term, part[0]))
             for part, cause in self._split_by_cause(term, difference([offsets], holes)):
                 final += reader.read(epoch, part, cause)
-        self._add(final + awaited)
+        self._add(self._cluster.replay.on_lost(final + awaited, term.log, term.epoch, term.committed_end))
         self._awaited = _merge(self._awaited, offsets_by_epoch(awaited))
         return final
 

@@ -110,6 +110,7 @@ async def rewind_logs_to_snapshot(
     partitions = sorted(partition for partition in changed if partition.topic in kept)
     image = brokers.view.image()
     brokers.losses.restore(saved.losses, set(partitions))
+    brokers.losses.replay.restore(saved.replay, partitions)
     dropped = []
     for partition in partitions:
         name = str(partition)

@@ -9,6 +9,7 @@ from msgspec import Struct
 
 from minikafka.broker.connected_clients import ConnectedClients
 from minikafka.cluster.losses.cluster_losses import SavedLosses
+from minikafka.cluster.losses.replay_facts import SavedFacts
 from minikafka.cluster.nodes.local_hosting import Disks, LocalHosting
 from minikafka.cluster.nodes.node import Node
 from minikafka.cluster.views.known_commits import CommitPoints
@@ -37,6 +38,7 @@ class SavedCluster(Struct, frozen=True, eq=False):
         clients: not copied, because they outlive a broker that crashes.
         commit_points: the high watermarks of replicas that were no longer open.
         losses: the lost records, and the promises of leaders that the disks do not show.
+        replay: the commits of groups, and the writes to lost keys, which the disks may not show either.
         registry_faults: the faults of the schema registry, which a restore does not end.
     """
 
@@ -56,6 +58,7 @@ class SavedCluster(Struct, frozen=True, eq=False):
     clients: Collection[ConnectedClients]
     commit_points: CommitPoints
     losses: SavedLosses
+    replay: SavedFacts
     registry_faults: frozenset[Fault]
 
 

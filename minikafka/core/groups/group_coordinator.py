@@ -489,6 +489,11 @@ class GroupCoordinator:
         groups = self._table.groups
         return any(key != _CLEANUP and key[1] in groups for key in self._table.timers)
 
+    @property
+    def written_offsets(self) -> OffsetTable:
+        """The table of all written offsets, which outlasts `unload`. Do not change it."""
+        return self._written
+
     def all_offsets(self) -> dict[tuple[str, TopicPartition], CommittedOffset]:
         """Return all written offsets, committed or not."""
         return self._written.all_offsets()

@@ -149,3 +149,33 @@ def test_command_says_why_it_cannot_know_the_losses_of_other_brokers(capsys):
     with Cluster(1) as cluster:
         assert main(["lost", "--http", f"http://{cluster.bootstrap_server}", "--timeout", "300"]) == 1
     assert "The brokers of `minikafka broker` and of Apache Kafka cannot" in capsys.readouterr().err
+
+
+def test_groups_that_had_committed_a_lost_record_survive_a_restore():
+    def groups():
+        cluster.wait_for_leader("orders")
+        return [cluster.committed_by(record) for record in cluster.lost_records("orders")]
+
+    def lose_disk():
+        cluster.crash(1)
+        cluster.replace_disk(1)
+
+    with Cluster(1, controllers=1, topics=["orders"]) as cluster:
+        cluster.produce("orders", [b"tea", b"cake"])
+        unread = cluster.snapshot()
+        reset = ["groups", "reset", "billing", "--topic", "orders", "--to", "1"]
+        assert main([*reset, "-b", cluster.bootstrap_servers]) == 0
+        lose_disk()
+        pending = cluster.snapshot()
+        cluster.restart(1)
+        assert groups() == [["billing"], []]
+        lost = cluster.snapshot()
+        cluster.restore(unread)
+        lose_disk()
+        cluster.restart(1)
+        assert groups() == [[], []]
+        cluster.restore(lost)
+        assert groups() == [["billing"], []]
+        cluster.restore(pending)
+        cluster.restart(1)
+        assert groups() == [["billing"], []]

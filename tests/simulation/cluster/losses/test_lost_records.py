@@ -308,9 +308,9 @@ SCHEDULES = [
     (all_lose_power, {"replication.factor": "1"}, "unflushed", "flush.messages=1"),
     (lone_leader_is_wiped, {}, "wiped", "acks=all and min.insync.replicas=2"),
     (last_leader_is_wiped, {}, "wiped", "min.insync.replicas=2"),
-    (lone_leader_is_wiped, {"replication.factor": "1"}, "wiped", "replication.factor=3"),
+    (lone_leader_is_wiped, {"replication.factor": "1"}, "wiped", "a replication factor of 3"),
     (lone_leader_has_a_damaged_file, {}, "damaged", "acks=all and min.insync.replicas=2"),
-    (lone_leader_has_a_damaged_file, {"replication.factor": "1"}, "damaged", "replication.factor=3"),
+    (lone_leader_has_a_damaged_file, {"replication.factor": "1"}, "damaged", "a replication factor of 3"),
 ]
 
 
@@ -354,5 +354,6 @@ def test_same_schedule_loses_no_acknowledged_record_with_the_named_setting(sched
     gone, events = follow(schedule, settings, followers)
     assert gone
     assert [(event.reason, event.setting) for event in events] == [(reason, setting)]
-    advice = dict(part.split("=") for part in setting.split(" and "))
+    parts = setting.replace("a replication factor of ", "replication.factor=").split(" and ")
+    advice = dict(part.split("=") for part in parts)
     assert follow(schedule, {**settings, **advice}, followers)[0] == []
