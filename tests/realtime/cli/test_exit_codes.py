@@ -33,9 +33,10 @@ def numeric_options(command: Any, *words: str) -> Iterator[tuple[str, set[str]]]
         if not re.search(r"\b(int|float)\b", str(types[number.name])):
             continue
         line = list(words)
-        for parameter in command.params:
-            if parameter is number or parameter.required:
-                is_option = parameter.param_type_name == "option"
+        for index, parameter in enumerate(command.params):
+            is_option = parameter.param_type_name == "option"
+            precedes = not is_option and number.param_type_name != "option" and index < command.params.index(number)
+            if parameter is number or parameter.required or precedes:
                 value = "{}" if parameter is number else "1"
                 line.append(f"{parameter.opts[0]}={value}" if is_option else value)
         yield " ".join(line), set(types)
@@ -90,7 +91,7 @@ def test_client_commands_survive_the_largest_accepted_numbers(monkeypatch: pytes
                     not line.startswith(("topics", "groups", "produce", "consume")),
                 )
             )
-            assert main(["wait", "for-records", "1", "0", "--timeout=inf"]) == 0
+            assert main(["wait", "for-leader", "1", "--timeout=inf"]) == 0
             for line in [*(f"{words} --timeout={{}}" for words in waits), *lines]:
                 for value in (2**15, 2**31, 2**62, 2**63 - 1, -(2**62)):
                     if value == 2**15 and "--partitions" in line:

@@ -80,6 +80,8 @@ def test_damaged_note_is_refused_instead_of_falling_back_to_the_defaults(tmp_pat
     (tmp_path / "retention.json").write_bytes(content)
     with pytest.raises(DataDirectoryRefused, match=r"is damaged.*Delete it"):
         RetentionNote(tmp_path, {}, is_new=False)
+    (tmp_path / "retention.json").unlink()
+    assert RetentionNote(tmp_path, {}, is_new=False).inherited["log.retention.ms"] == "-1"
 
 
 async def test_single_broker_remembers_its_retention(tmp_path):

@@ -11,6 +11,7 @@ import pytest
 from minikafka import AsyncCluster
 from minikafka.cluster.views.partition_state import PartitionState
 from minikafka.core.base.ids import TopicPartition
+from minikafka.core.log.partition_log import PartitionLog
 from minikafka.core.transactions.metadata import V2
 from minikafka.core.wire.shapes import Shape, build_request
 from minikafka.core.wire.versions import ApiKey
@@ -108,6 +109,13 @@ def is_settled(partition: PartitionState) -> bool:
     return len(states) == 1 and all(state.high_watermark == state.log_end_offset for state in states)
 
 
+def producers_after_a_restart(log: PartitionLog) -> str:
+    """Return the part of the producers' state that Kafka keeps, since a restore can restart a replica."""
+    producers = log.producers.copy_for_restore()
+    producers.reduce_to_snapshot(log.log_end_offset, log.log_start_offset)
+    return repr(producers)
+
+
 async def everything(cluster: AsyncCluster) -> dict[str, Any]:
     """Return all that brokers have stored, without epochs and times."""
     await cluster.wait_until(
@@ -130,7 +138,7 @@ async def everything(cluster: AsyncCluster) -> dict[str, Any]:
             for isolation in ("read_committed", "read_uncommitted")
         },
         "producers": {
-            (broker, partition.topic_partition): repr(partition.log.producers)
+            (broker, partition.topic_partition): producers_after_a_restart(partition.log)
             for broker, node in cluster._nodes.items()
             for partition in node.broker.replicas
         },
