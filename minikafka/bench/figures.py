@@ -10,6 +10,7 @@ from typing import Any
 from minikafka.bench.experiment import Experiment
 from minikafka.bench.results import ExperimentRow, GroupFigures, Latency, WriteFigures
 from minikafka.broker.requests.protocol_names import did_you_mean
+from minikafka.core.base.words import format_list
 
 _OF_ALL = ("seconds", "stored", "records_per_s", "longest_pause_s", "isr_min")
 _OF_FAULTS = ("new_leader_s", "new_controller_s", "next_write_s", "outages_without_writes", "recovered_s")
@@ -140,8 +141,9 @@ def _default_columns(experiment: Experiment, known: list[str]) -> dict[str, str]
 
 
 def unmet_expectations(experiment: Experiment, row: ExperimentRow) -> list[str]:
-    """Return a sentence for each line of `[expect]` that does not hold."""
+    """Return a sentence for each line of `[expect]` that does not hold, and one for those that were not tested."""
     unmet = []
+    held = dict.fromkeys(experiment.expect)
     for path, expected in experiment.expect.items():
         value = metric_value(row, path)
         unknown = count_records_that_could_change(row, path)
@@ -153,7 +155,20 @@ def unmet_expectations(experiment: Experiment, row: ExperimentRow) -> list[str]:
                 actual = "was not measured" if value is None else f"is {at_least}{format_metric(path, value)}"
                 actual += f", and the state of {unknown:,} records is unknown" if unknown else ""
                 unmet.append(f"{path} {actual}; the file expects {words} {bound:g}.")
+                held.pop(path, None)
+    if held and (reasons := _describe_faults_without_effect(row)):
+        unmet.append(f"{format_list(held)} {'was' if len(held) == 1 else 'were'} not tested. {reasons}")
     return unmet
+
+
+def _describe_faults_without_effect(row: ExperimentRow) -> str:
+    sentences = [f"The run did not cover {name}, because {why}." for name, why in row.not_covered.items()]
+    if row.unanswered_faults:
+        faults = "; ".join(row.unanswered_faults)
+        sentences.append(f"The load ended before the cluster had reacted to a fault ({faults}).")
+    if sentences:
+        sentences.append("Set a higher value of seconds at the top of the file, or change the fault.")
+    return " ".join(sentences)
 
 
 def _measured_metric_paths(experiment: Experiment, *, with_commands: bool = False) -> list[str]:

@@ -276,6 +276,7 @@ class ExperimentRow(WriteFigures, kw_only=True):
         recovered_s: the time of the last fault or repair, or of the last ISR change after it.
         stalls: the longest ones, at most 20 of writes and 20 of each group, in the order of time.
         not_covered: the reason for each fault of the file that did not take place.
+        unanswered_faults: the faults to which the cluster had not reacted when the load ended.
         conditions: the settings that a reader needs to judge the figures, in sentences.
         notes: limits of the measurement, for example that the load generator was too slow.
         unmet: a sentence for each line of `[expect]` that does not hold.
@@ -317,6 +318,7 @@ class ExperimentRow(WriteFigures, kw_only=True):
     run: int = 1
     lower_bounds: list[str] = []
     repaired_s: float | None = None
+    unanswered_faults: list[str] = []
     sentence_parts: list[str] = []
     explanations: list[Explanation] = []
 

@@ -35,20 +35,6 @@ class Availability:
         self._session_min_s = (int(configs.get("broker.session.timeout.ms") or 9_000) - heartbeat_ms) / 1000
         self._lag_min_s = int(configs.get("replica.lag.time.max.ms") or 30_000) / 1000 - _NOTICE_S
 
-    def has_reacted_to(self, fault: InjectedFault, partitions: Iterable[TopicPartition], at_s: float) -> bool:
-        """Return False if an election or a change of an ISR was still to follow from a fault at a time."""
-        links = self.history.with_only(at_s, [fault])
-        if links.faults_breaking_quorum():
-            return True  # none will follow
-        controller = self._controller_at(at_s)
-        roles = (self.observations.leader_and_isr_at(partition, at_s) for partition in partitions)
-        return not any(
-            links.fault_separating(role.leader, broker) or links.fault_blocking_heartbeats(broker, controller)
-            for role in roles
-            if role.leader is not None
-            for broker in role.isr
-        )
-
     def change_times(self, partitions: Iterable[TopicPartition]) -> Iterator[float]:
         """Yield the times at which the explanation for one of these partitions can change."""
         yield from (change.at_s for change in self._controllers)

@@ -160,6 +160,10 @@ class FaultRunner:
                     self._active.remove(injection)
                     self._update_faulty_brokers()
 
+    def awaits_request(self) -> bool:
+        """Return True if a fault of requests is in effect, and has not hit one yet."""
+        return any(getattr(injection.rule, "fired", None) == 0 for injection in self._active)
+
     def skipped_fault_reasons(self) -> dict[str, str]:
         """Return the reason for each fault of the file that did not take place, or not in full."""
         reasons = {}

@@ -20,7 +20,7 @@ from minikafka.bench.run.availability import Availability
 from minikafka.bench.run.broker_choice import resolve_endpoints
 from minikafka.bench.run.causes import Observations
 from minikafka.bench.run.client_limits import ClientLimits
-from minikafka.bench.run.cluster_watch import ClusterMonitor
+from minikafka.bench.run.cluster_watch import TIMEOUT_S, ClusterMonitor
 from minikafka.bench.run.clusters import BenchCluster, open_bench_cluster, wrap_local_cluster
 from minikafka.bench.run.coordinator_watch import CoordinatorWatch
 from minikafka.bench.run.fault_runner import FaultRunner
@@ -32,6 +32,7 @@ from minikafka.bench.run.log_reading import LogReader
 from minikafka.bench.run.lower_bounds import LowerBounds
 from minikafka.bench.run.pauses import PauseCauses
 from minikafka.bench.run.phases import Phases
+from minikafka.bench.run.reactions import Reactions
 from minikafka.bench.run.record_states import RecordStates
 from minikafka.bench.run.risks import describe_risks
 from minikafka.bench.run.row_figures import build_result_row
@@ -60,7 +61,9 @@ KEPT_BYTES_MAX = 256 << 20
 DRAIN_S = 10.0
 """The time after the load in which consumers can catch up."""
 REST_S = 1.0
-"""The load after the last fault, if the file has no `seconds`."""
+"""The load after the cluster's reaction to the last fault, if the file has no `seconds`."""
+_REQUEST_WAIT_S = 15.0
+"""How long such a load waits for a request that a fault is meant to hit. Clients commit every five seconds."""
 _KEPT_S = 30
 """The least time for which such a topic keeps its records, so that the run can count them."""
 _TICK_S = 0.1
@@ -138,6 +141,8 @@ class _ExperimentRun:
         self._coordinators = CoordinatorWatch(watch, self._load)
         self._undo = UndoLog(experiment, cluster, watch, progress)
         self._faults = FaultRunner(experiment, cluster, watch, ledger, self._load, self._undo)
+        self._reactions = Reactions(self._faults.history, watch, self._coordinators, self._load, ledger)
+        self._unanswered: list[str] = []
         self._reader = LogReader(experiment, watch, ledger)
         self._notes: list[str] = []
         self._broker_configs: dict[str, str] = {}
@@ -207,6 +212,7 @@ class _ExperimentRun:
         row.outages_without_writes = self._faults.failovers.count_outages_without_writes(observations)
         row.controllers = self._monitor.dedicated_controllers
         row.not_covered = self._faults.skipped_fault_reasons()
+        row.unanswered_faults = self._unanswered
         row.conditions = row.keep_explanations(self._conditions)
         plans = {name: client.plan for name, client in self._load.clients.items()}
         notes: list[str | Explanation] = [
@@ -238,9 +244,7 @@ class _ExperimentRun:
             stall.cause = explanation.text
             longest.setdefault(stall.group, explanation)
         row.keep_explanations(longest[group] for group in (None, *row.groups) if group in longest)
-        new = [each for each in self._faults.repaired_after_load() if each.span.at_s < self._faults.repeating_since_s()]
-        unnoticed = [each.text for each in new if not availability.has_reacted_to(each, ledger.ends, row.seconds)]
-        add_explanations(row, experiment, ledger, states, observations, self._coordinators.partitions, unnoticed)
+        add_explanations(row, experiment, ledger, states, observations, self._coordinators.partitions)
         slow_links = describe_slow_links(experiment, row, ledger, availability)
         limits = ClientLimits(experiment, row, ledger, availability).describe(clients)
         row.extend_sentence([*slow_links, *limits])
@@ -330,10 +334,14 @@ class _ExperimentRun:
             faults = group.create_task(self._faults.run())
             if experiment.seconds is None:
                 await asyncio.wait([faults])
+                await load.wait_until(lambda: not self._faults.awaits_request(), _REQUEST_WAIT_S)
+                await load.wait_until(lambda: not self._reactions.unanswered_faults(), TIMEOUT_S)
                 await asyncio.sleep(REST_S)
             else:
                 await asyncio.sleep(max(0.0, experiment.seconds - watch.now_s()))
             faults.cancel()
+            since_s = self._faults.repeating_since_s()  # the run has seen later repetitions whole
+            self._unanswered = [each.text for each in self._reactions.unanswered_faults() if each.span.at_s < since_s]
             load.stop_sending()
             self._cpu_s = cpu_s() - began_s
             self._late_s = max(self._late_s, self._seconds_spent_waiting_for_cpu() - waited_s)

@@ -5,7 +5,7 @@ from __future__ import annotations
 import math
 from bisect import bisect_left
 from collections import Counter
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping
 from itertools import chain, pairwise
 from typing import Literal, NamedTuple
 
@@ -59,13 +59,8 @@ def add_explanations(
     states: RecordStates,
     observations: Observations,
     coordinators: Mapping[CoordinatorKey, TopicPartition],
-    unnoticed_faults: Sequence[str] = (),
 ) -> None:
-    """Fill in the causes, the sentence, the story and the violations of a row.
-
-    Args:
-        unnoticed_faults: those that the run has repaired before the cluster had reacted to them.
-    """
+    """Fill in the causes, the sentence, the story and the violations of a row."""
     losses = _first_loss_per_cause(ledger, states, observations)
     row.causes = [loss.cause for loss in losses]
     if any(cause.kind == "ruled out" for cause in row.causes):
@@ -86,7 +81,7 @@ def add_explanations(
         else _history_of_duplicate_record(row, experiment, ledger)
         or _history_of_skipped_or_repeated_record(row, experiment, ledger, states)
     )
-    parts = list(_describe_writes(row, ledger, unnoticed_faults)) if experiment.producers else []
+    parts = list(_describe_writes(row, ledger)) if experiment.producers else []
     parts += [*_describe_backlogs(experiment, ledger), *_describe_partitioning(experiment, ledger)]
     for name in row.groups:
         parts += [*_describe_reads(row, name), *_describe_group_delays(row, name, experiment, ledger)]
@@ -222,12 +217,10 @@ def _describe_outcomes(row: ExperimentRow) -> Iterator[str | Explanation]:
         yield _warning(text, "The unknown records may have been lost.")
 
 
-def _describe_writes(
-    row: ExperimentRow, ledger: Ledger, unnoticed_faults: Sequence[str]
-) -> Iterator[str | Explanation]:
+def _describe_writes(row: ExperimentRow, ledger: Ledger) -> Iterator[str | Explanation]:
     yield from _describe_outcomes(row)
-    if unnoticed_faults and not row.lost:
-        faults = "; ".join(unnoticed_faults)
+    if row.unanswered_faults and not row.lost:
+        faults = "; ".join(row.unanswered_faults)
         yield _warning(
             f"But the load ended, and the run repaired a fault, before the cluster had reacted to it "
             f"({faults}). To see whether that fault loses records, set a higher value of "

@@ -185,7 +185,7 @@ def test_benchmark_of_an_existing_cluster_injects_faults_by_shell_and_refuses_ex
             '[[faults]]\ndo = "move_leader"\ntopic = "orders"\npartition = 0\nto = 2\n'
             '[[faults]]\ndo = "pause"\nbroker = "leader of orders-0"\n'
         )
-        head = f'[cluster]\nbootstrap_servers = "{cluster.bootstrap_servers}"\n[cluster.commands]\n'
+        head = f'seconds = 3\n[cluster]\nbootstrap_servers = "{cluster.bootstrap_servers}"\n[cluster.commands]\n'
         (row,) = run(f"{head}{commands}{LOAD}{faults}", "--set=producers.config.acks=all")
         assert (row["lost"], row["acknowledged"] > 0) == (0, True)
         assert (tmp_path / "log").read_text().split() == ["pause", "2", "resume", "2"]
