@@ -35,6 +35,7 @@ if TYPE_CHECKING:
     from minikafka.cluster.faults.broker_faults import BrokerHandle
     from minikafka.cluster.faults.network_faults import ClusterNetwork
     from minikafka.cluster.faults.request_faults import RequestFaults
+    from minikafka.cluster.missed.missed_range import MissedRange
     from minikafka.cluster.overview import BrokerState, Overview, TopicState
     from minikafka.cluster.polling import ServiceFailed
     from minikafka.cluster.services.service import AsyncService, Service
@@ -86,6 +87,7 @@ __all__ = [
     "HttpServer",
     "KafkaError",
     "ListOffsetsResult",
+    "MissedRange",
     "Overview",
     "PartitionState",
     "ProduceResult",
@@ -143,6 +145,7 @@ _HOMES = {
     "HttpServer": "minikafka.http.server",
     "KafkaError": "minikafka.core.base.errors",
     "ListOffsetsResult": "minikafka.cluster.client.single_requests",
+    "MissedRange": "minikafka.cluster.missed.missed_range",
     "Overview": "minikafka.cluster.overview",
     "PartitionState": "minikafka.cluster.views.partition_state",
     "ProduceResult": "minikafka.cluster.client.single_requests",

@@ -10,13 +10,11 @@ from minikafka.broker.requests.consumer_fetches import (
     Delivery,
     FetchHistory,
     PartitionFetch,
-    PartitionReading,
     Reader,
 )
 from minikafka.broker.requests.coordinator_watcher import CoordinatorWatcher
 from minikafka.core.base.clock import Clock
 from minikafka.core.base.deferred import Deferred
-from minikafka.core.base.ids import Offset
 from minikafka.core.metadata.image import MetadataImage
 from minikafka.core.records.batch import Batch
 
@@ -60,28 +58,17 @@ class ConnectedClients:
                 reader.deliveries[key] = delivery._replace(has_fetched_again=True)
         return reader
 
-    def record_delivery(self, connection_id: int, key: tuple[Any, int], batches: Sequence[Batch]) -> None:
-        """Note that the response to a consumer's fetch has these batches of a partition."""
+    def record_delivery(self, connection_id: int, key: tuple[Any, int], batches: Sequence[Batch]) -> Reader | None:
+        """Note that the response to a consumer's fetch has these batches of a partition, and return the consumer."""
         reader = self._readers.get(connection_id)
-        last = next((batch for batch in reversed(batches) if not batch.is_control), None)
-        if reader is not None and last is not None:
-            now_ms = self._clock.unadvanced_monotonic_ms()
-            reader.deliveries[key] = Delivery(now_ms, batches[0].base_offset, last.next_offset)
-            if (reading := reader.readings.get(key)) is not None:
-                for batch in batches[:1] if batches[0].leader_epoch == last.leader_epoch else batches:
-                    reading.record_sent(batch.leader_epoch, batch.base_offset, now_ms)
-
-    def record_fetch_offset(self, reader: Reader, key: tuple[Any, int], offset: Offset, image: MetadataImage) -> None:
-        """Store the offset at which a consumer fetches a partition, if it is the lowest so far."""
-        reading = reader.readings.get(key)
-        if reading is None:
-            label, index = key
-            topic = image.topics.get(image.topic_names.get(label, label))
-            if topic is not None:
-                reading = reader.readings[key] = PartitionReading(reader, reader.last_ms, offset)
-                self.history.add_reading(topic.topic_id, index, reading)
-        elif reading.lowest_offset is not None and offset < reading.lowest_offset:
-            reading.lowest_offset = offset
+        if reader is None:
+            return None
+        for last in reversed(batches):
+            if not last.is_control:
+                now_ms = self._clock.unadvanced_monotonic_ms()
+                reader.deliveries[key] = Delivery(now_ms, batches[0].base_offset, last.next_offset)
+                break
+        return reader
 
     def record_waiting_fetch(self, connection_id: int, answer: Deferred[Any]) -> None:
         """Note that the connection's last fetch waits until it has this answer."""
@@ -94,9 +81,6 @@ class ConnectedClients:
         for key in keys:
             if reader is not None and key in reader.fetch_times:
                 reader.fetch_times[key] = NO_POSITION
-                # The consumer begins again where its reset takes it, perhaps in a new topic of this name.
-                if (reading := reader.readings.pop(key, None)) is not None:
-                    reading.lowest_offset = None
 
     def last_fetches(self, image: MetadataImage) -> Iterator[PartitionFetch]:
         """Yield each connection's last fetch of each partition, except for topic ids that `image` lacks."""

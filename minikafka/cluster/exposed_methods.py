@@ -81,11 +81,13 @@ class WaitConsumed(WaitCall, frozen=True):
     Args:
         group: id of the group.
         topics: only these topics count; the default is all topics of the group.
+        allow_missed: return even if the group has missed records.
     """
 
     name = "wait_consumed"
     group: str
     topics: list[str] | None = None
+    allow_missed: bool = False
 
 
 class WaitForRecords(WaitCall, frozen=True):

@@ -325,6 +325,7 @@ class Cluster(Blocking):
     records = as_blocking_method(AsyncCluster.records)
     lost_records = as_blocking_method(AsyncCluster.lost_records)
     committed_by = as_blocking_method(AsyncCluster.committed_by)
+    missed_records = as_blocking_method(AsyncCluster.missed_records)
     log_bytes = as_blocking_method(AsyncCluster.log_bytes)
     overview = as_blocking_method(AsyncCluster.overview)
     status = as_blocking_method(AsyncCluster.status)

@@ -10,6 +10,7 @@ from minikafka.http import actions, admin_routes, fault_routes, partition_record
 from minikafka.http.broker_fault_routes import FAULT_ROUTES, list_injectable_broker_faults
 from minikafka.http.feed import EventListener
 from minikafka.http.loss_routes import LossesBody, LossesQuery, get_losses
+from minikafka.http.missed_routes import MissedBody, MissedQuery, get_missed
 from minikafka.http.openapi import describe_api
 from minikafka.http.record_search import search_records
 from minikafka.http.replica_routes import get_replica_record, get_replicas
@@ -54,6 +55,8 @@ _READING = (
           get_losses, LossesBody, query=LossesQuery, errors=(404,)),
     Route("GET", "/v1/groups", "groups", "List all groups with members, offsets and lag.",
           views.get_groups, structs.GroupsBody),
+    Route("GET", "/v1/groups/missed", "missed_records", "List the records that a group has missed, and why.",
+          get_missed, MissedBody, query=MissedQuery, errors=(404,)),
     Route("GET", "/v1/transactions", "transactions", "List transactional ids with their state.",
           views.get_transactions, structs.TransactionsBody),
     Route("GET", "/v1/faults", "faults", "List the request faults.",

@@ -20,6 +20,7 @@ from minikafka.cluster.faults.broker_changes import apply_restart_overrides
 from minikafka.cluster.faults.request_faults import IS_RANDOM_FAULT
 from minikafka.cluster.forwarding import forward_with_broker_id
 from minikafka.cluster.internals import brokers_of
+from minikafka.cluster.missed.missed_range import MissedRange
 from minikafka.cluster.polling import ConditionPoller, cancel_and_wait
 from minikafka.cluster.views.fetched_records import Isolation
 from minikafka.cluster.views.partition_state import Record
@@ -481,6 +482,14 @@ class Simulation:
             record: one of `lost_records`.
         """
         return self.cluster.committed_by(record)
+
+    def missed_records(self, group: str) -> list[MissedRange]:
+        """Return the records that a group has passed over or can no longer read; see `AsyncCluster.missed_records`.
+
+        Args:
+            group: the group id.
+        """
+        return self.cluster.missed_records(group)
 
     def _read_cached(self, key: object, read: Callable[[], list[Record]]) -> list[Record]:
         """Return the result of `read`. It is cached for the duration of one call of `check`."""

@@ -9,29 +9,36 @@ from functools import cached_property
 from textwrap import dedent
 from typing import Any
 
+from minikafka.broker.reads.group_progress import GroupProgress
+from minikafka.cluster.missed.miss_finder import MissFinder
+from minikafka.cluster.missed.partition_gaps import PartitionGaps
 from minikafka.cluster.waits import group_work, observed_cluster
 from minikafka.cluster.waits.consumption import Consumption
 from minikafka.cluster.waits.group_work import GroupWorkReader
 from minikafka.cluster.waits.known_clients import KnownClients
 from minikafka.cluster.waits.log_progress import RecordFinder
 from minikafka.cluster.waits.observed_cluster import ObservedCluster
-from minikafka.cluster.waits.unread_records import UnreadRecords
 
 BUGS: dict[str, tuple[Any, str, str, str]] = {
     "old-fetch-counts": (KnownClients, "_current_fetches", "fetch.at_ms >= called_ms", "fetch.at_ms >= 0"),
     "one-partition-is-enough": (KnownClients, "members_have_positions", "return all(", "return any("),
     "high-watermark-is-the-end": (group_work, "_has_record_outside_view", "log.log_end_offset if", "view.end if"),
     "assign-is-ignored": (GroupWorkReader, "_assigned", "return claims", "return {}"),
-    "start-is-one-too-high": (GroupWorkReader, "work", "reading.lowest_offset or 0", "reading.lowest_offset + 1"),
+    "start-is-one-too-high": (
+        GroupWorkReader,
+        "work",
+        "max(first, starts[partition])",
+        "starts[partition] = starts[partition] + 1",
+    ),
     "last-record-is-ignored": (RecordFinder, "has_unconsumed_record", "last_record >= offset", "last_record > offset"),
     "member-count-is-ignored": (observed_cluster, "describe_unstable_group", "len(group.members) == members", "True"),
     "killed-member-counts": (ObservedCluster, "reason_group_unready", "if gone:", "if False:"),
-    "nothing-need-be-consumed": (UnreadRecords, "excused_end", "not self._has_consumed", "False"),
-    "committed-skip-counts": (UnreadRecords, "describe_committed_skips", "if skipped else", "if False else"),
-    "first-start-is-not-excused": (UnreadRecords, "excused_end", "not self._has_consumed", "True"),
+    "nothing-need-be-consumed": (MissFinder, "_is_excused", "self._has_consumed", "True"),
+    "committed-skip-counts": (PartitionGaps, "gaps", "certain = ((below - again) | by_all)", "certain = by_all"),
+    "first-start-is-not-excused": (MissFinder, "_is_excused", "self._has_consumed", "False"),
     "one-fetch-too-many": (KnownClients, "members_have_positions", "len(fetches) >=", "len(fetches) >"),
-    "skip-is-silent": (Consumption, "_describe_skipped_records", "if skipped else", "if False else"),
-    "start-overrules-a-reset": (GroupWorkReader, "_has_later_commit", "commit is not None", "False"),
+    "skip-is-silent": (Consumption, "__call__", "if self._allow_missed else", "if True else"),
+    "start-overrules-a-reset": (GroupProgress, "on_reset", "self._replace_trails(None, move.at_ms)", "pass"),
     "own-reader-adds-its-topic": (GroupWorkReader, "_has_committed", "user.first_commit_ms is not None", "True"),
     "working-member-is-not-reading": (KnownClients, "_working_until_ms", "return working", "return {}"),
     "share-group-has-no-topics": (KnownClients, "subscriptions", "read_subscriptions(self._groups, group)", "{}"),

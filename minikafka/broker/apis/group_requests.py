@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Container, Iterable
+from collections.abc import Callable, Iterable
 from functools import partial
 from typing import TYPE_CHECKING, Any, TypeAlias, TypeVar
 
@@ -87,13 +87,15 @@ def add_member_to_history(context: RequestContext, group_id: str, member_id: str
         now_ms = context.broker.clock.unadvanced_monotonic_ms()
         history.record_request((group_id, member_id), context.client_id or "", context.connection_record_id, now_ms)
         history.record_subscription((group_id, member_id), topics)
+        reads = context.broker.replicas.reads
+        reads.on_member(group_id, member_id, context.client_id or "", context.connection_record_id, now_ms)
+        reads.on_subscribed(group_id, context.client_id or "", topics)
 
 
 def add_offset_user_to_history(
     context: RequestContext,
     group_id: str,
     asked: Iterable[TopicPartition] = (),
-    with_offset: Container[TopicPartition] = (),
     *,
     commits: bool = False,
 ) -> None:
@@ -105,8 +107,6 @@ def add_offset_user_to_history(
         )
         for partition in asked:
             user.asked_ms.setdefault(partition, now_ms)
-            if partition not in with_offset:
-                user.found_none_ms.setdefault(partition, now_ms)
         if commits and user.first_commit_ms is None:
             user.first_commit_ms = now_ms
 

@@ -29,7 +29,7 @@ Versions
 
 from __future__ import annotations
 
-from collections.abc import Collection, Mapping
+from collections.abc import Collection, Mapping, Sequence
 from functools import partial
 
 from minikafka.broker.apis.leader_hints import current_leader, with_leader_endpoint
@@ -41,9 +41,11 @@ from minikafka.broker.fetch.fetch_targets import FetchTarget, find_partition, re
 from minikafka.broker.fetch.idle_partitions import IdlePartitionCache
 from minikafka.broker.partition import Partition
 from minikafka.broker.purgatory import Condition
+from minikafka.broker.replicas.replica_manager import ReplicaManager
 from minikafka.core.base.deferred import Deferred
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import CLUSTER_METADATA_TOPIC, CLUSTER_METADATA_TOPIC_ID, TopicPartition
+from minikafka.core.records.batch import Batch
 from minikafka.core.wire.fetch import (
     FINAL_EPOCH,
     INITIAL_EPOCH,
@@ -130,7 +132,7 @@ def _fetch(request: FetchRequest, context: RequestContext) -> FetchResponse | De
         max_bytes=min(request.max_bytes, broker.config.fetch_max_bytes),
         full=full,
         on_refusal=partial(_on_refusal, context),
-        on_delivery=partial(broker.clients.record_delivery, context.connection_id),
+        on_delivery=partial(_record_delivery, context),
         idle=idle,
     )
     nothing_left = nothing_left or (session is None and not requested)
@@ -272,18 +274,46 @@ def _record_consumer_fetch(
     idle: IdlePartitionCache | None,
 ) -> None:
     """Record for the waits which partitions a consumer reads, and from which offsets."""
-    clients, image = context.broker.clients, context.broker.image
-    reader = clients.record_fetch_time(
+    replicas = context.broker.replicas
+    reader = context.broker.clients.record_fetch_time(
         context.connection_id, context.connection_record_id, context.client_id, partitions
     )
     reader.is_read_committed = request.isolation_level == READ_COMMITTED
+    readings = reader.readings
     for key, target in targets.items():
-        clients.record_fetch_offset(reader, key, target.fetch_offset, image)
-    # An idle partition is fetched at its end, which is the lowest offset only in the first fetch.
-    if idle is not None and not idle.requested.keys() <= reader.readings.keys():
-        for key, partition in idle.requested.items():
-            if partition is not None:
-                clients.record_fetch_offset(reader, key, partition.request.fetch_offset, image)
+        reading = readings.get(key)
+        is_new_run = reading is None or reading.end != target.fetch_offset
+        if is_new_run and (replica := _readable_replica(replicas, target)) is not None:
+            replicas.reads.on_fetch(reader, key, target.fetch_offset, replica, replicas.node_id)
+    for each in () if idle is None else idle.entered:
+        key, offset = (each.topic, each.request.index), each.request.fetch_offset
+        reading = readings.get(key)
+        if reading is None or reading.end != offset or reading.topic_id is not each.partition.topic_id:
+            replicas.reads.on_fetch(reader, key, offset, each.partition, replicas.node_id)
+
+
+def _readable_replica(replicas: ReplicaManager, target: FetchTarget) -> Partition | None:
+    """Return the replica that a target names. `target.partition` is None if a follower serves it (KIP-392)."""
+    replica = None if target.topic is None or target.refused else replicas.partition((target.topic, target.index))
+    return replica if replica is not None and target.topic_id in (None, replica.topic_id) else None
+
+
+def _record_delivery(context: RequestContext, key: TargetKey, target: FetchTarget, batches: Sequence[Batch]) -> None:
+    """Record which records a consumer is sent. Unbroken reading only moves the end of its run."""
+    replicas = context.broker.replicas
+    reader = context.broker.clients.record_delivery(context.connection_id, key, batches)
+    replica = target.partition or _readable_replica(replicas, target)
+    if reader is None or replica is None:
+        return
+    reading = reader.readings.get(key)
+    if reading is None or reading.end != target.fetch_offset or reading.topic_id is not replica.topic_id:
+        reading = replicas.reads.on_fetch(reader, key, target.fetch_offset, replica, replicas.node_id)
+        if reading is None:
+            return
+    if batches[0].leader_epoch == batches[-1].leader_epoch == reading.epoch:
+        reading.end = batches[-1].last_offset + 1
+    else:
+        replicas.reads.on_sent(reading, target.index, batches)
 
 
 def _record_follower_progress(
@@ -345,6 +375,12 @@ def _on_refusal(context: RequestContext, response: FetchResponse) -> None:
         for label in (topic.name, topic.topic_id, topic.topic_id and names.get(topic.topic_id))
     )
     context.broker.clients.record_refused_position(context.connection_id, refused)
+    replicas = context.broker.replicas
+    for topic in response.topics if context.connection_record_id and not context.from_broker else ():
+        for partition in topic.partitions:
+            is_out_of_range = partition.error_code == ErrorCode.OFFSET_OUT_OF_RANGE
+            if is_out_of_range and (replica := replicas.partition((topic.name or "", partition.index))):
+                replicas.reads.on_out_of_range(context.client_id or "", replica)
 
 
 def _add_leader_hints(context: RequestContext, response: FetchResponse) -> None:

@@ -146,7 +146,11 @@ def _look_up_offset(
     if query.timestamp == _LATEST:
         if unsure:
             raise KafkaError(ErrorCode.OFFSET_NOT_AVAILABLE)
-        epoch = context.broker.replicas.leader_epoch(partition)
+        replicas, connection = context.broker.replicas, context.connection_record_id
+        if connection and not context.from_broker:
+            now_ms = context.broker.clock.unadvanced_monotonic_ms()
+            replicas.reads.on_end_found(context.client_id or "", connection, partition, end_offset, now_ms)
+        epoch = replicas.leader_epoch(partition)
         return TimestampOffset(NO_TIMESTAMP, end_offset, epoch)
     if query.timestamp in (_EARLIEST, _EARLIEST_LOCAL):
         start = log.log_start_offset

@@ -21,10 +21,11 @@ Versions
 
 from __future__ import annotations
 
+from functools import partial
 from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.group_requests import add_offset_user_to_history
-from minikafka.broker.apis.offset_requests import OffsetsInRequest, commit_error_response
+from minikafka.broker.apis.offset_requests import OffsetsInRequest, commit_and_record, commit_error_response
 from minikafka.broker.apis.registry import api_handler
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.deferred import Deferred, map_deferred
@@ -53,7 +54,7 @@ def handle_offset_commit(request: OffsetCommitRequest, context: RequestContext) 
     command = offsets.build_command(generation_id, supports_member_epochs=context.api_version >= _EPOCHS_FROM)
     try:
         answer = context.broker.groups.run_write_operation(
-            request.group_id, lambda coordinator, now: coordinator.commit_offsets(command, now)
+            request.group_id, partial(commit_and_record, command, context)
         )
     except KafkaError as error:
         return offsets.error_response(error.code)

@@ -28,7 +28,7 @@ from minikafka.broker.apis.registry import api_handler
 from minikafka.broker.context import RequestContext
 from minikafka.broker.purgatory import wait_for
 from minikafka.core.base.errors import ErrorCode, KafkaError
-from minikafka.core.base.ids import NO_LEADER_EPOCH, NO_OFFSET, ZERO_ID, TopicId, TopicPartition
+from minikafka.core.base.ids import NO_LEADER_EPOCH, NO_OFFSET, ZERO_ID, Offset, TopicId, TopicPartition
 from minikafka.core.groups.group_coordinator import GroupCoordinator
 from minikafka.core.groups.records.group_records import CommittedOffset
 from minikafka.core.security.authorization import Operation, ResourceType
@@ -119,7 +119,12 @@ async def _fetch_group_offsets(
     if topics is None:
         return ErrorCode.NONE, group_offsets.all_topic_results()
     results = group_offsets.requested_topic_results(topics)
-    add_offset_user_to_history(context, group_id, group_offsets.requested, offsets.keys() | unstable.keys())
+    add_offset_user_to_history(context, group_id, group_offsets.requested)
+    if context.connection_record_id:
+        broker, client_id = context.broker, context.client_id or ""
+        now_ms = broker.clock.unadvanced_monotonic_ms()
+        given = group_offsets.given
+        broker.replicas.reads.on_asked(group_id, client_id, context.connection_record_id, given, broker.image, now_ms)
     return ErrorCode.NONE, results
 
 
@@ -128,6 +133,7 @@ class _GroupOffsets:
 
     Attributes:
         requested: the partitions that `requested_topic_results` has returned without an error.
+        given: the offsets that the client gets; None if the group has none.
     """
 
     def __init__(
@@ -137,6 +143,7 @@ class _GroupOffsets:
         context: RequestContext,
     ) -> None:
         self.requested: list[TopicPartition] = []
+        self.given: dict[TopicPartition, Offset | None] = {}
         self._offsets = offsets
         self._unstable = unstable
         self._context = context
@@ -195,4 +202,5 @@ class _GroupOffsets:
             return _partition_result(partition.partition, None, ErrorCode.UNSTABLE_OFFSET_COMMIT)
         if value is not None and ZERO_ID not in (topic_id, value.topic_id):
             value = value if topic_id == value.topic_id else None
+        self.given[partition] = None if value is None or value.offset < 0 else value.offset
         return _partition_result(partition.partition, value, ErrorCode.NONE)

@@ -104,6 +104,7 @@ def handle_join_group(request: JoinGroupRequest, context: RequestContext) -> Def
         if joined.error is ErrorCode.NONE and command.protocol_type == CONSUMER_PROTOCOL_TYPE:
             topics = subscribed_topics(command.protocols[0].metadata) or ()
             add_member_to_history(context, request.group_id, joined.member_id, tuple(topics))
+            context.broker.replicas.reads.on_rebalance(request.group_id, context.broker.clock.unadvanced_monotonic_ms())
         return _build_response(joined, version)
 
     return map_deferred(answer, on_joined)

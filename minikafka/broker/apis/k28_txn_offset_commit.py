@@ -16,10 +16,11 @@ Versions
 
 from __future__ import annotations
 
+from functools import partial
 from typing import TYPE_CHECKING
 
 from minikafka.broker.apis.group_requests import add_offset_user_to_history, check_group_id
-from minikafka.broker.apis.offset_requests import OffsetsInRequest, commit_error_response
+from minikafka.broker.apis.offset_requests import OffsetsInRequest, commit_and_record, commit_error_response
 from minikafka.broker.apis.registry import api_handler
 from minikafka.broker.context import RequestContext
 from minikafka.broker.coordinators.coordinator_runner import append_error_to_coordinator_error
@@ -71,9 +72,7 @@ async def _commit_offsets(
     groups = context.broker.groups
     await _verify_transaction(transactional_id, command, context)
     try:
-        answer = groups.run_write_operation(
-            command.group_id, lambda coordinator, now: coordinator.commit_offsets(command, now)
-        )
+        answer = groups.run_write_operation(command.group_id, partial(commit_and_record, command, context))
         return await wait_for(answer)
     except KafkaError as error:
         if error.code in _TOO_LARGE:

@@ -56,4 +56,5 @@ async def _delete_group(group_id: str, context: RequestContext) -> ErrorCode:
         return refusal.code
     if error is ErrorCode.NONE:
         context.broker.groups.history.forget_group(group_id)
+        context.broker.replicas.reads.forget_group(group_id)
     return error

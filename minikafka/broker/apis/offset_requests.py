@@ -9,13 +9,17 @@ from collections.abc import Callable, Iterable
 from typing import TYPE_CHECKING, TypeAlias
 
 from minikafka.broker.context import RequestContext
+from minikafka.broker.reads.read_ledger import Committer
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import NO_LEADER_EPOCH, ZERO_ID, ProducerId, TopicPartition
 from minikafka.core.groups.group_commands import CommitOffsets, OffsetToCommit, PartitionResult
+from minikafka.core.groups.records.group_records import OffsetCommitted, PendingOffset
 from minikafka.core.security.authorization import Operation, ResourceType
 from minikafka.core.wire.shapes import Shape, field_or_default, to_ms
 
 if TYPE_CHECKING:
+    from minikafka.core.base.decisions import Decision, Moment
+    from minikafka.core.groups.group_coordinator import GroupCoordinator
     from minikafka.core.wire.request_types import OffsetCommitRequest, TxnOffsetCommitRequest
 
     _CommitRequest: TypeAlias = OffsetCommitRequest | TxnOffsetCommitRequest
@@ -105,6 +109,27 @@ class OffsetsInRequest:
             name = self._names.get(topic.topic_id)
         key = topic.topic_id if name is None else TopicPartition(name, index)
         return self._codes[key]
+
+
+def commit_and_record(
+    command: CommitOffsets, context: RequestContext, coordinator: GroupCoordinator, now: Moment
+) -> Decision[tuple[PartitionResult, ...]]:
+    """Let a coordinator decide on a commit, and report the offsets that it accepts to the ledger of reads."""
+    decision = coordinator.commit_offsets(command, now)
+    broker, name, connection = context.broker, command.group_id, context.connection_record_id
+    reads = broker.replicas.reads
+    producer_id = None if command.producer is None else command.producer[0]
+    for record in decision.records:
+        commit = record.offset if type(record) is PendingOffset else record
+        if type(commit) is not OffsetCommitted or commit.value is None or (offset := commit.value.offset) < 0:
+            continue
+        if producer_id is None and reads.is_steady_commit(name, commit, connection):
+            continue
+        if (topic := context.image.topics.get(commit.topic)) and commit.partition < len(topic.partitions):
+            committer = Committer(context.client_id or "", connection, command.member_id, producer_id)
+            partition = TopicPartition(commit.topic, commit.partition)
+            reads.on_commit(name, committer, partition, topic, offset, broker.clock.unadvanced_monotonic_ms())
+    return decision
 
 
 def commit_error_response(request: _CommitRequest, error: KafkaError, version: int) -> Shape:

@@ -14,11 +14,11 @@ from msgspec.structs import replace
 from minikafka.broker.coordinators.coordinator_runner import CoordinatorRunner, RecordFormat
 from minikafka.broker.partition import Partition
 from minikafka.broker.replicas.replica_manager import ReplicaManager
-from minikafka.broker.requests.member_history import LastCommit, MemberHistory
+from minikafka.broker.requests.member_history import MemberHistory
 from minikafka.core.base.config import NEWEST_RELEASE
 from minikafka.core.base.decisions import Decision, Moment
 from minikafka.core.base.deferred import Deferred
-from minikafka.core.base.ids import TopicPartition
+from minikafka.core.base.ids import ZERO_ID, TopicPartition
 from minikafka.core.groups.group_coordinator import GroupCoordinator
 from minikafka.core.groups.records.group_records import (
     GroupRecord,
@@ -63,7 +63,7 @@ class GroupCoordinatorRunner(CoordinatorRunner[GroupCoordinator]):
     Args:
         release: the release of Kafka whose record format is written.
         observer: follows the work, for checks.
-        history: records when offsets change, for the waits.
+        history: records how offsets change, for the waits.
 
     Attributes:
         changed_ms: by group id, the steady time of the last change of its members or assignment.
@@ -142,14 +142,22 @@ class GroupCoordinatorRunner(CoordinatorRunner[GroupCoordinator]):
                     del self.changed_ms[record.group_id]
             elif self._history is not None and not isinstance(record, TransactionEnded):
                 offset = record.offset if isinstance(record, PendingOffset) else record
-                commit = LastCommit(self._clock.unadvanced_monotonic_ms(), isinstance(record, PendingOffset))
-                self._history.record_commit(offset.group_id, TopicPartition(offset.topic, offset.partition), commit)
+                partition = TopicPartition(offset.topic, offset.partition)
+                self._history.record_commit(offset.group_id, partition, is_in_transaction=offset is not record)
         if self._observer is not None:
             self._observer.on_group_state_changed(self, decision, answer)
 
     def _load_state_from_log(self) -> None:
         super()._load_state_from_log()
         self._replicas.events.leaders.on_offsets_loaded(self.partition, self.coordinator.written_offsets)
+
+    def _load_state_from_log(self) -> None:
+        super()._load_state_from_log()
+        image = self._replicas.image
+        for (name, partition), value in self.coordinator.all_offsets().items():
+            topic = None if image is None else image.topics.get(partition.topic)
+            if topic is not None and value.topic_id in (ZERO_ID, topic.topic_id):
+                self._replicas.reads.on_loaded(name, partition, topic, value.offset)
 
     def _decode_batch(self, batch: Batch) -> list[GroupRecord]:
         return decode_group_batch(batch)

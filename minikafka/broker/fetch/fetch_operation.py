@@ -86,7 +86,7 @@ class FetchOperation(ParkedFetch):
         max_bytes: int,
         full: bool,
         on_refusal: Callable[[FetchResponse], None],
-        on_delivery: Callable[[TargetKey, Sequence[Any]], None],
+        on_delivery: Callable[[TargetKey, FetchTarget, Sequence[Any]], None],
         idle: IdlePartitionCache | None = None,
     ) -> None:
         super().__init__()
@@ -315,9 +315,9 @@ class FetchOperation(ParkedFetch):
         self.answer.set_result(answer)
 
     def _report_deliveries(self, read_results: _ReadResults) -> None:
-        for key, _, response in read_results.results:
+        for key, target, response in read_results.results:
             if response.size:
-                self._on_delivery(key, response.batches)
+                self._on_delivery(key, target, response.batches)
 
     def _update_session_and_check_must_respond(
         self, session: FetchSession, key: TargetKey, target: FetchTarget, response: FetchPartitionResponse

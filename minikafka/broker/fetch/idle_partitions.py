@@ -40,6 +40,7 @@ class IdlePartitionCache(Watcher):
 
     Attributes:
         requested: all partitions of the current fetch in order; None if a partition is not idle.
+        entered: those that have become idle in the current fetch.
         changed: wakes when a partition of the current fetch stops being idle.
     """
 
@@ -52,6 +53,7 @@ class IdlePartitionCache(Watcher):
         "_watched",
         "_woken",
         "changed",
+        "entered",
         "requested",
     )
 
@@ -64,6 +66,7 @@ class IdlePartitionCache(Watcher):
         self._watched: dict[Condition, None] = {}
         self._woken: set[Partition] = set()
         self.requested: dict[TargetKey, IdlePartition | None] = {}
+        self.entered: list[IdlePartition] = []
         self.changed = Condition(self)
 
     def begin_fetch(self, version: int, *, any_replica: bool, committed_only: bool) -> None:
@@ -75,6 +78,7 @@ class IdlePartitionCache(Watcher):
         self._any_replica = any_replica
         self._committed_only = committed_only
         self._woken.clear()
+        self.entered.clear()
         self.requested = {}
 
     def clear(self) -> None:
@@ -124,6 +128,7 @@ class IdlePartitionCache(Watcher):
         shared_id = None if topic_id is None else partition.topic_id
         idle = IdlePartition(topic, shared_id, request, partition, response)
         self._idle[topic, request.index] = idle
+        self.entered.append(idle)
         partition.high_watermark_moved.watchers[self] = None
         self._watched[partition.high_watermark_moved] = None
         return idle

@@ -60,18 +60,24 @@ class ConnectionLog:
         self._wall_ms = wall_ms
         self._ids = count(1)
         self._open: dict[Connection, _Opened] = {}
+        self._open_by_id: dict[int, Connection] = {}
         self._closed: deque[ConnectionRecord] = deque(maxlen=CLOSED_MAX)
 
     def on_opened(self, broker: int, listener: str, connection: Connection) -> None:
         """Add a connection that a broker has accepted."""
         connection.record_id = next(self._ids)
+        self._open_by_id[connection.record_id] = connection
         self._open[connection] = _Opened(connection.record_id, broker, listener, self._wall_ms())
 
     def on_closed(self, connection: Connection, reason: str = "the broker closed it") -> None:
         """Keep the record of a connection that has ended; an earlier reason has precedence."""
         if connection in self._open:
             self._closed.append(self._build_record(connection, reason))
-            del self._open[connection]
+            del self._open_by_id[self._open.pop(connection).id]
+
+    def is_open(self, record_id: int) -> bool:
+        """Return True if a connection has not ended, and its client has not left."""
+        return record_id in self._open_by_id and not self._open_by_id[record_id].client_has_left
 
     def mark_all_closed(self, broker: int, reason: str) -> None:
         """Record all connections of a broker as closed, because its process exits."""

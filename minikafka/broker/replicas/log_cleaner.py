@@ -68,12 +68,15 @@ class LogCleaner:
             if partition.leader is not None and is_known:
                 before, size_bytes = partition.log.log_start_offset, _size_bytes(partition.log)
                 lead_ms = partial(self._clock_lead_ms_when_written, partition.log)
-                if apply_retention(partition.log, now_timestamp_ms, lead_ms) > before:
+                if apply_retention(partition.log, now_timestamp_ms, lead_ms, partial(self._report, partition)) > before:
                     # Followers need the new log start to delete these records, too.
                     partition.wake_waiting_requests()
                     if _size_bytes(partition.log) < size_bytes:  # compaction leaves empty segments
                         deletions.append(self._describe_deletion(partition.log, before))
         self._replicas.events.record(*deletions)
+
+    def _report(self, partition: Partition, end: Offset) -> None:
+        self._replicas.reads.on_deleting(partition, end, "retention")
 
     def _describe_deletion(self, log: PartitionLog, start_offset: Offset) -> RetentionApplied:
         # retention.bytes never leaves less than its limit.

@@ -1,18 +1,19 @@
-"""When the connections of consumers fetched each partition, and from which offset on."""
+"""When the connections of consumers last fetched each partition."""
 
 from __future__ import annotations
 
 from collections import deque
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
-from typing import Any, NamedTuple
+from typing import TYPE_CHECKING, Any, NamedTuple
 
-from minikafka.core.base.ids import LeaderEpoch, Offset, TopicId, TopicPartition
+from minikafka.core.base.ids import Offset, TopicId, TopicPartition
+
+if TYPE_CHECKING:
+    from minikafka.broker.reads.readings import Reading
 
 RECENT_READERS_MAX = 100
 """The connections whose fetches a cluster keeps, even if they or their brokers have ended."""
-READ_PARTITIONS_MAX = 100_000
-"""The history forgets the readings of its oldest partition at this number."""
 NO_POSITION = -1
 """Takes the place of a fetch's time if the broker has refused its offset or its topic."""
 
@@ -67,7 +68,7 @@ class Reader:
     last_ms: int = 0
     is_read_committed: bool = True
     fetch_times: dict[Any, int] = field(default_factory=dict)
-    readings: dict[Any, PartitionReading] = field(default_factory=dict)
+    readings: dict[Any, Reading] = field(default_factory=dict)
     deliveries: dict[Any, Delivery] = field(default_factory=dict)
 
     def last_fetches(self, topic_names: Mapping[TopicId, str], *, is_waiting: bool = False) -> Iterator[PartitionFetch]:
@@ -87,27 +88,6 @@ class Reader:
                 )
 
 
-@dataclass(slots=True)
-class PartitionReading:
-    """The fetches of one partition on one connection.
-
-    Attributes:
-        lowest_offset: the connection has got no record below it; None if the broker has refused its offset.
-        first_sent: for each leader epoch, the lowest offset that the connection has got, and the steady time
-            of that response. After a loss, only the epoch tells a new record from the former one at its offset.
-    """
-
-    reader: Reader
-    began_ms: int
-    lowest_offset: Offset | None
-    first_sent: dict[LeaderEpoch, tuple[Offset, int]] = field(default_factory=dict)
-
-    def record_sent(self, epoch: LeaderEpoch, offset: Offset, at_ms: int) -> None:
-        """Note that the connection has got the records of an epoch from this offset on."""
-        if epoch not in self.first_sent or offset < self.first_sent[epoch][0]:
-            self.first_sent[epoch] = offset, at_ms
-
-
 class FetchHistory:
     """What consumers have fetched from any broker of a cluster. It outlasts their connections.
 
@@ -117,25 +97,3 @@ class FetchHistory:
 
     def __init__(self) -> None:
         self.recent_readers: deque[Reader] = deque(maxlen=RECENT_READERS_MAX)
-        self._readings: dict[tuple[TopicId, int], list[PartitionReading]] = {}
-
-    def add_reading(self, topic_id: TopicId, index: int, reading: PartitionReading) -> None:
-        """Record that a connection has begun to fetch a partition."""
-        if len(self._readings) >= READ_PARTITIONS_MAX:
-            del self._readings[next(iter(self._readings))]
-        readings = self._readings.setdefault((topic_id, index), [])
-        readings.append(reading)
-        if len(readings) > RECENT_READERS_MAX:
-            # A later reading must not pass for the first one of its client, so it inherits the offset.
-            oldest = min(readings, key=lambda each: each.reader.last_ms)
-            readings[:] = [each for each in readings if each is not oldest]
-            heir = next((each for each in readings if each.reader.client_id == oldest.reader.client_id), None)
-            if heir is not None and heir.lowest_offset is not None and oldest.lowest_offset is not None:
-                heir.lowest_offset = min(heir.lowest_offset, oldest.lowest_offset)
-            if heir is not None:
-                for epoch, sent in oldest.first_sent.items():
-                    heir.record_sent(epoch, *sent)
-
-    def readings_of(self, topic_id: TopicId, index: int) -> Sequence[PartitionReading]:
-        """Return the latest readings of a partition, in the order in which they began."""
-        return self._readings.get((topic_id, index), ())

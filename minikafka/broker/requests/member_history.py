@@ -8,14 +8,14 @@ from __future__ import annotations
 
 from collections.abc import Container, Mapping
 from dataclasses import dataclass, field
-from typing import NamedTuple, TypeAlias
+from typing import TypeAlias
 
 from minikafka.core.base.ids import TopicPartition
 
 MEMBERS_MAX = 10_000
 """The history forgets its oldest member at this number, and likewise the oldest user of offsets."""
 COMMITS_MAX = 100_000
-"""The history keeps the last commit for this many pairs of a group and a partition."""
+"""The history keeps the kind of the last commit for this many pairs of a group and a partition."""
 
 MemberKey: TypeAlias = tuple[str, str]
 """A group id and a member id."""
@@ -47,7 +47,6 @@ class OffsetUser:
 
     Attributes:
         asked_ms: when it first asked for the committed offset of each partition.
-        found_none_ms: when it first learned that the group has no offset in a partition.
         first_commit_ms: None if it has not committed.
         is_before_restore: True if the cluster has been restored since its first request.
     """
@@ -55,16 +54,8 @@ class OffsetUser:
     client_id: str
     last_seen_ms: int = 0
     asked_ms: dict[TopicPartition, int] = field(default_factory=dict)
-    found_none_ms: dict[TopicPartition, int] = field(default_factory=dict)
     first_commit_ms: int | None = None
     is_before_restore: bool = False
-
-
-class LastCommit(NamedTuple):
-    """When a group's offset in a partition was last committed, reset or deleted. The time is steady."""
-
-    at_ms: int
-    is_in_transaction: bool
 
 
 class MemberHistory:
@@ -75,7 +66,7 @@ class MemberHistory:
         self._by_group: dict[str, dict[str, KnownMember]] = {}
         self._by_topic: dict[str, dict[MemberKey, KnownMember]] = {}
         self._offset_users: dict[tuple[str, int], OffsetUser] = {}
-        self._commits: dict[tuple[str, TopicPartition], LastCommit] = {}
+        self._commits: dict[tuple[str, TopicPartition], bool] = {}
         self._request_count = 0
 
     def record_request(self, key: MemberKey, client_id: str, connection: int, now_ms: int) -> None:
@@ -106,15 +97,15 @@ class MemberHistory:
         user.last_seen_ms = now_ms
         return user
 
-    def record_commit(self, group_id: str, partition: TopicPartition, commit: LastCommit) -> None:
+    def record_commit(self, group_id: str, partition: TopicPartition, *, is_in_transaction: bool) -> None:
         """Record that a coordinator has accepted a change of a group's offset."""
-        self._commits[group_id, partition] = commit
+        self._commits[group_id, partition] = is_in_transaction
         if len(self._commits) > COMMITS_MAX:
             del self._commits[next(iter(self._commits))]
 
-    def last_commit(self, group_id: str, partition: TopicPartition) -> LastCommit | None:
-        """Return the last change of a group's offset; None if none is known."""
-        return self._commits.get((group_id, partition))
+    def was_committed_in_transaction(self, group_id: str, partition: TopicPartition) -> bool:
+        """Return True if a transaction has made the last change of a group's offset."""
+        return self._commits.get((group_id, partition), False)
 
     def forget_topics(self, group_id: str, topics: Container[str]) -> None:
         """Remove topics from the subscriptions of a group, because their offsets were deleted."""

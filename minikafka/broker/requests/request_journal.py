@@ -10,6 +10,7 @@ from __future__ import annotations
 from collections import deque
 from collections.abc import Callable, Sequence
 from contextlib import suppress
+from functools import cached_property
 from typing import TYPE_CHECKING, Any
 
 from minikafka.broker.requests.consumer_fetches import FetchHistory
@@ -21,6 +22,7 @@ from minikafka.core.wire.primitives import Buffer, FrameError
 from minikafka.core.wire.produce import ProduceRequest
 
 if TYPE_CHECKING:
+    from minikafka.broker.reads.read_ledger import ReadLedger
     from minikafka.broker.requests.coordinator_watcher import CoordinatorWatcher
     from minikafka.broker.requests.fault_rules import ActiveFault, FaultRules
 
@@ -135,6 +137,9 @@ class RequestJournal:
 class ClientTraffic:
     """The request journal, the history of group members and the fault rules, which all brokers of a cluster share.
 
+    Args:
+        is_open: returns True if a connection, by its id in `cluster.connections`, has not ended.
+
     Attributes:
         fetches: what the consumers have fetched. The journal lacks a fetch whose connection
             has ended before the response.
@@ -142,15 +147,21 @@ class ClientTraffic:
         rules_added: the number of rules so far, including those that were removed.
     """
 
-    __slots__ = ("fetches", "journal", "members", "rules", "rules_added", "watchers")
-
-    def __init__(self) -> None:
+    def __init__(self, is_open: Callable[[int], bool] = lambda connection: True) -> None:
+        self._is_open = is_open
         self.journal = RequestJournal()
         self.members = MemberHistory()
         self.fetches = FetchHistory()
         self.rules: FaultRules | None = None
         self.rules_added = 0
         self.watchers: list[CoordinatorWatcher] = []
+
+    @cached_property
+    def reads(self) -> ReadLedger:
+        """What each group has consumed."""
+        from minikafka.broker.reads.read_ledger import ReadLedger  # a cluster does not need it to start
+
+        return ReadLedger(self._is_open)
 
     def record_refusal(self, broker: int, client_id: str | None, reason: str, frame: memoryview | None) -> None:
         """Record that a broker closes a connection because of a frame, or for another mistake."""

@@ -344,6 +344,7 @@ class Node:
             self._broker.groups.connected = former.groups.connected
         if self._traffic is not None:
             self._broker.groups.history = self._traffic.members
+            self._broker.replicas.traffic = self._traffic
             self._broker.clients.history = self._traffic.fetches
             self._broker.clients.watchers = self._traffic.watchers
         self._dispatcher = Dispatcher(self._broker, self._traffic, environment.network.links)

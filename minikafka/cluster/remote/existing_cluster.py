@@ -415,8 +415,18 @@ class ExistingCluster:
         if group.is_settling:  # the group was ready in time, so our own allowance must not fail the test
             self._wait(group, 3 * SETTLE_S)
 
-    def wait_consumed(self, name: str, timeout: float | None = None, *, topics: Sequence[str] | None = None) -> None:
-        """Wait until a group has committed everything, also in the topics of members that were seen to leave."""
+    def wait_consumed(
+        self,
+        name: str,
+        timeout: float | None = None,
+        *,
+        topics: Sequence[str] | None = None,
+        allow_missed: bool = False,
+    ) -> None:
+        """Wait until a group has committed everything, also in the topics of members that were seen to leave.
+
+        An existing cluster does not show missed records, so the wait always behaves as with `allow_missed=True`.
+        """
         condition = Consumption(self._subscriptions.group_work, self._reader.record_finder, name, topics)
         self._usage.groups.add(name)
         with suppress(KafkaError, ConnectionLost):  # the wait retries or reports it

@@ -8,6 +8,7 @@ from typing import TypeAlias
 from msgspec import Struct
 
 from minikafka.broker.connected_clients import ConnectedClients
+from minikafka.broker.reads.read_ledger import SavedReads
 from minikafka.cluster.losses.cluster_losses import SavedLosses
 from minikafka.cluster.losses.replay_facts import SavedFacts
 from minikafka.cluster.nodes.local_hosting import Disks, LocalHosting
@@ -39,6 +40,7 @@ class SavedCluster(Struct, frozen=True, eq=False):
         commit_points: the high watermarks of replicas that were no longer open.
         losses: the lost records, and the promises of leaders that the disks do not show.
         replay: the commits of groups, and the writes to lost keys, which the disks may not show either.
+        reads: what the groups have consumed and missed.
         registry_faults: the faults of the schema registry, which a restore does not end.
     """
 
@@ -58,6 +60,7 @@ class SavedCluster(Struct, frozen=True, eq=False):
     clients: Collection[ConnectedClients]
     commit_points: CommitPoints
     losses: SavedLosses
+    reads: SavedReads
     replay: SavedFacts
     registry_faults: frozenset[Fault]
 

@@ -8,10 +8,24 @@ from typing import TYPE_CHECKING, NamedTuple
 from minikafka.cluster.polling import Unfinished
 from minikafka.cluster.waits.conditions import format_truncated_list
 from minikafka.core.base.ids import Offset, TopicPartition
+from minikafka.core.base.words import format_offsets
 
 if TYPE_CHECKING:
+    from minikafka.cluster.missed.miss_finder import ReadableCache
+    from minikafka.cluster.missed.missed_range import MissedRange
     from minikafka.cluster.waits.group_view import Group, GroupOffset
     from minikafka.cluster.waits.log_progress import RecordFinder
+
+_ADVICE = {
+    "latest": "Set auto.offset.reset=earliest, or write them after wait_for_group",
+    "new-partition": "Set auto.offset.reset=earliest",
+    "expired": "Set auto.offset.reset=earliest, or raise offsets.retention.minutes",
+    "out-of-range": "Set auto.offset.reset=earliest",
+    "retention": "Let the group commit them sooner, or raise retention.ms or retention.bytes",
+    "truncation": "Reset the group to the first of them, or prevent the loss",
+    "recreated": "Stop the consumers before you delete a topic, or reset the group to the first of them",
+}
+"""For each reason that fails the wait."""
 
 
 class GroupWork(NamedTuple):
@@ -19,20 +33,18 @@ class GroupWork(NamedTuple):
 
     Args:
         group: has the offsets of all partitions that count.
-        starts: where the group began to read a partition, if that was inferred and no commit has followed.
+        starts: the offset from which its consumer still has to commit a partition, if that consumer is known.
         held_back: the partitions in which it is going to get a record that a `RecordFinder` does not see.
         unproven: those in a topic that only a consumer reads which has never committed. They count only
             while that consumer is connected, which the value says.
-        excused: the offset below which the group may leave records unread, for the partitions in `starts`.
-        describe_wrong_commits: returns None unless a commit covers records that the group should have consumed.
+        find_missed: returns the missed records that the test has not caused on purpose.
     """
 
     group: Group
     starts: Mapping[TopicPartition, Offset] = {}
     held_back: Container[TopicPartition] = ()
     unproven: Mapping[TopicPartition, bool] = {}
-    excused: Mapping[TopicPartition, Offset] = {}
-    describe_wrong_commits: Callable[[], str | None] = lambda: None
+    find_missed: Callable[[ReadableCache], list[MissedRange]] = lambda cache: []
 
 
 class Consumption:
@@ -42,6 +54,7 @@ class Consumption:
         read_work: gets the name of the group, and `topics`.
         new_finder: creates a `RecordFinder` for the logs of the cluster.
         topics: None for all topics of the group.
+        allow_missed: missed records do not hold up the wait.
 
     Raises:
         ValueError: `topics` is empty.
@@ -53,13 +66,16 @@ class Consumption:
         new_finder: Callable[[], RecordFinder],
         name: str,
         topics: Sequence[str] | None,
+        *,
+        allow_missed: bool = False,
     ) -> None:
         if topics is not None and not (topics and all(isinstance(topic, str) for topic in topics)):
             raise ValueError(f"topics must name at least one topic, or be None for all of the group, not {topics!r}")
         self._read_work = read_work
         # A finder continues one search in each partition.
         self._finder = new_finder()
-        self._skipped_finder = new_finder()
+        self._allow_missed = allow_missed
+        self._readable: ReadableCache = {}
         self._name = name
         self._topics = topics
 
@@ -74,31 +90,15 @@ class Consumption:
         found = {partition.topic for partition in group.offsets}
         if missing := [repr(topic) for topic in self._topics or () if topic not in found]:
             return f"there is no topic {format_truncated_list(missing)}"
-        if (reason := self._describe_unconsumed_partitions(work)) is not None:
+        reason = self._describe_unconsumed_partitions(work)
+        if missed := [] if self._allow_missed else work.find_missed(self._readable):
+            return _describe_missed(name, missed, reason)
+        if reason is not None:
             return reason
         # A group that has never read has consumed nothing, even if its topics are empty.
         if not (group.committed or work.starts or any(member.partitions for member in group.members) or self._topics):
             return f"group {name!r} has no partitions and has committed nothing ({group.state})"
-        return self._describe_skipped_records(work) or work.describe_wrong_commits()
-
-    def _describe_skipped_records(self, work: GroupWork) -> str | None:
-        """Return None unless the group began to read after records that are neither committed nor excused."""
-        self._skipped_finder.reset_ranges_and_read_budget()
-        skipped = []
-        for partition, start in work.starts.items():
-            if partition in work.unproven:
-                continue
-            first = max(
-                work.group.offsets[partition].committed or 0,
-                work.excused.get(partition, 0),
-                self._skipped_finder.readable_range(partition).start,
-            )
-            has_record = first < start and self._skipped_finder.has_unconsumed_record(partition, first)
-            if has_record is None:
-                return Unfinished(f"the skipped part of {partition} is still being read")
-            if has_record:
-                skipped.append(format_range(partition, first, start))
-        return describe_skip(self._name, skipped) if skipped else None
+        return None
 
     def _describe_unconsumed_partitions(self, work: GroupWork) -> str | None:
         self._finder.reset_ranges_and_read_budget()
@@ -131,17 +131,16 @@ class Consumption:
         return None
 
 
-def format_range(partition: TopicPartition, start: Offset, end: Offset) -> str:
-    """Return a partition with some of its offsets, excluding `end`."""
-    return f"{partition} (offset {start})" if start == end - 1 else f"{partition} (offsets {start} to {end - 1})"
-
-
-def describe_skip(name: str, ranges: list[str]) -> str:
-    """Return the message for a group that began to read after these ranges."""
+def _describe_missed(name: str, missed: Sequence[MissedRange], unconsumed: str | None) -> str:
+    """Return the message for the first cause of missed records, with its advice."""
+    first = missed[0]
+    alike = [each for each in missed if each.reason == first.reason]
+    places = [f"{each.topic}-{each.partition} ({format_offsets(each.start_offset, each.end_offset)})" for each in alike]
+    others = "" if len(alike) == len(missed) else f" For its other gaps, call missed_records({name!r})."
+    rest = "" if unconsumed is None or isinstance(unconsumed, Unfinished) else f". Besides, {unconsumed}"
     return (
-        f"group {name!r} has skipped the records in {format_truncated_list(ranges)}, because it began to read after "
-        "them. Set auto.offset.reset=earliest, or write them after wait_for_group. If it skips them on purpose, "
-        "write a later record to each of these partitions after wait_for_group, or use only wait_for_group"
+        f"group {name!r} has missed the records in {format_truncated_list(places)}: {first.cause}.{others} "
+        f"{_ADVICE[first.reason]}. If your test expects this gap, pass allow_missed=True{rest}"
     )
 
 

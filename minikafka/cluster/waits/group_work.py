@@ -1,7 +1,6 @@
 """What a group in this process is going to read: its partitions, and where it began in each.
 
-A Fetch names no group, so only its client id and its time connect it with one. A start is therefore a
-guess, and `unread_records.py` decides which of the records before it are excused.
+The partitions come from subscriptions and offset requests, and the positions from the ledger in `broker/reads/`.
 """
 
 from __future__ import annotations
@@ -12,21 +11,21 @@ from functools import cached_property, partial
 from math import inf
 from typing import NamedTuple
 
-from minikafka.broker.requests.consumer_fetches import PartitionReading
+from minikafka.broker.reads.group_progress import GroupProgress
+from minikafka.broker.reads.readings import Reading
+from minikafka.broker.reads.trail import Trail
 from minikafka.broker.requests.member_history import OffsetUser
 from minikafka.cluster.brokers import Brokers
+from minikafka.cluster.missed.miss_finder import MissFinder
 from minikafka.cluster.views.replica_reading import CommittedLog
 from minikafka.cluster.waits.consumption import GroupWork
 from minikafka.cluster.waits.group_view import Group, committed_offsets, with_offsets
 from minikafka.cluster.waits.known_clients import KnownClients
 from minikafka.cluster.waits.local_groups import LocalGroups
-from minikafka.cluster.waits.unread_records import UnreadRecords
 from minikafka.core.base.ids import Offset, TopicPartition
 from minikafka.core.log.partition_log import PartitionLog
 from minikafka.core.records.batch import Batch
 
-SEEK_BACK_MS = 1_000
-"""Many applications seek back just after their first fetch, so a running consumer's start counts only then."""
 _SEARCH_BYTES = 64 << 10
 
 
@@ -35,13 +34,11 @@ class _Claim(NamedTuple):
 
     Args:
         since_ms, until_ms: it is known to have been there in this time.
-        arrival_ms: a connection that began to read earlier belongs to another consumer.
     """
 
     client_id: str
     since_ms: int
     until_ms: float
-    arrival_ms: int
 
 
 class GroupWorkReader:
@@ -67,6 +64,9 @@ class GroupWorkReader:
     def work(self, topics: Sequence[str] | None) -> GroupWork:
         """Return what the group has to consume, in all or some of its topics."""
         group = self.group_with_all_partitions(topics)
+        unproven = {} if topics else self._partitions_of_other_readers()
+        offsets = {key: offset.committed for key, offset in group.offsets.items() if key not in unproven}
+        finder = MissFinder(self._brokers, group.name, offsets)
         starts, held_back = {}, set()
         for partition, offset in group.offsets.items():
             if offset.lag is None:
@@ -75,27 +75,26 @@ class GroupWorkReader:
             if log is None or log.log is None or (offset.committed or -1) >= log.log.log_end_offset:
                 continue
             first = max(log.start, offset.committed or 0)
-            readings = self._readings(partition)
-            if readings and not self._has_later_commit(partition, readings[0]) and not self._may_seek_back(readings[0]):
-                starts[partition] = min(reading.lowest_offset or 0 for reading in readings)
+            trails = self._positioned_trails(finder.progress_in(partition))
+            if trails:
+                # Namesakes leave the start open, and the lowest one can only make the wait longer.
+                starts[partition] = min(min([each.start, *(piece[0] for piece in each.pending[:1])]) for each in trails)
                 first = max(first, starts[partition])
-            reads_aborted = bool(readings) and not any(reading.reader.is_read_committed for reading in readings)
+            reads_aborted = bool(trails) and not any(each.reading.reader.is_read_committed for each in trails)
             if _has_record_outside_view(log, first, reads_aborted=reads_aborted):
                 held_back.add(partition)
-        unproven = {} if topics else self._partitions_of_other_readers()
-        excused = {
-            partition: self._unread.excused_end(partition, start) for partition, start in starts.items() if start
-        }
-        partitions = [partition for partition in group.offsets if partition not in unproven]
-        return GroupWork(group, starts, held_back, unproven, excused, partial(self._describe_wrong_commits, partitions))
+        return GroupWork(group, starts, held_back, unproven, finder.ranges_that_fail_a_wait)
 
-    def _describe_wrong_commits(self, partitions: Sequence[TopicPartition]) -> str | None:
-        return self._unread.describe_reused_offsets(partitions) or self._unread.describe_committed_skips(partitions)
-
-    @cached_property
-    def _unread(self) -> UnreadRecords:
-        users = [user for name, _, user in self._users if name == self._group.name]
-        return UnreadRecords(self._brokers, self._group, self._committed, users)
+    def _positioned_trails(self, progress: GroupProgress | None) -> list[Trail]:
+        """Return the trails that include the group's; none if its consumer may be about to choose a position."""
+        if progress is None or (self._group.members and not self._group.is_stable):
+            return []
+        progress.catch_up()
+        trails = [each for each in progress.current_trails() if not each.is_unlikely]
+        turns = (progress.open_turn(each.client_id) for each in trails)
+        asked_ms = (turn.at_ms for turn in turns if turn is not None and self._clients.is_open(turn.connection))
+        since_ms = max([progress.group.changed_ms, *asked_ms])
+        return trails if any(each.reading.last_fetch_ms >= since_ms for each in trails) else []
 
     def _partitions_of_other_readers(self) -> dict[TopicPartition, bool]:
         """A test often reads the output with the settings of its service, including the group id."""
@@ -114,59 +113,12 @@ class GroupWorkReader:
 
     def _has_committed(self, user: OffsetUser) -> bool:
         """Return True if a consumer has committed, by itself or through the transaction of a producer."""
-        commits = (self._clients.history.last_commit(self._group.name, partition) for partition in user.asked_ms)
-        return user.first_commit_ms is not None or any(commit and commit.is_in_transaction for commit in commits)
+        in_transaction = partial(self._clients.history.was_committed_in_transaction, self._group.name)
+        return user.first_commit_ms is not None or any(map(in_transaction, user.asked_ms))
 
-    def _has_later_commit(self, partition: TopicPartition, first: PartitionReading) -> bool:
-        commit = self._clients.history.last_commit(self._group.name, partition)
-        return commit is not None and commit.at_ms > first.began_ms
-
-    def _may_seek_back(self, first: PartitionReading) -> bool:
-        age_ms = self._brokers.hosting.clock.unadvanced_monotonic_ms() - first.began_ms
-        return bool(first.lowest_offset) and age_ms < SEEK_BACK_MS and self._clients.is_open(first.reader.connection)
-
-    def _readings(self, partition: TopicPartition) -> list[PartitionReading]:
-        """Return the readings that include those of the group; none if it may not have its position yet."""
-        claims = self._claims(partition)
-        if not claims or (self._group.members and not self._group.is_stable):
-            return []
-        since_ms = min(claim.since_ms for claim in claims)
-        arrival_ms = min(claim.arrival_ms for claim in claims)
-        client_ids = {claim.client_id for claim in claims}
-        readings = [
-            reading
-            for reading in self._readings_of(partition)
-            if reading.reader.client_id in client_ids and reading.reader.last_ms >= since_ms
-        ]
-        first = next((reading for reading in readings if reading.began_ms >= since_ms), None)
-        if first is None:
-            return []
-        # A member can be killed between its first fetch and its next heartbeat.
-        until_ms = max(first.began_ms, *(claim.until_ms for claim in claims))
-        readings = [reading for reading in readings if reading.began_ms <= until_ms]
-        if len(readings) <= self._count_rivals(partition, client_ids, since_ms, until_ms):
-            return []
-        return [reading for reading in readings if reading.began_ms >= arrival_ms]
-
-    def _readings_of(self, partition: TopicPartition) -> list[PartitionReading]:
+    def _readings_of(self, partition: TopicPartition) -> Sequence[Reading]:
         topic = self._brokers.view.image().topics.get(partition.topic)
-        history = self._brokers.traffic.fetches
-        readings = () if topic is None else history.readings_of(topic.topic_id, partition.partition)
-        return [reading for reading in readings if reading.lowest_offset is not None]
-
-    def _claims(self, partition: TopicPartition) -> list[_Claim]:
-        if partition in self._assigned:
-            return [self._assigned[partition]]
-        return [
-            _Claim(
-                member.client_id,
-                member.first_seen_ms,
-                self._until_ms(member.connection, member.last_seen_ms),
-                self._arrival_ms[member.client_id],
-            )
-            for member in self._members.values()
-            if partition.topic in member.topics
-        ]
+        return () if topic is None else self._brokers.traffic.reads.readings_of(topic.topic_id, partition.partition)
 
     def _count_rivals(
         self, partition: TopicPartition, client_ids: Container[str], since_ms: int, until_ms: float
@@ -184,11 +136,11 @@ class GroupWorkReader:
         for (name, _), member in self._clients.history.subscribers_of(partition.topic).items():
             if name != self._group.name:
                 until_ms = self._until_ms(member.connection, member.last_seen_ms)
-                yield member.connection, _Claim(member.client_id, member.first_seen_ms, until_ms, 0)
+                yield member.connection, _Claim(member.client_id, member.first_seen_ms, until_ms)
         for name, connection, user in self._users_by_partition.get(partition, ()):
             if name != self._group.name:
                 until_ms = self._until_ms(connection, user.last_seen_ms)
-                yield connection, _Claim(user.client_id, user.asked_ms[partition], until_ms, 0)
+                yield connection, _Claim(user.client_id, user.asked_ms[partition], until_ms)
 
     @cached_property
     def _assigned(self) -> dict[TopicPartition, _Claim]:
@@ -204,7 +156,7 @@ class GroupWorkReader:
             found = self._asked_partitions(user) if asked else self._fetched_partitions(user)
             for partition, since_ms in found:
                 if partition not in claims or claims[partition].since_ms <= since_ms:
-                    claims[partition] = _Claim(user.client_id, since_ms, until_ms, since_ms)
+                    claims[partition] = _Claim(user.client_id, since_ms, until_ms)
         return claims
 
     def _asked_partitions(self, user: OffsetUser) -> Iterator[tuple[TopicPartition, int]]:
@@ -255,10 +207,6 @@ class GroupWorkReader:
             for partition in entry[2].asked_ms:
                 users[partition].append(entry)
         return users
-
-    @cached_property
-    def _arrival_ms(self) -> dict[str, int]:
-        return self._clients.arrival_times_ms(self._group)
 
     def _until_ms(self, connection: int, last_seen_ms: int) -> float:
         return inf if self._clients.is_open(connection) else last_seen_ms

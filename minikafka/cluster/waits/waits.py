@@ -193,17 +193,21 @@ class Waits:
         await self._wait_for_clients(partial(self.observed.reason_topic_unread, topic, self._steady_ms()), timeout)
 
     async def wait_consumed(
-        self, name: str, timeout: float | None = None, *, topics: Sequence[str] | None = None
+        self,
+        name: str,
+        timeout: float | None = None,
+        *,
+        topics: Sequence[str] | None = None,
+        allow_missed: bool = False,
     ) -> None:
         """Wait until a group has committed every acknowledged record that it is going to read.
 
         The committed offsets must cover the records in the partitions that the group reads. Records in or
         behind an open transaction do not count.
 
-        The records that the group has skipped at its first start, by `auto.offset.reset=latest`, or by a seek,
-        do not count once it has consumed any record. If it has consumed none, the wait fails, even if the group
-        has committed its position. It also fails if, after a loss, a commit covers new records at reused offsets
-        that the group has not consumed. If your test skips records on purpose, wait for `group(name).committed`.
+        The wait fails if the group has missed records; see `missed_records`. It excuses a reset, a seek and
+        DeleteRecords. It also excuses the records before the group's first start with `auto.offset.reset=latest`,
+        once the group has consumed any record. A gap that a shared client id leaves uncertain does not fail it.
 
         A group reads the topics in which it has an offset, and those that its members subscribe to. The
         topics of a member that has left or died still count, unless a later member subscribes to at least
@@ -214,23 +218,25 @@ class Waits:
         the topics of the group's offsets.
 
         The brokers cannot know the partitions or the isolation level of a consumer that has not begun to
-        read, nor a new topic that the pattern of a classic member has yet to find. They cannot tell which
-        records were skipped if the consumer seeks after a fetch, or if another reader of the topic has
-        its client id. A group that only uses `assign()` does not exist until its first commit.
+        read, nor a new topic that the pattern of a classic member has yet to find. If another reader of the topic
+        has the group's client id, a skipped partition may need a commit. A group that only uses `assign()` does not exist until its first commit.
 
         Args:
             name: the group id.
             timeout: seconds to wait; see `wait_until` for the default.
             topics: only these topics count, whether or not the group has an offset in them yet. Use it
                 if the service reads a topic without committing, such as the changelog of a table.
+            allow_missed: return even if the group has missed records. Use it in a test that expects a gap.
 
         Raises:
-            TimeoutError: the message names the partitions that are left.
+            TimeoutError: the message names the partitions that are left, or the missed records and their cause.
             ValueError: it is a share group, which commits no offsets; or `topics` is empty.
         """
         from minikafka.cluster.waits.consumption import Consumption
 
-        condition = Consumption(self.observed.group_work, self.observed.record_finder, name, topics)
+        condition = Consumption(
+            self.observed.group_work, self.observed.record_finder, name, topics, allow_missed=allow_missed
+        )
         await self._wait_for_clients(condition, timeout)
         await self.catch_up.wait_for_leaders(OFFSETS_TOPIC)
 

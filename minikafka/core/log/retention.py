@@ -15,20 +15,24 @@ from minikafka.core.log.segment import Segment
 
 
 def apply_retention(
-    log: PartitionLog, now_timestamp_ms: int, clock_advance_ms: Callable[[Offset], int] = lambda offset: 0
+    log: PartitionLog,
+    now_timestamp_ms: int,
+    clock_advance_ms: Callable[[Offset], int] = lambda offset: 0,
+    on_deleting: Callable[[Offset], None] = lambda end: None,
 ) -> Offset:
     """Delete the segments beyond retention.ms and retention.bytes; return the log start offset.
 
     Args:
         clock_advance_ms: how far this clock was ahead of the producers' clocks when they wrote the
             record at an offset. Only `cluster.clock.advance` causes a lead.
+        on_deleting: gets the new log start offset, while the records below it can still be read.
     """
     segments = log.segments
     count = count_deletable_segments(segments, log.config, log.high_watermark, now_timestamp_ms, clock_advance_ms)
-    if count == len(segments):
-        log.advance_log_start(log.log_end_offset)
-    elif count:
-        log.advance_log_start(segments[count].base_offset)
+    if count:
+        end = log.log_end_offset if count == len(segments) else segments[count].base_offset
+        on_deleting(end)
+        log.advance_log_start(end)
     return log.log_start_offset
 
 

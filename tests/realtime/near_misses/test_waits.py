@@ -103,10 +103,12 @@ def test_restart_that_skips_a_record_on_purpose_follows_the_advice(kafka):
     kafka.produce("orders", "stale", partition=1)
     with billing(kafka):
         kafka.wait_for_group("billing", timeout=PATIENCE_S)
-    with pytest.raises(TimeoutError, match=r"orders-1 .*a later record to each of these partitions"):
+    with pytest.raises(TimeoutError, match=r"orders-1 .*allow_missed=True"):
         kafka.wait_consumed("billing", 0)
     with billing(kafka) as billed:
-        bill(kafka, "cake", partition=1)
+        kafka.wait_for_group("billing", timeout=PATIENCE_S)
+        kafka.produce("orders", "cake", partition=1)
+        kafka.wait_consumed("billing", PATIENCE_S, allow_missed=True)
     assert billed == [b"cake"]
 
 

@@ -31,7 +31,7 @@ async def reset(s, offset):
 async def test_first_start_at_the_end_is_excused_once_the_group_has_consumed_a_record(s):
     await s.cluster.produce("orders", "old", partition=1)
     async with consumer(s) as service:
-        with pytest.raises(TimeoutError, match=r"skipped the records in orders-1 \(offset 0\).*auto.offset.reset"):
+        with pytest.raises(TimeoutError, match=r"missed the records in orders-1 \(offset 0\).*auto.offset.reset"):
             await s.cluster.wait_consumed("billing", 3)
         await s.cluster.wait_for_group("billing")
         await s.cluster.produce("orders", "new", partition=0)
@@ -49,7 +49,7 @@ async def test_commit_of_the_skipped_position_consumes_nothing(s):
         async with consumer(s, enable_auto_commit=True):
             await s.cluster.wait_for_group("billing")
         assert s.cluster.group("billing").committed[FIRST] == 2
-        with pytest.raises(TimeoutError, match=r"skipped the records in orders-0 \(offsets 0 to 1\)"):
+        with pytest.raises(TimeoutError, match=r"missed the records in orders-0 \(offsets 0 to 1\)"):
             await s.cluster.wait_consumed("billing", 1)
 
 
@@ -61,7 +61,7 @@ async def test_records_that_a_restart_has_skipped_are_not_excused(s):
         await consume(service)
     await s.cluster.produce("orders", "two", partition=1)
     async with consumer(s):
-        with pytest.raises(TimeoutError, match="skipped the records in orders-1"):
+        with pytest.raises(TimeoutError, match="missed the records in orders-1"):
             await s.cluster.wait_consumed("billing", 3)
     async with consumer(s, auto_offset_reset="earliest") as service:
         await consume(service)
@@ -98,7 +98,7 @@ async def lose_two_records(s, *, is_read):
 async def test_commit_does_not_cover_new_records_at_reused_offsets(s):
     await lose_two_records(s, is_read=True)
     await s.cluster.wait_consumed("billing")
-    unconsumed = r"not consumed the new records in orders-0 \(from offset 1\)"
+    unconsumed = r"missed the records in orders-0 \(offsets? 1.*log was truncated"
     for _ in range(2):  # the log ends before the commit, and then at it
         await s.cluster.produce("orders", "new")
         with pytest.raises(TimeoutError, match=unconsumed):
@@ -121,7 +121,7 @@ async def test_fetch_of_reused_offsets_counts_only_with_a_later_commit(s):
     async with consumer(s, auto_offset_reset="earliest") as service:
         while (await service.getone()).value != b"new":
             pass
-        with pytest.raises(TimeoutError, match="not consumed the new records"):
+        with pytest.raises(TimeoutError, match="log was truncated"):
             await s.cluster.wait_consumed("billing", 1)
         await service.commit()
         await s.cluster.wait_consumed("billing", 0)

@@ -88,7 +88,7 @@ async def test_mistakes_in_the_topics_are_explained(s):
 async def test_skip_in_a_deleted_topic_does_not_apply_to_a_new_one_of_that_name(s):
     await s.cluster.produce("orders", ["one", "two"])
     async with consumer(s, "orders"):
-        with pytest.raises(TimeoutError, match="has skipped"):
+        with pytest.raises(TimeoutError, match="has missed"):
             await s.cluster.wait_consumed("billing", 2)
     await s.cluster.delete_topic("orders")
     await s.cluster.create_topic("orders")
@@ -114,7 +114,7 @@ async def test_timeout_names_the_records_that_a_restart_has_skipped(s):
         await service.commit({FIRST: 0})
     await s.cluster.produce("orders", ["one", "two"], partition=1)
     async with consumer(s, "orders"):
-        with pytest.raises(TimeoutError, match=r"has skipped the records in orders-1 \(offsets 0 to 1\)"):
+        with pytest.raises(TimeoutError, match=r"has missed the records in orders-1 \(offsets 0 to 1\)"):
             await s.cluster.wait_consumed("billing", 2)
 
 

@@ -1,0 +1,42 @@
+"""Finds the records that a group has missed, for views."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from minikafka.cluster.brokers import Brokers
+from minikafka.cluster.missed.miss_finder import GroupMisses, MissFinder
+from minikafka.cluster.waits.group_view import read_group
+from minikafka.cluster.waits.group_work import GroupWorkReader
+from minikafka.cluster.waits.known_clients import KnownClients
+from minikafka.cluster.waits.local_groups import LocalGroups
+from minikafka.core.base.errors import KafkaError
+
+__all__ = ["GroupMisses", "find_misses"]
+
+
+def find_misses(brokers: Brokers, name: str, topics: Sequence[str] | None = None) -> GroupMisses:
+    """Return what a group has missed in all or some of its topics, whichever brokers are down."""
+    known = brokers.traffic.reads.groups.get(name)
+    try:
+        group = read_group(LocalGroups(brokers.logs), name, offsets=False)
+        if group.kind == "share":
+            return GroupMisses(name, is_known=False)
+        if group.coordinator is not None and group.state != "Dead":
+            group = GroupWorkReader(brokers, KnownClients(brokers), group).group_with_all_partitions(topics)
+            return MissFinder(brokers, name, {key: each.committed for key, each in group.offsets.items()}).misses()
+        has_coordinator = True
+    except KafkaError:
+        has_coordinator = False
+    # The coordinator is down, or has removed the group because its offsets have expired.
+    offsets = {
+        each.reads.partition: None if has_coordinator else each.committed
+        for each in ([] if known is None else known.progress.values())
+        if each.committed is not None or each.trails or each.reads.partition.topic in each.group.subscriptions
+        if topics is None or each.reads.partition.topic in topics
+    }
+    if not offsets and (known is None or not known.members):
+        return GroupMisses(name, is_known=False)
+    if not brokers.nodes:
+        return GroupMisses(name, offline=sorted(offsets))
+    return MissFinder(brokers, name, offsets).misses()

@@ -1,0 +1,67 @@
+"""`MissedRange`: records that a group has passed over or can no longer read."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import dataclass
+from typing import Literal, TypeAlias
+
+from minikafka.core.base.words import format_offsets
+
+MissReason: TypeAlias = Literal[
+    "latest",
+    "new-partition",
+    "expired",
+    "out-of-range",
+    "retention",
+    "delete-records",
+    "truncation",
+    "recreated",
+    "reset",
+    "seek",
+]
+
+_CAUSES: Mapping[MissReason, str] = {
+    "latest": "the group had no committed offset, and began at the end (auto.offset.reset=latest)",
+    "new-partition": "the partition was new, and the group began at its end (auto.offset.reset=latest)",
+    "expired": "the group's offset had expired or was deleted, and it began at the end (auto.offset.reset=latest)",
+    "out-of-range": "the group's position was no longer in the log, and it went to the end (auto.offset.reset=latest)",
+    "retention": "retention deleted them before the group had committed them",
+    "delete-records": "DeleteRecords deleted them before the group had committed them",
+    "truncation": "the log was truncated, and they reuse offsets that the group had already passed",
+    "recreated": "the topic was created again, and the group kept its position from the deleted topic",
+    "reset": "the group's offset was reset past them",
+    "seek": "a consumer went to a later offset, or committed one",
+}
+
+
+@dataclass(frozen=True, slots=True)
+class MissedRange:
+    """Consecutive records that a group has missed. Markers, aborted and compacted records are never part of it.
+
+    Args:
+        topic: name of the topic.
+        partition: number of the partition.
+        start_offset: the offset of the first record.
+        end_offset: the offset after the last record.
+        reason: `"latest"`, `"new-partition"`, `"expired"` or `"out-of-range"` if `auto.offset.reset=latest` skipped
+            them; `"retention"` or `"delete-records"` if they were deleted; `"truncation"` if they reuse the offsets of
+            lost records; `"recreated"` if the position was that of a deleted topic; `"reset"` or `"seek"`.
+        was_sent: False if the brokers never sent them to the group. If True, the application may have seen them,
+            but no commit confirms that.
+    """
+
+    topic: str
+    partition: int
+    start_offset: int
+    end_offset: int
+    reason: MissReason
+    was_sent: bool
+
+    @property
+    def cause(self) -> str:
+        """The reason in words, which may change in any release."""
+        return _CAUSES[self.reason]
+
+    def __str__(self) -> str:
+        return f"{self.topic}-{self.partition} ({format_offsets(self.start_offset, self.end_offset)}): {self.cause}"

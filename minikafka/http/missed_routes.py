@@ -1,0 +1,53 @@
+"""The route that lists the records which a group has missed."""
+
+from __future__ import annotations
+
+from dataclasses import asdict
+from typing import Annotated, Any
+
+from minikafka.cluster.internals import brokers_of, waits_of
+from minikafka.cluster.missed.missed_range import MissReason
+from minikafka.cluster.missed.missed_records import find_misses_of_existing_group
+from minikafka.http.routes import ApiRequest
+from minikafka.http.structs import Count, Fields, Id, Name, openapi_description
+
+
+class MissedQuery(Fields):
+    """Selects a group."""
+
+    group: Annotated[Name, openapi_description("The group id.")]
+
+
+class MissedRangeBody(Fields):
+    """Consecutive records that a group has missed, for one reason."""
+
+    topic: str
+    partition: Id
+    start_offset: Count
+    end_offset: Annotated[Count, openapi_description("Offset after the last record.")]
+    reason: MissReason
+    was_sent: Annotated[bool, openapi_description("True if the group has fetched them, but not committed them.")]
+    cause: Annotated[str, openapi_description("The reason in words.")]
+
+
+class MissedBody(Fields):
+    """What a group has missed since the cluster's start."""
+
+    group: str
+    missed: list[MissedRangeBody]
+    uncertain: Annotated[list[MissedRangeBody], openapi_description("The ranges that it may have missed.")]
+    uncertainty: Annotated[str | None, openapi_description("Why they are uncertain; null if there are none.")]
+    offline: Annotated[list[str], openapi_description("Partitions without a leader, whose ranges are incomplete.")]
+
+
+async def get_missed(call: ApiRequest) -> dict[str, Any]:
+    """Return the certain and the uncertain ranges of a group."""
+    name = call.given["group"]
+    misses = find_misses_of_existing_group(brokers_of(call.cluster), waits_of(call.cluster), name)
+    return {
+        "group": name,
+        "missed": [{**asdict(each), "cause": each.cause} for each in misses.certain],
+        "uncertain": [{**asdict(each), "cause": each.cause} for each in misses.uncertain],
+        "uncertainty": misses.describe_uncertainty(),
+        "offline": list(map(str, misses.offline)),
+    }
