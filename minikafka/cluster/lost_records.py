@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from minikafka.cluster.losses.cluster_losses import KEPT_BYTES_MAX, ClusterLosses
 from minikafka.cluster.views.partition_state import Record
+from minikafka.cluster.waits.group_starts import name_some
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.words import format_count
 
@@ -45,9 +46,12 @@ class LostRecords:
             KafkaError: UNKNOWN_TOPIC_OR_PARTITION; LEADER_NOT_AVAILABLE while a partition has no leader, or
                 waits for a copy of damaged records. `wait_until` retries after this error.
             RuntimeError: the cluster has not kept all lost records, for example because they exceed
-                64 MiB. The message has their number.
+                64 MiB. The message has their number. Or it cannot know them, for example because no leader can
+                ever be elected. The message names the partitions.
         """
         report = self._losses.report(topic)
+        if report.unknown:
+            raise RuntimeError(f"cannot list the lost records: {describe_unknown(report.unknown)}")
         if problem := _describe_records_not_kept(topic, report.losses):
             raise RuntimeError(f'{problem}. For their offsets, call events.filter(kind="loss")')
         if report.unsettled:
@@ -85,6 +89,13 @@ class LostRecords:
         )
 
 
+def describe_unknown(reasons: Mapping[TopicPartition, str]) -> str:
+    """Name the partitions whose losses cannot be listed, with the reason of the first."""
+    (partition, reason), *others = reasons.items()
+    likewise = f"; likewise {name_some([str(other) for other, _ in others])}" if others else ""
+    return f"{partition} {reason}{likewise}"
+
+
 def _describe_unsettled(topic: str, reasons: Mapping[TopicPartition, str]) -> str:
     partition, reason = next(iter(reasons.items()))
     others = f" (and {format_count(len(reasons) - 1, 'more partition')} likewise)" if len(reasons) > 1 else ""
@@ -102,5 +113,6 @@ def _describe_records_not_kept(topic: str, losses: Collection[Loss]) -> str | No
     total = format_count(sum(loss.event.count for loss in losses), "record")
     return (
         f"{topic} has lost {total}, and the content of {missing:,} of them is unknown: the cluster keeps "
-        f"{KEPT_BYTES_MAX >> 20} MiB of lost records, and cannot read those that were only in a damaged file"
+        f"{KEPT_BYTES_MAX >> 20} MiB of lost records, and cannot read those that were only in a damaged or "
+        "deleted file"
     )

@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, Annotated, Any
 from msgspec import Meta
 
 from minikafka.cluster.internals import brokers_of
+from minikafka.cluster.lost_records import describe_unknown
 from minikafka.core.base.event_reasons import LossReason
 from minikafka.http.partition_records import describe_record
 from minikafka.http.routes import ApiRequest
@@ -81,6 +82,7 @@ class LossesBody(Fields):
 
     losses: list[LossBody]
     doubts: Annotated[list[str], openapi_description("The partitions whose losses are not final, and why.")]
+    problem: Annotated[str | None, openapi_description("The doubts that can never be settled; null if none.")]
     next_skip: Annotated[Count | None, openapi_description("The `skip` of the next page; null after the last.")]
     replay: Annotated[ReplayBody | None, openapi_description("Only on the first page of one topic with losses.")]
 
@@ -105,7 +107,8 @@ async def get_losses(call: ApiRequest) -> dict[str, Any]:
     kept = sum(body["count"] - body["not_kept"] for body in bodies)
     return {
         "losses": bodies,
-        "doubts": [f"{partition} {reason}" for partition, reason in report.unsettled.items()],
+        "doubts": [f"{partition} {reason}" for partition, reason in (report.unsettled | report.unknown).items()],
+        "problem": describe_unknown(report.unknown) if report.unknown else None,
         "next_skip": skip + count if skip + count < kept else None,
         "replay": replay,
     }

@@ -2,6 +2,7 @@
 
 python -m tests.loss_judge --seeds 0:500
 python -m tests.loss_judge --seeds 0:60 --sockets --jobs 4
+python -m tests.loss_judge --seeds 0:100 --folders --jobs 4
 python -m tests.loss_judge --seeds 17:18 --explain
 """
 
@@ -15,22 +16,25 @@ from collections import Counter
 from concurrent.futures import ProcessPoolExecutor
 from functools import partial
 
+from tests.loss_judge.folder_runs import run_with_folder
 from tests.loss_judge.plans import draw_plan
-from tests.loss_judge.runs import judge_seed
+from tests.loss_judge.runs import judge_seed, run_on_sockets, simulate
 
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--seeds", default="0:100", metavar="FIRST:END")
     parser.add_argument("--sockets", action="store_true", help="use real sockets, files and confluent-kafka, too")
+    parser.add_argument("--folders", action="store_true", help="close and open a folder between the faults")
     parser.add_argument("--jobs", type=int, default=1, help="how many seeds run at once; those on sockets mostly wait")
     parser.add_argument("--explain", action="store_true", help="print each plan, and the events of its cluster")
     options = parser.parse_args()
     os.environ["PYTHONHASHSEED"] = "0"  # aiokafka iterates over sets
     seeds = range(*map(int, options.seeds.split(":")))
+    play = run_with_folder if options.folders else run_on_sockets if options.sockets else simulate
     totals = Counter()
     with ProcessPoolExecutor(options.jobs, multiprocessing.get_context("spawn")) as pool:
-        for outcome in pool.map(partial(judge_seed, sockets=options.sockets), seeds):
+        for outcome in pool.map(partial(judge_seed, play=play), seeds):
             totals.update(outcome.counts)
             totals["runs"] += 1
             totals["runs with a problem"] += bool(outcome.problems)

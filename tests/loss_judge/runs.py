@@ -117,7 +117,7 @@ def run_on_sockets(seed):
         return asyncio.run(_run_on_sockets(seed, Path(folder)))
 
 
-def judge_seed(seed, *, sockets=False):
+def judge_seed(seed, play):
     """Play a seed in a process of its own, without the warnings of brokers and clients."""
     logging.disable(logging.CRITICAL)
-    return run_on_sockets(seed) if sockets else simulate(seed)
+    return play(seed)

@@ -28,7 +28,6 @@ class Verdict:
         self.written = defaultdict(set)
         self._was_readable = {}
         self._deletable = set()
-        self._hidden = set()
         self.may_lack_content = False
 
     def leader_records(self):
@@ -50,12 +49,6 @@ class Verdict:
             records = self.cluster.records(TOPIC)
         except KafkaError:
             return
-        # After its commit marker is lost, the producer's next abort hides a committed transaction.
-        last_offset = max((record.offset for record in records), default=-1)
-        unfiltered = self.cluster.records(TOPIC, isolation="read_uncommitted")
-        aborted = {record.value for record in unfiltered if record.offset < last_offset}
-        aborted -= {record.value for record in records}
-        self._hidden.update(value for value in aborted if self.account.sent[value].transaction == "committed")
         self._was_readable.update((record.value, record.offset) for record in records)
 
     def note_deletion(self):
@@ -84,8 +77,9 @@ class Verdict:
         }
         self.counts = Counter(comparisons=self.counts["comparisons"] + 1)
         self.counts["offsets without content"] = len(unknown)
-        self.counts["not listed: committed, but aborted after the loss of the marker"] = len(self._hidden)
-        self._check_listed(listed, stored)
+        readable = self._values_of_read_committed()
+        self._check_listed(listed, stored, readable)
+        self._check_hidden({record.value for _, record in listed}, unknown, stored, readable)
         self._check_missing({record.value for _, record in listed}, unknown, stored)
         if unknown and not self.may_lack_content:
             self.problems.append(f"the content of the offsets {sorted(unknown)} was not kept")
@@ -97,12 +91,38 @@ class Verdict:
             self._check_with_model(model, listed, unknown, stored)
         return True
 
-    def _check_listed(self, listed, stored):
+    def _values_of_read_committed(self):
+        """Return what a consumer gets, by offset; None if a hole stops it."""
+        try:
+            return {record.offset: record.value for record in self.cluster.records(TOPIC)}
+        except KafkaError:
+            return None
+
+    def _check_hidden(self, listed, unknown, stored, readable):
+        """A consumer must not pass over a committed record that is not listed."""
+        if readable is None:
+            return
+        transactional = [
+            (offset, value) for offset, value in stored.items() if self.account.sent[value].transaction is not None
+        ]
+        last_offset = max(readable, default=-1)
+        for offset, value in transactional:
+            if offset in readable or self.account.sent[value].transaction != "committed":
+                continue
+            if value in listed or offset in unknown:
+                self.counts["committed, hidden and listed"] += 1
+            elif offset < last_offset and value not in readable.values() and value not in self._deletable:
+                self.problems.append(f"committed and hidden, but not listed: {value} at offset {offset}")
+
+    def _check_listed(self, listed, stored, readable):
         for reason, record in listed:
             self.counts[f"reason {reason}"] += 1
             sent = self.account.sent.get(record.value)
             if sent is None or (record.key, record.headers) != (sent.key, sent.headers):
                 self.problems.append(f"invented: {record}")
+            elif stored.get(record.offset) == record.value and sent.transaction in ("committed", "open"):
+                if (readable or {}).get(record.offset) == record.value:
+                    self.problems.append(f"listed, but a consumer can read it: {record}")
             elif stored.get(record.offset) == record.value and sent.producer not in ("acks=1", "acks=all"):
                 self.problems.append(f"listed, but still at its offset: {record}")
             elif stored.get(record.offset) == record.value:
@@ -131,7 +151,7 @@ class Verdict:
             sent = self.account.sent[value]
             is_excused = (
                 value in self._deletable
-                or (self.plan.is_compacted and (sent.key == SHARED_KEY or value in self._hidden))
+                or (self.plan.is_compacted and sent.key == SHARED_KEY)
                 or sent.transaction in ("open", "aborted")
                 # An idempotent retry has stored it again.
                 or (sent.producer in ("idempotent", "transactional") and value in present)
@@ -142,8 +162,11 @@ class Verdict:
     def _check_with_model(self, model, listed, unknown, stored):
         """The model has the offsets of the committed batches that were lost, also if they have returned."""
         lost = {offset for start, end in model.lost for offset in range(start, end)}
+        hidden = brokers_of(self.cluster).losses.report(TOPIC).losses
+        hidden = [record for loss in hidden if loss.event.is_hidden for record in loss.records()]
         for reason, record in listed:
-            if reason not in ("failover", "damaged") and record.offset not in lost:
+            is_hidden = record in hidden  # the model knows only batches that have left the log
+            if reason not in ("failover", "damaged") and record.offset not in lost and not is_hidden:
                 self.problems.append(f"the model has not lost offset {record.offset}: {record}, {reason}")
         # An idempotent retry moves a record to another offset, where it may be lost again.
         present = {*stored.values(), *(record.value for _, record in listed)}

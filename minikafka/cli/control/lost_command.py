@@ -140,6 +140,8 @@ def _format_record(loss: Mapping[str, Any], record: Mapping[str, Any]) -> bytes:
 
 
 def _require_final(answer: Mapping[str, Any]) -> None:
+    if problem := answer.get("problem"):
+        raise CommandFailed(COMMAND, f"cannot list the lost records: {problem}")
     if reasons := answer["doubts"]:
         others = f" (and {format_count(len(reasons) - 1, 'more partition')} likewise)" if len(reasons) > 1 else ""
         fix = "Restart any replica that it needs, and try again after `minikafka wait for-leader`"

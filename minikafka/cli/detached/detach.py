@@ -142,7 +142,7 @@ def _reuse_or_start_cluster(state: ProjectState, request: StartRequest) -> Recor
     """Return the cluster once it is usable as requested, or the exit code of a failed start."""
     if (cluster := _find_running_cluster(state)) is not None:
         # This module loads the brokers, which a first start leaves to the cluster's process.
-        from minikafka.cli.detached.repeated_start import repair_or_prepare_restart
+        from minikafka.cli.detached.repeated_start import keep_losses_for_restart, repair_or_prepare_restart
 
         restart = repair_or_prepare_restart(state, cluster, request)
         if restart is None:
@@ -150,6 +150,7 @@ def _reuse_or_start_cluster(state: ProjectState, request: StartRequest) -> Recor
         request = restart
         state.stop_request.touch(0o600)
         _find_running_cluster(state)
+        keep_losses_for_restart(cluster)
     return _start_detached_process(state, request)
 
 

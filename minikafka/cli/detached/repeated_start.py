@@ -24,6 +24,7 @@ from minikafka.cli.serving.up_rehearsal import rehearse_restart
 from minikafka.cli.settings.deleting_configs import may_delete_data
 from minikafka.cli.terminal.failures import CommandFailed
 from minikafka.cli.terminal.output import print_to_stderr, relay_text
+from minikafka.cluster.losses.loss_file import keep_list_for_next_start
 from minikafka.system import chain_shell_commands, tcp_connections
 
 _COMMAND = "minikafka up"
@@ -79,6 +80,13 @@ def repair_or_prepare_restart(
         raise CommandFailed(_COMMAND, f"{_RUNNING} with a different {', '.join(edited)}; {advice}")
     print_to_stderr(f"{_COMMAND}: {reason}; {advice}" if is_outdated else f"{_COMMAND}: {_RUNNING}")
     return None
+
+
+def keep_losses_for_restart(stopped: RecordedCluster) -> None:
+    """Let the restarted cluster list the records that were lost before, because the user did not end that run."""
+    if stopped.data_folder:
+        with translate_option_errors(_COMMAND):
+            keep_list_for_next_start(stopped.data_folder)
 
 
 def _repair_with_present_settings(state: ProjectState, cluster: RecordedCluster, *, is_outdated: bool) -> None:

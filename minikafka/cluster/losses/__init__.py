@@ -13,12 +13,16 @@ cannot change what they do. Design note 0040 has the reasons and the special cas
 
     cluster_losses.py      receives the reports, and lists the losses; start here
     partition_losses.py    compares the leaders of one partition
+    leaders.py             their order, and what each replica had when they changed
+    damage.py              its holes, and the records that wait for a copy
+    lost_markers.py        its committed records that a lost marker hides
+    loss_events.py         when its losses get an event
     ledger.py              the lost batches of one partition
-    term.py                the promises of one leader
+    leadership.py          the promises of one leader
     leader_log.py          the batches of a leader, also after its process has ended
     lost_batches.py        turns missing offsets into records, within a memory limit
     causes.py              why a leader lacks records, and which setting prevents that
-    offset_ranges.py       sets of offsets
+    loss_file.py           carries the promises from one run of a folder to the next
 
 These modules know what writing lost records again would do:
 

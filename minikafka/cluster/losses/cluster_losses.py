@@ -9,7 +9,9 @@ from typing import TYPE_CHECKING, NamedTuple, TypeAlias
 from minikafka import faults
 from minikafka.broker.leader_watch import LeaderWatch
 from minikafka.cluster.losses.replay_facts import ReplayFacts
+from minikafka.cluster.views.quorum_health import QuorumHealth, describe_lost_majority
 from minikafka.core.base.ids import TopicPartition
+from minikafka.core.metadata.leadership import all_partitions
 from minikafka.core.metadata.names import is_internal_topic
 
 if TYPE_CHECKING:
@@ -17,9 +19,9 @@ if TYPE_CHECKING:
     from minikafka.broker.partition import Partition
     from minikafka.cluster.losses.causes import Harm, Harms
     from minikafka.cluster.losses.leader_log import LeaderLog
+    from minikafka.cluster.losses.leadership import Leadership
     from minikafka.cluster.losses.lost_batches import Loss
     from minikafka.cluster.losses.partition_losses import PartitionLosses, SavedPartition
-    from minikafka.cluster.losses.term import Term
     from minikafka.cluster.views.observe import ClusterView
     from minikafka.core.base.events import Event
     from minikafka.core.base.ids import Offset, TopicId
@@ -38,10 +40,12 @@ class LossReport(NamedTuple):
 
     Args:
         unsettled: for each partition that may lose more without a further fault, the reason.
+        unknown: for each partition whose losses can never be listed, the reason.
     """
 
     losses: list[Loss]
     unsettled: dict[TopicPartition, str]
+    unknown: dict[TopicPartition, str]
 
 
 class ClusterLosses(LeaderWatch):
@@ -49,17 +53,23 @@ class ClusterLosses(LeaderWatch):
 
     Args:
         open_disk: returns the files of a broker, without injected faults.
+
+    Attributes:
+        unknown: the partitions that may have lost records before this run, with the reason.
     """
 
     def __init__(self, view: ClusterView, history: EventHistory, open_disk: Callable[[int], Storage]) -> None:
         self.harms: Harms = {}
         self.fault_count = 0
+        self.unknown: dict[tuple[TopicId, int], str] = {}
         self.replay = ReplayFacts()
         self._view = view
         self._history = history
         self._open_disk = open_disk
         self._partitions: dict[tuple[TopicId, int], PartitionLosses] = {}
-        self._terms: dict[Partition, tuple[PartitionLosses, Term]] = {}  # the last term of each open replica
+        self._leaderships: dict[
+            Partition, tuple[PartitionLosses, Leadership]
+        ] = {}  # the last leadership of each open replica
         self._kept_bytes = 0
 
     # --- what users ask ---
@@ -74,17 +84,23 @@ class ClusterLosses(LeaderWatch):
         image = self._view.commits.newest_image()
         if topic is not None and (image is None or topic not in image.topics):
             self._view.partitions(topic)  # raises the usual error
-        report = LossReport([], {})
+        report = LossReport([], {}, {})
         if image is None:
             return report
         names = [topic] if topic is not None else sorted(name for name in image.topics if not is_internal_topic(name))
         for name in names:
             for number, state in enumerate(image.topics[name].partitions):
-                losses = self._partitions.get((image.topics[name].topic_id, number))
+                key = image.topics[name].topic_id, number
+                losses = self._partitions.get(key)
+                if key in self.unknown:
+                    report.unknown[TopicPartition(name, number)] = self.unknown[key]
                 if losses is not None:
                     report.losses.extend(losses.losses())
                 if reason := self._reason_unsettled(losses, state):
                     report.unsettled[TopicPartition(name, number)] = reason
+        if report.unsettled and (quorum := QuorumHealth(self._view)).lost_votes and not quorum.can_recover:
+            reason = f"can never get another leader: {describe_lost_majority(quorum.lost_votes)}"
+            report.unknown.update(dict.fromkeys(report.unsettled, reason))
         return report
 
     def latest_log(self, topic_id: TopicId, number: int) -> LeaderLog | None:
@@ -106,41 +122,41 @@ class ClusterLosses(LeaderWatch):
             return leaderless if latest.has_ended else None
         # The elected broker begins to lead in a moment.
         replica = node.broker.replicas.partition(losses.partition)
-        promised_end = max((end for _, end in latest.promises()), default=0)
+        promised_end = latest.promises().end
         is_complete = replica is not None and not replica.log.holes and latest.shared_end(replica.log) >= promised_end
         return None if is_complete or not promised_end else leaderless
 
     # --- what the brokers report ---
 
     def on_led(self, partition: Partition) -> None:
-        """Begin a term, and compare it with the former ones."""
+        """Begin a leadership, and compare it with the former ones."""
         from minikafka.cluster.losses.leader_log import LeaderLog  # a cluster without topics has no leaders
-        from minikafka.cluster.losses.term import Term
+        from minikafka.cluster.losses.leadership import Leadership
 
         self.on_resigned(partition)
         leader = partition.leader
         assert leader is not None
         batches = LeaderLog(partition.log, partial(self._open_disk, leader.broker_id))
-        term = Term(leader.broker_id, leader.leader_epoch, batches)
+        leadership = Leadership(leader.broker_id, leader.leader_epoch, batches)
         losses = self._losses_of(partition.topic_id, partition.topic_partition)
-        self._terms[partition] = losses, term
-        losses.on_led(term, leader)
+        self._leaderships[partition] = losses, leadership
+        losses.on_led(leadership, leader)
 
     def on_isr_changed(self, partition: Partition, isr: tuple[int, ...]) -> None:
         """Note which replicas are in sync."""
-        if partition in self._terms and partition.leader is not None:
-            losses, term = self._terms[partition]
-            losses.on_isr_changed(term, isr, len(partition.leader.replicas))
+        if partition in self._leaderships and partition.leader is not None:
+            losses, leadership = self._leaderships[partition]
+            losses.on_isr_changed(leadership, isr, len(partition.leader.replicas))
 
     def on_appended(self, partition: Partition, acks: int) -> None:
         """Note a promise. This is on the path of every Produce request."""
-        known = self._terms.get(partition)
+        known = self._leaderships.get(partition)
         if known is not None:
-            losses, term = known
+            losses, leadership = known
             if acks == 1:
-                term.promise(partition.log.last_appended_batch)
+                leadership.promise(partition.log.last_appended_batch)
             if losses.follows_writes:
-                losses.on_appended(term, partition.log.last_appended_batch)
+                losses.on_appended(leadership, partition.log.last_appended_batch)
                 self.replay.on_appended(partition.log)
 
     def on_offsets_loaded(self, partition: Partition, table: OffsetTable) -> None:
@@ -148,10 +164,10 @@ class ClusterLosses(LeaderWatch):
         self.replay.on_offsets_loaded(partition.topic_partition, table)
 
     def on_resigned(self, partition: Partition) -> None:
-        """End the replica's term, if it has one."""
-        if partition in self._terms:
-            losses, term = self._terms[partition]
-            losses.on_ended(term)
+        """End the replica's leadership, if it has one."""
+        if partition in self._leaderships:
+            losses, leadership = self._leaderships[partition]
+            losses.on_ended(leadership)
 
     def on_repair(self, partition: Partition) -> None:
         """Follow the holes of a replica."""
@@ -165,13 +181,13 @@ class ClusterLosses(LeaderWatch):
         """Keep the batches of each latest leader until its successor starts."""
         for partition in partitions:
             self.on_resigned(partition)
-            losses, term = self._terms.pop(partition, (None, None))
-            if losses is not None and term is not None and term is losses.latest:
-                term.batches.keep_batches_in_memory()
+            losses, leadership = self._leaderships.pop(partition, (None, None))
+            if losses is not None and leadership is not None and leadership is losses.latest:
+                leadership.batches.keep_batches_in_memory()
 
     def on_deleted(self, partition: Partition) -> None:
         """Forget a partition."""
-        self._terms.pop(partition, None)
+        self._leaderships.pop(partition, None)
         self.replay.on_deleted(partition.log)
         self._forget((partition.topic_id, partition.topic_partition.partition))
 
@@ -181,16 +197,19 @@ class ClusterLosses(LeaderWatch):
         broker = getattr(fault, "broker", None)
         if harm is None or not isinstance(broker, int):
             return
-        self.fault_count += 1
-        # A `Succession` keeps the former mapping.
-        self.harms = {**self.harms, broker: {**self.harms.get(broker, {}), harm: self.fault_count}}
+        self._add_harm(broker, harm)
         self._forget_deleted_topics(self._view.commits.newest_image())
         room = KEPT_BYTES_MAX
         for losses in () if harm == "killed" else self._partitions.values():
-            term = losses.latest
-            if term is not None and term.broker == broker:
-                start = term.log.durable_end_offset if harm == "unflushed" else term.log.log_start_offset
-                room -= term.batches.back_up_files(start, room)
+            leadership = losses.latest
+            if leadership is not None and leadership.broker == broker:
+                start = leadership.log.durable_end_offset if harm == "unflushed" else leadership.log.log_start_offset
+                room -= leadership.batches.back_up_files(start, room)
+
+    def _add_harm(self, broker: int, harm: Harm) -> None:
+        self.fault_count += 1
+        # A `Succession` keeps the former mapping.
+        self.harms = {**self.harms, broker: {**self.harms.get(broker, {}), harm: self.fault_count}}
 
     def _losses_of(self, topic_id: TopicId, partition: TopicPartition) -> PartitionLosses:
         key = topic_id, partition.partition
@@ -206,7 +225,7 @@ class ClusterLosses(LeaderWatch):
 
     def _forget_deleted_topics(self, image: MetadataImage | None) -> None:
         """Forget the topics that were deleted while all their replicas were down."""
-        running = {losses for losses, _ in self._terms.values()}
+        running = {losses for losses, _ in self._leaderships.values()}
         for key, losses in list(self._partitions.items()):
             if image is not None and key[0] not in image.topic_names and losses not in running:
                 self._forget(key)
@@ -233,6 +252,32 @@ class ClusterLosses(LeaderWatch):
         """Add events to the history."""
         self._history.record(*events)
 
+    # --- folders; see `loss_file.py` ---
+
+    def states(self) -> list[SavedPartition]:
+        """Return all that is known of each partition."""
+        return [losses.state() for losses in self._partitions.values()]
+
+    def continue_run(self, saved: Iterable[SavedPartition], harms: Harms, emptied: Iterable[int]) -> None:
+        """Begin where the last run of a folder has ended, and count each emptied directory as a replaced disk."""
+        self.harms = harms
+        self.fault_count = max((number for each in harms.values() for number in each.values()), default=0)
+        for broker in emptied:
+            self._add_harm(broker, "wiped")
+        for state in saved:
+            self._losses_of(state.topic_id, state.partition).load(state)
+
+    def on_stored_start(self, emptied: Collection[int], known: Collection[tuple[TopicId, int]]) -> None:
+        """Note the partitions that were only in emptied directories, unless their last leader is `known`."""
+        image = self._view.commits.newest_image()
+        assert image is not None
+        self._forget_deleted_topics(image)
+        for topic, number, state in all_partitions(image):
+            if (topic.topic_id, number) not in known and all(replica in emptied for replica in state.replicas):
+                self.unknown[topic.topic_id, number] = (
+                    f"had no other replica than {faults.named(state.replicas)}, whose folder was empty at the start"
+                )
+
     # --- snapshots ---
 
     def save(self) -> SavedLosses:
@@ -246,9 +291,9 @@ class ClusterLosses(LeaderWatch):
         for key, losses in list(self._partitions.items()):
             if partitions is None or losses.partition in partitions:
                 self._forget(key)
-        self._terms = {
+        self._leaderships = {
             replica: known
-            for replica, known in self._terms.items()
+            for replica, known in self._leaderships.items()
             if partitions is not None and replica.topic_partition not in partitions
         }
         for partition, state in saved.items():

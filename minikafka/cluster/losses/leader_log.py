@@ -18,9 +18,11 @@ from itertools import chain
 from typing import TYPE_CHECKING, NamedTuple
 
 from minikafka.core.base.errors import KafkaError
+from minikafka.core.base.number_ranges import NumberRanges
 from minikafka.core.log.damage.holes import is_placeholder
 from minikafka.core.log.file_batches import read_batches_without_crc_check
 from minikafka.core.log.log_memory import BATCH_BYTES
+from minikafka.core.log.storage import MemoryStorage
 from minikafka.core.records.batch import Batch, check_crc
 
 if TYPE_CHECKING:
@@ -71,15 +73,49 @@ class LeaderLog:
 
     Attributes:
         log: has the offsets, epochs and transactions, which outlive the process.
+        is_from_earlier_run: the log is only an outline from `losses.json`.
     """
 
-    __slots__ = ("_backup", "_closed_cache", "_open_disk", "log")
+    __slots__ = (
+        "_backup",
+        "_closed_cache",
+        "_compacted_end",
+        "_endangered_start",
+        "_open_disk",
+        "is_from_earlier_run",
+        "log",
+    )
 
     def __init__(self, log: PartitionLog, open_disk: Callable[[], Storage]) -> None:
         self.log = log
         self._open_disk = open_disk
         self._closed_cache: _Cache | None = None
         self._backup: list[Piece] = []
+        self._endangered_start: Offset | None = None
+        self._compacted_end = 0
+        self.is_from_earlier_run = False
+
+    @classmethod
+    def of_earlier_run(cls, outline: PartitionLog, pieces: list[Piece], compacted_end: Offset) -> LeaderLog:
+        """Return a log of which only these pieces can be read."""
+        batches = cls(outline, MemoryStorage)
+        batches.is_from_earlier_run = True
+        batches._closed_cache = _Cache(0, [])
+        batches._backup = pieces
+        batches._endangered_start = 0
+        batches._compacted_end = compacted_end
+        return batches
+
+    @property
+    def compacted_end(self) -> Offset:
+        """The end of the offsets from which compaction may have removed records."""
+        return max(self._compacted_end, self.log.compaction_gaps_below, self.log.compacted_to)
+
+    @property
+    def endangered_offsets(self) -> NumberRanges:
+        """The offsets whose files a fault may have destroyed."""
+        end = self.log.log_end_offset
+        return NumberRanges.between(end if self._endangered_start is None else self._endangered_start, end)
 
     def keep_batches_in_memory(self) -> None:
         """Keep the batches that the log is about to free."""
@@ -100,6 +136,7 @@ class LeaderLog:
 
         Return the size of those that had to be read.
         """
+        self._endangered_start = start if self._endangered_start is None else min(start, self._endangered_start)
         cache = self._cache()
         if self._closed_cache is not None and cache.start <= start:
             return 0

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Mapping
 from typing import TYPE_CHECKING, TypeAlias
 
-from minikafka.cluster.losses.offset_ranges import Range, Ranges, difference, union
+from minikafka.core.base.number_ranges import NumberRanges
 from minikafka.core.records.batch import HEADER_BYTES, Batch
 from minikafka.core.records.transaction_markers import decode_marker
 
@@ -13,7 +13,7 @@ if TYPE_CHECKING:
     from minikafka.cluster.losses.lost_batches import LostBatch
     from minikafka.core.base.ids import LeaderEpoch, ProducerId
 
-RangesByEpoch: TypeAlias = Mapping["LeaderEpoch", Ranges]
+RangesByEpoch: TypeAlias = Mapping["LeaderEpoch", NumberRanges]
 
 
 class Ledger:
@@ -27,9 +27,11 @@ class Ledger:
         offsets: the offsets of these batches.
     """
 
+    __slots__ = ("_count_kept_bytes", "_idempotent", "_open_producers", "batches", "offsets")
+
     def __init__(self, count_kept_bytes: Callable[[int], None]) -> None:
         self.batches: list[LostBatch] = []
-        self.offsets: dict[LeaderEpoch, list[Range]] = {}
+        self.offsets: RangesByEpoch = {}
         self._count_kept_bytes = count_kept_bytes
         self._open_producers: set[ProducerId] = set()
         self._idempotent: dict[tuple[ProducerId, int, int], Batch] = {}
@@ -37,8 +39,7 @@ class Ledger:
     def add(self, batches: list[LostBatch]) -> None:
         """Add batches whose bytes are already counted against the cluster's limit."""
         self.batches += batches
-        for epoch, ranges in offsets_by_epoch(batches).items():
-            self.offsets[epoch] = union(self.offsets.get(epoch, ()), ranges)
+        self.offsets = merge_by_epoch(self.offsets, offsets_by_epoch(batches))
         for lost in batches:
             if lost.open_producer is not None:
                 self._open_producers.add(lost.open_producer)
@@ -49,8 +50,8 @@ class Ledger:
         """Remove and return the records at these offsets."""
         if not any(ranges.values()):
             return []
-        removed = [part for lost in self.batches for part in lost.parts_in(ranges.get(lost.epoch, ()))]
-        self._replace_each(lambda lost: lost.parts_in(difference([(lost.start, lost.end)], ranges.get(lost.epoch, ()))))
+        removed = [part for lost in self.batches for part in lost.parts_in(ranges)]
+        self._replace_each(lambda lost: lost.parts_outside(ranges))
         return removed
 
     def on_appended(self, batch: Batch) -> None:
@@ -82,12 +83,17 @@ class Ledger:
         self.add(batches)
 
 
-def offsets_by_epoch(batches: Iterable[LostBatch]) -> dict[LeaderEpoch, list[Range]]:
+def offsets_by_epoch(batches: Iterable[LostBatch]) -> RangesByEpoch:
     """Return the offsets of some batches."""
-    ranges: dict[LeaderEpoch, list[Range]] = {}
+    offsets: dict[LeaderEpoch, NumberRanges] = {}
     for lost in batches:
-        ranges.setdefault(lost.epoch, []).append((lost.start, lost.end))
-    return {epoch: union(each) for epoch, each in ranges.items()}
+        offsets.setdefault(lost.epoch, NumberRanges()).add(lost.start, lost.end - lost.start)
+    return offsets
+
+
+def merge_by_epoch(one: RangesByEpoch, other: RangesByEpoch) -> RangesByEpoch:
+    """Return the offsets of both."""
+    return {**one, **{epoch: one[epoch] | offsets if epoch in one else offsets for epoch, offsets in other.items()}}
 
 
 def kept_bytes(batches: Iterable[LostBatch]) -> int:

@@ -3,17 +3,18 @@
 from __future__ import annotations
 
 from bisect import bisect_right
-from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Container, Iterable, Iterator, Mapping
 from typing import NamedTuple
 
 from minikafka.cluster.losses.causes import Cause
 from minikafka.cluster.losses.leader_log import LeaderLog, Piece
-from minikafka.cluster.losses.offset_ranges import Range, Ranges, intersection
-from minikafka.cluster.losses.term import UnmarkedCommit
+from minikafka.cluster.losses.leadership import NO_OFFSETS
+from minikafka.cluster.losses.ledger import RangesByEpoch
 from minikafka.cluster.views.fetched_records import consumer_records
 from minikafka.cluster.views.partition_state import Record
 from minikafka.core.base.events import RecordsLost
 from minikafka.core.base.ids import LeaderEpoch, Offset, ProducerId, TopicPartition
+from minikafka.core.base.number_ranges import NumberRanges
 from minikafka.core.log.log_memory import BATCH_BYTES
 from minikafka.core.log.partition_log import PartitionLog
 from minikafka.core.records.batch import Batch
@@ -26,6 +27,7 @@ class LostBatch(NamedTuple):
     Args:
         record_count: the number of records among the offsets.
         open_producer: the producer whose transaction may still abort the records.
+        is_hidden: the leader has the records, but not their commit marker.
         commits: by group, the end of the offsets that it had committed when the records were lost.
     """
 
@@ -36,6 +38,7 @@ class LostBatch(NamedTuple):
     cause: Cause
     batch: Batch | None
     open_producer: ProducerId | None
+    is_hidden: bool = False
     commits: Mapping[str, Offset] = {}
 
     @property
@@ -43,12 +46,19 @@ class LostBatch(NamedTuple):
         """The memory that the batch takes."""
         return 0 if self.batch is None else self.batch.size + BATCH_BYTES
 
-    def parts_in(self, ranges: Ranges) -> Iterator[LostBatch]:
-        """Yield the parts that have records in these ranges."""
-        for start, end in intersection([(self.start, self.end)], ranges):
+    def parts_in(self, offsets: RangesByEpoch) -> Iterator[LostBatch]:
+        """Yield the parts that have records at these offsets."""
+        return self._parts(offsets.get(self.epoch, NO_OFFSETS).ranges_within(self.start, self.end))
+
+    def parts_outside(self, offsets: RangesByEpoch) -> Iterator[LostBatch]:
+        """Yield the parts that have records at other offsets."""
+        return self._parts(offsets.get(self.epoch, NO_OFFSETS).gaps_within(self.start, self.end))
+
+    def _parts(self, ranges: Iterable[range]) -> Iterator[LostBatch]:
+        for start, end in ((part.start, part.stop) for part in ranges):
             count = self.record_count
             if (start, end) != (self.start, self.end):
-                count = min(count, end - start) if self.batch is None else _count_records(self.batch, start, end)
+                count = min(count, end - start) if self.batch is None else count_records(self.batch, start, end)
             if count:
                 yield self._replace(start=start, end=end, record_count=count)
 
@@ -59,7 +69,7 @@ class LostBatch(NamedTuple):
         return (
             min(self.record_count, end - self.start)
             if self.batch is None
-            else _count_records(self.batch, self.start, end)
+            else count_records(self.batch, self.start, end)
         )
 
     def records(self, partition: TopicPartition) -> list[Record]:
@@ -83,6 +93,7 @@ class Loss(NamedTuple):
             start_offset=min(batch.start for batch in self.batches),
             end_offset=max(batch.end for batch in self.batches),
             count=sum(batch.record_count for batch in self.batches),
+            is_hidden=self.batches[0].is_hidden,
             **self.batches[0].cause._asdict(),
         )
 
@@ -98,9 +109,9 @@ class Loss(NamedTuple):
 
 def group_by_cause(partition: TopicPartition, batches: Iterable[LostBatch]) -> list[Loss]:
     """Return one loss for each election and cause, ordered by their first records."""
-    losses: dict[Cause, Loss] = {}
+    losses: dict[tuple[Cause, bool], Loss] = {}
     for batch in sorted(batches, key=lambda batch: (batch.epoch, batch.start)):
-        losses.setdefault(batch.cause, Loss(partition, [])).batches.append(batch)
+        losses.setdefault((batch.cause, batch.is_hidden), Loss(partition, [])).batches.append(batch)
     return list(losses.values())
 
 
@@ -109,23 +120,27 @@ class LostBatchReader:
 
     Args:
         damaged: the offsets at which a placeholder stands for records.
-        commits: transactions that count as committed, whatever the markers of this log say.
+        unmarked: the epoch and the end of each batch that is committed, whatever the markers of this log say.
         reserve: returns True if so many more bytes may be kept.
     """
 
     def __init__(
-        self, batches: LeaderLog, damaged: Ranges, commits: Sequence[UnmarkedCommit], reserve: Callable[[int], bool]
+        self,
+        batches: LeaderLog,
+        damaged: NumberRanges,
+        unmarked: Container[tuple[LeaderEpoch, Offset]],
+        reserve: Callable[[int], bool],
     ) -> None:
-        self._commits = commits
+        self._unmarked = unmarked
         self._batches = batches
         self._damaged = damaged
         self._reserve = reserve
         self._aborted = _aborted_ranges(batches.log)
 
-    def read(self, epoch: LeaderEpoch, offsets: Range, cause: Cause) -> list[LostBatch]:
+    def read(self, epoch: LeaderEpoch, offsets: range, cause: Cause) -> list[LostBatch]:
         """Return the batches in a range of one epoch. Each offset whose batch is unreadable counts as a record."""
         found: list[LostBatch] = []
-        for piece in self._batches.read(*offsets):
+        for piece in self._batches.read(offsets.start, offsets.stop):
             for lost in self._lost_in(piece, epoch, cause):
                 if found and _can_be_joined(found[-1], lost):
                     found[-1] = found[-1]._replace(end=lost.end, record_count=lost.end - found[-1].start)
@@ -136,18 +151,17 @@ class LostBatchReader:
     def _lost_in(self, piece: Piece, epoch: LeaderEpoch, cause: Cause) -> Iterator[LostBatch]:
         batch = piece.batch
         if batch is None or piece.is_placeholder:
-            offsets = [(piece.start, piece.end)]
-            for start, end in offsets if batch is None else intersection(offsets, self._damaged):
-                yield LostBatch(epoch, start, end, end - start, cause, None, None)
+            damaged = self._damaged.ranges_within(piece.start, piece.end)
+            for part in [range(piece.start, piece.end)] if batch is None else damaged:
+                yield LostBatch(epoch, part.start, part.stop, len(part), cause, None, None)
             return
         start, end = piece.batch_offsets
-        may_abort = batch.is_transactional and not any(commit.includes(batch) for commit in self._commits)
+        may_abort = batch.is_transactional and (batch.leader_epoch, batch.next_offset) not in self._unmarked
         if batch.is_control or (may_abort and self._is_aborted(batch)):
             return
-        if not (count := _count_records(batch, start, end)):
+        if not (count := count_records(batch, start, end)):
             return
-        # The bytes of a large batch are a view of a whole request or file.
-        kept = Batch(memoryview(bytes(batch.view))) if self._reserve(batch.size + BATCH_BYTES) else None
+        kept = keep_batch(batch, self._reserve)
         yield LostBatch(epoch, start, end, count, cause, kept, self._open_producer(batch) if may_abort else None)
 
     def _is_aborted(self, batch: Batch) -> bool:
@@ -161,14 +175,20 @@ class LostBatchReader:
         return batch.producer_id if start is not None and start <= batch.last_offset else None
 
 
-def _aborted_ranges(log: PartitionLog) -> dict[ProducerId, list[Range]]:
-    ranges: dict[ProducerId, list[Range]] = {}
+def _aborted_ranges(log: PartitionLog) -> dict[ProducerId, list[tuple[Offset, Offset]]]:
+    ranges: dict[ProducerId, list[tuple[Offset, Offset]]] = {}
     for transaction in log.producers.transactions.aborted:
         ranges.setdefault(transaction.producer_id, []).append((transaction.first_offset, transaction.last_offset))
     return ranges
 
 
-def _count_records(batch: Batch, start: Offset, end: Offset) -> int:
+def keep_batch(batch: Batch, reserve: Callable[[int], bool]) -> Batch | None:
+    """Return a copy of a batch; None if `reserve` refuses its size."""
+    # The bytes of a large batch are a view of a whole request or file.
+    return Batch(memoryview(bytes(batch.view))) if reserve(batch.size + BATCH_BYTES) else None
+
+
+def count_records(batch: Batch, start: Offset, end: Offset) -> int:
     """Count the records in a range. DeleteRecords can end inside a batch, and compaction leaves gaps in it."""
     if start <= batch.base_offset and batch.next_offset <= end:
         return batch.record_count

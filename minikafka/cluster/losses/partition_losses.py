@@ -2,25 +2,27 @@
 
 Rules of this file
     leader-decides-loss: A record is lost when a leader starts without it, and not before.
-    hole-waits-for-copy: A damaged record is lost only when no other replica has a copy.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Mapping
 from typing import TYPE_CHECKING, NamedTuple, Protocol
 
-from minikafka.cluster.losses.causes import Cause, Harms, Standing, Succession, standings_with_isr
-from minikafka.cluster.losses.offset_ranges import Range, Ranges, difference, intersection, union
-from minikafka.cluster.views.known_commits import epoch_ends
+from minikafka.cluster.losses.damage import Damage, holes_of
+from minikafka.cluster.losses.leaders import Leaders
+from minikafka.cluster.losses.leadership import NO_OFFSETS, Leadership, below
+from minikafka.cluster.losses.ledger import Ledger, RangesByEpoch, kept_bytes, merge_by_epoch, offsets_by_epoch
+from minikafka.cluster.losses.loss_events import LossEvents
+from minikafka.cluster.losses.lost_batches import Loss, LostBatch, LostBatchReader, group_by_cause
+from minikafka.cluster.losses.lost_markers import LostMarkers, UnmarkedBatch
+from minikafka.core.base.number_ranges import NumberRanges
 
 if TYPE_CHECKING:
-    from minikafka.cluster.losses.ledger import Ledger
-    from minikafka.cluster.losses.lost_batches import Loss, LostBatch
+    from minikafka.cluster.losses.causes import Harms, Standing
     from minikafka.cluster.losses.replay_facts import ReplayFacts
-    from minikafka.cluster.losses.term import Term, UnmarkedCommit
     from minikafka.core.base.events import Event
-    from minikafka.core.base.ids import BrokerId, LeaderEpoch, Offset, TopicId, TopicPartition
+    from minikafka.core.base.ids import BrokerId, Offset, TopicId, TopicPartition
     from minikafka.core.log.partition_log import PartitionLog
     from minikafka.core.records.batch import Batch
     from minikafka.core.replication.leader import PartitionLeader
@@ -47,392 +49,260 @@ class Surroundings(Protocol):
 
 
 class SavedPartition(NamedTuple):
-    """What a snapshot has to remember besides the logs.
+    """What a snapshot or a folder has to remember besides the logs.
 
     Args:
         latest: None if the restored logs show all that the latest leader has promised.
     """
 
+    partition: TopicPartition
     topic_id: TopicId
     lost: tuple[LostBatch, ...]
-    latest: Term | None
+    unmarked: tuple[UnmarkedBatch, ...]
+    latest: Leadership | None
     standings: Mapping[BrokerId, Standing]
+    damaged: NumberRanges
+    awaited: RangesByEpoch
 
 
 class PartitionLosses:
-    """The leaders of one partition, and the records that they have lost.
+    """The records that the leaders of one partition have lost.
 
-    Attributes:
-        latest: the leader of the highest epoch; None before the first one has started.
+    `Leaders` knows who has followed whom, `Damage` the holes, and `LossEvents` when to report. This class
+    moves the promises between them. After each comparison, every promised record that is neither deleted
+    nor aborted is in exactly one of two places: among the promises of the latest leader, or in the ledger.
+    `LostMarkers` follows those of the first kind that consumers cannot read.
     """
 
-    __slots__ = (
-        "_awaited",
-        "_cluster",
-        "_damaged",
-        "_is_verifying",
-        "_ledger",
-        "_replaced",
-        "_replica_count",
-        "_standings",
-        "_unmarked_commits",
-        "_unreported",
-        "latest",
-        "partition",
-        "topic_id",
-    )
+    __slots__ = ("_cluster", "_damage", "_events", "_leaders", "_ledger", "_markers", "partition", "topic_id")
 
     def __init__(self, partition: TopicPartition, topic_id: TopicId, cluster: Surroundings) -> None:
         self.partition = partition
         self.topic_id = topic_id
-        self.latest: Term | None = None
         self._cluster = cluster
-        self._replaced: tuple[Term, ...] = ()  # the former leaders that have not noticed their successor
-        self._ledger: Ledger | None = None  # most partitions never lose a record
-        self._unreported: list[LostBatch] = []  # those of replaced leaders that no event has named yet
-        self._standings: Mapping[BrokerId, Standing] = {}
-        self._replica_count = 0
-        self._unmarked_commits: tuple[UnmarkedCommit, ...] = ()
-        self._damaged: Ranges = ()  # the offsets at which any replica has had a hole
-        self._awaited: Mapping[LeaderEpoch, Ranges] = {}  # the part of the ledger that may still get a copy
-        self._is_verifying = False
+        self._leaders = Leaders(cluster)
+        self._damage = Damage()
+        self._ledger = Ledger(cluster.count_kept_bytes)
+        self._markers = LostMarkers(cluster)
+        self._events = LossEvents(partition, cluster)
+
+    @property
+    def latest(self) -> Leadership | None:
+        """The leader of the highest epoch; None before the first one has started."""
+        return self._leaders.latest
 
     # --- what the leaders do ---
 
-    def on_led(self, term: Term, leader: PartitionLeader) -> None:
+    def on_led(self, leadership: Leadership, leader: PartitionLeader) -> None:
         """Compare a leader that has just started with its predecessors."""
-        former = self.latest
-        self._note_holes(term.log)
-        self._replica_count = len(leader.replicas)
-        if former is not None and term.epoch < former.epoch:
-            # The broker has learned of its own election only after the start of its successor.
-            term.compared = term.promises()
-            self._replace(term, former)
+        leaders, damage, former = self._leaders, self._damage, self.latest
+        damage.note_holes(leadership.log)
+        if leaders.is_outdated(leadership):
+            leaders.add(leadership, len(leader.replicas))
             return
+        # 1. The former leader collects all promises, so that its log decides which of them are new losses.
         self._compare_replaced_leaders()
-        self.latest = term
-        self._find_blanks()
-        if self._ledger is not None:
-            self._take_back_returned_records(0 if former is None else former.shared_end(term.log))
+        # 2. The new leader takes its place. Each later step needs to know which records it really has.
+        leaders.add(leadership, len(leader.replicas))
+        damage.find_blanks(leadership)
+        # 3. Old losses leave the ledger before new ones enter it, because they can have the same offsets.
+        self._take_back_returned_records(leadership, 0 if former is None else former.shared_end(leadership.log))
         if former is not None:
-            self._replace(former, term)
             self._compare_replaced_leaders()
-            self._unmarked_commits += tuple(former.commits_unknown_to(term.log))
-            self._back_up_unverified_files(former, term)
-            term.compared = term.blanks
-        # The comparison has covered all earlier faults of this broker's disk.
-        self._standings = {broker: standing for broker, standing in self._standings.items() if broker != term.broker}
-        self.on_isr_changed(term, leader.isr, len(leader.replicas))
-        self._review_holes()
+            damage.back_up_unverified_files(former, leadership)
+            leadership.disown(leadership.blanks)
+        # 4. Only now is its committed end known, which includes the inherited promises.
+        leaders.on_isr_changed(leadership, leader.isr, len(leader.replicas))
+        self._review_holes(leadership)
+        leaders.check_invariants()
+        damage.check_invariants(leadership)
 
-    def on_isr_changed(self, term: Term, isr: tuple[BrokerId, ...], replica_count: int) -> None:
+    def on_isr_changed(self, leadership: Leadership, isr: tuple[BrokerId, ...], replica_count: int) -> None:
         """Note which replicas have the records that are committed from now on."""
-        if term is self.latest:
-            self._replica_count = replica_count
-            self._standings = standings_with_isr(self._standings, isr, term.committed_end, self._cluster.fault_count)
+        self._leaders.on_isr_changed(leadership, isr, replica_count)
 
-    def on_appended(self, term: Term, batch: Batch) -> None:
+    def on_appended(self, leadership: Leadership, batch: Batch) -> None:
         """Follow a write, if the partition has losses or two leaders."""
-        if self._replaced and (batch.is_control or (term is not self.latest and not term.has_reported)):
+        is_latest = leadership is self.latest
+        if batch.is_control or not (is_latest or self._events.has_named(leadership)):
             self._compare_replaced_leaders()
-        if self._ledger is not None and batch.producer_id >= 0 and (term is self.latest or batch.is_control):
+        if batch.producer_id >= 0 and (is_latest or batch.is_control):
             self._ledger.on_appended(batch)
+        if is_latest and batch.is_control and self._markers.can_be_decided_by(batch.producer_id):
+            self._review_markers(leadership)
 
     @property
     def follows_writes(self) -> bool:
         """True if `on_appended` has anything to do."""
-        return self._ledger is not None or bool(self._replaced)
+        return bool(self._ledger.batches or self._leaders.replaced or self._markers.batches)
 
-    def on_ended(self, term: Term) -> None:
+    def on_ended(self, leadership: Leadership) -> None:
         """Count the last promises of a leader that has resigned, or whose process has ended."""
-        term.has_ended = True
-        if term in self._replaced:
+        leadership.has_ended = True
+        if leadership in self._leaders.replaced:
             self._compare_replaced_leaders()
 
     def on_repair(self, log: PartitionLog) -> None:
         """Follow a replica that has found damage, has looked for a copy, or has verified its files."""
-        self._note_holes(log)
+        self._damage.note_holes(log)
         latest = self.latest
         if latest is not None and latest.log is log and not latest.has_ended:
-            self._find_blanks()
-            self._take_back_returned_records(log.log_end_offset)
-            self._review_holes()
+            self._damage.find_blanks(latest)
+            self._take_back_returned_records(latest, log.log_end_offset)
+            self._review_holes(latest)
+            self._damage.check_invariants(latest)
 
     def on_hole_skipped(self, log: PartitionLog, end: Offset) -> None:
         """Give up the damaged records below `end`, because the leader is about to start its log there."""
         self.on_repair(log)
         if self.latest is not None and self.latest.log is log:
-            self._stop_awaiting([(0, end)])
+            self._give_up(below(end))
 
     # --- what users ask ---
 
     def losses(self) -> list[Loss]:
         """Return the records that are lost now."""
         self._compare_replaced_leaders()
-        if self._ledger is None:
+        if not self.follows_writes:
             return []
-        from minikafka.cluster.losses.lost_batches import group_by_cause
-
-        awaited = self._awaited
-        batches = self._ledger.batches
-        if awaited:
-            batches = [
-                part
-                for lost in batches
-                for part in lost.parts_in(difference([(lost.start, lost.end)], awaited.get(lost.epoch, ())))
-            ]
-        return group_by_cause(self.partition, batches)
+        missing = [part for lost in self._ledger.batches for part in lost.parts_outside(self._damage.awaited)]
+        hidden = [part for lost in self._markers.hidden() for part in lost.parts_outside(self._ledger.offsets)]
+        return group_by_cause(self.partition, missing + hidden)
 
     @property
     def awaits_copy(self) -> bool:
         """True if the leader has damaged records, and another replica may have them."""
-        return bool(self._awaited)
+        return bool(self._damage.awaited)
+
+    def state(self) -> SavedPartition:
+        """Return all that is known now. `latest` is not a copy."""
+        self._compare_replaced_leaders()
+        return SavedPartition(
+            partition=self.partition,
+            topic_id=self.topic_id,
+            lost=tuple(self._ledger.batches),
+            unmarked=tuple(self._markers.batches.values()),
+            latest=self.latest,
+            standings=self._leaders.standings,
+            damaged=self._damage.offsets,
+            awaited=self._damage.awaited,
+        )
 
     def save(self) -> SavedPartition | None:
         """Return what a snapshot needs besides the logs; None if that is nothing."""
-        self._compare_replaced_leaders()
-        latest = self.latest
-        is_pending = latest is not None and (latest.has_ended or bool(latest.uncommitted_promises()))
-        if not is_pending and self._ledger is None:
-            return None
-        lost = () if self._ledger is None else tuple(self._ledger.batches)
-        term = latest.ended_copy() if latest is not None and is_pending else None
-        return SavedPartition(self.topic_id, lost, term, self._standings)
+        state = self.state()
+        latest = state.latest
+        if latest is not None and (latest.has_ended or latest.uncommitted_promises()):
+            return state._replace(latest=latest.ended_copy())
+        return state._replace(latest=None) if state.lost or state.unmarked else None
 
     def load(self, saved: SavedPartition) -> None:
-        """Begin with the state of a snapshot."""
-        from minikafka.cluster.losses.ledger import kept_bytes
-
-        self.latest = None if saved.latest is None else saved.latest.ended_copy()
-        self._standings = saved.standings
-        self._cluster.count_kept_bytes(kept_bytes(saved.lost))
-        self._add(list(saved.lost))
+        """Begin with the state of a snapshot or of a folder."""
+        self._leaders.latest = None if saved.latest is None else saved.latest.ended_copy()
+        self._leaders.standings = saved.standings
+        self._damage = Damage(saved.damaged, saved.awaited)
+        self._markers = LostMarkers(self._cluster, saved.unmarked)
+        self._ledger.add(list(saved.lost))
+        self._cluster.count_kept_bytes(kept_bytes(saved.lost) + kept_bytes(each.lost for each in saved.unmarked))
 
     def close(self) -> None:
         """Free the lost batches, because the partition is deleted or restored."""
-        if self._ledger is not None:
-            self._ledger.remove(self._ledger.offsets)
-        self.latest = self._ledger = None
-        self._replaced = ()
+        self._ledger.remove(self._ledger.offsets)
+        self._cluster.count_kept_bytes(-kept_bytes(each.lost for each in self._markers.batches.values()))
+        self._markers = LostMarkers(self._cluster)
+        self._leaders = Leaders(self._cluster)
 
     # --- the comparison ---
 
-    def _replace(self, former: Term, successor: Term) -> None:
-        former.be_replaced(self._succession(former, successor))
-        self._replaced += (former,)
-
-    def _succession(self, former: Term, successor: Term) -> Succession:
-        return Succession(
-            previous=former.broker,
-            successor=successor.broker,
-            successor_epoch=successor.epoch,
-            replica_count=self._replica_count,
-            config=successor.log.config,
-            standings=self._standings,
-            harms=self._cluster.harms,
-            has_elr=self._cluster.has_elr(),
-        )
-
     def _compare_replaced_leaders(self) -> None:
-        """Add their new losses. A leader gets one event for its first losses, and one when it resigns."""
-        latest = self.latest
-        if latest is None or not self._replaced:
+        leaders, latest = self._leaders, self.latest
+        if latest is None or not leaders.replaced:
             return
-        is_due = False
-        for term in reversed(self._replaced):
-            found = self._count_as_lost(term, term.pass_promises_to(latest))
-            found = self._without_copies(found, term)
-            self._unreported += found
-            is_due = is_due or term.has_ended or (bool(found) and not term.has_reported)
-            term.has_reported = term.has_reported or bool(found)
-        self._replaced = tuple(term for term in self._replaced if not term.has_ended)
-        if is_due:
-            self._report_unreported()
+        found = []
+        for former in reversed(leaders.replaced):
+            lost = self._count_as_lost(former, latest, former.pass_promises_to(latest))
+            found.append((former, self._without_copies(lost, former, latest)))
+            self._markers.compare(former, latest, leaders.succession_of(former), is_damaged=bool(self._damage.offsets))
+        leaders.drop_ended()
+        self._events.on_compared(found)
+        self._review_markers(latest)
 
-    def _without_copies(self, found: list[LostBatch], term: Term) -> list[LostBatch]:
+    def _without_copies(self, found: list[LostBatch], former: Leadership, latest: Leadership) -> list[LostBatch]:
         """Remove the new losses that an idempotent producer has sent to the latest leader, too."""
-        latest, ledger = self.latest, self._ledger
-        if latest is None or ledger is None or not any(lost.batch and lost.batch.producer_id >= 0 for lost in found):
+        if not any(lost.batch and lost.batch.producer_id >= 0 for lost in found):
             return found
-        for piece in latest.batches.current_pieces(term.shared_end(latest.log), latest.log.log_end_offset):
+        for piece in latest.batches.current_pieces(former.shared_end(latest.log), latest.log.log_end_offset):
             if piece.batch is not None and not piece.batch.is_control:
-                ledger.on_appended(piece.batch)
-        return [part for lost in found for part in lost.parts_in(ledger.offsets.get(lost.epoch, ()))]
+                self._ledger.on_appended(piece.batch)
+        return [part for lost in found for part in lost.parts_in(self._ledger.offsets)]
 
-    def _count_as_lost(self, term: Term, missing: Ranges) -> list[LostBatch]:
+    def _count_as_lost(self, former: Leadership, latest: Leadership, missing: NumberRanges) -> list[LostBatch]:
         """Add the records at these offsets of a leader's log; return those that no copy can bring back."""
         if not missing:
             return []
-        from minikafka.cluster.losses.ledger import offsets_by_epoch
-        from minikafka.cluster.losses.lost_batches import LostBatchReader
-
-        assert self.latest is not None
-        reader = LostBatchReader(term.batches, self._damaged, self._unmarked_commits, self._cluster.reserve_kept_bytes)
-        holes = _holes_of(self.latest.log)
+        cluster = self._cluster
+        reader = LostBatchReader(
+            former.batches, self._damage.offsets, self._markers.batches, cluster.reserve_kept_bytes
+        )
+        holes = holes_of(latest.log)
         final: list[LostBatch] = []
         awaited: list[LostBatch] = []
-        for epoch, offsets in self._new_offsets_by_epoch(term, missing):
-            for part in intersection([offsets], holes):
-                awaited += reader.read(epoch, part, self._cause_of_damage(term, part[0]))
-            for part, cause in self._split_by_cause(term, difference([offsets], holes)):
+        for epoch, offsets in former.offsets_by_epoch().items():
+            # Two leaders can have promised one record.
+            new = (offsets & missing) - self._ledger.offsets.get(epoch, NO_OFFSETS)
+            for part in new & holes:
+                awaited += reader.read(epoch, part, self._leaders.succession_of(former).cause_of_damage(part.start))
+            for part, cause in self._leaders.split_by_cause(former, new - holes) if new else ():
                 final += reader.read(epoch, part, cause)
-        self._add(self._cluster.replay.on_lost(final + awaited, term.log, term.epoch, term.committed_end))
-        self._awaited = _merge(self._awaited, offsets_by_epoch(awaited))
+        self._ledger.add(cluster.replay.on_lost(final + awaited, former.log, former.epoch, former.committed_end))
+        self._damage.note_holes(latest.log)
+        self._damage.await_copy(offsets_by_epoch(awaited))
         return final
 
-    def _new_offsets_by_epoch(self, term: Term, missing: Ranges) -> Iterator[tuple[LeaderEpoch, Range]]:
-        """Leave out what the ledger has already, because two leaders can have promised one record."""
-        starts = term.log.epochs.entries
-        ends = epoch_ends(starts, term.log.log_end_offset)
-        for epoch, start in starts:
-            known = () if self._ledger is None else self._ledger.offsets.get(epoch, ())
-            for offsets in difference(intersection([(start, ends[epoch])], missing), known):
-                yield epoch, offsets
-
-    def _split_by_cause(self, term: Term, ranges: Ranges) -> Iterator[tuple[Range, Cause]]:
-        assert self.latest is not None
-        succession = term.succession or self._succession(term, term)
-        for part in intersection(ranges, self.latest.blanks):
-            yield part, succession.cause_of_damage(part[0])
-        ranges = difference(ranges, self.latest.blanks)
-        committed_end = term.committed_end
-        had_end = min(succession.successor_end, committed_end)
-        for part in (*intersection(ranges, [(0, had_end)]), *intersection(ranges, [(had_end, committed_end)])):
-            yield part, succession.cause_of_committed(part[0])
-        for part in difference(ranges, [(0, committed_end)]):
-            yield part, succession.cause_of_uncommitted(committed_end)
-
-    def _cause_of_damage(self, term: Term, offset: Offset) -> Cause:
-        return (term.succession or self._succession(term, term)).cause_of_damage(offset)
-
-    def _add(self, batches: list[LostBatch]) -> None:
-        from minikafka.cluster.losses.ledger import Ledger
-
-        if batches:
-            self._ledger = self._ledger or Ledger(self._cluster.count_kept_bytes)
-            self._ledger.add(batches)
-
-    def _take_back_returned_records(self, shared_end: Offset) -> None:
+    def _take_back_returned_records(self, latest: Leadership, shared_end: Offset) -> None:
         """Remove the lost records that the latest leader has after all, and make them its promises.
 
         Args:
             shared_end: up to this offset, the leader continues the log that had the awaited holes.
         """
-        latest, ledger = self.latest, self._ledger
-        if latest is None or ledger is None:
+        ledger, awaited = self._ledger, self._damage.awaited
+        if not ledger.batches and not awaited:
             return
-        held: Mapping[LeaderEpoch, Ranges] = {
-            epoch: _held_offsets(latest, epoch, ranges) for epoch, ranges in ledger.offsets.items()
-        }
         # The epoch of a hole can be a guess, which its copy corrects.
-        filled = difference([(latest.log.log_start_offset, shared_end)], latest.blanks)
-        held = _merge(held, {epoch: intersection(ranges, filled) for epoch, ranges in self._awaited.items()})
+        filled = NumberRanges.between(latest.log.log_start_offset, shared_end) - latest.blanks
+        held = merge_by_epoch(
+            {epoch: latest.held_offsets(epoch, offsets) for epoch, offsets in ledger.offsets.items()},
+            {epoch: offsets & filled for epoch, offsets in awaited.items()},
+        )
         if not any(held.values()):
             return
-        self._report_unreported()
         returned = ledger.remove(held)
         latest.inherit(
             max((lost.end for lost in returned if lost.cause.reason != "failover"), default=0),
-            union((lost.start, lost.end) for lost in returned if lost.cause.reason == "failover"),
+            NumberRanges(range(lost.start, lost.end) for lost in returned if lost.cause.reason == "failover"),
         )
-        cause = Cause("returned", latest.broker, latest.epoch, latest.broker, None)
-        self._report(
-            [
-                part._replace(cause=cause)
-                for lost in returned
-                for part in lost.parts_in(difference([(lost.start, lost.end)], self._awaited.get(lost.epoch, ())))
-            ]
-        )
-        self._awaited = _without(self._awaited, held)
+        self._events.report_returned([part for lost in returned for part in lost.parts_outside(awaited)], latest)
+        self._damage.forget_awaited(held)
 
-    # --- damaged files ---
-
-    def _note_holes(self, log: PartitionLog) -> None:
-        if log.holes:
-            self._damaged = union(self._damaged, _holes_of(log))
-
-    def _find_blanks(self) -> None:
-        """Find the leader's holes, and the placeholders and gaps that have stayed after a user gave up a hole."""
-        latest = self.latest
-        if latest is None or not self._damaged:
-            return
-        pieces = [piece for offsets in self._damaged for piece in latest.batches.current_pieces(*offsets)]
-        if latest.log.config.has_compact_policy:
-            blanks = union((piece.start, piece.end) for piece in pieces if piece.is_placeholder)
-        else:
-            stored = union(piece.batch_offsets for piece in pieces if not piece.is_placeholder)
-            blanks = difference(union((piece.start, piece.end) for piece in pieces), stored)
-        blanks = difference(intersection(blanks, self._damaged), [(0, latest.log.log_start_offset)])
-        latest.blanks = union(blanks, _holes_of(latest.log))
-
-    def _review_holes(self) -> None:
+    def _review_holes(self, latest: Leadership) -> None:
         """Add the leader's new holes, and report the damaged records for which no copy can come."""
-        latest = self.latest
-        assert latest is not None
-        log = latest.log
-        holes = _holes_of(log)
-        if self._damaged:
-            new = difference(intersection(holes, latest.promises()), latest.compared)
-            latest.compared = union(intersection(latest.compared, latest.blanks), new)
-            self._count_as_lost(latest, new)
-        if self._awaited and self._ledger is not None:
-            deleted = {epoch: intersection(each, [(0, log.log_start_offset)]) for epoch, each in self._awaited.items()}
-            self._ledger.remove(deleted)
-            self._awaited = _without(self._awaited, deleted)
-            self._stop_awaiting(difference(self._damaged, holes if log.awaits_copy else ()))
-        if self._is_verifying and not log.unverified_below:
-            self._is_verifying = False
-            latest.batches.drop_backup()
+        log, damage = latest.log, self._damage
+        holes = holes_of(log)
+        if damage.offsets:
+            self._count_as_lost(latest, latest, latest.take_promises_in(holes))
+        if damage.awaited:
+            self._ledger.remove(damage.stop_awaiting(below(log.log_start_offset)))  # deleted, not lost
+            self._give_up(damage.offsets - holes if log.awaits_copy else damage.offsets)
+        damage.drop_backup_if_verified(latest)
+        self._review_markers(latest)
 
-    def _stop_awaiting(self, offsets: Ranges) -> None:
-        given_up = {epoch: intersection(ranges, offsets) for epoch, ranges in self._awaited.items()}
-        if self._ledger is not None and any(given_up.values()):
-            self._awaited = _without(self._awaited, given_up)
-            batches = self._ledger.batches
-            self._report([part for lost in batches for part in lost.parts_in(given_up.get(lost.epoch, ()))])
+    def _give_up(self, offsets: NumberRanges) -> None:
+        if given_up := self._damage.stop_awaiting(offsets):
+            self._events.report_lost(part for lost in self._ledger.batches for part in lost.parts_in(given_up))
 
-    def _back_up_unverified_files(self, former: Term, term: Term) -> None:
-        """Keep the former leader's batches, because the new one may yet find damage in its files."""
-        self._is_verifying = bool(term.log.unverified_below)
-        if self._is_verifying:
-            term.batches.back_up_from(former.batches, min(term.log.unverified_below, former.shared_end(term.log)))
-
-    # --- events ---
-
-    def _report_unreported(self) -> None:
-        batches, self._unreported = self._unreported, []
-        self._report(batches)
-
-    def _report(self, batches: list[LostBatch]) -> None:
-        if batches:
-            from minikafka.cluster.losses.lost_batches import group_by_cause
-
-            self._cluster.record(*(loss.event for loss in group_by_cause(self.partition, batches)))
-
-
-def _holes_of(log: PartitionLog) -> list[Range]:
-    return union((hole.start, hole.end) for hole in log.holes)
-
-
-def _held_offsets(term: Term, epoch: LeaderEpoch, ranges: Ranges) -> list[Range]:
-    """Return the offsets at which a leader has records of an epoch."""
-    log = term.log
-    starts = log.epochs.entries
-    if epoch not in dict(starts):
-        return []
-    span = dict(starts)[epoch], epoch_ends(starts, log.log_end_offset)[epoch]
-    held = difference(intersection(ranges, [span]), term.blanks)
-    # In a compacted log, an epoch seems to last until the next batch that compaction has left.
-    compacted = intersection(held, [(0, log.compaction_gaps_below)])
-    pieces = (piece for offsets in compacted for piece in term.batches.current_pieces(*offsets))
-    stored = union(piece.batch_offsets for piece in pieces if piece.batch and piece.batch.leader_epoch == epoch)
-    return difference(held, difference(compacted, stored))
-
-
-def _merge(one: Mapping[LeaderEpoch, Ranges], other: Mapping[LeaderEpoch, Ranges]) -> dict[LeaderEpoch, Ranges]:
-    return {epoch: union(one.get(epoch, ()), other.get(epoch, ())) for epoch in {**one, **other}}
-
-
-def _without(one: Mapping[LeaderEpoch, Ranges], other: Mapping[LeaderEpoch, Ranges]) -> dict[LeaderEpoch, Ranges]:
-    left = {epoch: difference(ranges, other.get(epoch, ())) for epoch, ranges in one.items()}
-    return {epoch: ranges for epoch, ranges in left.items() if ranges}
+    def _review_markers(self, latest: Leadership) -> None:
+        if self._markers.batches and not latest.log.awaits_copy:  # the copy may have the marker
+            hidden, returned = self._markers.review(latest)
+            self._events.report_lost(hidden)
+            if returned:
+                self._events.report_returned(returned, latest)

@@ -127,6 +127,7 @@ class FileHosting(LocalHosting):
 
     Attributes:
         deleted: set when a broker has noticed that the whole folder is gone.
+        emptied: the brokers that have run before, and whose directories were empty at the start.
     """
 
     def __init__(self, network: Network, clock: LoopClock, seeds: Seeds, folder: str) -> None:
@@ -141,6 +142,7 @@ class FileHosting(LocalHosting):
         self._from_files: set[int] = set()
         self._restore_handler: Callable[[], None] | None = None
         self.deleted = asyncio.Event()
+        self.emptied: list[int] = []
 
     def lock_and_load_cluster(
         self, new_cluster: StoredCluster, voters: tuple[int, ...], *, are_voters_explicit: bool
@@ -184,6 +186,7 @@ class FileHosting(LocalHosting):
         require_broker_folders_and_logs(path, stored)
         self._directories = DirectoryIds(self._seeds.for_component(f"run-{stored.runs}"))
         self._from_files.update(stored.node_ids)
+        self.emptied = [broker for broker in stored.racks if not any(self._folder(broker).glob("*/*.log"))]
         for broker in stored.node_ids:
             # A voter with an empty folder keeps its vote, because the start compares the logs of
             # all voters. A sole voter would begin an empty cluster.

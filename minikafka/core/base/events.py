@@ -366,6 +366,7 @@ class RecordsLost(PartitionEvent, frozen=True, kw_only=True):
         leader_epoch: the epoch in which `broker` leads.
         previous: the leader that had the records.
         setting: what would have prevented the loss, for example "acks=all"; None if nothing is known to.
+        is_hidden: the leader has the records, but lacks their commit marker, so `read_committed` hides them.
     """
 
     _kind = "loss"
@@ -376,6 +377,7 @@ class RecordsLost(PartitionEvent, frozen=True, kw_only=True):
     leader_epoch: LeaderEpoch
     previous: BrokerId
     setting: str | None
+    is_hidden: bool = False
 
     @property
     def reveals_failure(self) -> bool:
@@ -393,10 +395,14 @@ class RecordsLost(PartitionEvent, frozen=True, kw_only=True):
 
     def cause(self) -> str:
         """Return the words for the reason."""
-        return reasons.describe_loss_cause(self.reason, self.broker, self.previous, self.count)
+        return self._describe_cause(self.count)
+
+    def _describe_cause(self, count: int) -> str:
+        cause = reasons.describe_loss_cause(self.reason, self.broker, self.previous, 1 if self.is_hidden else count)
+        return f"the commit marker of the transaction is lost, because {cause}" if self.is_hidden else cause
 
     def _describe_loss(self, records: str, count: int) -> str:
-        cause = reasons.describe_loss_cause(self.reason, self.broker, self.previous, count)
+        cause = self._describe_cause(count)
         if self.reason == "returned":
             return f"got {records} back: {cause}"
         return f"lost {records}: {cause}" + (f"; prevent this with {self.setting}" if self.setting else "")

@@ -226,3 +226,16 @@ def test_failed_first_start_does_not_fix_the_number_of_brokers(shop: Project) ->
     shop.run("up -d --port 0 --data .kafka --brokers 1 --topic orders:1:3", code=1)
     assert "INVALID_REPLICATION_FACTOR" in shop.run("logs")[0]
     shop.up("--data .kafka --topic orders:1:3")
+
+
+def test_restart_for_a_changed_setting_keeps_a_known_loss(shop: Project) -> None:
+    up = "up -d --brokers 1 --port 0 --http-port 0 --data data --topic orders"
+    shop.run(up)
+    shop.run("produce orders", given="one cake\n")
+    for command in ("crash 1 --mode power", "restart 1", "wait for-leader orders"):
+        shop.run(command)
+    assert "restarts with its data" in shop.run(f"{up} --config num.partitions=4")[1]
+    assert "orders-0: lost 1 record" in shop.run("lost", code=1)[0]
+    shop.run("down")
+    shop.run(up)
+    shop.run("lost")

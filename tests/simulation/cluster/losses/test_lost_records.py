@@ -127,6 +127,46 @@ def test_transaction_counts_until_it_is_aborted(ending, expected):
     play(scenario, config={"transaction.state.log.num.partitions": 1, "transaction.state.log.min.isr": 1})
 
 
+@pytest.mark.parametrize(("ending", "expected"), [("abort", [b"paid"]), ("commit", [])])
+def test_committed_record_is_lost_while_the_loss_of_its_marker_hides_it(ending, expected):
+    async def scenario(s):
+        await s.cluster.create_topic("orders", replication_factor=2)
+        leader, follower = s.cluster.describe("orders", 0).replicas
+        async with AIOKafkaProducer(bootstrap_servers=s.bootstrap_servers, transactional_id="shop") as producer:
+            await producer.begin_transaction()
+            await producer.send_and_wait("orders", b"paid")
+            await s.cluster.stop(follower)
+            await producer.commit_transaction()
+            await s.sleep(1)
+            await elect(s, follower, leader)
+            await s.cluster.restart(leader)
+            assert (s.records("orders"), lost_values(s)) == ([], [b"paid"])
+            assert "commit marker of the transaction is lost" in s.cluster.summary().splitlines()[0]
+            await producer.begin_transaction()
+            await producer.send_and_wait("orders", b"next")
+            await getattr(producer, f"{ending}_transaction")()
+            await s.sleep(5)
+        assert lost_values(s) == expected
+        assert [record.value for record in s.records("orders")] == ([] if expected else [b"paid", b"next"])
+        assert reasons(s) == ["stale_leader", *([] if expected else ["returned"])]
+
+    config = {"transaction.state.log.num.partitions": 1, "transaction.state.log.min.isr": 1}
+    play(scenario, config=config, check_invariants=False)
+
+
+def test_call_names_the_partition_and_is_not_retried_if_no_leader_can_ever_be_elected():
+    async def scenario(s):
+        await s.cluster.create_topic("orders")
+        await s.cluster.produce("orders", b"cake")
+        for node in (4, s.cluster.leader("orders", 0)):
+            await s.cluster.crash(node)
+            s.cluster.replace_disk(node)
+        with pytest.raises(RuntimeError, match="orders-0 can never get another leader"):
+            s.lost_records("orders")
+
+    play(scenario, check_invariants=False)
+
+
 def test_batch_that_an_idempotent_producer_sends_again_is_no_longer_lost():
     async def scenario(s):
         leader, follower = await leave_leader_alone(s)
