@@ -9,13 +9,21 @@ from typing import NamedTuple
 
 _TRANSACTION = "write the result and the offset in one transaction, and read with isolation.level=read_committed"
 _FLUSH = "before the program ends, flush the producer, and then commit only the records whose results are stored"
-_IDEMPOTENCE = "set enable.idempotence=true and acks=all"
-_PRODUCER_RETRIES = "leave retries to the producer, with enable.idempotence=true"
+_IDEMPOTENT = "enable.idempotence=true and acks=all"
+"""These always come together, because clients refuse idempotence with another value of acks."""
+_IDEMPOTENCE = f"set {_IDEMPOTENT}"
+_PRODUCER_RETRIES = f"leave retries to the producer, with {_IDEMPOTENT}"
+_READ_COMMITTED = "set isolation.level=read_committed"
 _KEYS = "let readers of the result ignore repeated keys"
 _OUTCOME = "the outcome of each write"
+_RETRY_OR_EXIT = "and retry or exit if it failed"
+_CHECK_OUTCOME = f"check {_OUTCOME}; after an error, write again, or exit without a commit"
+_COMMIT_STORED = (
+    f"commit only records whose results are stored: check {_OUTCOME}, write again after a timeout, "
+    "and read discarded records again"
+)
 _COMMIT_AFTER = (
-    "commit only after the result is stored: set enable.auto.commit=false, "
-    f"wait for {_OUTCOME}, and retry or exit if it failed"
+    f"commit only after the result is stored: set enable.auto.commit=false, wait for {_OUTCOME}, {_RETRY_OR_EXIT}"
 )
 """Requests do not show who commits too early, or whether it has ignored an error. This cures each such mistake."""
 _GROUP = f"read as a group with a fixed group.id and auto.offset.reset=earliest; {_COMMIT_AFTER}"
@@ -62,7 +70,7 @@ class AnomalyCause(StrEnum):
     )
     ERROR_SWALLOWED = (
         "after a failed write, the program went on without storing this record's result.",
-        f"check {_OUTCOME}; after an error, write again, or exit without a commit",
+        _CHECK_OUTCOME,
         "commit only up to the first record whose result is not stored",
     )
     SAVED_ONLY = (
@@ -80,10 +88,7 @@ class AnomalyCause(StrEnum):
     )
     DROPPED = (
         "the program committed the offset and kept running, but did not store a result for the record.",
-        (
-            f"commit only records whose results are stored: check {_OUTCOME}, write again after a timeout, "
-            "and read discarded records again"
-        ),
+        _COMMIT_STORED,
         "if the result only takes longer, add --late SECONDS",
     )
     CLIENT_COMMITTED = (
@@ -157,7 +162,7 @@ class AnomalyCause(StrEnum):
     )
     REPEATED_ON_THE_WAY = (
         "the application passed the record on to a topic that it reads itself; the check cannot see which step repeated it.",
-        "commit the offsets of that topic before a rebalance or an exit, and write to it with enable.idempotence=true",
+        f"commit the offsets of that topic before a rebalance or an exit, and write to it with {_IDEMPOTENT}",
         _TRANSACTION,
         _KEYS,
     )
@@ -193,11 +198,11 @@ class AnomalyCause(StrEnum):
     )
     READ_ABORTED = (
         "the consumer also receives records of aborted transactions, which do not count.",
-        "set isolation.level=read_committed",
+        _READ_COMMITTED,
     )
     OVERTAKEN = (
         "a later record's result was stored first.",
-        "send the results of one partition in order, with enable.idempotence=true",
+        f"send the results of one partition in order, with {_IDEMPOTENT}",
     )
     NOT_REACHED = (
         "the application did not process it, although its offset was never committed.",
@@ -269,25 +274,42 @@ class _Library(NamedTuple):
 
 
 _AFTER_OUTCOME = f"wait for {_OUTCOME}, retry or exit if it failed, and then call"
-_UPGRADE = "upgrade to kafka-python 2.2 or later, and "
+_UPGRADE = "upgrade to the latest kafka-python (not the fork kafka-python-ng)"
+_DELIVERY_REPORT = {_OUTCOME: f"{_OUTCOME} (its delivery report)"}
+_STORE_OFFSETS = (
+    "to keep auto-commit, set enable.auto.offset.store=false, and store each offset after its result: "
+    "librdkafka stores it when poll returns"
+)
+_SPRING = (
+    "with Spring, join() each send, let errors leave the listener, and add the bean "
+    "new DefaultErrorHandler(new FixedBackOff(1000, Long.MAX_VALUE)), because the default skips a record "
+    "after ten attempts; without Spring, "
+)
+_SARAMA_IDEMPOTENT = "Producer.Idempotent = true, Producer.RequiredAcks = sarama.WaitForAll and Net.MaxOpenRequests = 1"
+_KGO_ACKS = "kgo.RequiredAcks(kgo.AllISRAcks())"
+_KGO_COMMITTED = "kgo.FetchIsolationLevel(kgo.ReadCommitted())"
 _LIBRARIES = (
-    # Its names contain those of kafka-python and kafka-go, so it comes first.
+    # The names of confluent-kafka contain those of kafka-python and kafka-go, so it comes first.
+    # Only in Python does a commit without arguments return before it has read the positions.
     _Library(
-        "confluent-kafka",
-        {_OUTCOME: f"{_OUTCOME} (its delivery report)"},
-        keeps_auto_commit=(
-            "to keep auto-commit, set enable.auto.offset.store=false, and store each offset after its result: "
-            "librdkafka stores it when poll returns"
-        ),
-    ),
-    _Library(
-        r"kafka-python-(1\.|2\.[01]\.)",
+        "confluent-kafka-python",
         {
-            _IDEMPOTENCE: _UPGRADE + _IDEMPOTENCE,
-            _PRODUCER_RETRIES: _UPGRADE + _PRODUCER_RETRIES,
-            _TRANSACTION: _UPGRADE + _TRANSACTION,
-            "set isolation.level": f"{_UPGRADE}set isolation.level",
-            "with enable.idempotence=true": "with enable.idempotence=true, after an upgrade to kafka-python 2.2",
+            **_DELIVERY_REPORT,
+            _RETRY_OR_EXIT: (
+                "retry or exit if it failed, and then call commit(message): "
+                "a bare commit() can take the next record's offset"
+            ),
+        },
+        keeps_auto_commit=_STORE_OFFSETS,
+    ),
+    _Library("confluent-kafka", _DELIVERY_REPORT, keeps_auto_commit=_STORE_OFFSETS),
+    # Idempotence came with 2.2. The fork lacks it, but has the same client ids as the releases up to 2.2.3.
+    # A producer's id has no version, but a recent release sends the name of its software first.
+    _Library(
+        r"kafka-python-(1\.|2\.[01]\.|2\.2\.[0-3]\b)|^kafka-python-producer",
+        {
+            **{cure: f"{_UPGRADE}, and {cure}" for cure in (_IDEMPOTENCE, _TRANSACTION, _READ_COMMITTED)},
+            f"with {_IDEMPOTENT}": f"with {_IDEMPOTENT}, after an {_UPGRADE}",
         },
         has_keywords=True,
     ),
@@ -321,10 +343,14 @@ _LIBRARIES = (
             _IDEMPOTENCE: _KEYS,
             _PRODUCER_RETRIES: "",
             _TRANSACTION: "",
-            ", and write to it with enable.idempotence=true": "",
-            "in order, with enable.idempotence=true": "one after the other",
+            # It discards the list of aborted transactions in a fetch response (kafka-go#1332).
+            _READ_COMMITTED: (
+                "read with another library, because kafka-go delivers aborted records at any IsolationLevel: "
+                f"for example franz-go, with {_KGO_COMMITTED}"
+            ),
+            f", and write to it with {_IDEMPOTENT}": "",
+            f"in order, with {_IDEMPOTENT}": "one after the other",
             "auto.offset.reset=earliest": "StartOffset: kafka.FirstOffset",
-            "isolation.level=read_committed": "IsolationLevel: kafka.ReadCommitted",
             "group.id": "GroupID",
             "acks=all": "RequiredAcks: kafka.RequireAll",
         },
@@ -333,7 +359,7 @@ _LIBRARIES = (
         "sarama",
         {
             _COMMIT_AFTER: f"mark only processed records: {_AFTER_OUTCOME} MarkMessage",
-            "enable.idempotence=true": "Producer.Idempotent = true, Net.MaxOpenRequests = 1",
+            _IDEMPOTENT: _SARAMA_IDEMPOTENT,
             "auto.offset.reset=earliest": "Consumer.Offsets.Initial = sarama.OffsetOldest",
             "isolation.level=read_committed": "Consumer.IsolationLevel = sarama.ReadCommitted",
             "group.id": "name",
@@ -343,14 +369,21 @@ _LIBRARIES = (
     _Library(
         r"\bkgo\b",  # franz-go
         {
-            "enable.auto.commit=false": "kgo.DisableAutoCommit()",
-            "enable.idempotence=true": "idempotent writes (no kgo.DisableIdempotentWrite)",
-            "auto.offset.reset=earliest": "kgo.ConsumeResetOffset(kgo.NewOffset().AtStart())",
-            "isolation.level=read_committed": "kgo.FetchIsolationLevel(kgo.ReadCommitted())",
+            # It refuses DisableAutoCommit beside GreedyAutoCommit or AutoCommitMarks.
+            "enable.auto.commit=false": "kgo.DisableAutoCommit() instead of any other auto-commit option",
+            _RETRY_OR_EXIT: "retry or exit if it failed, and then call CommitRecords",
+            _IDEMPOTENT: f"{_KGO_ACKS} and no kgo.DisableIdempotentWrite()",
+            # ConsumeStartOffset outranks ConsumeResetOffset, and older releases lack it. Both default to the start.
+            "auto.offset.reset=earliest": (
+                "kgo.NewOffset().AtStart() in any kgo.ConsumeStartOffset or kgo.ConsumeResetOffset"
+            ),
+            "isolation.level=read_committed": _KGO_COMMITTED,
             "group.id": "kgo.ConsumerGroup",
-            "acks=all": "kgo.RequiredAcks(kgo.AllISRAcks())",
+            "acks=all": _KGO_ACKS,
         },
     ),
+    # Requests do not show Spring. It turns auto-commit off by itself, and commits a record that its listener gave up.
+    _Library("apache-kafka-java", {cure: _SPRING + cure for cure in (_COMMIT_AFTER, _CHECK_OUTCOME, _COMMIT_STORED)}),
 )
 _OUTSIDE_KAFKA = {
     _TRANSACTION: "",
@@ -359,7 +392,7 @@ _OUTSIDE_KAFKA = {
     _OUTCOME: _OUTCOME,  # without the words for the library's producer
 }
 """The wording if the results are not in Kafka. It takes precedence over that of the library."""
-_CLIENT_SETTING = re.compile(r"(?:enable|auto|isolation|group)\.[a-z.]+(?:=[a-z_]+)?")
+_CLIENT_SETTING = re.compile(r"(?:enable|auto|isolation|group)\.[a-z.]+(?:=[a-z_]+)?|acks=all")
 
 
 def suggest_fixes_for_cause(cause: AnomalyCause, client: str, *, has_topics: bool) -> list[str]:
@@ -387,7 +420,8 @@ def _reword(cure: str, wording: Mapping[str, str]) -> str:
 
 def _config_as_python_keyword_argument(setting: re.Match[str]) -> str:
     name, equals, value = setting[0].partition("=")
-    return name.replace(".", "_") + equals + (value.title() if value in ("true", "false") else value)
+    literal = value.title() if value in ("true", "false", "") else f'"{value}"'
+    return name.replace(".", "_") + equals + literal
 
 
 _REPLICATED = {"replication.factor": "3"}

@@ -20,11 +20,11 @@ _INSTRUCTIONS: Mapping[str, Mapping[str, Any]] = {
     r"last processed record plus 1": {"offset_step": 1},
 }
 """The words of each instruction, and its effect."""
-_SETTING = re.compile(r"\b[a-z]+[._][a-z._]+=\w+|\backs=\w+|\b\w+: (?:true|false|-1|kafka\.\w+)")
+_SETTING = re.compile(r'\b[a-z]+[._][a-z._]+=[\w"]+|\backs=[\w"]+|\b\w+: (?:true|false|-1|kafka\.\w+)')
 _KEYWORD_SETTINGS: Mapping[str, Mapping[str, Any]] = {
     "enable_auto_commit=False": {"auto_commit": False},
-    "auto_offset_reset=earliest": {"start": "earliest"},
-    "acks=all": {"acks": "all"},
+    'auto_offset_reset="earliest"': {"start": "earliest"},
+    'acks="all"': {"acks": "all"},
 }
 _SETTINGS: Mapping[str, Mapping[str, Mapping[str, Any]]] = {
     "confluent-kafka": {

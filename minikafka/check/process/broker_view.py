@@ -192,7 +192,10 @@ class ClientRequestObserver(RequestJournal):
             return
         committed = {position[:2]: position.offset for position in recorder.parse_offset_fetch_response(response)}
         self.group_offsets |= committed
-        self.subscribed |= dict.fromkeys(topic for topic, _ in committed)
+        # If its topic was missing at the join, kafka-go names the topic without any partition.
+        groups = field_or_default(request, "groups", None) or [request]
+        named = [recorder.resolve_topic_name(topic) for group in groups for topic in group.topics or ()]
+        self.subscribed |= dict.fromkeys([*named, *(topic for topic, _ in committed)])
         # A program may ask again and again, to measure its lag.
         if committed.keys() - self._resumed.keys():
             self._resumed |= committed
@@ -232,11 +235,13 @@ class ClientRequestObserver(RequestJournal):
 
     def _on_metadata(self, request: Any, response: Any) -> None:
         self.described |= bool(request.topics)
+        # kafka-go gives up a write, even if its own request has just begun to create the topic.
+        asks_once = "segmentio/kafka-go" in self._recorder.usage.client
         for topic in response.topics:
             if error_code(topic) == ErrorCode.UNKNOWN_TOPIC_OR_PARTITION and topic.name:
                 if not is_internal_topic(topic.name):
                     self.missing.setdefault(topic.name, self._recorder.now())
-                    if not field_or_default(request, "allow_auto_topic_creation", True):
+                    if asks_once or not field_or_default(request, "allow_auto_topic_creation", True):
                         self._awaited.add(topic.name)
             elif topic.name not in self._awaited:
                 self.missing.pop(topic.name, None)

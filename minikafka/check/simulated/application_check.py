@@ -189,7 +189,7 @@ class ApplicationCheck:
         for settings in SETTINGS_AGAINST.get(finding.cause, ()):
             self._progress.advance("trying a setting", 0)
             if runs := self._count_runs_without_finding(finding, settings):
-                named = ", ".join(f"{name}={value}" for name, value in settings.items())
+                named = ", ".join(_format_setting(name, value) for name, value in settings.items())
                 return structs.replace(finding, tried=TriedCure(named, runs))
         return finding
 
@@ -230,3 +230,8 @@ def _in_seed_order(seeds: Iterable[int], reports: Iterable[Report]) -> Iterator[
 def _error_without_traceback(report: Report) -> str:
     """Return the error without its traceback."""
     return report.sentence or report.text.strip().rpartition("\n")[2]
+
+
+def _format_setting(name: str, value: object) -> str:
+    """Return a topic's config as Kafka writes it, and a client's setting as a keyword argument."""
+    return f'{name}="{value}"' if isinstance(value, str) and "." not in name else f"{name}={value}"

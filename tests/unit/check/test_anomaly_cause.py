@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import ast
 import re
 from functools import partial
 
@@ -86,6 +87,7 @@ def test_transactions_are_suggested_only_if_results_go_to_topics() -> None:
 
 
 KAFKA_GO = "worker@host (github.com/segmentio/kafka-go)"
+WITHOUT_UPGRADE = r"^(?!.*upgrade).*(enable_idempotence|isolation_level)"
 
 
 @pytest.mark.parametrize(
@@ -94,6 +96,10 @@ KAFKA_GO = "worker@host (github.com/segmentio/kafka-go)"
         ("kafka-python-2.2.0", "set enable_auto_commit=False,"),
         ("aiokafka-0.12", "set enable_auto_commit=False,"),
         ("confluent-kafka-python", "set enable.auto.commit=false,"),
+        ("confluent-kafka-python", "commit(message): a bare commit()"),
+        ("apache-kafka-java", "new DefaultErrorHandler("),
+        ("apache-kafka-java", "without Spring, commit only after"),
+        ("kgo", "CommitRecords"),
         ("confluent-kafka-go", "set enable.auto.commit=false,"),
         ("kafkajs", "await each write"),
         (KAFKA_GO, "use FetchMessage"),
@@ -110,12 +116,19 @@ def test_first_cure_of_an_early_commit_is_that_of_the_client_library(name: str, 
 @pytest.mark.parametrize(
     ("client", "lacks"),
     [
-        (KAFKA_GO, r"[a-z]=|group\.id|idempot.*true|transaction, and read"),
+        (KAFKA_GO, r"[a-z]=|group\.id|idempot.*true|transaction, and read|kafka\.ReadCommitted"),
+        ("confluent-kafka-go", r"commit\(message"),
         ("kafkajs", r"[a-z]=|group\.id"),
         ("sarama", r"[a-z]=|group\.id"),
         ("kgo", r"[a-z]=|group\.id"),
         ("aiokafka-0.12", r"(enable|auto|isolation|group)\."),
-        ("kafka-python-2.0.2", r"^(?!.*upgrade).*(enable_idempotence|isolation_level)"),
+        ("sarama", r"^(?!.*WaitForAll).*Idempotent"),
+        ("kgo", r"^(?!.*ConsumeStartOffset).*ConsumeResetOffset|^(?!.*AllISRAcks).*Idempotent"),
+        ("kafka-python-2.0.2", WITHOUT_UPGRADE),
+        ("kafka-python-2.2.3", WITHOUT_UPGRADE),  # also the fork kafka-python-ng
+        ("kafka-python-producer-1", WITHOUT_UPGRADE),
+        ("kafka-python kafka-python-producer-1", "upgrade"),
+        ("kafka-python kafka-python-2.2.15", "upgrade"),
     ],
 )
 @pytest.mark.parametrize("has_topics", [False, True])
@@ -124,6 +137,19 @@ def test_each_cause_has_a_cure_and_none_names_a_setting_that_the_client_lacks(cl
         cures = suggest_fixes_for_cause(each, client, has_topics=has_topics)
         assert cures
         assert not [cure for cure in cures if re.search(lacks, re.sub(r"(min|unclean)\.\S+", "", cure))]
+
+
+@pytest.mark.parametrize("client", ["aiokafka-0.12", "kafka-python"])
+def test_keyword_arguments_in_cures_are_python_literals(client: str) -> None:
+    cures = " ".join(cure for each in AnomalyCause for cure in suggest_fixes_for_cause(each, client, has_topics=True))
+    settings = re.findall(r"(?<![\w.])(\w+)=([\w\"]+)", cures)
+    assert {name: ast.literal_eval(value) for name, value in settings} == {
+        "acks": "all",
+        "auto_offset_reset": "earliest",
+        "enable_auto_commit": False,
+        "enable_idempotence": True,
+        "isolation_level": "read_committed",
+    }
 
 
 def test_delivery_reports_are_named_only_if_results_go_to_topics() -> None:

@@ -6,6 +6,8 @@ from itertools import count
 from types import SimpleNamespace
 from typing import Any
 
+import pytest
+
 from minikafka.broker.requests.fault_rule import FaultRule
 from minikafka.check.observation.application_run import KafkaUsage, Position
 from minikafka.check.observation.step_recorder import StepRecorder
@@ -164,3 +166,24 @@ def test_unknown_topic_is_recorded_as_missing_unless_the_client_auto_creates_it(
             metadata = SimpleNamespace(topics=topics, allow_auto_topic_creation=creates)
             answer(view, ApiKey.METADATA, metadata, metadata, ())
     assert list(view.missing) == ["retry"]
+
+
+def test_topic_whose_offsets_are_fetched_for_no_partition_is_an_input_topic() -> None:
+    """kafka-go sends this request if the topic was missing when it joined its group."""
+    _, view = fresh()
+    request = SimpleNamespace(topics=[SimpleNamespace(name="payments", partition_indexes=[])])
+    answer(view, ApiKey.OFFSET_FETCH, request, SimpleNamespace(topics=[]), ())
+    assert list(view.subscribed) == ["payments"]
+
+
+@pytest.mark.parametrize(
+    ("client", "missing"), [("worker@host (github.com/segmentio/kafka-go)", ["invoices"]), ("sarama", [])]
+)
+def test_topic_that_a_request_creates_stays_missing_if_the_client_gave_up(client: str, missing: list[str]) -> None:
+    steps, view = fresh()
+    steps.usage.client = client
+    request = SimpleNamespace(topics=["invoices"], allow_auto_topic_creation=True)
+    for code in (ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, ErrorCode.NONE):
+        topics = [SimpleNamespace(name="invoices", error_code=code)]
+        answer(view, ApiKey.METADATA, request, SimpleNamespace(topics=topics), ())
+    assert list(view.missing) == missing

@@ -94,7 +94,7 @@ def test_check_reports_a_client_setting_that_made_the_bug_disappear(capsys: pyte
     arguments = ["check", "shop:reader", "--topic", "orders"]
     assert main([*arguments, "--runs", "30"]) == 1
     printed = capsys.readouterr().out
-    assert "\nTried: with isolation_level=read_committed, it did not happen in 20 runs\n" in printed
+    assert '\nTried: with isolation_level="read_committed", it did not happen in 20 runs\n' in printed
     assert re.search(r"\n2\d runs in ", printed), "25 runs after the first finding are enough"
     assert main([*arguments, "--runs", "3"]) == 1
     assert "it did not happen in 3 runs" in capsys.readouterr().out
