@@ -223,11 +223,11 @@ class _Consumed(_Rules):
             excuse = "namesake" if any(map(self.has_namesake, self.service.topics)) else ""
             details = f"not read: {record}; {self.call.committed}"
             is_uncommitted = record.offset in self.call.uncommitted.get(record.partition, ())
-            if not self._has_consumed() and (is_uncommitted or not self.service.seek):
+            if not self._has_consumed() and not self.service.seek:
                 return "early", "nothing was consumed", excuse, details
             if is_uncommitted and self._is_rewound and not self.service.seek:
                 return "early", "rewound offsets", "", details
-            if is_uncommitted and self._follows_first_start(record) and not self.service.seek:
+            if self._follows_first_start(record) and not self.service.seek:
                 return "early", "skipped by a restart", excuse, details
         return ()
 
@@ -239,7 +239,7 @@ class _Consumed(_Rules):
         return (
             has_own_reader  # it looks like a worker before its first commit
             or (bool(unread) and not self._has_consumed())
-            or (is_restart and any(r.step > self.history.runs[0].step and not self._is_committed(r) for r in unread))
+            or (is_restart and any(record.step > self.history.runs[0].step for record in unread))
         )
 
     def _unread(self, records: list[Written]) -> list[Written]:

@@ -150,9 +150,6 @@ class GroupCoordinatorRunner(CoordinatorRunner[GroupCoordinator]):
     def _load_state_from_log(self) -> None:
         super()._load_state_from_log()
         self._replicas.events.leaders.on_offsets_loaded(self.partition, self.coordinator.written_offsets)
-
-    def _load_state_from_log(self) -> None:
-        super()._load_state_from_log()
         image = self._replicas.image
         for (name, partition), value in self.coordinator.all_offsets().items():
             topic = None if image is None else image.topics.get(partition.topic)

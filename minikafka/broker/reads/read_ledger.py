@@ -157,6 +157,8 @@ class ReadLedger:
             if trails := progress.current_trails():
                 positions = range(min(each.start for each in trails), max(each.highest for each in trails) + 1)
                 put_newest(progress.group.former_positions, replica.topic_partition, positions, CLIENTS_MAX)
+                for trail in trails:  # a consumer with `assign()` goes on without asking its coordinator
+                    self.on_subscribed(progress.group.name, trail.client_id, [replica.topic_partition.topic])
 
     def _concerned_groups(
         self, reads: PartitionReads, topic_id: TopicId, client_id: str, reading: Reading | None

@@ -105,7 +105,9 @@ class MissFinder:
                 partition, (gap for gap in gaps if gap.certainty == "certain" and not self._is_excused(gap))
             )
             if forgotten := progress.forgotten:
-                misses.forgotten.append(MissedRange(*partition, forgotten.start, forgotten.stop, "seek", True))
+                lowest = min(gaps, default=None)  # the reasons are forgotten too, and the next one is the best guess
+                reason = "seek" if lowest is None else lowest.reason
+                misses.forgotten.append(MissedRange(*partition, forgotten.start, forgotten.stop, reason, True))
                 misses.uncertain.append(misses.forgotten[-1])
             if uncertain := self._ranges(partition, (gap for gap in gaps if gap.certainty == "uncertain")):
                 misses.uncertain += uncertain
@@ -128,6 +130,8 @@ class MissFinder:
     @cached_property
     def _has_consumed(self) -> bool:
         assert self._group is not None
+        for each in self._group.progress.values():
+            each.catch_up()
         return any(each.confirmed or each.doubtful or each.known_from for each in self._group.progress.values())
 
     def _gaps(self, progress: GroupProgress) -> list[Gap]:
