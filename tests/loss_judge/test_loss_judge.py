@@ -12,8 +12,8 @@ from minikafka.cluster.losses.partition_losses import PartitionLosses
 from tests.loss_judge.folder_runs import run_with_folder
 from tests.loss_judge.runs import run_on_sockets, simulate
 
-SEEDS = (*range(6), 76, 143, 221)
-"""The last three have a gap in place of a hole, a batch on two leaders, and a lost commit marker."""
+SEEDS = (*range(6), 43, 76, 143, 221)
+"""The last four have a damaged abort marker, a gap for a hole, a batch on two leaders, and a lost commit marker."""
 FOLDER_SEEDS = range(4)
 PLANTED_BUGS = {
     "acks=1 is no promise": (Leadership, "promise", lambda leadership, batch: None),

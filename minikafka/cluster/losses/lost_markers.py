@@ -2,6 +2,8 @@
 
 Their transaction is open again, so `read_committed` consumers stop before it. The producer's next marker
 decides it a second time: a commit shows the records again, and an abort hides them permanently.
+
+A hole that has swallowed an abort marker also hides records: consumers extend that abort to the producer's next marker.
 """
 
 from __future__ import annotations
@@ -9,15 +11,17 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Sequence
 from typing import TYPE_CHECKING, Literal, NamedTuple
 
+from minikafka.cluster.losses.damage import holes_of
 from minikafka.cluster.losses.lost_batches import LostBatch, count_records, keep_batch
 from minikafka.core.base.number_ranges import NumberRanges
 
 if TYPE_CHECKING:
-    from minikafka.cluster.losses.causes import Succession
+    from minikafka.cluster.losses.causes import Cause, Succession
     from minikafka.cluster.losses.leadership import Leadership
     from minikafka.cluster.losses.partition_losses import Surroundings
     from minikafka.core.base.ids import LeaderEpoch, Offset, ProducerId
     from minikafka.core.log.partition_log import PartitionLog
+    from minikafka.core.records.batch import Batch
 
 
 class UnmarkedBatch(NamedTuple):
@@ -40,11 +44,12 @@ class LostMarkers:
         batches: by epoch and offset of the whole batch. Do not change the mapping.
     """
 
-    __slots__ = ("_cluster", "_open_producers", "batches")
+    __slots__ = ("_cluster", "_open_producers", "_overrun", "batches")
 
     def __init__(self, cluster: Surroundings, batches: Iterable[UnmarkedBatch] = ()) -> None:
         self.batches = {(each.lost.epoch, each.lost.end): each for each in batches}
         self._open_producers: Sequence[ProducerId] = ()
+        self._overrun: dict[tuple[LeaderEpoch, Offset], None] = {}
         self._cluster = cluster
 
     def hidden(self) -> list[LostBatch]:
@@ -74,12 +79,26 @@ class LostMarkers:
                 offset = max(first, batch.base_offset)
                 is_new = key not in self.batches and batch.next_offset <= shared_end
                 if is_new and _outcome(former, producer, batch.leader_epoch, offset) == "committed":
-                    count = count_records(batch, offset, batch.next_offset)
-                    kept = keep_batch(batch, self._cluster.reserve_kept_bytes)
-                    lost = LostBatch(batch.leader_epoch, offset, batch.next_offset, count, cause, kept, None)
+                    lost = self._lost_batch(batch, offset, cause)
                     if not awaits_marker:  # otherwise no group can have read it
                         (lost,) = self._cluster.replay.on_lost([lost], former.log, former.epoch, former.committed_end)
                     self.batches[key] = UnmarkedBatch(producer, lost, awaits_marker)
+
+    def find_overrun_batches(self, latest: Leadership, damaged: NumberRanges, succession: Succession) -> None:
+        """Add the committed batches between an abort marker that a hole has taken and the producer's next marker."""
+        self._overrun = {}
+        for marker, batch in _batches_after_missing_aborts(latest, damaged):
+            producer, key = batch.producer_id, (batch.leader_epoch, batch.next_offset)
+            if _outcome(latest, producer, batch.leader_epoch, batch.base_offset) == "committed":
+                self._overrun[key] = None
+                if key not in self.batches:
+                    lost = self._lost_batch(batch, batch.base_offset, succession.cause_of_damage(marker))
+                    self.batches[key] = UnmarkedBatch(producer, lost, awaits_marker=False)
+
+    def _lost_batch(self, batch: Batch, start: Offset, cause: Cause) -> LostBatch:
+        count = count_records(batch, start, batch.next_offset)
+        kept = keep_batch(batch, self._cluster.reserve_kept_bytes)
+        return LostBatch(batch.leader_epoch, start, batch.next_offset, count, cause, kept, None)
 
     def review(self, latest: Leadership) -> tuple[list[LostBatch], list[LostBatch]]:
         """Return the batches that the latest leader has begun to hide, and those that it shows again."""
@@ -87,7 +106,7 @@ class LostMarkers:
         open_producers: dict[ProducerId, None] = {}
         for key, each in list(self.batches.items()):
             lost = each.lost
-            outcome = _outcome(latest, each.producer, lost.epoch, lost.end - 1)
+            outcome = "aborted" if key in self._overrun else _outcome(latest, each.producer, lost.epoch, lost.end - 1)
             if outcome == "open":
                 open_producers[each.producer] = None
             if outcome == "committed" or (lost.end <= latest.log.log_start_offset and not lost.is_hidden):
@@ -114,6 +133,22 @@ def _suspect_transactions(
         for each in later.producers.transactions.aborted:
             if (each.producer_id, each.first_offset) not in known:
                 yield each.producer_id, each.first_offset, each.last_offset
+
+
+def _batches_after_missing_aborts(latest: Leadership, damaged: NumberRanges) -> Iterator[tuple[Offset, Batch]]:
+    """Yield the offset of each damaged abort marker with the producer's batches up to its next marker."""
+    log = latest.log
+    holes = holes_of(log)  # consumers stop there
+    for aborted in log.producers.transactions.aborted:
+        marker, entry = aborted.last_offset, log.producers.entries.get(aborted.producer_id)
+        if entry is None or marker not in damaged or marker in holes:
+            continue
+        for piece in latest.batches.current_pieces(marker, entry.last_offset + 1):
+            if piece.batch is not None and piece.batch.producer_id == aborted.producer_id:
+                if piece.batch.is_control:
+                    break
+                if piece.batch.is_transactional and piece.batch.record_count:
+                    yield marker, piece.batch
 
 
 def _outcome(

@@ -163,6 +163,8 @@ class PartitionLosses:
     def losses(self) -> list[Loss]:
         """Return the records that are lost now."""
         self._compare_replaced_leaders()
+        if self._damage.offsets and self.latest is not None and not self.latest.has_ended:
+            self._review_markers(self.latest)  # a new transaction can follow a missing abort marker
         if not self.follows_writes:
             return []
         missing = [part for lost in self._ledger.batches for part in lost.parts_outside(self._damage.awaited)]
@@ -301,7 +303,11 @@ class PartitionLosses:
             self._events.report_lost(part for lost in self._ledger.batches for part in lost.parts_in(given_up))
 
     def _review_markers(self, latest: Leadership) -> None:
-        if self._markers.batches and not latest.log.awaits_copy:  # the copy may have the marker
+        if latest.log.awaits_copy:
+            return  # the copy may have the marker
+        if self._damage.offsets and not latest.has_ended:
+            self._markers.find_overrun_batches(latest, self._damage.offsets, self._leaders.succession_of(latest))
+        if self._markers.batches:
             hidden, returned = self._markers.review(latest)
             self._events.report_lost(hidden)
             if returned:

@@ -366,7 +366,7 @@ class RecordsLost(PartitionEvent, frozen=True, kw_only=True):
         leader_epoch: the epoch in which `broker` leads.
         previous: the leader that had the records.
         setting: what would have prevented the loss, for example "acks=all"; None if nothing is known to.
-        is_hidden: the leader has the records, but lacks their commit marker, so `read_committed` hides them.
+        is_hidden: the leader has the records, but lacks a transaction marker, so `read_committed` hides them.
     """
 
     _kind = "loss"
@@ -398,8 +398,10 @@ class RecordsLost(PartitionEvent, frozen=True, kw_only=True):
         return self._describe_cause(self.count)
 
     def _describe_cause(self, count: int) -> str:
-        cause = reasons.describe_loss_cause(self.reason, self.broker, self.previous, 1 if self.is_hidden else count)
-        return f"the commit marker of the transaction is lost, because {cause}" if self.is_hidden else cause
+        if not self.is_hidden:
+            return reasons.describe_loss_cause(self.reason, self.broker, self.previous, count)
+        cause = reasons.describe_loss_cause(self.reason, self.broker, self.previous, 1)
+        return f"a transaction marker is lost, because {cause}"
 
     def _describe_loss(self, records: str, count: int) -> str:
         cause = self._describe_cause(count)

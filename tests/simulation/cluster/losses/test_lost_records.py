@@ -141,7 +141,7 @@ def test_committed_record_is_lost_while_the_loss_of_its_marker_hides_it(ending, 
             await elect(s, follower, leader)
             await s.cluster.restart(leader)
             assert (s.records("orders"), lost_values(s)) == ([], [b"paid"])
-            assert "commit marker of the transaction is lost" in s.cluster.summary().splitlines()[0]
+            assert "a transaction marker is lost" in s.cluster.summary().splitlines()[0]
             await producer.begin_transaction()
             await producer.send_and_wait("orders", b"next")
             await getattr(producer, f"{ending}_transaction")()
