@@ -322,6 +322,10 @@ def show_cluster_status(http: HttpUrl = None, timeout: TimeoutSeconds = HTTP_SEC
 @app.command("lost")
 def show_lost_records(
     topic: Annotated[str | None, typer.Argument(metavar="[TOPIC]", help="The default is all topics.")] = None,
+    group: Annotated[
+        str | None,
+        typer.Option("--group", "-g", metavar="NAME", help="List the records that this group has missed instead."),
+    ] = None,
     form: Annotated[
         str,
         typer.Option(
@@ -350,7 +354,7 @@ def show_lost_records(
     """
     from minikafka.cli.control.lost_command import print_losses
 
-    return print_losses(topic, form, http, servers, timeout)
+    return print_losses(topic, group, form, http, servers, timeout)
 
 
 @app.command("top")

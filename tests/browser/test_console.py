@@ -293,6 +293,25 @@ def test_groups_view_shows_assignments_and_lag(page: Any, up: Up, shot: Callable
         consumer.close()
 
 
+def test_groups_view_names_missed_records_and_a_negative_lag(page: Any, shot: Callable[[str], None]) -> None:
+    from confluent_kafka import Consumer, TopicPartition
+
+    with running("--brokers", "1", "--topic", "clicks:2:1:retention.ms=3600000") as own:
+        own.ask("/v1/topics/clicks/partitions/0/records", {"records": [{"value": "a"}] * 3})
+        consumer = Consumer({"bootstrap.servers": own.bootstrap, "group.id": EVIL})
+        consumer.commit(offsets=[TopicPartition("clicks", 0, 0), TopicPartition("clicks", 1, 3)], asynchronous=False)
+        consumer.close()
+        own.ask("/v1/clock/advance", {"hours": 2})
+        opened(page, own, "groups")
+        page.click(".group summary >> text=missed 3 records: retention")
+        sentence = page.locator(".group .missed li").inner_text()
+        assert sentence.startswith(f"group {EVIL} has missed 3 records in clicks-0 (offsets 0 to 2): retention")
+        assert (page.locator(".group .lag").inner_text(), page.locator("#groups img").count()) == ("lag -3", 0)
+        page.wait_for_selector('#timeline [data-kind="retention"]')
+        shot("missed")
+        leave(page)
+
+
 def test_transactions_view_updates_from_ongoing_to_committed(page: Any, up: Up, shot: Callable[[str], None]) -> None:
     from confluent_kafka import Producer
 

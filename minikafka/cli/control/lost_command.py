@@ -9,6 +9,7 @@ from typing import Any
 from urllib.parse import urlencode
 
 from minikafka.cli.arguments.parsing import parse_choice
+from minikafka.cli.control.missed_command import mention_missed_records, show_missed_records
 from minikafka.cli.control.replay_advice import ReplayAddress, describe_left_out, show_groups, show_replay
 from minikafka.cli.discovery.api_client import ApiClient, RouteUnknown
 from minikafka.cli.discovery.cluster_lookup import find_cluster_http_api
@@ -32,10 +33,15 @@ _ONLY_UP_KNOWS = (
 )
 
 
-def print_losses(topic: str | None, form: str, url: str | None, servers: str | None, timeout_s: float) -> int:
+def print_losses(
+    topic: str | None, group: str | None, form: str, url: str | None, servers: str | None, timeout_s: float
+) -> int:
     """Show each loss with its cause and return 1 if there is any, or print the records as JSON."""
     with translate_errors(COMMAND):
         is_json = parse_choice("--format", form, ("text", "json")) == "json"
+    if is_json and group is not None:
+        problem = "--format json prints lost records, but the cluster keeps only the offsets of missed ones"
+        raise UsageFailed(COMMAND, f"{problem}; for these as JSON, use GET /v1/groups/missed")
     if is_json and topic is None:
         # `produce` would write the records of all topics to one.
         raise UsageFailed(COMMAND, "--format json needs a topic, as in: minikafka lost orders --format json")
@@ -43,7 +49,13 @@ def print_losses(topic: str | None, form: str, url: str | None, servers: str | N
     try:
         with closing(find_cluster_http_api(COMMAND, url, timeout_s, servers=servers)) as api:
             address = ReplayAddress.from_options(url, servers, api.describe_cluster()["bootstrap_servers"])
-            return _print_records(api, query) if is_json else _show_losses(api, query, address)
+            if group is not None:
+                return show_missed_records(COMMAND, api, group, topic)
+            if is_json:
+                return _print_records(api, query)
+            code = _show_losses(api, query, address)
+            mention_missed_records(api, ["--http", api.url] if url or servers else [], topic=topic)
+            return code
     except ClusterUnreachable as error:
         raise ClusterUnreachable(COMMAND, f"cannot know what was lost. {_ONLY_UP_KNOWS} Here, {error}") from error
     except RouteUnknown as error:

@@ -38,6 +38,7 @@ class ClusterClients:
     def __init__(self, cluster: RemoteCluster, addresses: ClusterAddresses, options: ConnectionOptions) -> None:
         self.cluster = cluster
         self.admin = AdminClient(cluster.send_admin_request, retry_s=options.timeout_s)
+        self.addresses = addresses
         self.options = options
         self.place = (
             f"the cluster at {addresses.bootstrap_servers or _advertised_addresses(cluster)}"

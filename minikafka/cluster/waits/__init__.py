@@ -11,5 +11,5 @@ Start with `waits.py`, which has the methods, and `conditions.py`.
                           group_starts.py
     clients               known_clients.py, connection_activity.py
     text for a failure    summary.py, explanation.py, likely_causes.py, client_report.py,
-                          member_report.py, last_records.py, repeated_delivery.py
+                          member_report.py, last_records.py, repeated_delivery.py, missed_report.py
 """

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from contextlib import suppress
 from itertools import dropwhile
 
 from minikafka.broker.event_history import EventHistory
@@ -10,6 +11,7 @@ from minikafka.cluster.brokers import Brokers
 from minikafka.cluster.polling import lines_or_error
 from minikafka.cluster.waits.client_report import ClientReport
 from minikafka.cluster.waits.group_starts import describe_group_starts, describe_unjoined_groups, find_group_starts
+from minikafka.cluster.waits.group_view import list_groups
 from minikafka.cluster.waits.known_clients import KnownClients
 from minikafka.cluster.waits.likely_causes import (
     describe_delayed_elections,
@@ -18,8 +20,11 @@ from minikafka.cluster.waits.likely_causes import (
     describe_losses,
     describe_short_isrs,
 )
+from minikafka.cluster.waits.local_groups import LocalGroups
+from minikafka.cluster.waits.missed_report import describe_missed_records
 from minikafka.cluster.waits.repeated_delivery import describe_repeated_deliveries
 from minikafka.cluster.waits.summary import EVENTS_HEADING, Cause, truncate_lines
+from minikafka.core.base.errors import KafkaError
 from minikafka.core.base.events import Event, LeaderChanged, PartitionAdded, RaceLost, RebalanceStarted, RecordsLost
 from minikafka.core.base.words import escape_control_characters, format_count
 from minikafka.core.metadata.names import is_internal_topic
@@ -39,14 +44,27 @@ def explain_activity(brokers: Brokers, clients: KnownClients) -> list[str]:
     if image is None:
         return []
     lines = lines_or_error("lost records", lambda: describe_losses(brokers.losses))
+    missed = lines_or_error("missed records", lambda: describe_missed_records(brokers, _group_names(brokers)))
+    lines += [line for line in missed if isinstance(line, Cause)]
     lines += [*describe_delayed_elections(image), *describe_short_isrs(image)] if brokers.nodes else []
     lines += lines_or_error("clients", lambda: _describe_clients(brokers, clients))
+    lines += [line for line in missed if not isinstance(line, Cause)]
     lines += _describe_races(brokers.events)
     lines = truncate_lines(lines, LINES_MAX - _EVENTS_MIN)
     lines += lines_or_error(
         EVENTS_HEADING, lambda: _format_latest_events(brokers.events, min(_EVENTS_MAX, LINES_MAX - len(lines)))
     )
     return [type(line)(escape_control_characters(line)) for line in lines]
+
+
+def _group_names(brokers: Brokers) -> list[str]:
+    """Return the groups of the running coordinators."""
+    source = LocalGroups(brokers.logs)
+    names: set[str] = set()
+    for broker in brokers.nodes:
+        with suppress(KafkaError):  # the summary says that groups may be missing
+            names.update(entry.group_id for entry in list_groups(source, broker))
+    return sorted(names)
 
 
 def _describe_clients(brokers: Brokers, clients: KnownClients) -> list[str]:

@@ -2,7 +2,8 @@
 
 A Fetch names no group. A group's start is therefore the next connection that begins to fetch the
 partition with the client id of the group's OffsetFetch. It is left open if that is ambiguous, and
-the lines about the connections then show where each of them began.
+the lines about the connections then show where each of them began. These lines claim no missed records;
+`missed_report.py` has those.
 """
 
 from __future__ import annotations
@@ -117,7 +118,7 @@ def describe_group_starts(starts: Sequence[GroupStart]) -> list[str]:
             origin = f"{start.connection.client_id} asked for the group's offsets, but has not fetched"
             places[group, "has not read", origin].append(str(partition))
     lines = [f"group {group} {verb} {name_some(names)}: {origin}" for (group, verb, origin), names in places.items()]
-    lines = [Cause(line) if line.endswith(("skipped", "has not fetched")) else line for line in lines]
+    lines = [Cause(line) if line.endswith("has not fetched") else line for line in lines]
     return sorted(lines, key=lambda line: not isinstance(line, Cause))
 
 
@@ -134,8 +135,7 @@ def _explain_start(start: GroupStart) -> tuple[Offset | None, str]:
     if offset == reading.looked_up.get("earliest"):
         return offset, f"{had}, and asked for the earliest one"
     if offset == reading.looked_up.get("latest"):
-        skipped = ", so the records before it were skipped" if offset else ""
-        return offset, f"{had}, and asked for the latest one (auto.offset.reset, or a seek){skipped}"
+        return offset, f"{had}, and asked for the latest one (auto.offset.reset, or a seek)"
     return offset, had
 
 

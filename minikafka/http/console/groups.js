@@ -43,6 +43,8 @@ export function countText(number, noun, unanswered, lacksCoordinator) {
 function makeGroup(group) {
   const parts = {
     state: pill(""),
+    missed: pill(""),
+    causes: h("ul", { class: "missed" }),
     lag: h("span", { class: "lag" }),
     spark: makeChart("spark"),
     chart: makeChart("chart"),
@@ -51,8 +53,9 @@ function makeGroup(group) {
     inside: h("div", { class: "inside" }),
   };
   const card = h("details", { class: "group", "data-group": group.group_id },
-    h("summary", {}, h("strong", {}, group.group_id), parts.state, parts.facts, parts.spark, parts.lag),
+    h("summary", {}, h("strong", {}, group.group_id), parts.state, parts.missed, parts.facts, parts.spark, parts.lag),
     h("div", { class: "inside" },
+      parts.causes,
       h("div", { class: "bar end" }, parts.course, group.type === "share" ? null : h("button", {
         type: "button", click: () => openReset({ group: group.group_id, topic: card.group.offsets[0]?.topic }),
       }, "Reset offsets…"), h("button", {
@@ -74,6 +77,7 @@ function fillGroup(card, group) {
   const lag = (beyond.length > 0 ? beyond : lags).reduce((sum, value) => sum + value, 0);
   setText(parts.state, group.state);
   setAttribute(parts.state, "data-tone", TONES[group.state] ?? "warn");
+  fillMissed(parts, group.missed);
   const facts = [group.type, formatCount(group.members.length, "member"), `coordinator ${group.coordinator}`];
   setText(parts.facts, facts.join(" · "));
   setText(parts.lag, lags.length === 0 ? "no committed offsets" : `lag ${lags.includes(null) ? "unknown" : count(lag)}`);
@@ -90,6 +94,17 @@ function fillGroup(card, group) {
   }
   setText(parts.course, span > 0 ? `Lag in the last ${duration(span)}; the highest was ${count(most)}` : "");
   fillInside(card);
+}
+
+/** Show how many records a group has missed, and a sentence for each topic and reason. */
+function fillMissed(parts, totals) {
+  const records = totals.reduce((sum, total) => sum + total.records, 0);
+  const reasons = [...new Set(totals.map((total) => total.reason))].join(", ");
+  parts.missed.hidden = parts.causes.hidden = totals.length === 0;
+  setText(parts.missed, totals.length === 0 ? "" : `missed ${formatCount(records, "record")}: ${reasons}`);
+  setAttribute(parts.missed, "data-tone", "bad");
+  const texts = totals.slice(0, ROWS_MAX).map((total) => [`${total.topic} ${total.reason}`, total.text]);
+  syncChildren(parts.causes, texts, () => h("li", {}), setText);
 }
 
 /** Make a drawing for the lag over time. */

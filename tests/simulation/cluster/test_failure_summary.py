@@ -67,7 +67,9 @@ async def test_timed_out_wait_says_that_a_group_began_behind_the_record(s):
         with pytest.raises(TimeoutError) as timeout:
             await s.cluster.wait_for_records("orders", 2, 2)
     text = str(timeout.value)
-    assert text.index("group billing began to read") < text.index("brokers up")
+    assert text.index("group billing has missed 1 record in orders-0 (offset 0): the group had no") < text.index(
+        "brokers up"
+    )
     assert (
         "(connected): fetched orders-0 from offset 1, which was the end of the log, so it skipped the earlier records, "
         "and got no data" in text

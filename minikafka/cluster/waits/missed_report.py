@@ -1,0 +1,58 @@
+"""The sentences with which every view names the records that a group has missed."""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Iterable, Sequence
+from typing import NamedTuple
+
+from minikafka.cluster.brokers import Brokers
+from minikafka.cluster.missed.group_misses import find_misses
+from minikafka.cluster.missed.missed_range import MissedRange
+from minikafka.cluster.waits.group_starts import name_some
+from minikafka.cluster.waits.summary import Cause, truncate_lines
+from minikafka.core.base.words import escape_control_characters, format_count, format_offsets
+
+_LINES_MAX = 4
+_ON_PURPOSE = ("reset", "seek")
+
+
+class MissedTotal(NamedTuple):
+    """The records of one topic that a group has missed for one reason."""
+
+    topic: str
+    reason: str
+    records: int
+    text: str
+
+
+def total_misses(group: str, ranges: Iterable[MissedRange], verb: str = "has missed") -> list[MissedTotal]:
+    """Return a sentence for each topic and reason."""
+    alike: defaultdict[tuple[str, str], list[MissedRange]] = defaultdict(list)
+    for each in ranges:
+        alike[each.topic, each.reason].append(each)
+    return [_total(escape_control_characters(f"group {group} {verb}"), parts) for parts in alike.values()]
+
+
+def _total(subject: str, ranges: Sequence[MissedRange]) -> MissedTotal:
+    count = sum(each.end_offset - each.start_offset for each in ranges)
+    places = name_some(
+        [f"{each.topic}-{each.partition} ({format_offsets(each.start_offset, each.end_offset)})" for each in ranges]
+    )
+    first = ranges[0]
+    text = f"{subject} {format_count(count, 'record')} in {places}: {first.cause}"
+    return MissedTotal(first.topic, first.reason, count, text)
+
+
+def describe_missed_records(brokers: Brokers, groups: Iterable[str]) -> list[str]:
+    """Return the lines of a summary. Records that a reset or a seek has passed over are no likely cause."""
+    certain: list[str] = []
+    uncertain: list[str] = []
+    for name in groups:
+        misses = find_misses(brokers, name)
+        totals = total_misses(name, misses.certain)
+        certain += [total.text if total.reason in _ON_PURPOSE else Cause(total.text) for total in totals]
+        for total in total_misses(name, misses.uncertain, "may have missed")[:1]:
+            text = f"{total.text}. To be certain, give each consumer its own client.id"
+            uncertain.append(text if total.reason in _ON_PURPOSE else Cause(text))
+    return truncate_lines(sorted([*certain, *uncertain], key=lambda line: not isinstance(line, Cause)), _LINES_MAX)
