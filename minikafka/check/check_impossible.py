@@ -12,6 +12,10 @@ OWN_INPUT = (
     "give it records in its own format with --input, --schema or --feed, "
     """for example --input '{"order_id": "{id}", "cents": {n}}'"""
 )
+FIXED_COUNT = (
+    "If the program sends for a fixed time, let it send a fixed number of records for the check. If it already does, "
+    "let it flush its producer before it exits"
+)
 _UNREADABLE = re.compile(
     r"KeyError|(decode|parse|validation|serialization|mapping|zod)(Error|Exception)|unmarshal"
     r"|not valid JSON|Unexpected token|invalid character|magic byte|missing field|not.null constraint",

@@ -15,7 +15,8 @@ from minikafka.check.baselines.baseline import Baseline
 from minikafka.check.baselines.baseline_gaps import refuse_gaps
 from minikafka.check.baselines.baseline_reading import SHARED_STATE, check_no_results_from_earlier_run, derive_baseline
 from minikafka.check.baselines.row_keys import find_key_field, guess_decisive_records, row_keys_by_field
-from minikafka.check.check_impossible import CheckImpossible, ResultsVary, SharedState, TopicsMissing
+from minikafka.check.baselines.stalls import StallProbe
+from minikafka.check.check_impossible import FIXED_COUNT, CheckImpossible, ResultsVary, SharedState, TopicsMissing
 from minikafka.check.check_options import CheckOptions
 from minikafka.check.episode import Episode
 from minikafka.check.episodes.episode_choice import FaultEpisodeSelector
@@ -28,6 +29,7 @@ from minikafka.check.input.input_schemas import encode_input_with_schemas
 from minikafka.check.judging.baseline_losses import LostWithoutFaults, settle_gaps
 from minikafka.check.judging.findings import Finding
 from minikafka.check.judging.run_findings import compare_run_with_baseline
+from minikafka.check.judging.unsent_results import cut_to_common_length
 from minikafka.check.judging.verdict import WITHOUT_FAULTS, Drive, JudgedRun, Progress, Verdict, build_verdict
 from minikafka.check.observation.observed_run import ObservedRun
 from minikafka.check.process.further_input import (
@@ -72,6 +74,8 @@ class ProgramCheck:
         self._remarks: list[str] = []
         self._capacity = 1
         self._missed: dict[str, str] = {}
+        self._default_faults: list[str] = []
+        self._has_varying_length = False
         self._search: EpisodeSearch | None = None
         self._first: ObservedRun
         self._baseline: Baseline
@@ -114,7 +118,9 @@ class ProgramCheck:
         self._progress.advance("finding the input", 0)
         self._input = _fill_missing_timestamps(await self._build_or_capture_input(), wall_ms())
         self._progress.advance("without faults", 0)
+        usual_input = self._input
         self._baseline = await self._measure_fault_free_baseline()
+        await self._refuse_lasting_stalls(usual_input)
         if self._can_episodes_share_runs(self._baseline):
             size = record_counts_per_episode(self._baseline)
             self._capacity = max(1, (len(self._input.records) - size.during) // size.total)
@@ -127,6 +133,9 @@ class ProgramCheck:
             why = "; ".join(f"{name}: {why}" for name, why in choice.left_out.items())
             raise CheckImpossible(f"no chosen fault fits the program ({why}): choose other faults")
         self._missed |= choice.left_out
+        defaults = replace(options, fault=(), skip_fault=(), runs=None, seed=None, episode=None)
+        full = FaultEpisodeSelector(defaults, self._input, self._baseline, is_single=self._is_single)
+        self._default_faults = [fault for episode in full.default_episodes() for fault in episode.fault_descriptions]
         self._search = EpisodeSearch(
             options, self._baseline, choice, self._run_episodes_and_find_anomalies, self._progress
         )
@@ -146,7 +155,7 @@ class ProgramCheck:
         ]
         missed = self._missed | search.not_covered
         verdict = build_verdict(self._options, self._baseline.basis, judged, remarks, missed)
-        return dataclasses.replace(verdict, runs=search.runs)
+        return dataclasses.replace(verdict, runs=search.runs, default_faults=self._default_faults)
 
     # --- without faults ------------------------------------------------------------------------
 
@@ -211,6 +220,20 @@ class ProgramCheck:
         if await self._drop_records_without_effect(baseline):
             return await self._measure_fault_free_baseline()
         return baseline
+
+    async def _refuse_lasting_stalls(self, check_input: CheckInput) -> None:
+        """Raise `CheckImpossible` if records of the first run stay unfinished although further input follows them."""
+        baseline = derive_baseline(self._options, list(check_input.topics), [self._first])
+        probe = StallProbe(baseline, self._first, check_input)
+        # Without ids, only commits count, and a run with a baseline would end before them.
+        plan = RunPlan(baseline=baseline if baseline.compare == "ids" else None)
+        while longer := probe.next_input():
+            try:
+                run = await self._run_program_once(plan, longer)
+            except CheckImpossible as error:
+                probe.judge_failure(error)
+            else:
+                probe.judge(run)
 
     async def _measure_rows_before_overwriting(self, final: Baseline, key_field: str) -> Baseline:
         """Return a baseline with the row of each record, given one with only the final rows."""
@@ -390,6 +413,9 @@ class ProgramCheck:
         check_no_results_from_earlier_run(baseline, run, self._first)
         if is_shared:
             baseline = baseline.restrict_to_records(run.inputs)
+        if common := cut_to_common_length(run, baseline):
+            self._has_varying_length = True
+            run, baseline = common
         return run, compare_run_with_baseline(run, baseline, self._name, episodes[0].seed)
 
     def _suggest_waiting_for_late_results(self, findings: Iterable[Finding]) -> list[str]:
@@ -412,7 +438,12 @@ class ProgramCheck:
         return list(dict.fromkeys(remarks))
 
     def _raise_if_losses_are_unverifiable(self, verdict: Verdict) -> None:
-        """Refuse to call a result lost if the check cannot know that its request was accepted."""
+        """Refuse to call a result lost if the check cannot know that the program had to write it."""
+        if self._has_varying_length and not verdict.findings:
+            raise CheckImpossible(
+                "there is no verdict, because the program sent a different number of records after a fault, and then "
+                f"exited normally. No record that reached a broker was lost. {FIXED_COUNT}"
+            )
         causes = [finding.cause for finding in verdict.findings]
         if AnomalyCause.NOT_SENT_AGAIN in causes and self._baseline.usage.serves_requests:
             raise CheckImpossible(

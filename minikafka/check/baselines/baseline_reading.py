@@ -12,7 +12,9 @@ from msgspec.structs import replace
 
 from minikafka.check.baselines.baseline import Baseline
 from minikafka.check.baselines.omissions import describe_ignored_fields, format_field_names
+from minikafka.check.baselines.stalls import find_stalled_records
 from minikafka.check.check_impossible import (
+    FIXED_COUNT,
     OWN_INPUT,
     CheckImpossible,
     ResultsVary,
@@ -357,27 +359,6 @@ def _is_committed(run: ObservedRun, record: str) -> bool:
     return any(commit and commit[:2] == position[:2] and commit > position for commit in commits)
 
 
-def _find_stalled_records(baseline: Baseline, run: ObservedRun) -> list[str]:
-    """Return the records without a result that the application had not finished at the end of a run.
-
-    A filter shows by a commit, or by the result of a later record. Without any commit, the two cannot be told apart.
-    """
-    if not run.usage.commits:
-        return []
-    finished = baseline.record_ids_in([*baseline.results, *baseline.dead_letters(run.results)])
-    ends: dict[tuple[str, int], int] = {}
-    for name in finished & run.inputs.keys():
-        position = run.inputs[name]
-        ends[position[:2]] = max(position.offset, ends.get(position[:2], -1))
-    return [
-        name
-        for name, counts in baseline.counts.items()
-        if not _expects_result_in_any_sink(counts)
-        and run.inputs[name].offset > ends.get(run.inputs[name][:2], -1)
-        and not _is_committed(run, name)
-    ]
-
-
 def _is_number(text: str) -> bool:
     return re.fullmatch(r"-?\d+(\.\d+)?", text) is not None
 
@@ -565,6 +546,12 @@ def _build_runs_differ_error(
             runs[-1].output,
         )
     other = next((count for count in later if count != first), None)
+    if other is not None and not runs[0].inputs and baseline.output_topics:
+        return CheckImpossible(
+            f"there is no verdict, because two runs without faults have different numbers of results, {first} and "
+            f"{other}. {FIXED_COUNT}. If the runs share state, {SHARED_STATE}",
+            runs[-1].output,
+        )
     how = "values" if other is None else f"numbers of results, {first} and {other}"
     gaps = (
         "There is no verdict, because committed records have a result in one run and none in another: the program "
@@ -636,12 +623,13 @@ def _describe_baseline_caveats(
     nameless = sum(not baseline.record_ids_of(result) and (result.sink, result.key) not in summed for result in judged)
     if nameless and baseline.compare == "ids" and not baseline.has_only_log_sinks:
         yield f"the check ignores {format_count(nameless, 'result')} without an id; add --compare all [no-id]"
-    stalled = _find_stalled_records(baseline, run)
+    # The check goes on only if `StallProbe` explains them.
+    stalled = find_stalled_records(baseline, run) if baseline.compare == "ids" else []
     if stalled:
         yield (
-            f"{len(stalled)} of {format_count(len(run.inputs), 'record')} stalled even without faults, and are not "
-            f"judged: {stalled[0]} had no result, and its offset was never committed. If the application waits for "
-            "a full batch, let it write the batch after some time; if it skips such records, let it commit them [stalled]"
+            f"{len(stalled)} of {format_count(len(run.inputs), 'record')} stalled until further input arrived, and are "
+            f"not judged: {stalled[0]} had neither a result nor a commit. If the application waits for a full batch, "
+            "let it write the batch after some time; if it skips such records, let it commit them [stalled]"
         )
     without = sum(not _expects_result_in_any_sink(counts) for counts in baseline.counts.values())
     without -= len(dead) + len(stalled)

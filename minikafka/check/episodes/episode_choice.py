@@ -7,6 +7,7 @@ from itertools import product
 
 from minikafka import system
 from minikafka.broker.requests.protocol_names import did_you_mean
+from minikafka.check.anomaly_cause import AnomalyCause
 from minikafka.check.baselines.baseline import Baseline
 from minikafka.check.check_impossible import CheckImpossible
 from minikafka.check.check_options import FAULTS, CheckOptions
@@ -23,6 +24,7 @@ from minikafka.check.episode import (
     build_write_fault_episode,
 )
 from minikafka.check.input.input_records import CheckInput, find_record_ids
+from minikafka.check.judging.findings import Finding
 from minikafka.check.observation.application_run import RARE_READ, RecordStatement
 from minikafka.check.observation.results import COMMAND, RECEIVER
 from minikafka.check.process.protocols.messages import COMMIT
@@ -39,6 +41,8 @@ POLL_RECORDS = 500
 
 _ONCE = ("abort-input", "bad-record", "rolling-restart", "pause", "power", "refuse-commit")
 """Faults that take long, or whose moment hardly matters. Only the first seeds have them."""
+_STILL_KEPT = (AnomalyCause.SAVED_ONLY, AnomalyCause.LOST_ON_THE_WAY)
+"""The record is in the program's own database or topic, where it may wait behind one that cannot be parsed."""
 _CHEAP_FATES = ("error", "hold", "lose-response", "cut", "slow")
 _CHEAP_EVENTS = ("refuse-commit", "rebalance", "error")
 _COSTLY_DEFAULTS = (
@@ -312,8 +316,18 @@ class FaultEpisodeSelector:
             )
         return by_name[name]
 
-    def do_findings_fail_check(self, episode: Episode) -> bool:
-        """Return False if a finding in the episode is only a remark."""
+    def findings_that_count(self, episode: Episode, findings: Sequence[Finding]) -> list[Finding]:
+        """Return the findings of an episode that are more than a remark.
+
+        A program may stop at a record that it cannot parse, but it must not lose the good ones.
+        """
+        if self.must_survive(episode):
+            return list(findings)
+        losses = [finding for finding in findings if finding.kind == "lost" and finding.cause not in _STILL_KEPT]
+        return losses if episode.first_fault_name == "bad-record" else []
+
+    def must_survive(self, episode: Episode) -> bool:
+        """Return True if every finding in the episode counts."""
         if self._options.is_fault_requested(episode.first_fault_name):
             return True
         if episode.first_fault_name == "abort-input":

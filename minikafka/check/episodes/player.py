@@ -116,6 +116,8 @@ class EpisodePlayer:
         episode = stage.episode
         if not stage.baseline.can_detect_early_commits or episode.first_fault_name == "stop":
             return  # a kill would take the place of SIGTERM
+        if episode.first_fault_name == "bad-record":
+            return  # a kill would make discarded records look like an early commit
 
         def active_write_fault() -> str:
             return episode.fate if stage.has_fired() else ""

@@ -27,6 +27,7 @@ TIMEOUT_FACTOR = 1.5
 RERUNS_WITHOUT_KILL_MAX = 2
 """A run without the kill can miss the moment at which the first run lost its record."""
 _LEFT_OUT = "left out after a loss or a stall; check again when that is fixed"
+_CATCH_BAD_RECORD = "catch the error for each record, and write only that record to a topic for dead letters"
 
 Play: TypeAlias = Callable[[Sequence[Episode], float], Awaitable[tuple[ObservedRun, list[Finding]]]]
 """Runs the program with some episodes and a factor for its waits, and judges the run."""
@@ -58,6 +59,7 @@ class EpisodeSearch:
         self._remarks: list[str] = []
         self._announced: set[tuple[str, str]] = set()
         self._postponed: list[Episode] = []
+        self._unjudged: list[CheckImpossible] = []
         self.runs = 0
         self.outcomes: dict[Episode, _Outcome] = {}
         self.not_covered: dict[str, str] = {}
@@ -66,7 +68,7 @@ class EpisodeSearch:
         """Play all episodes. One that fails is repeated alone, because others may be the cause.
 
         Raises:
-            CheckImpossible: an episode has no verdict, and nothing was found so far.
+            CheckImpossible: an episode has no verdict, and no other one has a finding.
         """
         self._progress.set_episode_count(sum(map(len, schedule)))
         while schedule:
@@ -79,6 +81,8 @@ class EpisodeSearch:
         await self._tell_early_commit_from_dropped_record()
         await self._find_cause_hidden_by_kill()
         await self._tell_ignored_error_from_early_commit()
+        if self._unjudged and not any(map(self._findings_that_fail_check, self.outcomes)):
+            raise self._unjudged[0]
 
     async def _run_schedule(self, schedule: Sequence[Sequence[Episode]], jobs: int) -> None:
         waiting = deque(schedule)
@@ -110,11 +114,11 @@ class EpisodeSearch:
     def _should_run_episode(self, episode: Episode) -> bool:
         """Return False for a generated episode if some of its faults already leave results out."""
         for earlier, outcome in self.outcomes.items() if episode.is_generated else ():
-            harms = [f for f in outcome.findings if f.kind in ("lost", "stuck")]
+            harms = [f for f in self._counted_findings(earlier) if f.kind in ("lost", "stuck")]
             faults = set(outcome.report.faults) - {CONFIRMING_KILL}
             is_early = any(f.cause in EARLY_COMMITS and AnomalyCause.DROPPED not in f.alternative_causes for f in harms)
             is_implied = is_early or faults <= set(episode.fault_descriptions)
-            if not (harms and is_implied and self._choice.do_findings_fail_check(earlier)):
+            if not (harms and is_implied):
                 continue
             if outcome.is_unsure:
                 self._postponed.append(episode)
@@ -185,11 +189,13 @@ class EpisodeSearch:
             self.outcomes[episode] = _Outcome(report, own, is_unsure)
             self._announce_new_findings(episode)
 
+    def _counted_findings(self, episode: Episode) -> list[Finding]:
+        return self._choice.findings_that_count(episode, self.outcomes[episode].findings)
+
     def _findings_that_fail_check(self, episode: Episode) -> list[Finding]:
-        outcome = self.outcomes[episode]
-        if outcome.is_unsure or not self._choice.do_findings_fail_check(episode):
+        if self.outcomes[episode].is_unsure:
             return []
-        return [f for f in outcome.findings if not f.is_accepted(self._options.duplicate_tolerance)]
+        return [f for f in self._counted_findings(episode) if not f.is_accepted(self._options.duplicate_tolerance)]
 
     def _announce_new_findings(self, episode: Episode) -> None:
         for finding in self._findings_that_fail_check(episode):
@@ -199,26 +205,21 @@ class EpisodeSearch:
                 self._progress.announce_finding(self._options.make_password_masker()(text))
 
     async def _retry_failed_episode(self, episode: Episode, error: CheckImpossible, *, was_alone: bool) -> bool:
-        """Repeat an episode that failed; return False if the check ends here.
-
-        Raises:
-            CheckImpossible: it fails again, and nothing was found so far.
-        """
-        do_findings_fail_check = self._choice.do_findings_fail_check(episode)
-        if do_findings_fail_check and not was_alone:
+        """Repeat an episode that failed; return False if the check ends here."""
+        must_survive = self._choice.must_survive(episode)
+        if must_survive and not was_alone:
             try:
                 await self._run_episodes([episode])
                 return True
             except CheckImpossible as again:
                 error = again
         why = f"the run with {episode.description} (episode {episode.name}) has no verdict: {error}"
-        # A program that passes the named episodes keeps its verdict, with this gap in it.
-        is_fatal = do_findings_fail_check and not (episode.is_generated and self._options.episode is None)
-        if is_fatal and not any(map(self._findings_that_fail_check, self.outcomes)):
-            raise CheckImpossible(why, error.output) from error
+        if must_survive:
+            self._unjudged.append(CheckImpossible(why, error.output))
         self._remarks.append(why)
         self.not_covered[f"the episode {episode.name}"] = "its run has no verdict"
-        return not is_fatal
+        # After a generated episode, the simpler ones may yet show a finding, which says more than no verdict.
+        return episode.is_generated or not must_survive
 
     async def _rerun_inconclusive_episodes(self) -> None:
         """Repeat, alone and with longer waits, an episode whose program may only have been slow.
@@ -228,8 +229,8 @@ class EpisodeSearch:
         """
         confirmed = {f.cause for episode in self.outcomes for f in self._findings_that_fail_check(episode)}
         for episode, outcome in self._sorted_outcomes():
-            causes = {finding.cause for finding in outcome.findings if not finding.is_repeat}
-            if not outcome.is_unsure or causes <= confirmed or not self._choice.do_findings_fail_check(episode):
+            causes = {finding.cause for finding in self._counted_findings(episode) if not finding.is_repeat}
+            if not outcome.is_unsure or causes <= confirmed:
                 continue
             await self._run_episodes([episode], TIMEOUT_FACTOR)
             confirmed |= {finding.cause for finding in self.outcomes[episode].findings}
@@ -243,8 +244,9 @@ class EpisodeSearch:
 
     async def _repeat_faults_survived_only_with_a_kill(self, jobs: int) -> None:
         """Repeat a fault without the kill at an early commit, because the restart may have repaired a hang."""
-        if any(not finding.is_repeat for each in self.outcomes for finding in self._findings_that_fail_check(each)):
-            return  # the check fails anyway
+        findings = (finding for each in self.outcomes for finding in self._findings_that_fail_check(each))
+        if self._unjudged or any(not finding.is_repeat for finding in findings):
+            return  # the check cannot pass anyway
         killed: dict[str, Episode] = {}
         survived = set()
         for episode, outcome in self._sorted_outcomes():
@@ -386,14 +388,17 @@ class EpisodeSearch:
         """Yield the episodes that have ended, with the findings that count."""
         causes = self._loss_causes()
         for episode, outcome in self._sorted_outcomes():
-            counted = outcome.findings if self._choice.do_findings_fail_check(episode) else []
             seed = None if episode.is_generated else episode.seed
             findings = [
                 self._with_cause(finding, AnomalyCause.UNDETERMINED)
                 if finding.cause in causes.undetermined
                 else finding
-                for finding in map(causes.attribute, counted)
+                for finding in map(causes.attribute, self._counted_findings(episode))
             ]
+            if episode.first_fault_name == "bad-record":
+                findings = [
+                    replace(f, cures=[_CATCH_BAD_RECORD]) if f.cause is AnomalyCause.DROPPED else f for f in findings
+                ]
             yield JudgedRun(seed, outcome.report.faults, findings, episode.name)
 
     def remarks_for_verdict(self) -> Iterator[str]:
@@ -404,11 +409,11 @@ class EpisodeSearch:
         explained = self._loss_causes().remaining.intersection(EARLY_COMMITS)
         for episode, (report, findings, _) in self._sorted_outcomes():
             all_harms = [finding for finding in findings if not finding.is_repeat]
-            harms = merge_findings(harm for harm in all_harms if harm.cause not in explained)
-            if harms and not self._choice.do_findings_fail_check(episode):
-                cure = harms[0].cures[0]
-                if episode.first_fault_name == "bad-record":
-                    cure = "catch the error, and write the record to a topic for dead letters"
+            counted = self._counted_findings(episode)
+            if harms := merge_findings(
+                harm for harm in all_harms if harm.cause not in explained and harm not in counted
+            ):
+                cure = _CATCH_BAD_RECORD if episode.first_fault_name == "bad-record" else harms[0].cures[0]
                 yield (
                     f"with {episode.description}: {summarize_findings(harms, unit=None)}; {cure}. "
                     f"To make this a finding, add --fault {episode.first_fault_name}"

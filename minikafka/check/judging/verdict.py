@@ -76,6 +76,7 @@ class Verdict:
         interrupted: True if a signal ended the check, so that the application has not passed.
         episodes: the faults that took place in each episode of a program, by its name.
         is_shared: True if the verdict is written to a file, so its commands hide possible secrets.
+        default_faults: the faults that the check would have tried with its default options.
     """
 
     options: CheckOptions
@@ -90,6 +91,7 @@ class Verdict:
     interrupted: bool = False
     episodes: Mapping[str, Sequence[str]] = field(default_factory=dict)
     is_shared: bool = False
+    default_faults: Sequence[str] = ()
 
     @property
     def faults_by_episode_or_seed(self) -> Mapping[str, Sequence[str]]:
@@ -135,6 +137,19 @@ class Verdict:
         return f"The check failed. If readers tolerate these repeats, use --repeats {policy}."
 
     @property
+    def scope(self) -> str:
+        """How many of the faults a short check has covered, if it has passed; otherwise ""."""
+        if self.findings or self.interrupted or not (self.options.is_short and self.default_faults):
+            return ""
+        total = len({*self.default_faults, *self.covered})
+        return f"This short check covered {len(self.covered)} of {format_count(total, 'fault')}."
+
+    @property
+    def headline(self) -> str:
+        """The conclusion and the scope, for a view that begins with the result."""
+        return f"{self.conclusion} {self.scope}".strip()
+
+    @property
     def caveats(self) -> list[str]:
         """What a pass does not show; nothing for any other verdict."""
         passed = not self.findings and not self.interrupted
@@ -173,7 +188,8 @@ class Verdict:
             stories.append("\n".join(lines))
         ending = [f"Remark: {remark}" for remark in self.remarks]
         ending += [self.brief_coverage, *self.caveats, self.conclusion]
-        return "\n\n".join([f"{self.basis}\n{self.summary}", *stories, "\n".join(ending)])
+        opening = [*filter(None, [self.scope]), self.basis, self.summary]
+        return "\n\n".join(["\n".join(opening), *stories, "\n".join(ending)])
 
     def without_secrets(self, *, is_shared: bool = False) -> Verdict:
         """Return a copy of the verdict in which secrets are replaced with `***`."""

@@ -125,7 +125,7 @@ def _render_sections(verdict: Verdict) -> Iterator[Markup]:
     kind = "bad" if verdict.findings or verdict.interrupted else "good"
     yield html_element("p", "dim", f"{verdict.basis}. minikafka {__version__}")
     yield html_element("p", kind, html_element("b", "", verdict.summary))
-    yield html_element("p", kind, verdict.conclusion)
+    yield html_element("p", kind, verdict.headline)
     yield from (html_element("p", "dim", caveat) for caveat in verdict.caveats)
     findings = [*verdict.findings, *verdict.accepted]
     rows = [

@@ -16,8 +16,9 @@ from minikafka.check.anomaly_cause import SETTINGS_AGAINST, are_causes_related
 from minikafka.check.baselines.baseline import Baseline
 from minikafka.check.baselines.baseline_gaps import refuse_gaps
 from minikafka.check.baselines.baseline_reading import derive_baseline
+from minikafka.check.baselines.stalls import StallProbe
 from minikafka.check.check_impossible import CheckImpossible
-from minikafka.check.check_options import FAULTS, PARTITIONS, CheckOptions
+from minikafka.check.check_options import FAULTS, OF_SIMULATION, PARTITIONS, CheckOptions
 from minikafka.check.input.input_records import CheckInput, build_input_records, load_input_sources
 from minikafka.check.input.input_schemas import encode_input_with_schemas
 from minikafka.check.judging.findings import Finding, RunOutcome, TriedCure
@@ -39,6 +40,7 @@ TRIED_RUNS = 20  # for each setting; runs are not a proof, so the verdict gives 
 BROKEN_RUNS_MAX = 10
 """A check with a run that has no verdict cannot pass, so it ends after this many of them."""
 _OBSTACLES_SHOWN_MAX = 5
+_NOT_DRAWN = "no run drew it"
 _OF_WRITES = ("lose-response", "refuse", "power")
 
 
@@ -62,13 +64,17 @@ class ApplicationCheck:
             return None
         obstacles = [f"{run}, {text}" for text, run in self._obstacles.items()][:_OBSTACLES_SHOWN_MAX]
         remarks = [*self._baseline.remarks, *obstacles, *self._broken]
-        return build_verdict(self._options, self._baseline.basis, self._runs, remarks, self._reasons() | self._missed)
+        options = self._options
+        missed = self._reasons(options.faults if options.seed is None else ()) | self._missed
+        verdict = build_verdict(options, self._baseline.basis, self._runs, remarks, missed)
+        fitting = [fault for fault, why in self._reasons(OF_SIMULATION).items() if why == _NOT_DRAWN]
+        return replace(verdict, default_faults=fitting)
 
-    def _reasons(self) -> dict[str, str]:
-        """Return why no run may have planned each chosen fault. A single seed plans only a few."""
+    def _reasons(self, faults: Iterable[str]) -> dict[str, str]:
+        """Return why no run may have planned each of the faults. A single seed plans only a few."""
         options = self._options
         usage = self._baseline.usage
-        reasons = dict.fromkeys(options.faults if options.seed is None else (), "no run drew it")
+        reasons = dict.fromkeys(faults, _NOT_DRAWN)
         if not self._baseline.output_topics:
             reasons |= {name: "the application writes to no topic" for name in _OF_WRITES if name in reasons}
         elif "power" in reasons and usage.waits_for_replicas:
@@ -114,11 +120,23 @@ class ApplicationCheck:
         try:
             baseline = derive_baseline(self._options, list(given.topics), calm)
             refuse_gaps(baseline, calm, given.records)
+            self._refuse_lasting_stalls(StallProbe(baseline, calm[0], given))
         except CheckImpossible as error:
             refuse_for_obstacles(calm[0])
             error.output += self._obstacles
             raise
         return baseline
+
+    def _refuse_lasting_stalls(self, probe: StallProbe) -> None:
+        while longer := probe.next_input():
+            try:
+                (run,) = self._run_without_faults(
+                    "run_application", [0], ObservedRun, input=longer, keeps_partitions=True
+                )
+            except CheckImpossible as error:
+                probe.judge_failure(error)
+            else:
+                probe.judge(run)
 
     def _run_seeds_in_workers(self, function: str, seeds: Sequence[int], **more: object) -> Generator[Report]:
         setup = msgspec.to_builtins({**self._setup, **more})
@@ -130,9 +148,9 @@ class ApplicationCheck:
 
         return run_seeds_on_dask(job, seeds, self._options.scheduler)
 
-    def _run_without_faults(self, function: str, seeds: Sequence[int], result_type: type[T]) -> list[T]:
+    def _run_without_faults(self, function: str, seeds: Sequence[int], result_type: type[T], **more: object) -> list[T]:
         """Run the application without faults; return the data of the reports."""
-        reports = sorted(self._run_seeds_in_workers(function, seeds), key=lambda report: report.seed)
+        reports = sorted(self._run_seeds_in_workers(function, seeds, **more), key=lambda report: report.seed)
         for report in reports:
             if not report.ok:
                 problem = f"the application cannot be simulated: {_error_without_traceback(report)}"

@@ -25,6 +25,7 @@ class ApplicationFeed:
     Args:
         broker: returns the name of a partition's leader.
         transactions: write in transactions, some of which are aborted.
+        keeps_partitions: write each record to its own partition, even if its key is its id.
     """
 
     def __init__(
@@ -34,11 +35,13 @@ class ApplicationFeed:
         broker: Callable[[str, int], str],
         *,
         transactions: bool = False,
+        keeps_partitions: bool = False,
     ) -> None:
         self._simulation = simulation
         self._recorder = recorder
         self._broker = broker
         self._transactions = transactions
+        self._keeps_partitions = keeps_partitions
         self._judged = True
 
     async def write_input_records(self, records: Sequence[InputRecord], *, check_results: bool = True) -> None:
@@ -85,7 +88,8 @@ class ApplicationFeed:
     async def _send_record_and_return_id(self, producer: AIOKafkaProducer, record: InputRecord) -> str:
         """Write a record, and wait a little; return its name."""
         # Keys that are ids spread the records over the partitions.
-        partition = None if record.key == record.name.encode() else record.partition
+        is_spread = record.key == record.name.encode() and not self._keeps_partitions
+        partition = None if is_spread else record.partition
         stored = await producer.send_and_wait(
             record.topic, record.value, record.key, partition, headers=list(record.headers)
         )

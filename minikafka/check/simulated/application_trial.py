@@ -108,12 +108,14 @@ class TrialSetup(Struct, frozen=True):
             another seed begins with the last partition.
         settings: replacements for the settings of the application's clients. Names with dots
             are settings of the topics with its results.
+        keeps_partitions: see `ApplicationFeed`.
     """
 
     options: CheckOptions
     input: CheckInput = CheckInput()
     baseline: Baseline | None = None
     settings: dict[str, Any] = {}
+    keeps_partitions: bool = False
 
 
 def check_importable(setup: Mapping[str, Any]) -> None:
@@ -396,7 +398,13 @@ class _SimulatedApplicationRun:
         host = _create_application_host(simulation, options)
         settings = self._setup.settings
         self._calls = ClientCallInterceptor(recorder, host.name, settings, len(simulation.brokers))
-        self._feed = ApplicationFeed(simulation, recorder, self._calls.leader_name, transactions=transactions)
+        self._feed = ApplicationFeed(
+            simulation,
+            recorder,
+            self._calls.leader_name,
+            transactions=transactions,
+            keeps_partitions=self._setup.keeps_partitions,
+        )
         if self._input.schemas or options.uses_placeholder("registry"):
             await self._start_schema_registry(simulation, host)
         self._topics = TopicResults(simulation.cluster, self._output_topics, self._decoder)

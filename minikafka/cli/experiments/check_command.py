@@ -87,7 +87,7 @@ def _print_verdict(verdict: Verdict, *, as_json: bool, explain: bool) -> None:
     marked: dict[str, str] = {finding.title: Harm(finding.title) for finding in verdict.findings}
     if verdict.findings or not verdict.interrupted:
         mark = Harm if verdict.findings else Health
-        marked |= {line: mark(line) for line in (verdict.summary, verdict.conclusion)}
+        marked |= {line: mark(line) for line in (verdict.summary, verdict.conclusion, verdict.headline)}
     if explain or not is_stdout_terminal():
         lines = verdict.text(explain=explain).split("\n")
     else:

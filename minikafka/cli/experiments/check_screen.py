@@ -88,7 +88,7 @@ class _Screen(NamedTuple):
         verdict = self.verdict
         has_context = self.detail.has_context or not verdict.findings
         paragraphs = [
-            [verdict.conclusion, verdict.summary, *([verdict.basis] if has_context else [])],
+            [verdict.headline, verdict.summary, *([verdict.basis] if has_context else [])],
             list(self._worst_finding()),
             list(self._other_findings()),
             [*self._remarks(), *([self._coverage()] if has_context else []), *verdict.caveats, *self._hint()],

@@ -165,10 +165,10 @@ def test_disk_loss_is_injected_only_if_the_program_can_restore_its_state() -> No
 
 def test_program_must_survive_bad_input_only_if_that_fault_is_requested() -> None:
     """Otherwise it gives a remark."""
-    assert choice("invoices").do_findings_fail_check(Episode("kill"))
+    assert choice("invoices").must_survive(Episode("kill"))
     for name in ("bad-record", "abort-input"):
-        assert not choice("invoices").do_findings_fail_check(Episode(name))
-        assert choice("invoices", fault=(name,)).do_findings_fail_check(Episode(name))
+        assert not choice("invoices").must_survive(Episode(name))
+        assert choice("invoices", fault=(name,)).must_survive(Episode(name))
 
 
 def test_slow_write_fault_is_skipped_if_the_program_creates_or_consumes_its_output_topic() -> None:

@@ -71,9 +71,15 @@ async def test_record_loss_is_reported_at_once_and_scenarios_that_extend_the_fai
     assert "after a loss" in search.not_covered["a rebalance"]
 
 
-async def test_inconclusive_fault_scenario_is_rerun_alone_and_listed_as_untested():
-    search, log = await search_with(["refuse", "hold-last"], crashes="hold-last")
-    assert log == [["refuse", "hold-last"], ["hold-last"], ["refuse"]]
+async def test_generated_episode_without_a_verdict_is_no_pass():
+    with pytest.raises(CheckImpossible, match=r"episode hold-last\) has no verdict: a crash loop"):
+        await search_with(["refuse", "hold-last"], crashes="hold-last")
+
+
+async def test_generated_episode_without_a_verdict_is_rerun_alone_and_does_not_hide_a_later_finding():
+    loses = {"refuse": AnomalyCause.ERROR_SWALLOWED}
+    search, log = await search_with(["hold-last", "refuse"], crashes="hold-last", loses=loses)
+    assert log == [["hold-last"], ["hold-last"], ["refuse"], "Lost: order-1 (refuse)"]
     assert search.not_covered["the episode hold-last"] == "its run has no verdict"
 
 
@@ -230,8 +236,11 @@ def test_ambiguous_record_loss_is_attributed_to_a_cause_observed_under_another_f
         assert (merged.story, merged.cause, merged.records) == (findings[-1].story, findings[-1].cause, len(findings))
 
 
-@pytest.mark.parametrize("others", [[], ["kill-after-commit"]])
-async def test_remark_blames_a_bad_record_only_if_no_reported_early_commit_explains_the_loss(others):
-    loses = dict.fromkeys(["bad-record", *others], AnomalyCause.COMMITTED_EARLY)
+@pytest.mark.parametrize("cause", [AnomalyCause.DROPPED, AnomalyCause.NOT_REACHED, AnomalyCause.SAVED_ONLY])
+async def test_bad_record_is_a_finding_only_if_good_records_are_gone(cause):
+    loses = {"bad-record": cause}
     search, _ = await search_with(list(loses), loses=loses)
-    assert any("--fault bad-record" in remark for remark in search.remarks_for_verdict()) == (not others)
+    assert any("--fault bad-record" in remark for remark in search.remarks_for_verdict()) == (
+        cause is not AnomalyCause.DROPPED
+    )
+    assert causes_of(search) == ([cause] if cause is AnomalyCause.DROPPED else [])

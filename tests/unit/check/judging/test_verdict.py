@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
+
 import pytest
 
 from minikafka.check.anomaly_cause import AnomalyCause
@@ -27,6 +29,15 @@ def test_report_starts_with_the_fault_free_run_and_ends_with_the_outcome() -> No
         "A mistake that depends on timing can escape this check.",
         "The check passed.",
     ]
+
+
+@pytest.mark.parametrize("choice", [{"runs": 2}, {"seed": 1}, {"fault": ("kill",)}, {"skip_fault": ("stop",)}])
+def test_pass_of_a_short_check_begins_with_the_number_of_faults_that_it_covered(choice) -> None:
+    full = replace(verdict(), default_faults=["a kill after a commit", "a kill before a fetch", "SIGTERM"])
+    short = replace(full, options=CheckOptions(application="shop:main", **choice))
+    assert short.text().splitlines()[0] == "This short check covered 2 of 3 faults."
+    assert short.headline == "The check passed. This short check covered 2 of 3 faults."
+    assert full.headline == "The check passed."
 
 
 @pytest.mark.parametrize(
