@@ -36,7 +36,8 @@ class GroupClients:
         rebalances: counts the new members and the classic members that have joined again.
         changed_ms: the steady time of the last of them.
         subscriptions: the client ids that have subscribed to each topic.
-        first_topics: the id and the number of partitions that each topic had when the group began to read it.
+        first_topics: the id and the number of partitions that each topic had when the group began to read it,
+            and whether the group had read an earlier topic of that name.
         former_positions: the offsets that it had reached in the partitions of deleted topics.
     """
 
@@ -48,7 +49,7 @@ class GroupClients:
     rebalances: int = 0
     changed_ms: int = -1
     subscriptions: dict[str, dict[str, None]] = field(default_factory=dict)
-    first_topics: dict[str, tuple[TopicId, int]] = field(default_factory=dict)
+    first_topics: dict[str, tuple[TopicId, int, bool]] = field(default_factory=dict)
     former_positions: dict[TopicPartition, range] = field(default_factory=dict)
     progress: dict[tuple[TopicId, int], GroupProgress] = field(default_factory=dict)
 

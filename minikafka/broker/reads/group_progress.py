@@ -7,7 +7,7 @@ from collections.abc import Callable
 from dataclasses import dataclass, field, replace
 from functools import reduce
 from math import inf
-from operator import and_
+from operator import and_, or_
 from typing import TYPE_CHECKING, Literal, NamedTuple, TypeAlias
 
 from minikafka.broker.reads.readings import PartitionReads, Reading, put_newest
@@ -46,6 +46,7 @@ class Turn(NamedTuple):
     Args:
         offset: the answer; None if the group has no offset.
         rebalances: `GroupClients.rebalances` at that time.
+        is_new_connection: the client id's former turn was on another connection to the coordinator.
         consumer_count: 0 until a connection begins to fetch; then the number of groups that may own it.
     """
 
@@ -53,6 +54,7 @@ class Turn(NamedTuple):
     at_ms: int
     connection: int
     rebalances: int
+    is_new_connection: bool = True
     consumer_count: int = 0
 
 
@@ -84,7 +86,7 @@ class GroupProgress:
         known_from: nothing is known below it, because of an earlier run of the cluster or of `forgotten`.
         forgotten: the offsets whose gaps were too many to keep.
         confirmed: sent to the group, and passed by a commit.
-        doubtful: passed by a commit, and sent to only some of the connections that may be the group's.
+        doubtful: passed by a commit or deleted, while the connections that may be the group's disagreed about them.
         sent: sent to any of those connections.
         deleted: the records that were not confirmed when they were deleted. The key has None if the group
             had already passed over them.
@@ -154,7 +156,9 @@ class GroupProgress:
         if former is not None and is_same_consumer and former.rebalances == turn.rebalances:
             if former.consumer_count:
                 return
-            turn = turn._replace(at_ms=former.at_ms)
+            turn = former._replace(offset=turn.offset)
+        else:
+            turn = turn._replace(is_new_connection=not is_same_consumer)
         put_newest(self.turns, client_id, turn, TRAILS_MAX)
 
     def open_turn(self, client_id: str) -> Turn | None:
@@ -217,7 +221,9 @@ class GroupProgress:
         # A consumer that has kept its position has also kept its records.
         if offset != turn.offset and not self._has_found_end(client_id, offset, turn.at_ms):
             former = self._predecessor(reading, move._replace(is_shared=True))
-            if former is not None and former.arrivals == self.group.arrivals:
+            # Without a membership, only the connection to the coordinator shows that it is the same consumer.
+            is_same = self.group.consumer_ids.get(client_id) or not turn.is_new_connection or reading in self.trails
+            if former is not None and is_same and former.arrivals == self.group.arrivals:
                 trail.pending, trail.lowest, trail.highest = list(former.pending), former.lowest, former.highest
         self._replace_trails(client_id, turn.at_ms)
         self._add_trail(trail)
@@ -440,9 +446,10 @@ class GroupProgress:
     def on_deleted(self, records: RecordSet, reason: DeletionReason) -> None:
         """Keep the offsets of deleted records that no commit has confirmed."""
         passed = records.between(0, self.committed or 0)
-        for trail in self.current_trails():
-            if not trail.is_unlikely:
-                passed |= records.between(0, trail.start) - RecordSet(trail.pending)
+        likely = (each for each in self.current_trails() if not each.is_unlikely)
+        if skipped := [records.between(0, each.start) - RecordSet(each.pending) for each in likely]:
+            passed |= reduce(and_, skipped)
+            self.doubtful |= reduce(or_, skipped) - passed
         for key, part in ((None, passed), (reason, records - passed)):
             if part:
                 self.deleted[key] = self.deleted.get(key, RecordSet()) | part

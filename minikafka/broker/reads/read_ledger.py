@@ -330,14 +330,17 @@ class ReadLedger:
     def _progress(
         self, group: GroupClients, topic_id: TopicId, partition: TopicPartition, topic: TopicImage | None = None
     ) -> GroupProgress:
-        if topic is not None and partition.topic not in group.first_topics:
-            put_newest(group.first_topics, partition.topic, (topic_id, len(topic.partitions)), 10 * CLIENTS_MAX)
+        first = group.first_topics.get(partition.topic)
+        if topic is not None and (first is None or first[0] != topic_id):
+            first = topic_id, len(topic.partitions), first is not None
+            put_newest(group.first_topics, partition.topic, first, 10 * CLIENTS_MAX)
         key = topic_id, partition.partition
         if key not in group.progress:
-            first_id, count = group.first_topics.get(partition.topic, (topic_id, partition.partition + 1))
-            reason: SkipReason | None = "latest"
-            if first_id == topic_id:
-                reason = "new-partition" if partition.partition >= count else None
+            reason: SkipReason | None = None
+            if first is not None and first[0] == topic_id and partition.partition >= first[1]:
+                reason = "new-partition"
+            elif first is not None and (first[0] != topic_id or first[2]):
+                reason = "latest"
             reads = self._reads(topic_id, partition)
             reads.groups[group.name] = group.progress[key] = GroupProgress(group, reads, reason)
         return group.progress[key]

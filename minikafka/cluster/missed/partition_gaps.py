@@ -73,14 +73,20 @@ class PartitionGaps:
         if log is None or log.log is None:
             return
         trails = progress.current_trails()
-        end = min(max([self._committed, *(each.start for each in trails)]), log.stable_end)
+        end = min(max([self._committed, *(each.end for each in trails)]), log.stable_end)
         left = offsets_in_log(log.log, max(log.start, self._known_from), end) - progress.confirmed
         if not left:
             return
         below = left.between(0, self._committed)
         running = (each for each in trails if not each.is_unlikely and self._is_open(each.reading.reader.connection))
         again = below & RecordSet(piece for each in running for piece in each.pending)
-        skipped = {each: (left - below).between(0, each.start) - RecordSet(each.pending) for each in trails}
+        above = left - below
+        # After a truncation, even a consumer that reads without a break has passed records that it was never sent.
+        skipped = {
+            each: (above.between(0, each.start) - RecordSet(each.pending))
+            | (above.between(0, each.end) - progress.sent)
+            for each in trails
+        }
         by_all = reduce(and_, skipped.values()) if skipped else RecordSet()
         by_any = reduce(or_, (part for each, part in skipped.items() if not each.is_unlikely), RecordSet())
         certain = ((below - again) | by_all) - progress.doubtful
