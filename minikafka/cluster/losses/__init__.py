@@ -22,6 +22,7 @@ cannot change what they do. Design note 0040 has the reasons and the special cas
     leader_log.py          the batches of a leader, also after its process has ended
     lost_batches.py        turns missing offsets into records, within a memory limit
     causes.py              why a leader lacks records, and which setting prevents that
+    surroundings.py        what the partitions share
     loss_file.py           carries the promises from one run of a folder to the next
 
 These modules know what writing lost records again would do:

@@ -9,7 +9,8 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from minikafka.cluster.losses.leadership import NO_OFFSETS, Leadership, below
-from minikafka.cluster.losses.ledger import RangesByEpoch, merge_by_epoch
+from minikafka.cluster.losses.ledger import merge_by_epoch
+from minikafka.cluster.losses.lost_batches import RangesByEpoch
 from minikafka.core.base.number_ranges import NumberRanges
 
 if TYPE_CHECKING:

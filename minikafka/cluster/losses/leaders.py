@@ -9,7 +9,7 @@ from minikafka.cluster.losses.causes import Cause, Standing, Succession, standin
 from minikafka.cluster.losses.leadership import Leadership, below
 
 if TYPE_CHECKING:
-    from minikafka.cluster.losses.partition_losses import Surroundings
+    from minikafka.cluster.losses.surroundings import Surroundings
     from minikafka.core.base.ids import BrokerId
     from minikafka.core.base.number_ranges import NumberRanges
 

@@ -10,7 +10,7 @@ from minikafka.cluster.losses.lost_batches import LostBatch, group_by_cause
 
 if TYPE_CHECKING:
     from minikafka.cluster.losses.leadership import Leadership
-    from minikafka.cluster.losses.partition_losses import Surroundings
+    from minikafka.cluster.losses.surroundings import Surroundings
     from minikafka.core.base.ids import TopicPartition
 
 

@@ -4,12 +4,11 @@ from __future__ import annotations
 
 from bisect import bisect_right
 from collections.abc import Callable, Container, Iterable, Iterator, Mapping
-from typing import NamedTuple
+from typing import NamedTuple, TypeAlias
 
 from minikafka.cluster.losses.causes import Cause
 from minikafka.cluster.losses.leader_log import LeaderLog, Piece
 from minikafka.cluster.losses.leadership import NO_OFFSETS
-from minikafka.cluster.losses.ledger import RangesByEpoch
 from minikafka.cluster.views.fetched_records import consumer_records
 from minikafka.cluster.views.partition_state import Record
 from minikafka.core.base.events import RecordsLost
@@ -19,6 +18,8 @@ from minikafka.core.log.log_memory import BATCH_BYTES
 from minikafka.core.log.partition_log import PartitionLog
 from minikafka.core.records.batch import Batch
 from minikafka.core.records.record_parser import decode_records
+
+RangesByEpoch: TypeAlias = Mapping[LeaderEpoch, NumberRanges]
 
 
 class LostBatch(NamedTuple):

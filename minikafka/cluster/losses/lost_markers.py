@@ -18,7 +18,7 @@ from minikafka.core.base.number_ranges import NumberRanges
 if TYPE_CHECKING:
     from minikafka.cluster.losses.causes import Cause, Succession
     from minikafka.cluster.losses.leadership import Leadership
-    from minikafka.cluster.losses.partition_losses import Surroundings
+    from minikafka.cluster.losses.surroundings import Surroundings
     from minikafka.core.base.ids import LeaderEpoch, Offset, ProducerId
     from minikafka.core.log.partition_log import PartitionLog
     from minikafka.core.records.batch import Batch

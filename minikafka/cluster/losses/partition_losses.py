@@ -7,45 +7,24 @@ Rules of this file
 from __future__ import annotations
 
 from collections.abc import Mapping
-from typing import TYPE_CHECKING, NamedTuple, Protocol
+from typing import TYPE_CHECKING, NamedTuple
 
 from minikafka.cluster.losses.damage import Damage, holes_of
 from minikafka.cluster.losses.leaders import Leaders
 from minikafka.cluster.losses.leadership import NO_OFFSETS, Leadership, below
-from minikafka.cluster.losses.ledger import Ledger, RangesByEpoch, kept_bytes, merge_by_epoch, offsets_by_epoch
+from minikafka.cluster.losses.ledger import Ledger, kept_bytes, merge_by_epoch, offsets_by_epoch
 from minikafka.cluster.losses.loss_events import LossEvents
-from minikafka.cluster.losses.lost_batches import Loss, LostBatch, LostBatchReader, group_by_cause
+from minikafka.cluster.losses.lost_batches import Loss, LostBatch, LostBatchReader, RangesByEpoch, group_by_cause
 from minikafka.cluster.losses.lost_markers import LostMarkers, UnmarkedBatch
 from minikafka.core.base.number_ranges import NumberRanges
 
 if TYPE_CHECKING:
-    from minikafka.cluster.losses.causes import Harms, Standing
-    from minikafka.cluster.losses.replay_facts import ReplayFacts
-    from minikafka.core.base.events import Event
+    from minikafka.cluster.losses.causes import Standing
+    from minikafka.cluster.losses.surroundings import Surroundings
     from minikafka.core.base.ids import BrokerId, Offset, TopicId, TopicPartition
     from minikafka.core.log.partition_log import PartitionLog
     from minikafka.core.records.batch import Batch
     from minikafka.core.replication.leader import PartitionLeader
-
-
-class Surroundings(Protocol):
-    """What the partitions of a cluster share."""
-
-    harms: Harms
-    fault_count: int
-    replay: ReplayFacts
-
-    def has_elr(self) -> bool:
-        """Return True if the cluster has eligible leader replicas."""
-
-    def reserve_kept_bytes(self, size: int) -> bool:
-        """Count the bytes of a lost batch against the limit; return False if they do not fit."""
-
-    def count_kept_bytes(self, size: int) -> None:
-        """Count bytes against the limit even if they exceed it; a negative size frees them."""
-
-    def record(self, *events: Event) -> None:
-        """Add events to the history."""
 
 
 class SavedPartition(NamedTuple):
