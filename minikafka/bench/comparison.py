@@ -42,7 +42,7 @@ def summarize_figure(path: str, runs: Sequence[ExperimentRow]) -> FigureRange:
     """Return the median and the range of a figure in the runs that have measured it."""
     values = [value for run in runs if (value := metric_value(run, path)) is not None]
     if not values:
-        return FigureRange(path, "-")
+        return FigureRange(path, format_metric(path, None) if runs else "-")
     middle = median(values)
     if isinstance(values[0], int) and middle == int(middle):
         middle = int(middle)

@@ -123,6 +123,11 @@ class Experiment(Struct):
     expect: dict[str, float | str] = {}
     folder: str = "."
 
+    @property
+    def has_commands(self) -> bool:
+        """True if a producer or a consumer is a program of the user."""
+        return any(plan.command for plan in (*self.producers, *self.consumers))
+
     def scheduled_producers_of(self, group: str) -> dict[int, ProducerPlan]:
         """Return the producers whose records a group reads, by their indexes. A command has no schedule."""
         topics = {plan.topic for plan in self.consumers if plan.group == group}

@@ -24,6 +24,8 @@ _OF_PRODUCERS, _OF_GROUPS = (
 )
 _FROM_LOGS = "stored lost duplicated reordered skipped pending dirty results_missing results_duplicated"
 """The figures that could be different if the run knew the state of every record."""
+_OF_THE_CLUSTER = ("lost", "skipped")
+"""The figures of a command that only the cluster can know. A `-` might be read as none."""
 _COMPARISONS = {
     "<=": (operator.le, "at most"),
     ">=": (operator.ge, "at least"),
@@ -85,7 +87,7 @@ def format_metric(path: str, value: float | None) -> str:
     ('1.23', '3.2')
     """
     if value is None:
-        return "-"
+        return "unknown" if path.rpartition(".")[2] in _OF_THE_CLUSTER else "-"
     if isinstance(value, int) or path.endswith("per_s"):
         return f"{value:.0f}"
     return f"{value:.{int(value < 10) if 'latency' in path else 2}f}"
@@ -128,10 +130,12 @@ def _default_columns(experiment: Experiment, known: list[str]) -> dict[str, str]
         "duplicates": "duplicated",
         "out of order": "reordered",
     }
-    if "lost" not in known:
+    if "acknowledged" not in known:
         columns["stored"] = "stored"
     if experiment.producers:
         columns["longest pause (s)"] = "longest_pause_s"
+    else:
+        del columns["lost"]
     columns |= {"median (ms)": "latency_ms.p50", "p99 (ms)": "latency_ms.p99"}
     for group in (plan.group for plan in experiment.consumers):
         columns[f"{group}: pause (s)"] = f"groups.{group}.longest_pause_s"
@@ -152,7 +156,8 @@ def unmet_expectations(experiment: Experiment, row: ExperimentRow) -> list[str]:
             holds, words = _COMPARISONS[sign]
             if value is None or not holds(value, bound) or unknown or (is_lower_bound and not holds(math.inf, bound)):
                 at_least = "at least " if is_lower_bound else ""
-                actual = "was not measured" if value is None else f"is {at_least}{format_metric(path, value)}"
+                text = format_metric(path, value)
+                actual = "was not measured" if text == "-" else f"is {at_least}{text}"
                 actual += f", and the state of {unknown:,} records is unknown" if unknown else ""
                 unmet.append(f"{path} {actual}; the file expects {words} {bound:g}.")
                 held.pop(path, None)
@@ -174,6 +179,7 @@ def _describe_faults_without_effect(row: ExperimentRow) -> str:
 def _measured_metric_paths(experiment: Experiment, *, with_commands: bool = False) -> list[str]:
     """Return the paths of all figures; or of those that it would have without commands."""
     known = [*_OF_ALL, *_OF_FAULTS, *(_OF_PRODUCERS if with_commands else ())]
+    known += ["lost"] if experiment.has_commands else []
     for producer in experiment.producers:
         if with_commands or not producer.command:
             known += [*_OF_PRODUCERS, *(f"producers.{producer.name}.{n}" for n in _OF_PRODUCERS)]

@@ -152,7 +152,7 @@ class WriteFigures(Struct, kw_only=True):
     Attributes:
         planned: records of the schedule.
         failed: records that were sent, and got an error or no response.
-        lost: acknowledged records that are missing at the end.
+        lost: acknowledged records that are missing at the end. In a row, it includes those of commands.
         unknown: records of which the run cannot tell whether they were stored.
         duplicated: copies of records that the log has already.
         reordered: records that are stored behind a later one of the same producer and partition.

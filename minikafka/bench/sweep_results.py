@@ -82,7 +82,7 @@ def _add_columns_and_expectations(sweep: Sequence[SweepRow], finished: Mapping[R
         row.setting = settings_by_short_name(sweep[index])
         own = metric_paths_by_column_title(sweep[index].experiment)
         row.figures = {
-            title: format_metric(path, metric_value(row, own[title]) if title in own else None)
+            title: format_metric(path, metric_value(row, own[title])) if title in own else "-"
             for title, path in columns.items()
         }
         row.unmet = unmet_expectations(sweep[index].experiment, row)

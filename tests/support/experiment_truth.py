@@ -29,9 +29,9 @@ QUIET_S = 15
 """How long the cluster runs on after the count. A record that appears then was not lost."""
 
 
-def experiment_of(text, changes=None):
+def experiment_of(text, changes=None, *, is_virtual=True):
     """Return the only experiment of a file's text."""
-    (row,) = parse_and_expand_sweep(text, Path("a.toml"), changes or {}, is_virtual=True)
+    (row,) = parse_and_expand_sweep(text, Path("a.toml"), changes or {}, is_virtual=is_virtual)
     return row.experiment
 
 

@@ -33,7 +33,7 @@ UNCLEAN = "unclean.leader.election.enable"
 MIN_ISR = "min.insync.replicas"
 _POLL_DELAY_S = 3.0
 """The run can learn of an election this late, if its request for metadata has to time out."""
-_LOSSES = {
+LOSSES = {
     "unconfirmed": "the producer did not wait for any broker",
     "failover": "the leader changed before its successor had copied them",
     "unclean": "a replica that was not in sync became leader",
@@ -266,7 +266,7 @@ class Observations:
             return OutcomeCause("lost", "ruled out", cure="On minikafka, this is a bug: please report the file.")
         cure, settings = self._suggest_safe_settings(partition, acks) if kinds else ("", {})
         kind = next(iter(kinds)) if len(kinds) == 1 else "unknown"
-        return OutcomeCause("lost", kind, _LOSSES.get(kind, ""), evidence, cure, settings)
+        return OutcomeCause("lost", kind, LOSSES.get(kind, ""), evidence, cure, settings)
 
     def _suggest_safe_settings(self, partition: TopicPartition, acks: int) -> tuple[str, dict[str, Any]]:
         """Return the settings with which the partition keeps its records through these faults."""

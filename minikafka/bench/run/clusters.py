@@ -18,9 +18,9 @@ from minikafka.bench.clients.handles import BenchProcess
 from minikafka.bench.experiment import ClusterPlan, Experiment, ExperimentFailed
 from minikafka.bench.run.cluster_watch import TIMEOUT_S
 from minikafka.bench.run.fidelity import broker_configs
-from minikafka.cluster.brokers import initial_voters
+from minikafka.cluster.brokers import Brokers, initial_voters
 from minikafka.cluster.cluster import AsyncCluster
-from minikafka.cluster.internals import broker_faults_of
+from minikafka.cluster.internals import broker_faults_of, brokers_of
 from minikafka.cluster.listeners.lent_ports import lend_port
 from minikafka.core.base.config import format_config_value
 from minikafka.core.base.config_own import REGISTERS
@@ -39,6 +39,7 @@ class BenchCluster:
         apply_fault: carries a fault out, and returns the result of its method.
         login: TLS and SASL, by the names of the Java client.
         is_kept: True if the cluster outlives the run.
+        brokers: those of a cluster in this process, which know what a command has lost or missed.
     """
 
     servers: str
@@ -46,6 +47,7 @@ class BenchCluster:
     login: dict[str, str] | None = None
     registry: str = ""
     is_kept: bool = False
+    brokers: Brokers | None = None
 
 
 def wrap_local_cluster(cluster: AsyncCluster, plan: ClusterPlan, machines: object = None) -> BenchCluster:
@@ -63,7 +65,7 @@ def wrap_local_cluster(cluster: AsyncCluster, plan: ClusterPlan, machines: objec
 
     login = cluster.client_settings("java") if plan.security else None
     registry = cluster.schema_registry_url if plan.schema_registry else ""
-    return BenchCluster(cluster.bootstrap_servers, apply_fault, login, registry)
+    return BenchCluster(cluster.bootstrap_servers, apply_fault, login, registry, brokers=brokers_of(cluster))
 
 
 @asynccontextmanager

@@ -80,12 +80,11 @@ def _differences_of_settings(experiment: Experiment, config: BrokerConfig) -> _D
 
 
 def _differences_of_steps(experiment: Experiment, config: BrokerConfig, history: FaultHistory) -> _Differences:
-    has_programs = any(plan.command for plan in (*experiment.producers, *experiment.consumers))
     for injected in history.faults:
         effect = injected.effect
         if effect.quota is not None and effect.quota.request_percentage is not None:
             yield "client-quotas", "it counts more of its work towards request_percentage"
-        if effect.is_frozen and injected.span.brokers and has_programs:
+        if effect.is_frozen and injected.span.brokers and experiment.has_commands:
             how = "if your program uses Java transactions, a frozen coordinator ends it more often"
             yield "verifications-at-once", how
         round_trip_ms = 2_000 * effect.delay_s

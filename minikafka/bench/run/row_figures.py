@@ -11,6 +11,7 @@ from msgspec import structs
 
 from minikafka.bench.experiment import Experiment
 from minikafka.bench.results import AffectedRecords, ExperimentRow, FaultSpan, GroupFigures, RoleChange, WriteFigures
+from minikafka.bench.run.command_losses import LostByCommands
 from minikafka.bench.run.ledger import Ledger, StreamKey
 from minikafka.bench.run.lower_bounds import LowerBounds
 from minikafka.bench.run.rates import Rates
@@ -20,6 +21,8 @@ from minikafka.core.base.number_ranges import NumberRanges
 
 _HARMS_MAX = 200
 """The limit for each kind. Harms are merged if a drawing could not tell them apart."""
+_WITHOUT_COMMANDS = ("planned", "sent", "acknowledged", "failed", "duplicated", "reordered")
+"""The totals that leave out the records of commands."""
 
 
 def build_result_row(
@@ -62,6 +65,15 @@ def build_result_row(
     _set_recovery_times(row)
     lower_bounds.mark(row)
     return row
+
+
+def add_losses_of_commands(row: ExperimentRow, experiment: Experiment, by_commands: LostByCommands | None) -> None:
+    """Let `lost` cover all programs, and mark the totals that cannot do so as lower bounds."""
+    if by_commands is not None:
+        row.causes += by_commands.causes
+        row.lost = None if by_commands.doubt else (row.lost or 0) + sum(cause.records for cause in by_commands.causes)
+    if row.producers and any(plan.command for plan in experiment.producers):
+        row.lower_bounds += _WITHOUT_COMMANDS
 
 
 def _set_recovery_times(row: ExperimentRow) -> None:

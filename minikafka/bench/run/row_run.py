@@ -22,6 +22,7 @@ from minikafka.bench.run.causes import Observations
 from minikafka.bench.run.client_limits import ClientLimits
 from minikafka.bench.run.cluster_watch import TIMEOUT_S, ClusterMonitor
 from minikafka.bench.run.clusters import BenchCluster, open_bench_cluster, wrap_local_cluster
+from minikafka.bench.run.command_losses import CommandLosses
 from minikafka.bench.run.coordinator_watch import CoordinatorWatch
 from minikafka.bench.run.fault_runner import FaultRunner
 from minikafka.bench.run.fidelity import broker_configs, describe_differences
@@ -35,7 +36,7 @@ from minikafka.bench.run.phases import Phases
 from minikafka.bench.run.reactions import Reactions
 from minikafka.bench.run.record_states import RecordStates
 from minikafka.bench.run.risks import describe_risks
-from minikafka.bench.run.row_figures import build_result_row
+from minikafka.bench.run.row_figures import add_losses_of_commands, build_result_row
 from minikafka.bench.run.slow_links import describe_slow_links
 from minikafka.bench.run.stories import (
     add_explanations,
@@ -144,6 +145,7 @@ class _ExperimentRun:
         self._reactions = Reactions(self._faults.history, watch, self._coordinators, self._load, ledger)
         self._unanswered: list[str] = []
         self._reader = LogReader(experiment, watch, ledger)
+        self._command_losses = CommandLosses(experiment, cluster.brokers, watch, ledger)
         self._notes: list[str] = []
         self._broker_configs: dict[str, str] = {}
         self._conditions: list[str | Explanation] = []
@@ -244,7 +246,9 @@ class _ExperimentRun:
             stall.cause = explanation.text
             longest.setdefault(stall.group, explanation)
         row.keep_explanations(longest[group] for group in (None, *row.groups) if group in longest)
-        add_explanations(row, experiment, ledger, states, observations, self._coordinators.partitions)
+        by_commands = self._command_losses.count()
+        add_losses_of_commands(row, experiment, by_commands)
+        add_explanations(row, experiment, ledger, states, observations, self._coordinators.partitions, by_commands)
         slow_links = describe_slow_links(experiment, row, ledger, availability)
         limits = ClientLimits(experiment, row, ledger, availability).describe(clients)
         row.extend_sentence([*slow_links, *limits])
@@ -358,6 +362,7 @@ class _ExperimentRun:
         while True:
             await self._load.supervise_clients()
             self._faults.follow_faults_of_requests()
+            self._command_losses.follow_requests([n for n, c in self._load.clients.items() if not c.plan.command])
             now_s = self._monitor.now_s()
             spans = self._faults.spans
             self._ledger.sample_lags(now_s)

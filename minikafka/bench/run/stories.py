@@ -18,6 +18,7 @@ from minikafka.bench.experiment import RECORD_BYTES, ClusterPlan, Experiment
 from minikafka.bench.results import ExperimentRow, Explanation, OutcomeCause, RoleChange, RowStory, WriteFigures
 from minikafka.bench.run.backlogs import find_backlogs
 from minikafka.bench.run.causes import MIN_ISR, Observations
+from minikafka.bench.run.command_losses import LostByCommands
 from minikafka.bench.run.coordinator_watch import OFFSETS_TOPIC, CoordinatorKey
 from minikafka.bench.run.fault_history import FaultHistory
 from minikafka.bench.run.fidelity import rules_of
@@ -59,10 +60,11 @@ def add_explanations(
     states: RecordStates,
     observations: Observations,
     coordinators: Mapping[CoordinatorKey, TopicPartition],
+    by_commands: LostByCommands | None = None,
 ) -> None:
     """Fill in the causes, the sentence, the story and the violations of a row."""
     losses = _first_loss_per_cause(ledger, states, observations)
-    row.causes = [loss.cause for loss in losses]
+    row.causes = [*(loss.cause for loss in losses), *row.causes]
     if any(cause.kind == "ruled out" for cause in row.causes):
         row.violations.append("lost-write")
     for index, plan in enumerate(experiment.producers):
@@ -81,7 +83,8 @@ def add_explanations(
         else _history_of_duplicate_record(row, experiment, ledger)
         or _history_of_skipped_or_repeated_record(row, experiment, ledger, states)
     )
-    parts = list(_describe_writes(row, ledger)) if experiment.producers else []
+    has_writes = experiment.producers or (by_commands is not None and any(by_commands))
+    parts = list(_describe_writes(row, ledger, by_commands or LostByCommands([]))) if has_writes else []
     parts += [*_describe_backlogs(experiment, ledger), *_describe_partitioning(experiment, ledger)]
     for name in row.groups:
         parts += [*_describe_reads(row, name), *_describe_group_delays(row, name, experiment, ledger)]
@@ -196,7 +199,7 @@ def _warning(text: str, brief: str | None = None, cure: str = "") -> Explanation
     return Explanation("warning", text, brief or text, cure)
 
 
-def _describe_outcomes(row: ExperimentRow) -> Iterator[str | Explanation]:
+def _describe_outcomes(row: ExperimentRow, by_commands: LostByCommands) -> Iterator[str | Explanation]:
     if row.failed:
         stored = row.states["failed_but_stored"]
         anyway = f", although the log has {stored:,} of them" if stored else ""
@@ -207,18 +210,27 @@ def _describe_outcomes(row: ExperimentRow) -> Iterator[str | Explanation]:
         yield _warning(f"{unsent} never sent, because a producer was down or blocked.")
     if row.acknowledged is None:
         yield f"The brokers stored {format_count(row.stored, 'record')}."
-    elif row.lost:
-        lost = f"{row.lost:,} of {format_count(row.acknowledged, 'acknowledged record')}"
-        yield f"{lost} {'was' if row.lost == 1 else 'were'} lost{_describe_causes(row, 'lost')}"
-    elif not row.unknown:
-        yield "No acknowledged record was lost." if row.acknowledged else _warning("No record was acknowledged.")
+    yield from _describe_losses(row, by_commands)
     if row.unknown:
         text = f"The run cannot tell whether {_format_count_with_was_or_were(row.unknown)} stored."
         yield _warning(text, "The unknown records may have been lost.")
 
 
-def _describe_writes(row: ExperimentRow, ledger: Ledger) -> Iterator[str | Explanation]:
-    yield from _describe_outcomes(row)
+def _describe_losses(row: ExperimentRow, by_commands: LostByCommands) -> Iterator[str | Explanation]:
+    own = sum(figures.lost or 0 for figures in row.producers.values())
+    of_commands = sum(cause.records for cause in by_commands.causes)
+    shares = [f"{own:,} of {format_count(row.acknowledged or 0, 'acknowledged record')}"] if own else []
+    shares += [f"{format_count(of_commands, 'acknowledged record')} of a command"] if of_commands else []
+    if shares:
+        yield f"{' and '.join(shares)} {'was' if own + of_commands == 1 else 'were'} lost{_describe_causes(row, 'lost')}"
+    elif not (row.unknown or by_commands.doubt):
+        yield _warning("No record was acknowledged.") if row.acknowledged == 0 else "No acknowledged record was lost."
+    if by_commands.doubt:
+        yield _warning(f"The number of lost records is unknown, because {by_commands.doubt}.")
+
+
+def _describe_writes(row: ExperimentRow, ledger: Ledger, by_commands: LostByCommands) -> Iterator[str | Explanation]:
+    yield from _describe_outcomes(row, by_commands)
     if row.unanswered_faults and not row.lost:
         faults = "; ".join(row.unanswered_faults)
         yield _warning(
@@ -455,9 +467,11 @@ def describe_measurement_limits(
     experiment: Experiment, row: ExperimentRow, ledger: Ledger, clients: Iterable[LoadClient], history: FaultHistory
 ) -> Iterator[str | Explanation]:
     """Yield what the run could not see, and the producers that could not keep their schedule."""
-    if any(plan.command for plan in experiment.producers):
-        fix = "minikafka check finds the records that a program loses"
-        yield f"A command reports no acknowledgements, so none counts as lost; {fix}."
+    if row.producers and any(plan.command for plan in experiment.producers):
+        yield (
+            f"Among the figures of writes, only lost includes the records of a command. For those of a built-in "
+            f"producer, use a figure such as producers.{next(iter(row.producers))}.duplicated."
+        )
     for doubt in dict.fromkeys(log.doubt for log in ledger.stored.values() if log.doubt):
         yield f"The logs may not be final, so a missing record counts as unknown: {doubt}."
     if unread := sum(len(log.unread) for log in ledger.stored.values()):

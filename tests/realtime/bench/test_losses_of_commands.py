@@ -1,0 +1,77 @@
+"""An experiment counts what a user's own program has lost, or says that it cannot."""
+
+import json
+import shutil
+import sys
+
+import pytest
+
+pytest.importorskip("aiokafka")
+pytest.importorskip("confluent_kafka")
+
+from minikafka.cli import main
+from tests.support import experiment_commands as commands
+from tests.support.experiment_files import file_text
+
+pytestmark = [
+    pytest.mark.client,
+    pytest.mark.slow,
+    pytest.mark.long,
+    pytest.mark.skipif(sys.platform == "win32", reason="the programs end on SIGTERM"),
+]
+
+
+def run(tmp_path, *, acks=1, code=1, beside=(), **tables):
+    """Return the row of a file with a command that produces."""
+    producer = {"topic": "orders", "command": commands.command_of("python", acks, tmp_path / "account")}
+    tables = {"topics": {"orders": {}}, "producers": [producer, *beside], "expect": {"lost": 0}} | tables
+    (tmp_path / "a.toml").write_text(file_text(tables))
+    assert main(["bench", "run", str(tmp_path / "a.toml"), f"--json={tmp_path / 'a.json'}"]) == code
+    return json.loads((tmp_path / "a.json").read_text("utf-8"))["rows"][0]
+
+
+@pytest.mark.parametrize(("language", "seed"), [("python", 0), ("python", 2), ("node", 1)])
+def test_lost_agrees_with_the_account_of_the_program(tmp_path, language, seed):
+    if language == "node" and not (shutil.which("node") and commands.KAFKAJS.exists()):
+        pytest.skip("needs Node.js and kafkajs")
+    account = tmp_path / "account"
+    row, missing = commands.run_with_account(commands.draw_tables(seed, language, account), account)
+    if row.lost is None:  # on a very busy machine
+        assert "got no record from a command" in row.sentence
+        assert not missing.acknowledged
+        return
+    assert 0 <= commands.count_lost_by_command(row) - len(missing.acknowledged) <= len(missing.unanswered)
+    assert sum(cause.records for cause in row.causes if cause.of == "lost") == row.lost
+
+
+def test_loss_of_a_command_fails_the_expectation_beside_a_safe_built_in_producer(tmp_path):
+    """The leader stays cut off for long enough that even a slow start of the program meets it."""
+    safe = {"topic": "orders", "name": "safe", "rate": 5, "config": {"acks": "all", "request.timeout.ms": 2000}}
+    row = run(
+        tmp_path,
+        beside=[safe],
+        cluster={"controllers": 1, "config": {"broker.session.timeout.ms": 6000}},
+        faults=[{"after": 2, "do": "isolate", "broker": "leader of orders-0"}],
+        expect={"lost": 0, "duplicated": 1000, "producers.safe.lost": 0},
+    )
+    assert row["unmet"] == [
+        f"lost is {row['lost']}; the file expects at most 0.",
+        f"duplicated is at least {row['duplicated']}; the file expects at most 1000.",
+    ]
+    assert "acknowledged records of a command were lost, because the leader changed" in row["sentence"]
+    assert row["causes"][0]["settings"] == {"acks": "all"}
+
+
+@pytest.mark.parametrize(
+    ("tables", "reason"),
+    [
+        ({"acks": 0, "seconds": 5}, "a command wrote with acks=0"),
+        ({"cluster": {"brokers": 1, "processes": True}}, "a cluster with processes does not list"),
+        ({"producers": [{"topic": "orders", "command": [sys.executable, "-c", "pass"]}]}, "the file's topics got no"),
+    ],
+)
+def test_loss_that_cannot_be_known_is_shown_as_unknown_and_meets_no_bound(tmp_path, tables, reason):
+    row = run(tmp_path, **{"seconds": 1} | tables)
+    assert (row["lost"], row["figures"]["lost"]) == (None, "unknown")
+    assert row["unmet"] == ["lost is unknown; the file expects at most 0."]
+    assert f"The number of lost records is unknown, because {reason}" in row["sentence"]
