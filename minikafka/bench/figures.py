@@ -14,7 +14,7 @@ from minikafka.core.base.words import format_list
 
 _OF_ALL = ("seconds", "stored", "records_per_s", "longest_pause_s", "isr_min")
 _OF_FAULTS = ("new_leader_s", "new_controller_s", "next_write_s", "outages_without_writes", "recovered_s")
-_OF_COMMANDS = ("processed", "records_per_s", "longest_pause_s", "lag", "lag_max", "caught_up_s")
+_OF_COMMANDS = ("processed", "records_per_s", "longest_pause_s", "lag", "lag_max", "caught_up_s", "skipped", "unknown")
 _OF_PRODUCERS, _OF_GROUPS = (
     [
         *(name for name in kind.__struct_fields__ if name not in ("latency_ms", "states")),

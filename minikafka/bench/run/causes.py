@@ -43,7 +43,7 @@ _RETRIES = {
     "duplicated": "the client sent a batch again that a broker had already stored",
     "reordered": "a later batch overtook one that was retried or delayed",
 }
-_SKIPS = {
+SKIPS = {
     "retention": ("retention deleted them first", "Keep records for longer than the group can lag."),
     "latest": ("the group had no valid offset, and auto.offset.reset is latest", "Set auto.offset.reset=earliest."),
     "auto-commit": (
@@ -324,7 +324,7 @@ class Observations:
                 "auto-commit": passed and is_automatic and account.kills > passed.kills,
                 "truncation": offset >= rewritten or (offset < 0 and rewritten < math.inf),
             }
-            kinds = {kind: _SKIPS[kind] for kind in events if events[kind]}
+            kinds = {kind: SKIPS[kind] for kind in events if events[kind]}
             return _single_cause_or_unknown("skipped", group, kinds, records)
 
         # The events are the same for all offsets between two of these.

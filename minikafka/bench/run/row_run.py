@@ -23,6 +23,7 @@ from minikafka.bench.run.client_limits import ClientLimits
 from minikafka.bench.run.cluster_watch import TIMEOUT_S, ClusterMonitor
 from minikafka.bench.run.clusters import BenchCluster, open_bench_cluster, wrap_local_cluster
 from minikafka.bench.run.command_losses import CommandLosses
+from minikafka.bench.run.command_misses import add_misses_of_commands
 from minikafka.bench.run.coordinator_watch import CoordinatorWatch
 from minikafka.bench.run.fault_runner import FaultRunner
 from minikafka.bench.run.fidelity import broker_configs, describe_differences
@@ -248,6 +249,8 @@ class _ExperimentRun:
         row.keep_explanations(longest[group] for group in (None, *row.groups) if group in longest)
         by_commands = self._command_losses.count()
         add_losses_of_commands(row, experiment, by_commands)
+        if self._cluster.brokers is not None:
+            add_misses_of_commands(row, experiment, self._cluster.brokers)
         add_explanations(row, experiment, ledger, states, observations, self._coordinators.partitions, by_commands)
         slow_links = describe_slow_links(experiment, row, ledger, availability)
         limits = ClientLimits(experiment, row, ledger, availability).describe(clients)

@@ -284,6 +284,10 @@ def _describe_reads(row: ExperimentRow, name: str) -> Iterator[str | Explanation
     yield f"Group {name} processed {format_count(round(figures.records_per_s), 'record')} a second."
     if figures.skipped:
         yield f"It skipped {format_count(figures.skipped, 'record')}{_describe_causes(row, 'skipped', name)}"
+    elif figures.skipped is None:
+        yield _warning(
+            f"The number of records that group {name} skipped is unknown, because the cluster has no list of them."
+        )
     if figures.repeated:
         again = f"It processed {format_count(figures.repeated, 'record')} again"
         yield f"{again}{_describe_causes(row, 'repeated', name)}"

@@ -75,3 +75,35 @@ def test_loss_that_cannot_be_known_is_shown_as_unknown_and_meets_no_bound(tmp_pa
     assert (row["lost"], row["figures"]["lost"]) == (None, "unknown")
     assert row["unmet"] == ["lost is unknown; the file expects at most 0."]
     assert f"The number of lost records is unknown, because {reason}" in row["sentence"]
+
+
+READER = """
+import sys, confluent_kafka
+config = {"bootstrap.servers": sys.argv[1], "group.id": "billing", "auto.offset.reset": sys.argv[2]}
+consumer = confluent_kafka.Consumer(config | {"auto.commit.interval.ms": 100})
+consumer.subscribe(["orders"])
+with open(sys.argv[3], "w", buffering=1) as account:
+    while True:
+        if (record := consumer.poll(0.1)) is not None and not record.error():
+            print(record.offset(), file=account)
+"""
+
+
+@pytest.mark.parametrize("reset", ["earliest", "latest"])
+def test_skipped_records_of_a_command_agree_with_its_own_account(tmp_path, reset):
+    """The program starts with the load, so with `latest` it misses the records before its first fetch."""
+    account = tmp_path / "read"
+    command = [sys.executable, "-c", READER, "{address}", reset, str(account)]
+    row = run(
+        tmp_path,
+        code=int(reset == "latest"),
+        seconds=6,
+        cluster={"brokers": 1, "config": {"group.initial.rebalance.delay.ms": 0, "offsets.topic.num.partitions": 1}},
+        topics={"orders": {"records": 30}},
+        producers=[{"topic": "orders", "rate": 10}],
+        consumers=[{"topic": "orders", "group": "billing", "command": command}],
+        expect={"groups.billing.skipped": 0, "lost": 0},
+    )
+    group = row["groups"]["billing"]
+    assert (group["skipped"], group["unknown"]) == (row["stored"] - len(account.read_text().split()), 0)
+    assert [cause["cure"] for cause in row["causes"]] == ["Set auto.offset.reset=earliest."] * (reset == "latest")
