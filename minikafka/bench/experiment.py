@@ -15,6 +15,8 @@ _Few: TypeAlias = Annotated[int, Meta(ge=1, le=100)]
 _Many: TypeAlias = Annotated[int, Meta(ge=1, le=10_000)]
 _Configs: TypeAlias = dict[str, bool | int | float | str]
 RECORD_BYTES = 100
+NOT_VIRTUAL = ("security", "schema_registry", "processes", "bootstrap_servers")
+"""The keys of `[cluster]` that need sockets."""
 
 
 class ExperimentFailed(Exception):
@@ -106,6 +108,7 @@ class Experiment(Struct):
         figures: the paths in `ExperimentRow` of the table's columns, by their titles.
         expect: the bounds of figures, by their paths. A number is an upper bound.
         folder: the folder of the file; commands run in it.
+        accepts_virtual: `--virtual` accepts all rows of the file, so a message can recommend it.
     """
 
     title: str = ""
@@ -122,6 +125,13 @@ class Experiment(Struct):
     figures: dict[str, str] = {}
     expect: dict[str, float | str] = {}
     folder: str = "."
+    accepts_virtual: bool = False
+
+    @property
+    def needs_sockets(self) -> bool:
+        """True if this row cannot run in virtual time."""
+        has_other_client = any(plan.client != "aiokafka" for plan in (*self.producers, *self.consumers))
+        return has_other_client or self.has_commands or any(getattr(self.cluster, name) for name in NOT_VIRTUAL)
 
     @property
     def has_commands(self) -> bool:

@@ -164,4 +164,5 @@ def _reject_impossible_parallel_runs(sweep: Sequence[SweepRow], options: RunOpti
     if options.jobs is not None and options.scheduler is not None:
         raise ValueError("Dask uses all threads of its workers: leave out --jobs")
     if options.jobs not in (None, 1) and not options.is_virtual:
-        raise ValueError("runs on sockets would disturb each other: add --virtual, or leave out --jobs")
+        alternative = "add --virtual, or " if sweep[0].experiment.accepts_virtual else ""
+        raise ValueError(f"runs on sockets would disturb each other: {alternative}leave out --jobs")

@@ -14,31 +14,42 @@ from importlib.util import find_spec
 from typing import Any, NamedTuple
 
 from minikafka.bench.experiment import ClientPlan, ConsumerPlan, ProducerPlan
-from minikafka.broker.requests.protocol_names import did_you_mean
 from minikafka.cluster.client.values import partition_for_key
 from minikafka.core.base.extras import install_instruction
+from minikafka.core.base.words import format_list
 
 _MODULES = {"aiokafka": "aiokafka", "confluent-kafka": "confluent_kafka", "kafka-python": "kafka"}
 _RESERVED_SETTINGS = {
-    "bootstrap.servers": "set bootstrap_servers in [cluster]",
-    "client.id": "use the key name",
-    "group.id": "use the key group",
-    "enable.auto.commit": "use the key commit",
-    "auto.commit.interval.ms": 'use commit = "auto-MS"',
+    "bootstrap.servers": "",
+    "metadata.broker.list": "",
+    "client.id": " (use the key name)",
+    "group.id": " (use the key group)",
+    "enable.auto.commit": " (use the key commit)",
+    "auto.commit.interval.ms": ' (use commit = "auto-MS")',
 }
 _WRITER_SETTINGS = ("transactional.id", "transaction.timeout.ms")
 """The settings of a consumer that go to its producer for `writes_to`."""
-_LIBRDKAFKA = """acks batch.size batch.num.messages compression.type delivery.timeout.ms
-    enable.idempotence linger.ms max.in.flight message.timeout.ms request.timeout.ms retries
-    retry.backoff.ms socket.timeout.ms auto.offset.reset fetch.min.bytes fetch.wait.max.ms
-    group.instance.id group.protocol heartbeat.interval.ms max.poll.interval.ms session.timeout.ms
-    partition.assignment.strategy topic.metadata.refresh.interval.ms metadata.max.age.ms"""
+_LIBRDKAFKA_NAMES = """acks batch.size batch.num.messages compression.type delivery.timeout.ms
+    enable.idempotence linger.ms max.in.flight max.in.flight.requests.per.connection message.timeout.ms
+    message.max.bytes queue.buffering.max.messages queue.buffering.max.kbytes request.timeout.ms retries
+    retry.backoff.ms retry.backoff.max.ms reconnect.backoff.ms reconnect.backoff.max.ms socket.timeout.ms
+    auto.offset.reset fetch.min.bytes fetch.wait.max.ms group.instance.id group.protocol heartbeat.interval.ms
+    max.poll.interval.ms session.timeout.ms partition.assignment.strategy topic.metadata.refresh.interval.ms
+    metadata.max.age.ms"""
+LIBRDKAFKA_NAMES = _LIBRDKAFKA_NAMES.split()
 """Frequent names, for a hint. librdkafka does not list its names."""
+_CODECS = ("gzip", "snappy", "lz4", "zstd")
+_NUMBERS = (".ms", ".bytes", ".size", ".records", ".per.connection", "retries")
+"""The endings of the settings whose values are numbers. The Python libraries find a text only when they use it."""
 _ASSIGNORS = {
     "range": "range.RangePartitionAssignor",
     "roundrobin": "roundrobin.RoundRobinPartitionAssignor",
     "sticky": "sticky.sticky_assignor.StickyPartitionAssignor",
 }
+
+
+class UnknownSetting(ValueError):
+    """A library has no setting of this name."""
 
 
 class CommitPolicy(NamedTuple):
@@ -71,25 +82,32 @@ def initial_member_client_ids(plan: ConsumerPlan) -> list[str]:
     return [f"{plan.name}-{number}" for number in range(1, plan.members + 1)]
 
 
+def is_library_installed(client: str) -> bool:
+    """Return True if a library can be imported."""
+    return find_spec(_MODULES[client]) is not None
+
+
 def check_client_library_installed(client: str) -> None:
     """Raise ValueError if a library cannot be imported."""
-    if find_spec(_MODULES[client]) is None:
+    if not is_library_installed(client):
         raise ValueError(f"{client} is not installed; {install_instruction(client)}")
 
 
 def check_library_accepts_setting(plan: ClientPlan, name: str) -> None:
     """Raise ValueError if the library of a plan does not take one of its settings."""
-    dotted = _to_dotted_setting_name(name)
+    dotted = to_dotted_setting_name(name)
     if dotted in _RESERVED_SETTINGS:
-        raise ValueError(f"the experiment sets {dotted}: {_RESERVED_SETTINGS[dotted]}")
+        raise ValueError(f"remove {name}, which the experiment sets{_RESERVED_SETTINGS[dotted]}")
     if dotted in _WRITER_SETTINGS:
         if not is_transactional(plan):
             key = "transaction_records = 10"
             key = key if isinstance(plan, ProducerPlan) else 'writes_to = "TOPIC"'
-            raise ValueError(f"{dotted} has no effect without transactions: add a line {key}")
+            raise ValueError(f"{dotted} has no effect without transactions: remove it, or add a line {key}")
         return
     if dotted == "partitioner" and not (getattr(plan, "keys", None) or getattr(plan, "partitioner", None)):
-        raise ValueError('partitioner has no effect without keys: add a line keys = 100, or partitioner = "client"')
+        raise ValueError(
+            'partitioner has no effect without keys: remove it, or add keys = 100 or partitioner = "client"'
+        )
     if dotted == "partitioner" and plan.client != "confluent-kafka" and getattr(plan, "partitioner", None):
         raise ValueError(f"a file cannot name a partitioner of {plan.client}: remove this setting")
     is_acks = dotted in ("acks", "request.required.acks")
@@ -98,10 +116,22 @@ def check_library_accepts_setting(plan: ClientPlan, name: str) -> None:
     value = _convert_setting_for_library(plan.client, dotted, plan.config[name])
     if plan.client == "confluent-kafka":
         _validate_with_librdkafka(dotted, value)
-        return
-    known = [_to_dotted_setting_name(python_name) for python_name in _settings_accepted_by_python_client(plan)]
-    if dotted not in known:
-        raise ValueError(f"{plan.client} has no setting {name!r}{did_you_mean(name, known)}")
+    elif dotted not in setting_names_of(plan):
+        raise UnknownSetting(name)
+    else:
+        _check_value_for_python_client(plan.client, dotted, value)
+
+
+def _check_value_for_python_client(client: str, name: str, value: Any) -> None:
+    if name.endswith(_NUMBERS) and isinstance(value, str):
+        raise ValueError(f"{name} must be a number, not {value!r}")
+    if name == "metric.reporters":
+        raise ValueError(f"a file cannot name a class for {name}: remove it")
+    if name == "compression.type" and value is not None:
+        if value not in _CODECS:
+            raise ValueError(f"{name} must be {format_list(('none', *_CODECS), 'or')}, not {value!r}")
+        if not getattr(import_module(f"{_MODULES[client]}.codec"), f"has_{value}")():
+            raise ValueError(f"{client} lacks the library for {value}: install {client}[{value}], or remove {name}")
 
 
 def build_client_config(plan: ClientPlan, name: str, *, for_output_producer: bool = False) -> dict[str, Any]:
@@ -124,9 +154,9 @@ def build_client_config(plan: ClientPlan, name: str, *, for_output_producer: boo
         config["transactional.id"] = name
     for key, value in plan.config.items():
         given = value.replace("{name}", name) if isinstance(value, str) else value
-        if not is_consumer or for_output_producer == (_to_dotted_setting_name(key) in _WRITER_SETTINGS):
-            config[_to_dotted_setting_name(key)] = _convert_setting_for_library(
-                plan.client, _to_dotted_setting_name(key), given
+        if not is_consumer or for_output_producer == (to_dotted_setting_name(key) in _WRITER_SETTINGS):
+            config[to_dotted_setting_name(key)] = _convert_setting_for_library(
+                plan.client, to_dotted_setting_name(key), given
             )
     if plan.client == "confluent-kafka":
         return {"log_level": 0} | config
@@ -135,7 +165,7 @@ def build_client_config(plan: ClientPlan, name: str, *, for_output_producer: boo
 
 def client_setting_value(plan: ClientPlan, name: str, default: Any = None) -> Any:
     """Return the value that the file gives a setting, by Kafka's name."""
-    values = (value for key, value in plan.config.items() if _to_dotted_setting_name(key) == name)
+    values = (value for key, value in plan.config.items() if to_dotted_setting_name(key) == name)
     value = next(values, default)
     return None if value is None else _convert_setting_for_library("confluent-kafka", name, value)
 
@@ -203,7 +233,8 @@ def _kafka_python_default(name: str) -> Any:
     return import_module("kafka").KafkaProducer.DEFAULT_CONFIG.get(name)
 
 
-def _to_dotted_setting_name(name: str) -> str:
+def to_dotted_setting_name(name: str) -> str:
+    """Return the name of a setting in Kafka's spelling."""
     plain = name.strip().lower()
     return plain if plain == "log_level" else plain.replace("_", ".")
 
@@ -226,12 +257,15 @@ def _convert_setting_for_library(client: str, name: str, value: Any) -> Any:
     return None if (name, value) == ("compression.type", "none") else value
 
 
-def _settings_accepted_by_python_client(plan: ClientPlan) -> Collection[str]:
+def setting_names_of(plan: ClientPlan) -> Collection[str]:
+    """Return the dotted names of a library's settings; for confluent-kafka, only the frequent ones."""
+    if plan.client == "confluent-kafka":
+        return LIBRDKAFKA_NAMES
     kind = "KafkaConsumer" if isinstance(plan, ConsumerPlan) else "KafkaProducer"
     module = import_module(_MODULES[plan.client])
     if plan.client == "kafka-python":
-        return list(getattr(module, kind).DEFAULT_CONFIG)
-    return list(inspect.signature(getattr(module, f"AIO{kind}")).parameters)
+        return list(map(to_dotted_setting_name, getattr(module, kind).DEFAULT_CONFIG))
+    return list(map(to_dotted_setting_name, inspect.signature(getattr(module, f"AIO{kind}")).parameters))
 
 
 def _validate_with_librdkafka(name: str, value: Any) -> None:
@@ -244,5 +278,6 @@ def _validate_with_librdkafka(name: str, value: Any) -> None:
     except KafkaException as error:
         text = error.args[0].str()
         if "the.end" not in text:
-            hint = did_you_mean(name, _LIBRDKAFKA.split()) if "No such" in text else ""
-            raise ValueError(f"confluent-kafka: {text}{hint}") from None
+            # librdkafka recognizes some settings of Java, only to refuse them.
+            is_unknown = "No such" in text or "Java" in text
+            raise (UnknownSetting(name) if is_unknown else ValueError(f"confluent-kafka: {text}")) from None

@@ -8,12 +8,12 @@ from typing import Any
 from minikafka.bench.clients.client_configs import (
     CommitPolicy,
     check_client_library_installed,
-    check_library_accepts_setting,
     initial_member_client_ids,
     partition_for_each_key,
 )
-from minikafka.bench.experiment import ClientPlan, ConsumerPlan, Experiment, ProducerPlan
+from minikafka.bench.experiment import NOT_VIRTUAL, ClientPlan, ConsumerPlan, Experiment, ProducerPlan
 from minikafka.bench.figures import check_metric_is_measured, parse_expect_comparisons
+from minikafka.bench.file.client_setting_checks import check_client_settings
 from minikafka.bench.file.config_checks import check_broker_configs, check_topic_configs
 from minikafka.bench.file.fault_checks import check_faults
 from minikafka.bench.file.tables import BadValue, KeyPath, attribute_errors_to, spelling_hint
@@ -22,7 +22,6 @@ from minikafka.core.base.placeholders import reject_unknown_placeholders
 
 CLIENTS_MAX = 200
 _PLACEHOLDERS = ("address", "addresses", "host", "port", "registry", "dir", "name", "free_port")
-_NOT_VIRTUAL = ("security", "schema_registry", "processes", "bootstrap_servers")
 _NOT_PROCESSES = ("racks", "voters", "version", "security", "schema_registry")
 
 
@@ -41,13 +40,15 @@ def check_experiment(experiment: Experiment, aliases: Mapping[str, Any], *, is_v
     for index, producer in enumerate(experiment.producers):
         producer.name = producer.name or f"producer-{index + 1}"
         _check_client(experiment, producer, ("producers", index), is_virtual)
-        _check_producer(experiment, producer, ("producers", index))
         _add_unique_client_ids(names, [producer.name], ("producers", index))
     for index, consumer in enumerate(experiment.consumers):
         _check_consumer(consumer, ("consumers", index))
         _check_client(experiment, consumer, ("consumers", index), is_virtual)
         _check_output_topic(experiment, consumer, ("consumers", index, "writes_to"))
         _add_unique_client_ids(names, initial_member_client_ids(consumer), ("consumers", index))
+    check_client_settings(experiment, is_virtual=is_virtual)
+    for index, producer in enumerate(experiment.producers):
+        _check_producer(experiment, producer, ("producers", index))
     check_faults(experiment, aliases, names, is_virtual)
     if experiment.seconds is not None and experiment.warm_up >= experiment.seconds:
         raise BadValue(("warm_up",), "warm_up must be shorter than seconds")
@@ -62,7 +63,7 @@ def check_experiment(experiment: Experiment, aliases: Mapping[str, Any], *, is_v
 
 def _check_cluster(experiment: Experiment, is_virtual: bool) -> None:
     cluster = experiment.cluster
-    for name in _NOT_VIRTUAL if is_virtual else ():
+    for name in NOT_VIRTUAL if is_virtual else ():
         if getattr(cluster, name):
             raise BadValue(("cluster", name), f"{name} needs sockets: run without --virtual")
     for name in (*_NOT_PROCESSES, "bootstrap_servers") if cluster.processes else ():
@@ -115,9 +116,6 @@ def _check_client_command_or_library(experiment: Experiment, plan: ClientPlan, p
     if not plan.command:
         with attribute_errors_to((*path, "client")):
             check_client_library_installed(plan.client)
-    for name in plan.config:
-        with attribute_errors_to((*path, "config", name)):
-            check_library_accepts_setting(plan, name)
 
 
 def _check_producer(experiment: Experiment, plan: ProducerPlan, path: KeyPath) -> None:

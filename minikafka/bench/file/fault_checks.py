@@ -72,8 +72,10 @@ def check_faults(experiment: Experiment, aliases: Mapping[str, Any], clients: Se
         if step.repeat != 0:
             checks.check_step(step, ("faults", index))
             if "loss" in step.arguments and not can_lose:
-                message = "links on sockets lose no packets: run with --virtual"
-                raise BadValue(("faults", index, "loss"), message)
+                fix = (
+                    "remove loss, because this file needs sockets" if experiment.needs_sockets else "run with --virtual"
+                )
+                raise BadValue(("faults", index, "loss"), f"links on sockets lose no packets: {fix}")
     experiment.faults = [step for step in experiment.faults if step.repeat != 0]
     if experiment.seconds is None and not experiment.faults:
         raise BadValue((), "the experiment has no end: add a first line such as seconds = 10")

@@ -19,6 +19,7 @@ from minikafka.bench.file.tables import (
     FLAT_TABLES,
     BadValue,
     KeyPath,
+    attribute_errors_to,
     find_key_line,
     flatten_table,
     parse_experiment,
@@ -26,6 +27,7 @@ from minikafka.bench.file.tables import (
     spelling_hint,
     to_snake_case,
 )
+from minikafka.core.base.properties import parse_properties
 from minikafka.core.base.seeds import Seeds
 from minikafka.harness.toml_files import parse_toml
 
@@ -90,6 +92,7 @@ def parse_and_expand_sweep(
     except ValueError as error:
         raise ValueError(f"{file} is not valid TOML: {error}") from None
     with tables.add_location_to_errors(text, file):
+        tables.parse_pasted_settings()
         sweep = tables.resolve_sweep(changes)
     rows = []
     runs = 0
@@ -114,6 +117,9 @@ def parse_and_expand_sweep(
                 fix = _suggest_aiokafka_options(text, file, changes, experiment)
                 raise BadValue(mistake.path, f"{mistake}: {fix}") from None
         rows.append(SweepRow(settings, experiment, position))
+    accepts_virtual = not any(each.experiment.needs_sockets for each in rows)
+    for each in rows:
+        each.experiment.accepts_virtual = accepts_virtual
     return rows
 
 
@@ -153,6 +159,15 @@ class _ExperimentToml:
                 line = find_key_line(text, origin)
                 origin = str(file) if line is None else f"{file}, line {line}"
             raise ValueError(f"{origin}: {mistake}") from None
+
+    def parse_pasted_settings(self) -> None:
+        """Turn each client's `config` that is the text of a properties file into a table."""
+        for kind in ("producers", "consumers"):
+            entries = self.data.get(kind)
+            for index, entry in enumerate(entries if isinstance(entries, list) else ()):
+                if isinstance(entry, dict) and isinstance(entry.get("config"), str):
+                    with attribute_errors_to((kind, index, "config")):
+                        entry["config"] = parse_properties(entry["config"].encode())
 
     def resolve_sweep(self, changes: Mapping[str, Any]) -> dict[str, list[Any]]:
         """Return the values of each key of the sweep. A key that is set has one value."""

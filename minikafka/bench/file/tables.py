@@ -140,7 +140,9 @@ def parse_experiment(data: Mapping[str, Any]) -> Experiment:
     """Return the experiment of a file's tables; raise `BadValue`."""
     parts = ("cluster", "topics", "producers", "consumers", "faults")
     simple = {key: value for key, value in data.items() if key not in (*parts, *_OUTSIDE)}
-    experiment = _parse_struct(Experiment, simple, (), hidden_keys=("folder",), extra_keys_to_suggest=_OUTSIDE)
+    experiment = _parse_struct(
+        Experiment, simple, (), hidden_keys=("folder", "accepts_virtual"), extra_keys_to_suggest=_OUTSIDE
+    )
     experiment.cluster = _parse_struct(ClusterPlan, data.get("cluster", {}), ("cluster",))
     for name, topic in require_table(data.get("topics", {}), ("topics",)).items():
         experiment.topics[name] = _parse_struct(TopicPlan, topic, ("topics", name))

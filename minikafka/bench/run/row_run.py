@@ -222,7 +222,7 @@ class _ExperimentRun:
             *lower_bounds.describe(),
             *describe_risks(experiment, row, observations),
             *describe_measurement_limits(experiment, row, ledger, self._load.clients.values(), history),
-            *describe_overload(row, self._late_s, self._cpu_s),
+            *describe_overload(experiment, row, self._late_s, self._cpu_s),
             *self._load.notes.values(),
             *self._faults.notes,
             *self._notes,

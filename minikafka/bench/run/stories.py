@@ -486,7 +486,8 @@ def describe_measurement_limits(
             continue
         planned = max(1, row.producers[client.name].planned)
         limit = f"The load generator was the limit, not the cluster: {client.name}"
-        cure = "Lower its rate, use confluent-kafka, or free a core."
+        faster = "" if client.plan.client == "confluent-kafka" else " use confluent-kafka,"
+        cure = f"Lower its rate,{faster} or free a core."
         fix = f"That distorts counts as well as times. {cure}"
         brief = f"{client.name} was the limit, not the cluster, which distorts counts and times."
         # A producer that the file has paused is late until it has caught up.
@@ -516,25 +517,31 @@ def describe_unused_settings(experiment: Experiment) -> Iterator[str]:
             yield f"{producer.name} has a value, so its record_bytes had no effect."
 
 
-def describe_overload(row: ExperimentRow, late_s: float, cpu_s: float) -> Iterator[str | Explanation]:
+def describe_overload(
+    experiment: Experiment, row: ExperimentRow, late_s: float, cpu_s: float
+) -> Iterator[str | Explanation]:
     """Yield the signs that the brokers or the machine were the limit.
 
     Args:
         late_s: the time during the load in which the run was stalled, or waited for a processor.
         cpu_s: the processor time of the brokers of this process during the load.
     """
+    cure = (
+        "Lower the load, free a core, or add --virtual."
+        if experiment.accepts_virtual
+        else "Lower the load, or free a core."
+    )
     if cpu_s > CPU_PART_MAX * row.seconds:
-        yield _describe_limit("The brokers were", f"they used {cpu_s / row.seconds:.0%} of a core")
+        yield _describe_limit("The brokers were", f"they used {cpu_s / row.seconds:.0%} of a core", cure)
     elif late_s > STALLED_PART_MAX * row.seconds:
-        yield _describe_limit("The machine was", f"it stalled the run for {late_s:.1f} of {row.seconds:.1f} s")
+        yield _describe_limit("The machine was", f"it stalled the run for {late_s:.1f} of {row.seconds:.1f} s", cure)
     first_s = min((fault.at_s for fault in row.faults), default=row.seconds)
     if early := [change for change in row.roles if 0 < change.at_s < first_s]:
         what = "controller" if early[0].of == "controller" else f"leader or ISR of {early[0].of}"
         yield f"At {early[0].at_s:.1f} s, the {what} changed without a fault of the file."
 
 
-def _describe_limit(subject: str, evidence: str) -> Explanation:
-    cure = "Lower the load, free a core, or use `bench run --virtual`."
+def _describe_limit(subject: str, evidence: str, cure: str) -> Explanation:
     text = (
         f"{subject} the limit of this run: {evidence}. Its times are too long, and its counts can be wrong in either "
         f"direction, because a fault meets other records than planned. {cure}"
