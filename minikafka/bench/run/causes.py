@@ -15,6 +15,7 @@ from typing import Any, Literal, NamedTuple
 from minikafka.bench.clients.client_configs import (
     CommitPolicy,
     acks_of,
+    client_setting_value,
     is_idempotent,
     is_transactional,
     resets_offset_to_latest,
@@ -31,6 +32,7 @@ from minikafka.core.base.words import format_list
 
 UNCLEAN = "unclean.leader.election.enable"
 MIN_ISR = "min.insync.replicas"
+_DELIVERY_TIMEOUT = "delivery.timeout.ms"
 _POLL_DELAY_S = 3.0
 """The run can learn of an election this late, if its request for metadata has to time out."""
 LOSSES = {
@@ -301,10 +303,36 @@ class Observations:
             evidence = "Idempotence cannot order the batches of a producer that was restarted."
             return OutcomeCause(outcome, "retry", _RETRIES[outcome], evidence)
         if is_idempotent(plan):
-            return OutcomeCause(outcome, "unknown", evidence="The producer was idempotent.")
-        settings = {"enable.idempotence": "true", "acks": "all"}
+            is_explained = outcome == "duplicated" and all(
+                log.resent_in_new_epoch[producer] == log.duplicated[producer]
+                for partition, log in self._ledger.stored.items()
+                if partition.topic == plan.topic
+            )
+            unknown = OutcomeCause(outcome, "unknown", evidence="The producer was idempotent.")
+            return self._explain_new_epoch(producer) if is_explained else unknown
+        settings: dict[str, Any] = {"enable.idempotence": "true", "acks": "all"}
         cure = "Set enable.idempotence=true, which needs acks=all."
+        if outcome == "duplicated" and producer in self._ledger.expired_s:  # idempotence alone would not help
+            advice, timeout = self._suggest_delivery_timeout(producer)
+            cure, settings = f"{cure} {advice}", settings | timeout
         return OutcomeCause(outcome, "retry", _RETRIES[outcome], "", cure, settings)
+
+    def _explain_new_epoch(self, producer: int) -> OutcomeCause:
+        """Return why an idempotent producer has sent records again under a new epoch (KIP-360)."""
+        reason = "the client sent stored records again with a new producer epoch, which idempotence does not cover"
+        if (expired_s := self._ledger.expired_s.get(producer)) is None:
+            return OutcomeCause("duplicated", "new-epoch", reason)
+        name = self._experiment.producers[producer].name
+        evidence = f"The first record of {name} that timed out was due at {expired_s:.1f} s."
+        reason = f"{_DELIVERY_TIMEOUT} expired for some records, and {reason}"
+        return OutcomeCause("duplicated", "new-epoch", reason, evidence, *self._suggest_delivery_timeout(producer))
+
+    def _suggest_delivery_timeout(self, producer: int) -> tuple[str, dict[str, Any]]:
+        plan = self._experiment.producers[producer]
+        name = "message.timeout.ms" if client_setting_value(plan, "message.timeout.ms") else _DELIVERY_TIMEOUT
+        pause_s = max(stream.longest_pause_s for stream in self._ledger.streams_of(producer))
+        timeout_ms = 60_000 * max(2, math.ceil(2 * pause_s / 60))
+        return f"Raise {name} above the longest pause of writes, for example to {timeout_ms}.", {name: timeout_ms}
 
     def explain_skipped_records(self, group: str, key: StreamKey, skipped: NumberRanges) -> Iterator[OutcomeCause]:
         """Yield why a group has passed some records of a stream without processing them."""

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import heapq
 import math
+import re
 from collections import Counter, defaultdict, deque
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass, field
@@ -32,6 +33,8 @@ SAMPLES_MAX = 20_000
 """Acknowledgements that all streams together keep for a story."""
 _RECENT_MAX = 10_000
 _JUMPS_MAX = 10_000
+_EXPIRED = re.compile(r"Message timed out|Expiring \d+ record")
+"""The errors of librdkafka and kafka-python for a record that was not delivered in time."""
 
 
 class StallList:
@@ -171,6 +174,8 @@ class StoredRecords:
         epochs: the first offset of each leader epoch, and that epoch.
         start: the log start offset at the end of the run.
         position: the next offset to read.
+        epoch_starts: the offset of the first batch of each producer id and producer epoch.
+        resent_in_new_epoch: for each producer, the copies whose original has an earlier producer epoch.
         doubt: why a missing record may not be lost, if the log could not be read to a settled end.
     """
 
@@ -181,6 +186,9 @@ class StoredRecords:
         self.reordered: Counter[int] = Counter()
         self.unread = NumberRanges()
         self.epochs: list[tuple[int, int]] = []
+        self.epoch_starts: dict[tuple[int, int], int] = {}
+        self.resent_in_new_epoch: Counter[int] = Counter()
+        self._end_of_earlier_epochs: Counter[int] = Counter()
         self.count = self.start = 0
         self.position = position
         self.doubt: str | None = None
@@ -195,12 +203,15 @@ class StoredRecords:
     def add(self, records: Iterable[tuple[int, int, int]]) -> None:
         """Count records, given as offset, producer and number."""
         producer = first = count = offset = 0
+        starts = set(self.epoch_starts.values())
         for at, of, number in records:
             self.count += 1
-            if of == producer and number == first + count and at == offset + count:
+            if of == producer and number == first + count and at == offset + count and at not in starts:
                 count += 1
                 continue
             self._add_consecutive_records(producer, first, count, offset)
+            if at in starts:
+                self._end_of_earlier_epochs[of] = self.numbers[of].end
             producer = of
             first = number
             count = 1
@@ -223,6 +234,9 @@ class StoredRecords:
         behind = max(0, min(count, numbers.end - first))
         for copies in numbers.ranges_within(first, first + count):
             self.copies[producer].add(number := copies.start, len(copies))
+            self.resent_in_new_epoch[producer] += len(
+                range(number, min(copies.stop, self._end_of_earlier_epochs[producer]))
+            )
             if self.second_copy is None:
                 earlier = (
                     at + number - start
@@ -301,6 +315,7 @@ class Ledger:
         last_write_in_load_s: the time of the last of these in each topic.
         ends: the offset behind the last record of each partition that is known to be committed.
         stable_ends: the last stable offsets of partitions whose acknowledgements may be delayed.
+        expired_s: for each producer, the planned time of its first record for which `delivery.timeout.ms` expired.
         sent: for each producer, the indexes in its schedule of the records that it sent.
         latencies: the latencies of writes, by their producer and the phase that `phase_of` returns for their
             planned time.
@@ -313,6 +328,7 @@ class Ledger:
         self.grown_in_load = 0
         self.last_write_in_load_s: dict[str, float] = {}
         self.series = TimeSeries()
+        self.expired_s: dict[int, float] = {}
         self.sent: dict[int, NumberRanges] = defaultdict(NumberRanges)
         self.latencies: dict[tuple[int, str], LatencyHistogram] = defaultdict(LatencyHistogram)
         self.phase_of: Callable[[float], str] = lambda planned_s: "before"
@@ -383,6 +399,8 @@ class Ledger:
 
     def record_failure(self, producer: int, failure: FailedWork) -> None:
         """Let a pause begin with a failed record. If the client chooses the partitions, nothing else shows that it was due."""
+        if _EXPIRED.search(failure.error):
+            self.expired_s.setdefault(producer, failure.from_s)
         if failure.partition is not None:
             stream = self.streams[
                 producer, TopicPartition(self._experiment.producers[producer].topic, failure.partition)

@@ -216,6 +216,8 @@ class LogReader:
             for batch in cast("Sequence[Batch]", result.batches):
                 if not stored.epochs or stored.epochs[-1][1] != batch.leader_epoch:
                     stored.epochs.append((batch.base_offset, batch.leader_epoch))
+                if batch.producer_id >= 0 and not batch.is_transactional:
+                    stored.epoch_starts.setdefault((batch.producer_id, batch.producer_epoch), batch.base_offset)
             records, stored.position = records_and_next_offset(partition, result, position, "read_committed")
             stored.add((r.offset, *parse_producer_and_record_number(r.offset, r.key, r.headers)) for r in records)
             if stored.position == position:

@@ -147,3 +147,10 @@ def test_external_consumer_stall_is_measured_from_the_oldest_uncommitted_record(
         account.record_end_offset(PLACE, second, float(second))
     account.record_commit("billing", PLACE, 79, 80.0)
     assert account.groups["billing"].stalls.longest_s == 30.0
+
+
+def test_only_a_copy_whose_original_has_an_earlier_producer_epoch_is_counted_as_resent_in_a_new_one():
+    log = StoredRecords()
+    log.epoch_starts = {(7, 0): 0, (7, 1): 4}
+    log.add((offset, 0, number) for offset, number in enumerate([0, 1, 2, 0, 1, 2, 3, 3]))
+    assert (log.duplicated[0], log.resent_in_new_epoch[0]) == (4, 2)
