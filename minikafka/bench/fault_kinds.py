@@ -2,35 +2,24 @@
 
 from __future__ import annotations
 
-import inspect
 import re
 from collections.abc import Collection
-from typing import Any, NamedTuple, get_type_hints
+from typing import Any, NamedTuple
 
-from msgspec import defstruct, structs
+from msgspec import structs
 
 from minikafka.bench.experiment import ClusterPlan, FaultStep
-from minikafka.cluster.cluster import AsyncCluster
 from minikafka.core.base.config import format_config_value
 from minikafka.core.base.words import format_list
 from minikafka.faults import Endpoint, Fault, NetworkPartition, Reassign, SetLink, cluster_faults, named
 from minikafka.faults.effect import Effect, Quota
 
-_CALLS = {
-    "fail_next": "the brokers were set to refuse requests",
-    "lose_response": "the brokers were set to drop responses",
-    "set_quotas": "quotas were set",
-    "add_broker": "a broker was added",
-    "add_voter": "{} was added to the voters",
-    "remove_voter": "{} was removed from the voters",
-}
-"""The methods of `AsyncCluster` that a file can use although they are not values of `faults`."""
 UNDO = "undo"
-"""The repair of such a call: it removes the rule or the quotas."""
+"""The repair of a `ClusterCall`: it removes the rule or the quotas."""
 
 
 class ClusterCall(Fault, frozen=True):
-    """A call of one of `_CALLS`. Its fields are the parameters of the method."""
+    """A method of `AsyncCluster` that is not a value of `faults`. The fields are its parameters."""
 
     endpoints = ()  # a rule's `broker` only selects requests, so reports do not show it as hit
 
@@ -38,20 +27,104 @@ class ClusterCall(Fault, frozen=True):
         """Call the method."""
         return getattr(target, self.name)(**structs.asdict(self))
 
-    def effect(self) -> Effect:
-        """Return the change of nodes or quotas. A run sees the hits of a request fault in its rule."""
-        arguments = structs.asdict(self)
-        if self.name.endswith("_voter"):
-            return Effect(resets_votes=(arguments["broker"],))
-        if self.name == "set_quotas":
-            return Effect(quota=Quota(*(arguments[name] for name in Quota._fields)))
-        return Effect(adds_broker=self.name == "add_broker")
+    def _with_arguments(self, text: str) -> str:
+        given = ", ".join(f"{name}={value}" for name, value in structs.asdict(self).items() if value is not None)
+        return f"{text} ({given})" if given else text
+
+
+class _RequestFault(ClusterCall, frozen=True, kw_only=True):
+    repair = UNDO
+    topic: str | None = None
+    partition: int | None = None
+    broker: int | None = None
+    client_id: str | None = None
+    group: str | None = None
+    times: int = 1
+
+
+class FailNext(_RequestFault, frozen=True):
+    """A rule that answers requests with an error."""
+
+    name = "fail_next"
+    api: str | int | None
+    error: str | int
 
     def __str__(self) -> str:
-        if self.name.endswith("_voter"):
-            return _CALLS[self.name].format(named(structs.astuple(self)))
-        given = (f"{name}={v}" for name, v in structs.asdict(self).items() if v is not None)
-        return f"{_CALLS[self.name]} ({', '.join(given)})".removesuffix(" ()")
+        return self._with_arguments("the brokers were set to refuse requests")
+
+
+class LoseResponse(_RequestFault, frozen=True):
+    """A rule that drops the responses to requests."""
+
+    name = "lose_response"
+    api: str | int | None
+
+    def __str__(self) -> str:
+        return self._with_arguments("the brokers were set to drop responses")
+
+
+class SetQuotas(ClusterCall, frozen=True):
+    """A change of the quotas of a user, a client or an address."""
+
+    name = "set_quotas"
+    repair = UNDO
+    user: str | None = None
+    client_id: str | None = None
+    ip: str | None = None
+    producer_byte_rate: float | None = None
+    consumer_byte_rate: float | None = None
+    request_percentage: float | None = None
+    controller_mutation_rate: float | None = None
+    connection_creation_rate: float | None = None
+
+    def effect(self) -> Effect:
+        """Return the limits that delay a client."""
+        return Effect(
+            quota=Quota(self.client_id, self.producer_byte_rate, self.consumer_byte_rate, self.request_percentage)
+        )
+
+    def __str__(self) -> str:
+        return self._with_arguments("quotas were set")
+
+
+class AddBroker(ClusterCall, frozen=True):
+    """The start of one more broker."""
+
+    name = "add_broker"
+    rack: str | None = None
+
+    def effect(self) -> Effect:
+        """Return that a broker joins."""
+        return Effect(adds_broker=True)
+
+    def __str__(self) -> str:
+        return self._with_arguments("a broker was added")
+
+
+class _VoterChange(ClusterCall, frozen=True):
+    broker: int
+
+    def effect(self) -> Effect:
+        """Return that a lost vote of the node no longer counts."""
+        return Effect(resets_votes=(self.broker,))
+
+
+class AddVoter(_VoterChange, frozen=True):
+    """A vote in the quorum for a running node."""
+
+    name = "add_voter"
+
+    def __str__(self) -> str:
+        return f"{named((self.broker,))} was added to the voters"
+
+
+class RemoveVoter(_VoterChange, frozen=True):
+    """The removal of a node's vote."""
+
+    name = "remove_voter"
+
+    def __str__(self) -> str:
+        return f"{named((self.broker,))} was removed from the voters"
 
 
 class SetConfig(Fault, frozen=True):
@@ -76,19 +149,8 @@ class _LinkByCommand(SetLink, frozen=True):
         pass
 
 
-def _fault_class_for_cluster_method(name: str) -> type[Fault]:
-    method = getattr(AsyncCluster, name)
-    types = get_type_hints(method, localns={"ActiveFault": Any})
-    fields = [
-        (key, types[key]) if parameter.default is parameter.empty else (key, types[key], parameter.default)
-        for key, parameter in inspect.signature(method).parameters.items()
-        if key != "self"
-    ]
-    values = {"name": name, "repair": None if name.startswith(("add_", "remove_")) else UNDO}
-    return defstruct(name, fields, bases=(ClusterCall,), namespace=values, frozen=True)  # type: ignore[return-value]
-
-
-_KINDS: list[type[Fault]] = [*cluster_faults(), Reassign, SetConfig, *map(_fault_class_for_cluster_method, _CALLS)]
+CLUSTER_CALLS: tuple[type[Fault], ...] = (FailNext, LoseResponse, SetQuotas, AddBroker, AddVoter, RemoveVoter)
+_KINDS: list[type[Fault]] = [*cluster_faults(), Reassign, SetConfig, *CLUSTER_CALLS]
 FAULT_KINDS = {kind.name: kind for kind in _KINDS}
 CLIENT_FAULTS = ("crash", "stop", "restart", "pause", "resume")
 SIDES = ("a", "b")
