@@ -46,6 +46,7 @@ MEMBERS = _table({
     "HttpServer": "url token console_url start preload close",
     "SchemaRegistryServer": "url start stop set_users",
     "Record": "topic partition offset timestamp_ms key value headers",
+    "MissedRange": "topic partition start_offset end_offset reason was_sent cause",
     "PartitionState": "topic partition leader leader_epoch partition_epoch replicas isr elr replica_states",
     "ReplicaState": "log_start_offset log_end_offset high_watermark last_stable_offset",
     "Overview": "cluster_id controller metadata_offset brokers topics timestamp_ms controllers quorum_problem",

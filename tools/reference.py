@@ -158,6 +158,7 @@ members. Everything else is internal, even without an underscore. Import the typ
 
 RESULTS = [
     "Record",
+    "MissedRange",
     "PartitionState",
     "ReplicaState",
     "Overview",
