@@ -92,7 +92,7 @@ async def get_topic(call: ApiRequest) -> dict[str, Any]:
 
 async def get_groups(call: ApiRequest) -> dict[str, Any]:
     """Return the groups of all kinds, with members, committed offsets, lag and missed records."""
-    from minikafka.cluster.missed.group_misses import find_misses
+    from minikafka.cluster.waits.group_misses import find_misses
     from minikafka.cluster.waits.missed_report import total_misses
 
     groups, unanswered = await fetch_all_groups(call.cluster)

@@ -82,8 +82,9 @@ class ReadLedger:
             del reader.readings[key]
             reading = None
         if not log.log_start_offset <= offset <= log.log_end_offset:
-            for progress in reads.groups.values() if reading is not None else ():
-                progress.on_went_back_out_of_range(reading, offset)
+            if reading is not None:
+                for progress in reads.groups.values():
+                    progress.on_went_back_out_of_range(reading, offset)
             return None
         if reading is not None:
             reading.topic_id = replica.topic_id  # a delivery compares the objects, which is quicker

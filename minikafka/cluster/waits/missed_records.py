@@ -8,8 +8,8 @@ from minikafka.core.base.errors import ErrorCode, KafkaError
 
 if TYPE_CHECKING:
     from minikafka.cluster.brokers import Brokers
-    from minikafka.cluster.missed.group_misses import GroupMisses
     from minikafka.cluster.missed.missed_range import MissedRange
+    from minikafka.cluster.waits.group_misses import GroupMisses
     from minikafka.cluster.waits.waits import Waits
 
 
@@ -58,7 +58,7 @@ def find_misses_of_existing_group(brokers: Brokers, waits: Waits, name: str) -> 
         KafkaError: GROUP_ID_NOT_FOUND, COORDINATOR_NOT_AVAILABLE.
         ValueError: it is a share group.
     """
-    from minikafka.cluster.missed.group_misses import find_misses
+    from minikafka.cluster.waits.group_misses import find_misses
 
     if waits.observed.group(name, offsets=False).kind == "share":
         raise ValueError(f"{name!r} is a share group, which commits no offsets, so its missed records are unknown")
