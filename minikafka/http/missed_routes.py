@@ -1,13 +1,16 @@
-"""The route that lists the records which a group has missed."""
+"""The routes that list the records which a group has missed."""
 
 from __future__ import annotations
 
+import asyncio
 from dataclasses import asdict
 from typing import Annotated, Any
 
 from minikafka.cluster.internals import brokers_of, waits_of
 from minikafka.cluster.missed.missed_range import MissReason
+from minikafka.cluster.waits.group_misses import find_misses
 from minikafka.cluster.waits.missed_records import find_misses_of_existing_group
+from minikafka.cluster.waits.missed_report import total_misses
 from minikafka.http.routes import ApiRequest
 from minikafka.http.structs import Count, Fields, Id, Name, openapi_description
 
@@ -38,6 +41,39 @@ class MissedBody(Fields):
     uncertain: Annotated[list[MissedRangeBody], openapi_description("The ranges that it may have missed.")]
     uncertainty: Annotated[str | None, openapi_description("Why they are uncertain; null if there are none.")]
     offline: Annotated[list[str], openapi_description("Partitions without a leader, whose ranges are incomplete.")]
+
+
+class MissedTotalsQuery(Fields):
+    """Selects groups."""
+
+    group: Annotated[Name | None, openapi_description("A group id; the default is all groups.")] = None
+
+
+class MissedTotalBody(Fields):
+    """The records of one topic that a group has missed for one reason."""
+
+    group_id: str
+    topic: str
+    reason: MissReason
+    records: Count
+    text: Annotated[str, openapi_description("A sentence with the group, the number and the cause.")]
+
+
+class MissedTotalsBody(Fields):
+    """What the groups have certainly missed since the cluster's start."""
+
+    totals: list[MissedTotalBody]
+
+
+async def get_missed_totals(call: ApiRequest) -> dict[str, Any]:
+    """Return the numbers of missed records, by group, topic and reason."""
+    brokers, wanted = brokers_of(call.cluster), call.given["group"]
+    totals = []
+    for name in sorted(brokers.traffic.reads.groups) if wanted is None else [wanted]:
+        misses = find_misses(brokers, name)
+        totals += [{"group_id": name, **total._asdict()} for total in total_misses(name, misses.certain)]
+        await asyncio.sleep(0)  # a group takes about a millisecond, and the brokers share this loop
+    return {"totals": totals}
 
 
 async def get_missed(call: ApiRequest) -> dict[str, Any]:

@@ -10,7 +10,14 @@ from minikafka.http import actions, admin_routes, fault_routes, partition_record
 from minikafka.http.broker_fault_routes import FAULT_ROUTES, list_injectable_broker_faults
 from minikafka.http.feed import EventListener
 from minikafka.http.loss_routes import LossesBody, LossesQuery, get_losses
-from minikafka.http.missed_routes import MissedBody, MissedQuery, get_missed
+from minikafka.http.missed_routes import (
+    MissedBody,
+    MissedQuery,
+    MissedTotalsBody,
+    MissedTotalsQuery,
+    get_missed,
+    get_missed_totals,
+)
 from minikafka.http.openapi import describe_api
 from minikafka.http.record_search import search_records
 from minikafka.http.replica_routes import get_replica_record, get_replicas
@@ -57,6 +64,8 @@ _READING = (
           views.get_groups, structs.GroupsBody),
     Route("GET", "/v1/groups/missed", "missed_records", "List the records that a group has missed, and why.",
           get_missed, MissedBody, query=MissedQuery, errors=(404,)),
+    Route("GET", "/v1/groups/missed-totals", "missed_totals", "Count the records that each group has missed.",
+          get_missed_totals, MissedTotalsBody, query=MissedTotalsQuery),
     Route("GET", "/v1/transactions", "transactions", "List transactional ids with their state.",
           views.get_transactions, structs.TransactionsBody),
     Route("GET", "/v1/faults", "faults", "List the request faults.",

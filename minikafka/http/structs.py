@@ -180,15 +180,6 @@ class GroupOffsetBody(Fields):
     lag: Annotated[Lag | None, openapi_description("High watermark minus committed offset; it can be negative.")]
 
 
-class MissedTotalBody(Fields):
-    """The records of one topic that a group has missed for one reason."""
-
-    topic: str
-    reason: str
-    records: Count
-    text: str
-
-
 class GroupBody(Fields):
     """A group."""
 
@@ -199,7 +190,6 @@ class GroupBody(Fields):
     coordinator: Id
     members: list[GroupMemberBody]
     offsets: list[GroupOffsetBody]
-    missed: Annotated[list[MissedTotalBody], openapi_description("/v1/groups/missed lists the ranges.")]
 
 
 _Unanswered: TypeAlias = Annotated[

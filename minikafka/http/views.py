@@ -91,14 +91,8 @@ async def get_topic(call: ApiRequest) -> dict[str, Any]:
 
 
 async def get_groups(call: ApiRequest) -> dict[str, Any]:
-    """Return the groups of all kinds, with members, committed offsets, lag and missed records."""
-    from minikafka.cluster.waits.group_misses import find_misses
-    from minikafka.cluster.waits.missed_report import total_misses
-
+    """Return the groups of all kinds, with members, committed offsets and lag."""
     groups, unanswered = await fetch_all_groups(call.cluster)
-    for group in groups:
-        misses = find_misses(brokers_of(call.cluster), group["group_id"])
-        group["missed"] = [total._asdict() for total in total_misses(group["group_id"], misses.certain)]
     return {"groups": groups, "unanswered": unanswered}
 
 

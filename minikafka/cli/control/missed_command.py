@@ -6,7 +6,7 @@ from collections.abc import Mapping, Sequence
 from typing import Any
 from urllib.parse import quote, urlencode
 
-from minikafka.cli.discovery.api_client import ApiClient
+from minikafka.cli.discovery.api_client import ApiClient, RouteUnknown
 from minikafka.cli.terminal.failures import CommandFailed
 from minikafka.cli.terminal.output import is_stdout_terminal, print_to_stderr, show_table, show_text, show_verdict
 from minikafka.cli.terminal.text import Harm
@@ -87,13 +87,12 @@ def mention_missed_records(
         options: the words with which that command finds the same cluster.
         group, topic: None for all.
     """
-    totals = [
-        (each["group_id"], total["text"])
-        for each in api.get("/v1/groups")["groups"]
-        if group in (None, each["group_id"])
-        for total in each.get("missed", ())  # the cluster may be of an earlier release
-        if topic in (None, total["topic"])
-    ]
+    query = "" if group is None else f"?{urlencode({'group': group}, errors='surrogateescape')}"
+    try:
+        answer = api.get(f"/v1/groups/missed-totals{query}")
+    except RouteUnknown:  # the cluster runs an earlier release
+        return
+    totals = [(total["group_id"], total["text"]) for total in answer["totals"] if topic in (None, total["topic"])]
     if not totals:
         return
     if is_stdout_terminal():

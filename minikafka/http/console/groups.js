@@ -23,9 +23,13 @@ export class Groups {
   }
 
   async #load() {
-    const [{ groups, unanswered }, lag] = await Promise.all([api.get("v1/groups"), api.get("v1/groups/lag")]);
+    const paths = ["v1/groups", "v1/groups/lag", "v1/groups/missed-totals"];
+    const [{ groups, unanswered }, lag, { totals }] = await Promise.all(paths.map((path) => api.get(path)));
     const samples = new Map(lag.groups.map((group) => [group.group_id, group.samples]));
-    for (const group of groups) group.samples = samples.get(group.group_id) ?? [];
+    for (const group of groups) {
+      group.samples = samples.get(group.group_id) ?? [];
+      group.missed = totals.filter((total) => total.group_id === group.group_id);
+    }
     setText(byId("groups-about"), countText(groups.length, "group", unanswered, this.#model.lacksCoordinator("__consumer_offsets")));
     syncChildren(byId("groups"), groups.map((group) => [group.group_id, group]), makeGroup, fillGroup);
   }
