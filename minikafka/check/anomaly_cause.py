@@ -208,6 +208,10 @@ class AnomalyCause(StrEnum):
         "the application did not process it, although its offset was never committed.",
         "let the program end on an error, so that it is started again",
     )
+    STOPPED_WRITING = (
+        "after a failed write, the program kept running but stored no further result: it ignores the error, or hangs.",
+        f"check {_OUTCOME}; after an error, exit, or write again with a new producer",
+    )
     COUNTED_TWICE = (
         "the numbers are higher than without faults, because records were processed twice.",
         _TRANSACTION,

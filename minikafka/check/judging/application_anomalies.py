@@ -126,7 +126,10 @@ class _AnomalyCauseFinder:
         # A refusal is the likely reason why the application does nothing more.
         work = [step for step in self._run.steps if step.kind in _WORK]
         last = next(reversed([step for step in work if step.kind == "refused"] or work), None)
-        return ApplicationAnomaly("stuck", record, AnomalyCause.NOT_REACHED, other=last)
+        # Without commits, nothing shows whether the program has gone on, so it may well have processed the record.
+        is_unheeded = last is not None and last.kind == "refused" and self._process_exit_after(last) is None
+        cause = AnomalyCause.STOPPED_WRITING if is_unheeded and self._never_commits else AnomalyCause.NOT_REACHED
+        return ApplicationAnomaly("stuck", record, cause, other=last)
 
     def _has_kept_running_since_delivery(self, record: str) -> bool:
         received = self._steps_of_record(record, "received")
@@ -173,11 +176,15 @@ class _AnomalyCauseFinder:
             return AnomalyCause.SAVED_ONLY
         return AnomalyCause.ANSWERED_EARLY if is_request else None
 
-    def _never_commits_but_processed_later_record(self, position: Position) -> bool:
-        """Return True if a program that never commits has a result for a later record."""
+    @property
+    def _never_commits(self) -> bool:
         usage = self._run.usage
         has_group = usage.sees_calls and self._by_kind["resumed"]
-        return not (has_group or usage.commits) and any(
+        return not (has_group or usage.commits)
+
+    def _never_commits_but_processed_later_record(self, position: Position) -> bool:
+        """Return True if a program that never commits has a result for a later record."""
+        return self._never_commits and any(
             other[:2] == position[:2] and other.offset > position.offset and self._run.outputs.get(name)
             for name, other in self._run.inputs.items()
         )

@@ -134,6 +134,20 @@ def test_unprocessed_uncommitted_record_is_reported_as_stuck() -> None:
 
 
 @pytest.mark.parametrize(
+    ("ending", "commits", "cause"),
+    [
+        ([], 0, AnomalyCause.STOPPED_WRITING),
+        ([("stopped", None)], 0, AnomalyCause.NOT_REACHED),
+        ([], 1, AnomalyCause.NOT_REACHED),
+    ],
+)
+def test_forwarder_without_a_group_that_runs_on_after_a_failed_write_is_told_so(ending, commits, cause) -> None:
+    given = steps(RECEIVED, SENT, REFUSED, ("received", "order-2"), *ending)
+    run = ApplicationRun(given, INPUTS, {}, usage=KafkaUsage(sees_calls=False, commits=commits))
+    assert causes(run) == [("stuck", record, cause) for record in INPUTS]
+
+
+@pytest.mark.parametrize(
     ("given", "cause"),
     [
         ([RECEIVED, SENT], AnomalyCause.RETRY),
