@@ -5,7 +5,9 @@ from __future__ import annotations
 import re
 from collections.abc import Mapping, Sequence
 from enum import StrEnum
-from typing import NamedTuple
+from typing import Any, NamedTuple
+
+from msgspec import Struct
 
 _TRANSACTION = "write the result and the offset in one transaction, and read with isolation.level=read_committed"
 _FLUSH = "before the program ends, flush the producer, and then commit only the records whose results are stored"
@@ -428,22 +430,33 @@ def _config_as_python_keyword_argument(setting: re.Match[str]) -> str:
     return name.replace(".", "_") + equals + literal
 
 
+class TriedSettings(Struct, frozen=True):
+    """Settings that replace the application's own in a simulation.
+
+    Args:
+        of_clients: arguments of aiokafka's clients.
+        of_topics: settings of the topics with results.
+    """
+
+    of_clients: dict[str, Any] = {}
+    of_topics: dict[str, str] = {}
+
+
+_ALL_ACKS = {"acks": "all"}
 _REPLICATED = {"replication.factor": "3"}
 _TWO_IN_SYNC = {"min.insync.replicas": "2"}
 _CLEAN = {"unclean.leader.election.enable": "false"}
-SETTINGS_AGAINST: dict[AnomalyCause, Sequence[Mapping[str, object]]] = {
-    AnomalyCause.RETRY: [{"acks": "all", "enable_idempotence": True}],
-    AnomalyCause.RESULT_VANISHED: [{"acks": "all"}, {"acks": "all", **_TWO_IN_SYNC}],
-    AnomalyCause.ONE_REPLICA: [_REPLICATED, _REPLICATED | _TWO_IN_SYNC],
-    AnomalyCause.ONE_IN_SYNC: [_TWO_IN_SYNC, _TWO_IN_SYNC | _CLEAN],
-    AnomalyCause.UNCLEAN_ELECTION: [_CLEAN, _CLEAN | _TWO_IN_SYNC],
-    AnomalyCause.NOT_ACKNOWLEDGED: [{"acks": "all"}],
-    AnomalyCause.SKIPPED: [{"auto_offset_reset": "earliest"}],
-    AnomalyCause.READ_ABORTED: [{"isolation_level": "read_committed"}],
+SETTINGS_AGAINST: dict[AnomalyCause, Sequence[TriedSettings]] = {
+    AnomalyCause.RETRY: [TriedSettings({**_ALL_ACKS, "enable_idempotence": True})],
+    AnomalyCause.RESULT_VANISHED: [TriedSettings(_ALL_ACKS), TriedSettings(_ALL_ACKS, _TWO_IN_SYNC)],
+    AnomalyCause.ONE_REPLICA: [TriedSettings({}, _REPLICATED), TriedSettings({}, _REPLICATED | _TWO_IN_SYNC)],
+    AnomalyCause.ONE_IN_SYNC: [TriedSettings({}, _TWO_IN_SYNC), TriedSettings({}, _TWO_IN_SYNC | _CLEAN)],
+    AnomalyCause.UNCLEAN_ELECTION: [TriedSettings({}, _CLEAN), TriedSettings({}, _CLEAN | _TWO_IN_SYNC)],
+    AnomalyCause.NOT_ACKNOWLEDGED: [TriedSettings(_ALL_ACKS)],
+    AnomalyCause.SKIPPED: [TriedSettings({"auto_offset_reset": "earliest"})],
+    AnomalyCause.READ_ABORTED: [TriedSettings({"isolation_level": "read_committed"})],
 }
-"""Settings that may prevent a cause, the simplest first. Names with dots are those of topics, the
-others are arguments of aiokafka's clients.
-"""
+"""Settings that may prevent a cause, the simplest first."""
 _BY_BROKERS = (
     AnomalyCause.RESULT_VANISHED,
     AnomalyCause.ONE_REPLICA,

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import sys
-from collections.abc import Generator, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Generator, Iterable, Iterator, Sequence
 from contextlib import closing
 from dataclasses import replace
 from importlib.util import find_spec
@@ -12,7 +12,7 @@ from typing import TypeVar
 import msgspec
 from msgspec import structs
 
-from minikafka.check.anomaly_cause import SETTINGS_AGAINST, are_causes_related
+from minikafka.check.anomaly_cause import SETTINGS_AGAINST, TriedSettings, are_causes_related
 from minikafka.check.baselines.baseline import Baseline
 from minikafka.check.baselines.baseline_gaps import refuse_gaps
 from minikafka.check.baselines.baseline_reading import derive_baseline
@@ -207,11 +207,10 @@ class ApplicationCheck:
         for settings in SETTINGS_AGAINST.get(finding.cause, ()):
             self._progress.advance("trying a setting", 0)
             if runs := self._count_runs_without_finding(finding, settings):
-                named = ", ".join(_format_setting(name, value) for name, value in settings.items())
-                return structs.replace(finding, tried=TriedCure(named, runs))
+                return structs.replace(finding, tried=TriedCure(_format_settings(settings), runs))
         return finding
 
-    def _count_runs_without_finding(self, finding: Finding, settings: Mapping[str, object]) -> int:
+    def _count_runs_without_finding(self, finding: Finding, settings: TriedSettings) -> int:
         """Run seeds with other settings; return their number, or 0 if the finding recurs or is traded for a repeat."""
         runs = min(TRIED_RUNS, len(self._options.seeds))
         first = finding.seeds[: (runs + 1) // 2]  # up to half are seeds with the finding
@@ -250,6 +249,7 @@ def _error_without_traceback(report: Report) -> str:
     return report.sentence or report.text.strip().rpartition("\n")[2]
 
 
-def _format_setting(name: str, value: object) -> str:
-    """Return a topic's config as Kafka writes it, and a client's setting as a keyword argument."""
-    return f'{name}="{value}"' if isinstance(value, str) and "." not in name else f"{name}={value}"
+def _format_settings(settings: TriedSettings) -> str:
+    """Return a client's settings as keyword arguments, and a topic's configs as Kafka writes them."""
+    arguments = {name: f'"{value}"' if isinstance(value, str) else value for name, value in settings.of_clients.items()}
+    return ", ".join(f"{name}={value}" for name, value in (arguments | settings.of_topics).items())

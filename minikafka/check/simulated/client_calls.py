@@ -63,7 +63,7 @@ class ClientCallInterceptor:
     """A recorder of the calls to the clients on a host. Recording does not change the calls.
 
     Args:
-        settings: arguments that replace those of the clients. Names with dots are left to topics.
+        settings: arguments that replace those of the clients.
         brokers: the number of brokers.
 
     Attributes:
@@ -123,11 +123,7 @@ class ClientCallInterceptor:
         return dispatch_by_host
 
     def _setting_overrides(self, *, producer: bool) -> dict[str, Any]:
-        return {
-            name: value
-            for name, value in self._settings.items()
-            if "." not in name and (name in _PRODUCER_SETTINGS) == producer
-        }
+        return {name: value for name, value in self._settings.items() if (name in _PRODUCER_SETTINGS) == producer}
 
     # --- consumers ---------------------------------------------------------------------------
 
