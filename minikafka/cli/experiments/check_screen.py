@@ -11,7 +11,7 @@ from minikafka.check.judging.findings import Finding, labelled_cause_and_fixes, 
 from minikafka.check.judging.verdict import WITHOUT_FAULTS, Verdict
 from minikafka.cli.terminal.text import printable, text_width, wrap_line
 from minikafka.core.base.words import format_count, format_list
-from minikafka.harness.story import STORY_LINES_MAX, clip_text
+from minikafka.harness.story import STORY_LINES_MAX
 
 ROWS_MAX = 23
 """The next prompt takes the last of 24 rows."""
@@ -28,7 +28,7 @@ class _Detail(NamedTuple):
     Args:
         has_context: a failed check shows its basis and its coverage, as a pass always does.
         has_all_cures: the worst finding has more cures than the first and those that name an option of the check.
-        other_findings: each gets its `whole` cause, or one `row`, or shares a row with those of its `kind`.
+        other_findings: each is shown `whole`, or only with its `cause`, or shares a row with those of its `kind`.
         remark_rows: a longer remark is cut in the middle.
     """
 
@@ -49,7 +49,7 @@ _CUTS: Sequence[dict[str, Any]] = (
     {"lists_faults": False},
     {"has_all_cures": False},
     *({"story_lines": count} for count in range(STORY_LINES_MAX - 1, 6, -1)),
-    {"other_findings": "row"},
+    {"other_findings": "cause"},
     {"story_lines": 6},
     {"story_lines": 5},
     {"has_empty_lines": False},
@@ -121,7 +121,7 @@ class _Screen(NamedTuple):
             if self.detail.other_findings == "whole":
                 yield f"{finding.title}: {finding.cause}"
             else:
-                yield clip_text(f"Also {summarize_findings([finding], unit=None)}: {finding.cause}", self.width)
+                yield f"Also {summarize_findings([finding], unit=None)}: {finding.cause}"
 
     def _shown_remarks(self) -> list[str]:
         remarks = self.verdict.remarks

@@ -56,6 +56,15 @@ def test_failed_check_fits_and_keeps_each_harm_and_each_doubt(count: int, comman
     assert all(word in others for word in ["different", "repeated", "reordered"][: count - 1])
 
 
+@pytest.mark.parametrize("count", range(2, 9))
+def test_cause_is_shown_whole_or_not_at_all(count: int) -> None:
+    findings = [finding("lost", cause) for cause in list(AnomalyCause)[:count]]
+    text = " ".join(" ".join(rows_of(Verdict(CheckOptions(program=("worker",)), "", 9, findings))).split())
+    shown = [each.cause for each in findings if each.cause[:40] in text]
+    assert all(cause in text for cause in shown)
+    assert len(shown) == count or count > 4
+
+
 def test_cure_that_casts_doubt_on_the_finding_stays_when_other_cures_are_cut() -> None:
     findings = [finding("lost", AnomalyCause.LOST_ON_THE_WAY)] * 4
     assert "--late SECONDS" in "".join(rows_of(Verdict(CheckOptions(program=("worker",)), "", 9, findings)))
