@@ -25,7 +25,7 @@ from minikafka.check.episodes.schedule import distribute_episodes_over_runs
 from minikafka.check.episodes.search import EpisodeSearch
 from minikafka.check.episodes.stage import record_counts_per_episode
 from minikafka.check.input.input_records import CheckInput, build_input_records, load_input_sources
-from minikafka.check.input.input_schemas import encode_input_with_schemas
+from minikafka.check.input.input_schemas import encode_input_with_schemas, find_array_inputs
 from minikafka.check.judging.baseline_losses import LostWithoutFaults, settle_gaps
 from minikafka.check.judging.findings import Finding
 from minikafka.check.judging.run_findings import compare_run_with_baseline
@@ -45,6 +45,7 @@ from minikafka.check.process.run_plan import RunPlan
 from minikafka.check.process.sqlite_sink import SQLITE
 from minikafka.cluster.runtime.seed_and_clock import wall_ms
 from minikafka.core.base.words import format_count
+from minikafka.harness.input_sources import InputSource
 from minikafka.system import usable_cores
 
 JOBS_PER_CORE = 4
@@ -67,6 +68,7 @@ class ProgramCheck:
         self._drive = run_coroutine
         self._engine: ProgramEngine
         self._name = program_name(options.program)
+        self._sources: list[InputSource] = []
         self._input = CheckInput()
         self._topics: list[str] = []
         self._jobs = 1
@@ -163,7 +165,7 @@ class ProgramCheck:
         options = self._options
         if options.feed is not None:
             return await self._engine.perform(partial(capture_feed_command_input, options))
-        sources = load_input_sources(options)
+        sources = self._sources = load_input_sources(options, await find_array_inputs(options))
         topics = options.topics
         if options.request is not None:
             if any(source.topic for source in sources):
@@ -274,7 +276,7 @@ class ProgramCheck:
 
     async def _generate_longer_input(self, count: int) -> CheckInput:
         options = replace(self._options, records=count)
-        plain = build_input_records(options, load_input_sources(options), self._input.topics)
+        plain = build_input_records(options, self._sources, self._input.topics)
         encoded = await encode_input_with_schemas(options, plain)
         return _fill_missing_timestamps(encoded, self._input.records[0].timestamp_ms)
 
@@ -282,7 +284,7 @@ class ProgramCheck:
     def _can_generate_more_input(self) -> bool:
         """True if the records come from templates, and the user has not chosen their number."""
         options = self._options
-        has_templates = all(source.template is not None for source in load_input_sources(options))
+        has_templates = all(source.template is not None for source in self._sources)
         return has_templates and not options.feed and options.records is None
 
     def _can_episodes_share_runs(self, baseline: Baseline) -> bool:

@@ -83,6 +83,7 @@ def read_input_option(
     records_max: int | None = None,
     *,
     has_schema: bool = False,
+    keeps_arrays: bool = False,
 ) -> list[InputSource]:
     """Return the template of one `--input`, or the records of its file for each topic.
 
@@ -90,6 +91,7 @@ def read_input_option(
         topics: the only topics that the option may name; any topic if this is empty.
         folder: the base of a relative path.
         has_schema: the caller encodes the records, so a dump may be decoded.
+        keeps_arrays: the schema describes an array, so an array in the file is one value.
 
     Raises:
         InvalidInput: the file cannot be read, is damaged, has no records, or lacks its `@`.
@@ -104,7 +106,9 @@ def read_input_option(
                 "If this text is meant as a value, put it into a file"
             )
         return [InputSource(topic, rest)]
-    lines = parse_topic_dump_or_plain_values(read_bytes(path, "--input"), str(path), "--input")
+    lines = parse_topic_dump_or_plain_values(
+        read_bytes(path, "--input"), str(path), "--input", keeps_arrays=keeps_arrays
+    )
     if not lines:
         raise InvalidInput(f"--input: {path} has no records: write one value a line")
     if not has_schema:

@@ -72,11 +72,14 @@ class InputRecord(Struct, frozen=True):
     decoded: tuple[tuple[str, bytes], ...] = ()
 
 
-def parse_topic_dump_or_plain_values(data: bytes, name: str, option: str) -> Sequence[tuple[int, str | InputRecord]]:
+def parse_topic_dump_or_plain_values(
+    data: bytes, name: str, option: str, *, keeps_arrays: bool = False
+) -> Sequence[tuple[int, str | InputRecord]]:
     """Return the records of a dump, or the plain values of any other file, with line numbers.
 
     Args:
         name: the name of the file, for error messages.
+        keeps_arrays: an array is one value, unless it is a dump.
 
     Raises:
         InvalidInput: the file is not UTF-8, or a JSON document or a line of a dump is damaged.
@@ -89,6 +92,9 @@ def parse_topic_dump_or_plain_values(data: bytes, name: str, option: str) -> Seq
         if any(is_dumped_record(entry) for _, entry in entries):
             return [(line, parse_record(entry, f"line {line} of {name}")) for line, entry in entries]
         decode_text(data, name)
+        if keeps_arrays:
+            entries.clear()
+            InputSplitter(name, "arrays", "write one value a line").split(data, entries, is_last=True)
     except InvalidInput as error:
         raise InvalidInput(f"{option}: {error}") from error
     return [(line, entry.decode()) for line, entry in entries]

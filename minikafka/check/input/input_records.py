@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from functools import lru_cache
 from itertools import cycle, islice
 
@@ -64,8 +64,11 @@ def _record_id_regex_and_prefixes(topics: tuple[str, ...]) -> tuple[re.Pattern[s
 
 
 @reraise_invalid_input_as_check_impossible()
-def load_input_sources(options: CheckOptions) -> list[InputSource]:
+def load_input_sources(options: CheckOptions, array_inputs: Collection[str] = ()) -> list[InputSource]:
     """Return the templates and files of `--input`.
+
+    Args:
+        array_inputs: the values of `--input` whose schema describes an array.
 
     Raises:
         CheckImpossible: a file cannot be read, or has no records.
@@ -73,7 +76,12 @@ def load_input_sources(options: CheckOptions) -> list[InputSource]:
     sources = []
     for text in options.input:
         parts = read_input_option(
-            text, options.topics, options.folder, options.records, has_schema=bool(options.schema)
+            text,
+            options.topics,
+            options.folder,
+            options.records,
+            has_schema=bool(options.schema),
+            keeps_arrays=text in array_inputs,
         )
         if options.records is None and sum(len(part.lines) for part in parts) > RECORDS_MAX:
             raise CheckImpossible(f"--input: {text} has more than {RECORDS_MAX:,} records: add --records 1000")

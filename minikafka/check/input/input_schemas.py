@@ -16,8 +16,9 @@ from minikafka.harness.record_reader import InputRecord
 from minikafka.harness.registry_client import HEADER_BYTES, InputSchema, RegistryClient, schema_id
 from minikafka.harness.schema_files import SchemaFiles
 from minikafka.schema_registry.record_decoding import drop_schema_header
-from minikafka.schema_registry.record_encoding import Encoder, NoJson, add_schema_id
+from minikafka.schema_registry.record_encoding import Encoder, NoJson, add_schema_id, describes_array
 from minikafka.schema_registry.record_values import SchemaMismatch
+from minikafka.schema_registry.whole_schema import SchemaWithReferences
 
 _MESSAGE = re.compile(r"(.+\.proto):([\w.]+)", re.IGNORECASE)
 _SHOWN_MAX = 80
@@ -31,27 +32,53 @@ async def encode_input_with_schemas(options: CheckOptions, unencoded_input: Chec
     """
     if not options.schema:
         return unencoded_input
+    schemas, registered = await _register_schema_files(options, unencoded_input.topics)
+    encoders = {topic: (schema.id, encode) for topic, (schema, encode) in schemas.items()}
+    return CheckInput(
+        unencoded_input.topics,
+        [_encode_record(record, encoders) for record in unencoded_input.records],
+        [_encode_record(record, encoders) for record in unencoded_input.spare],
+        registered,
+    )
+
+
+async def find_array_inputs(options: CheckOptions) -> list[str]:
+    """Return the files of `--input` whose schema describes an array.
+
+    Raises:
+        CheckImpossible: a schema is invalid.
+    """
     with reraise_invalid_input_as_check_impossible():
-        schema_names = dict(split_topic_prefix(text, unencoded_input.topics, "--schema") for text in options.schema)
+        inputs = {text: split_topic_prefix(text, options.topics, "--input") for text in options.input}
+        named = [split_topic_prefix(text, options.topics, "--schema")[0] for text in options.schema]
+    # A file without a topic goes to the one that has no input of its own, which may not be known yet.
+    own = {topic for topic, _ in inputs.values()}
+    default = next((topic for topic in options.topics or named if topic and topic not in own), "input")
+    files = {text: topic or default for text, (topic, rest) in inputs.items() if rest.startswith("@")}
+    if not (files and options.schema):
+        return []
+    schemas, _ = await _register_schema_files(options, dict.fromkeys([*filter(None, named), *files.values()], 1))
+    return [text for text, topic in files.items() if topic in schemas and describes_array(schemas[topic][0])]
+
+
+async def _register_schema_files(
+    options: CheckOptions, topics: Mapping[str, int]
+) -> tuple[dict[str, tuple[SchemaWithReferences, Encoder]], list[InputSchema]]:
+    """Return the schema and the encoder of each topic that has one, and all schemas that had to be registered."""
+    with reraise_invalid_input_as_check_impossible():
+        schema_names = dict(split_topic_prefix(text, topics, "--schema") for text in options.schema)
     async with AsyncCluster(1, schema_registry=True) as cluster:
-        schemas = SchemaFiles(RegistryClient(cluster.schema_registry_url))
-        encoders = {}
-        for topic in unencoded_input.topics:
+        files = SchemaFiles(RegistryClient(cluster.schema_registry_url))
+        schemas = {}
+        for topic in topics:
             name = schema_names.get(topic, schema_names.get(None))
             if name is not None:
                 match = _MESSAGE.fullmatch(name.strip())
                 path = options.resolve_file_path(match[1] if match else name)
                 message = match[2] if match else None
                 with reraise_invalid_input_as_check_impossible():
-                    subject = f"{topic}-value"
-                    schema, encode = await schemas.register_and_build_encoder(subject, path, message)
-                    encoders[topic] = schema.id, encode
-    return CheckInput(
-        unencoded_input.topics,
-        [_encode_record(record, encoders) for record in unencoded_input.records],
-        [_encode_record(record, encoders) for record in unencoded_input.spare],
-        schemas.registered,
-    )
+                    schemas[topic] = await files.register_and_build_encoder(f"{topic}-value", path, message)
+    return schemas, files.registered
 
 
 def _encode_record(record: InputRecord, encoders: Mapping[str, tuple[int, Encoder]]) -> InputRecord:

@@ -20,7 +20,7 @@ from minikafka.check.baselines.stalls import StallProbe
 from minikafka.check.check_impossible import CheckImpossible
 from minikafka.check.check_options import FAULTS, OF_SIMULATION, PARTITIONS, CheckOptions
 from minikafka.check.input.input_records import CheckInput, build_input_records, load_input_sources
-from minikafka.check.input.input_schemas import encode_input_with_schemas
+from minikafka.check.input.input_schemas import encode_input_with_schemas, find_array_inputs
 from minikafka.check.judging.findings import Finding, RunOutcome, TriedCure
 from minikafka.check.judging.verdict import Drive, JudgedRun, Progress, Verdict, build_verdict
 from minikafka.check.observation.observed_run import ObservedRun
@@ -159,7 +159,7 @@ class ApplicationCheck:
 
     def _build_input(self) -> CheckInput:
         options = self._options
-        sources = load_input_sources(options)
+        sources = load_input_sources(options, self._drive(find_array_inputs(options)) if options.schema else ())
         topics = options.topics
         if not topics and not (sources and all(source.topic for source in sources)):
             ((names, run),) = self._run_without_faults("report_input_topics", [0], tuple[list[str], ObservedRun])

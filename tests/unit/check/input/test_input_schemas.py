@@ -15,7 +15,7 @@ from google.protobuf.unknown_fields import UnknownFieldSet
 from minikafka.check.check_impossible import CheckImpossible
 from minikafka.check.check_options import CheckOptions
 from minikafka.check.input.input_records import build_input_records, load_input_sources
-from minikafka.check.input.input_schemas import encode_input_with_schemas
+from minikafka.check.input.input_schemas import encode_input_with_schemas, find_array_inputs
 
 pytestmark = pytest.mark.realtime
 
@@ -55,6 +55,22 @@ async def test_input_is_encoded_with_an_avro_schema(tmp_path: Path, template: st
     data = io.BytesIO(await encoded(tmp_path, "order.avsc", template))
     reader = avro.io.DatumReader(avro.schema.parse(AVRO))
     assert reader.read(avro.io.BinaryDecoder(data)) == {"id": "order-1"}
+
+
+@pytest.mark.parametrize("text", ['[\n  {"id": 1},\n  {"id": 2}\n]\n', '[{"id": 1}, {"id": 2}]\n'])
+@pytest.mark.parametrize(("schema_topic", "input_topic"), [("", ""), ("orders=", ""), ("", "orders=")])
+@pytest.mark.parametrize(("kind", "count"), [("array", 1), ("object", 2)])
+async def test_array_in_a_file_stays_whole_if_the_schema_describes_one(
+    tmp_path, text, schema_topic, input_topic, kind, count
+):
+    (tmp_path / "schema.json").write_text(f'{{"type": "{kind}"}}')
+    (tmp_path / "values.json").write_text(text)
+    options = CheckOptions(
+        folder=str(tmp_path), schema=(f"{schema_topic}schema.json",), input=(f"{input_topic}@values.json",)
+    )
+    sources = load_input_sources(options, await find_array_inputs(options))
+    found = await encode_input_with_schemas(options, build_input_records(options, sources, {"orders": 1}))
+    assert len(found.records) == count
 
 
 async def test_quoted_decimal_is_refused(tmp_path: Path) -> None:
