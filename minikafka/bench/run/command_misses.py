@@ -8,8 +8,8 @@ from minikafka.bench.experiment import Experiment
 from minikafka.bench.results import ExperimentRow, OutcomeCause
 from minikafka.bench.run.causes import SKIPS
 from minikafka.cluster.brokers import Brokers
-from minikafka.cluster.missed.group_misses import find_misses
 from minikafka.cluster.missed.missed_range import MissedRange
+from minikafka.cluster.waits.group_misses import find_misses
 
 _KINDS = dict.fromkeys(("new-partition", "expired", "out-of-range"), "latest")
 """The reasons that an experiment does not tell apart, because they have the same cure."""
