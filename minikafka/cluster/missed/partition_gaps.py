@@ -73,7 +73,9 @@ class PartitionGaps:
         if log is None or log.log is None:
             return
         trails = progress.current_trails()
-        end = min(max([self._committed, *(each.end for each in trails)]), log.stable_end)
+        # The successor of a closed consumer does not continue behind the records that were prefetched.
+        ends = {each: each.end if self._is_open(each.reading.reader.connection) else each.start for each in trails}
+        end = min(max([self._committed, *ends.values()]), log.stable_end)
         left = offsets_in_log(log.log, max(log.start, self._known_from), end) - progress.confirmed
         if not left:
             return
@@ -84,7 +86,7 @@ class PartitionGaps:
         # After a truncation, even a consumer that reads without a break has passed records that it was never sent.
         skipped = {
             each: (above.between(0, each.start) - RecordSet(each.pending))
-            | (above.between(0, each.end) - progress.sent)
+            | (above.between(0, ends[each]) - progress.sent)
             for each in trails
         }
         by_all = reduce(and_, skipped.values()) if skipped else RecordSet()

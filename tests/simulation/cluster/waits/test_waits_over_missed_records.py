@@ -149,3 +149,21 @@ async def test_waits_for_a_paused_consumer_use_their_whole_timeout(s):
             with pytest.raises(TimeoutError, match="Let the consumer poll"):
                 await wait(name, timeout=7)
             assert s.now - began == pytest.approx(7, abs=0.1)
+
+
+@with_two_replicas
+async def test_prefetch_of_a_closed_consumer_does_not_pass_reused_offsets(s):
+    await s.cluster.create_topic("orders", replication_factor=2)
+    leader, follower = s.cluster.describe("orders", 0).replicas
+    await s.cluster.stop(follower)
+    await s.cluster.produce("orders", ["lost"] * 3)
+    async with consumer(s, auto_offset_reset="earliest") as service:
+        await consume(service)
+    await s.cluster.crash(leader)
+    await s.cluster.restart(follower)
+    await s.cluster.elect_leader("orders", 0, unclean=True)
+    await s.cluster.wait_for_leader("orders")
+    await s.cluster.produce("orders", ["new"] * 3)
+    assert [(each.start_offset, each.end_offset, each.reason) for each in s.missed_records("billing")] == [
+        (0, 1, "truncation")
+    ]
