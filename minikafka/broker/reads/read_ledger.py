@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Container, Iterable, Mapping, Sequence
 from dataclasses import replace
-from typing import TYPE_CHECKING, Any, NamedTuple, TypeAlias
+from typing import TYPE_CHECKING, Any, NamedTuple, Protocol, TypeAlias
 
 from minikafka.broker.reads.group_clients import CLIENTS_MAX, GroupClients, is_default_client_id
 from minikafka.broker.reads.group_progress import DeletionReason, GroupProgress, Move, SkipReason, Turn
@@ -13,10 +13,10 @@ from minikafka.broker.reads.record_sets import Piece, RecordSet, offsets_in_log,
 from minikafka.core.base.ids import Offset, ProducerId, TopicId, TopicPartition
 
 if TYPE_CHECKING:
-    from minikafka.broker.partition import Partition
     from minikafka.broker.reads.trail import Trail
     from minikafka.broker.requests.consumer_fetches import Reader
     from minikafka.core.groups.records.group_records import OffsetCommitted
+    from minikafka.core.log.partition_log import PartitionLog
     from minikafka.core.metadata.image import MetadataImage
     from minikafka.core.metadata.image_parts import TopicImage
     from minikafka.core.records.batch import Batch
@@ -26,6 +26,14 @@ GROUPS_MAX = 1_000
 TRANSACTIONS_MAX = 10_000
 
 SavedReads: TypeAlias = Mapping[str, GroupClients]
+
+
+class Replica(Protocol):
+    """What the ledger reads of a broker's `Partition`."""
+
+    topic_partition: TopicPartition
+    topic_id: TopicId
+    log: PartitionLog
 
 
 class Committer(NamedTuple):
@@ -74,7 +82,7 @@ class ReadLedger:
 
     # --- leaders ---
 
-    def on_fetch(self, reader: Reader, key: Any, offset: Offset, replica: Partition, broker: int) -> Reading | None:
+    def on_fetch(self, reader: Reader, key: Any, offset: Offset, replica: Replica, broker: int) -> Reading | None:
         """Begin a run, unless the offset is out of range. Call this only if a fetch may not continue the last run."""
         log, reading = replica.log, reader.readings.get(key)
         reads = self._reads(replica.topic_id, replica.topic_partition)
@@ -117,11 +125,11 @@ class ReadLedger:
                 reading.epoch = batch.leader_epoch
             reading.end = batch.next_offset
 
-    def on_out_of_range(self, client_id: str, replica: Partition) -> None:
+    def on_out_of_range(self, client_id: str, replica: Replica) -> None:
         """Note that a consumer is going to reset its position."""
         put_newest(self._reads(replica.topic_id, replica.topic_partition).out_of_range, client_id, None, LOOKUPS_MAX)
 
-    def on_end_found(self, client_id: str, connection: int, replica: Partition, offset: Offset, now_ms: int) -> None:
+    def on_end_found(self, client_id: str, connection: int, replica: Replica, offset: Offset, now_ms: int) -> None:
         """Note that ListOffsets has returned the end of a log."""
         reads, log = self._reads(replica.topic_id, replica.topic_partition), replica.log
         put_newest(reads.found_ends, (client_id, offset), now_ms, LOOKUPS_MAX)
@@ -130,7 +138,7 @@ class ReadLedger:
                 for progress in reads.groups.values():
                     progress.on_end_found(reading, Move(offset, log.epochs.latest_epoch, log.log_start_offset, now_ms))
 
-    def on_deleting(self, replica: Partition, end: Offset, reason: DeletionReason) -> None:
+    def on_deleting(self, replica: Replica, end: Offset, reason: DeletionReason) -> None:
         """Keep the offsets of the unconsumed records below `end`, which a leader is about to delete."""
         log, partition = replica.log, replica.topic_partition
         for name in self._subscribers.get(partition.topic, ()):
@@ -148,7 +156,7 @@ class ReadLedger:
             if records := RecordSet(piece for start, stop, _ in left for piece in readable[start, stop]):
                 progress.on_deleted(records, reason)
 
-    def on_topic_deleted(self, replica: Partition) -> None:
+    def on_topic_deleted(self, replica: Replica) -> None:
         """Forget a partition, except for the positions that consumers may carry into a new topic of this name."""
         key = replica.topic_id, replica.topic_partition.partition
         reads = self._partitions.pop(key, None)

@@ -9,8 +9,9 @@ from typing import Any
 from urllib.parse import urlencode
 
 from minikafka.cli.arguments.parsing import parse_choice
-from minikafka.cli.control.missed_command import mention_missed_records, show_missed_records
+from minikafka.cli.control.missed_command import show_missed_records
 from minikafka.cli.control.replay_advice import ReplayAddress, describe_left_out, show_groups, show_replay
+from minikafka.cli.data.missed_notes import mention_missed_records
 from minikafka.cli.discovery.api_client import ApiClient, RouteUnknown
 from minikafka.cli.discovery.cluster_lookup import find_cluster_http_api
 from minikafka.cli.terminal.failures import ClusterUnreachable, CommandFailed, UsageFailed, translate_errors

@@ -1,4 +1,4 @@
-"""`minikafka lost --group`, and the lines with which other commands name a group that has missed records."""
+"""`minikafka lost --group`: the ranges that a group has missed."""
 
 from __future__ import annotations
 
@@ -6,14 +6,13 @@ from collections.abc import Mapping, Sequence
 from typing import Any
 from urllib.parse import quote, urlencode
 
-from minikafka.cli.discovery.api_client import ApiClient, RouteUnknown
+from minikafka.cli.data.missed_notes import show_note
+from minikafka.cli.discovery.api_client import ApiClient
 from minikafka.cli.terminal.failures import CommandFailed
-from minikafka.cli.terminal.output import is_stdout_terminal, print_to_stderr, show_table, show_text, show_verdict
+from minikafka.cli.terminal.output import is_stdout_terminal, show_table, show_text, show_verdict
 from minikafka.cli.terminal.text import Harm
 from minikafka.core.base.words import escape_control_characters, format_count, format_list, format_offsets
-from minikafka.system import join_shell_command
 
-_NOTES_MAX = 10
 _NAMED_MAX = 3
 
 Range = Mapping[str, Any]
@@ -37,14 +36,14 @@ def show_missed_records(command: str, api: ApiClient, group: str, topic: str | N
     elif missed or uncertain:
         show_verdict("\n".join([*map(_format_range, missed), *(f"uncertain: {_format_range(r)}" for r in uncertain)]))
     if uncertain:
-        _show_note(escape_control_characters(f"This is uncertain: {answer['uncertainty']}"))
+        show_note(escape_control_characters(f"This is uncertain: {answer['uncertainty']}"))
     if offline:
         places = format_list(offline) if len(offline) <= _NAMED_MAX else format_count(len(offline), "partition")
         fix = "try again after `minikafka wait for-leader`"
         raise CommandFailed(command, f"the list is not final, because there is no running leader for {places}; {fix}")
     if not (missed or uncertain):
         subject = "record" if topic is None else f"record of {topic}"
-        _show_note(f"The brokers know of no {subject} that group {name} has missed since the cluster started.")
+        show_note(f"The brokers know of no {subject} that group {name} has missed since the cluster started.")
     return 1 if missed or uncertain else 0
 
 
@@ -76,37 +75,3 @@ def _count(missed: Range) -> int:
 def _format_range(missed: Range) -> str:
     offsets = format_offsets(missed["start_offset"], missed["end_offset"])
     return f"{missed['topic']}-{missed['partition']} ({offsets}): {missed['cause']}"
-
-
-def mention_missed_records(
-    api: ApiClient, options: Sequence[str], *, group: str | None = None, topic: str | None = None
-) -> None:
-    """Name the groups that have missed records, with the causes and the command that lists them.
-
-    Args:
-        options: the words with which that command finds the same cluster.
-        group, topic: None for all.
-    """
-    query = "" if group is None else f"?{urlencode({'group': group}, errors='surrogateescape')}"
-    try:
-        answer = api.get(f"/v1/groups/missed-totals{query}")
-    except RouteUnknown:  # the cluster runs an earlier release
-        return
-    totals = [(total["group_id"], total["text"]) for total in answer["totals"] if topic in (None, total["topic"])]
-    if not totals:
-        return
-    if is_stdout_terminal():
-        show_text("")
-    for _, text in totals[:_NOTES_MAX]:
-        _show_note(Harm(f"{text[0].upper()}{text[1:]}."))
-    if hidden := totals[_NOTES_MAX:]:
-        _show_note(f"… and {len(hidden):,} more, of {format_count(len({name for name, _ in hidden}), 'group')}")
-    # An escaped name would be that of another group.
-    name = totals[0][0] if totals[0][0].isprintable() else "NAME"
-    words = ["minikafka", "lost", *filter(None, [topic]), "--group", name, *options]
-    _show_note(f"To list the missed records, run: {join_shell_command(words)}")
-
-
-def _show_note(text: str) -> None:
-    """Keep the text out of a pipe, whose reader expects only the command's own lines."""
-    (show_text if is_stdout_terminal() else print_to_stderr)(text)

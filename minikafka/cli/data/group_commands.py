@@ -9,7 +9,7 @@ from contextlib import closing
 from functools import partial
 from typing import Any, TypeVar
 
-from minikafka.cli.control.missed_command import mention_missed_records
+from minikafka.cli.data.missed_notes import mention_missed_records
 from minikafka.cli.data.positions import (
     describe_position,
     parse_position,
