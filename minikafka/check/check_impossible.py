@@ -16,6 +16,7 @@ FIXED_COUNT = (
     "If the program sends for a fixed time, let it send a fixed number of records for the check. If it already does, "
     "let it flush its producer before it exits"
 )
+_UNKNOWN_TOPIC = re.compile("unknown.?topic", re.IGNORECASE)
 _UNREADABLE = re.compile(
     r"KeyError|(decode|parse|validation|serialization|mapping|zod)(Error|Exception)|unmarshal"
     r"|not valid JSON|Unexpected token|invalid character|magic byte|missing field|not.null constraint",
@@ -61,6 +62,16 @@ def reraise_invalid_input_as_check_impossible() -> Iterator[None]:
 read_user_file = reraise_invalid_input_as_check_impossible()(read_text)
 
 
+def suggest_fix_for_unknown_topic(output: Sequence[str]) -> str:
+    """Return the fix if a program has printed that a topic is unknown, and otherwise "".
+
+    The Writer of kafka-go never names a missing topic to the brokers, so the check cannot create it unasked.
+    """
+    if not any(map(_UNKNOWN_TOPIC.search, output)):
+        return ""
+    return "it reports an unknown topic; name the topic of its results with --output, so that the check creates it"
+
+
 def suggest_fix_for_program_errors(output: Sequence[str]) -> str:
     """Return the fix for the errors that a program printed for its input.
 
@@ -68,5 +79,7 @@ def suggest_fix_for_program_errors(output: Sequence[str]) -> str:
     """
     seen = next(filter(_UNREADABLE.search, reversed(output)), None)
     if seen is None:
-        return "correct the error in its last output" if output else "it printed no reason"
+        # Java's client warns of an unknown topic and recovers, so only the program's last words count.
+        other = "correct the error in its last output" if output else "it printed no reason"
+        return suggest_fix_for_unknown_topic(output[-1:]) or other
     return f"its output has `{seen.strip()[:200]}`, so {OWN_INPUT}"

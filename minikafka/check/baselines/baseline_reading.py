@@ -20,6 +20,7 @@ from minikafka.check.check_impossible import (
     ResultsVary,
     SharedState,
     suggest_fix_for_program_errors,
+    suggest_fix_for_unknown_topic,
 )
 from minikafka.check.check_options import CheckOptions
 from minikafka.check.input.input_records import find_record_ids
@@ -229,9 +230,8 @@ def _explain_no_results(options: CheckOptions, baseline: Baseline, run: Observed
         why = "no result contains the id of an input record; use --compare all or --compare last"
     elif is_named:
         why = f"it left no result in {_describe_sinks(baseline.sinks)}{_describe_run_without_results(options, run)}"
-    elif any(re.search("unknown.?topic", line, re.IGNORECASE) for line in run.output):
-        # The Writer of kafka-go never names a missing topic to the brokers.
-        why = "it reports an unknown topic; name the topic of its results with --output, so that the check creates it"
+    elif fix := suggest_fix_for_unknown_topic(run.output):
+        why = fix
     elif any(find_record_ids(baseline.topics, result.text) for result in run.results):
         why = "it wrote to no topic; if its lines on stderr are the results, add --results stderr"
     elif run.errors:

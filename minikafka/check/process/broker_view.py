@@ -40,6 +40,8 @@ SESSION_S = 46.0
 DELIVERIES_MAX = 12
 """Further deliveries of a record to one process are not steps: a retry loop would flood the run."""
 SLOW_FETCH_MS = 1_000  # most clients wait for 500 ms, but kafka-go waits for 10 s
+_CLOUD_STREAM_HEADERS = frozenset({"contentType", "spring_json_header_types"})
+"""Spring Cloud Stream adds these to each result. Its clients have the same names as any other in Java."""
 
 
 class ClientRequestObserver(RequestJournal):
@@ -164,13 +166,10 @@ class ClientRequestObserver(RequestJournal):
     ) -> None:
         """Add the steps that a request and its response show."""
         self._broker = f"broker {broker}"
-        usage = self._recorder.usage
         api = header.api_key
         if self.connected_s is None:
             self.connected_s = self._recorder.now()
-        name = field_or_default(request, "client_software_name", None) or header.client_id or ""
-        if name not in usage.client and len(usage.client) < 1_000:
-            usage.client += f"{name} "
+        self._note_client(field_or_default(request, "client_software_name", None) or header.client_id or "")
         if api == ApiKey.PRODUCE:
             self._on_produce(request, response, faults)
         elif response is None:
@@ -179,6 +178,12 @@ class ClientRequestObserver(RequestJournal):
             self._on_offsets_response(api, request, response)
         elif api in self._readers:
             self._readers[api](request, response)
+
+    def _note_client(self, name: str) -> None:
+        """Add a name by which the cures recognize the program's library."""
+        usage = self._recorder.usage
+        if name not in usage.client and len(usage.client) < 1_000:
+            usage.client += f"{name} "
 
     # --- groups and topics ---------------------------------------------------------------------
 
@@ -211,8 +216,8 @@ class ClientRequestObserver(RequestJournal):
         usage.has_classic_group |= is_classic
         # kafkajs sends no software name, but no other client has this assignor.
         is_kafkajs = field_or_default(response, "protocol_name", None) == "RoundRobinAssigner"
-        if is_kafkajs and "kafkajs" not in usage.client:
-            usage.client += "kafkajs "
+        if is_kafkajs:
+            self._note_client("kafkajs")
         is_assigned = field_or_default(response, "assignment", None) or field_or_default(response, "active_tasks", None)
         if error_code(response) == ErrorCode.NONE and (is_classic or is_assigned):
             self.joins += 1
@@ -326,6 +331,8 @@ class ClientRequestObserver(RequestJournal):
                 self._has_plain_producer |= any(batch.producer_id < 0 for batch in batches)
                 usage.idempotent = not self._has_plain_producer
                 records = [record for batch in batches for record in decode_records(batch)]
+                if records and _CLOUD_STREAM_HEADERS.issubset(key for key, _ in records[0].headers):
+                    self._note_client("spring-cloud-stream")
                 self._record_sent_results(name, records, answers.get((name, partition.index)))
             if any(fault.rule.drop and fault.rule.after for fault in faults):
                 recorder.add_step("fault", text=f"the response of a produce request to {name} was lost")

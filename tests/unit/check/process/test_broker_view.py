@@ -187,3 +187,14 @@ def test_topic_that_a_request_creates_stays_missing_if_the_client_gave_up(client
         topics = [SimpleNamespace(name="invoices", error_code=code)]
         answer(view, ApiKey.METADATA, request, SimpleNamespace(topics=topics), ())
     assert list(view.missing) == missing
+
+
+@pytest.mark.parametrize(
+    ("names", "is_found"), [(["contentType", "spring_json_header_types"], True), (["contentType"], False)]
+)
+def test_spring_cloud_stream_is_recognized_by_the_headers_of_its_results(names: list[str], is_found: bool) -> None:
+    steps, view = fresh()
+    batch = build_batch([DecodedRecord(0, 0, None, b"order-1", [(name, b"") for name in names])])
+    request = ProduceRequest(None, -1, 1000, [ProduceTopic("invoices", None, [ProducePartition(0, batch.view)])])
+    answer(view, ApiKey.PRODUCE, request, response(), ())
+    assert ("spring-cloud-stream" in steps.usage.client) == is_found
