@@ -291,6 +291,11 @@ _SPRING = (
     "new DefaultErrorHandler(new FixedBackOff(1000, Long.MAX_VALUE)), because the default skips a record "
     "after ten attempts; without Spring, "
 )
+_CLOUD_STREAM = (
+    "let errors leave the function, and set spring.cloud.stream.kafka.default.producer.sync=true and "
+    "spring.cloud.stream.default.consumer.max-attempts=2147483647"
+)
+_OF_FAILED_WRITES = (_COMMIT_AFTER, _CHECK_OUTCOME, _COMMIT_STORED)
 _SARAMA_IDEMPOTENT = "Producer.Idempotent = true, Producer.RequiredAcks = sarama.WaitForAll and Net.MaxOpenRequests = 1"
 _KGO_ACKS = "kgo.RequiredAcks(kgo.AllISRAcks())"
 _KGO_COMMITTED = "kgo.FetchIsolationLevel(kgo.ReadCommitted())"
@@ -316,6 +321,7 @@ _LIBRARIES = (
         {
             **{cure: f"{_UPGRADE}, and {cure}" for cure in (_IDEMPOTENCE, _TRANSACTION, _READ_COMMITTED)},
             f"with {_IDEMPOTENT}": f"with {_IDEMPOTENT}, after an {_UPGRADE}",
+            _COMMIT_AFTER: f"{_COMMIT_AFTER}; {_UPGRADE}, because older releases can commit records that are only fetched",
         },
         has_keywords=True,
     ),
@@ -388,8 +394,16 @@ _LIBRARIES = (
             "acks=all": _KGO_ACKS,
         },
     ),
-    # Requests do not show Spring. It turns auto-commit off by itself, and commits a record that its listener gave up.
-    _Library("apache-kafka-java", {cure: _SPRING + cure for cure in (_COMMIT_AFTER, _CHECK_OUTCOME, _COMMIT_STORED)}),
+    # It overrides group.id, and ignores a bean that handles errors. A named group starts at the earliest offset.
+    _Library(
+        r"spring-cloud-stream|consumer-anonymous\.",
+        {
+            **dict.fromkeys(_OF_FAILED_WRITES, _CLOUD_STREAM),
+            _GROUP: f"read as a group with a fixed spring.cloud.stream.default.group; {_CLOUD_STREAM}",
+        },
+    ),
+    # Requests do not show Spring Kafka. It turns auto-commit off, and commits a record that its listener gave up.
+    _Library("apache-kafka-java", {cure: _SPRING + cure for cure in _OF_FAILED_WRITES}),
 )
 _OUTSIDE_KAFKA = {
     _TRANSACTION: "",
