@@ -1,0 +1,55 @@
+"""A sample of the judge's seeds, and bugs in the ledger that the sample must find."""
+
+from __future__ import annotations
+
+import pytest
+
+from minikafka.broker.reads.group_progress import GroupProgress
+from minikafka.broker.reads.read_ledger import ReadLedger
+from minikafka.cluster.missed.miss_finder import MissFinder
+from tests.miss_judge.runs import run_on_sockets, simulate
+
+SEEDS = (0, 1, 3, 4, 5, 7, 54, 57, 67, 93, 205, 243)
+"""From 7 on, each has shown a bug, most of them with `assign()`."""
+
+
+def name_every_skip_a_seek(progress, origin, move, reason, add_skip=GroupProgress._add_skip, **options):
+    add_skip(progress, origin, move, "seek", **options)
+
+
+PLANTED_BUGS = {
+    "deletions are not noted": ("not listed", ReadLedger, "on_deleting", lambda *_: None),
+    "every skip is a seek": ("wrong reason", GroupProgress, "_add_skip", name_every_skip_a_seek),
+    "a commit confirms nothing": ("was received", GroupProgress, "_confirm", lambda *_: []),
+    "markers count as records": (
+        "no readable record",
+        MissFinder,
+        "_records_in",
+        lambda finder, partition, gap: [(gap.start, gap.end, gap.epoch)],
+    ),
+}
+"""A part of the problem that the judge must report, and what replaces a method."""
+
+
+@pytest.mark.slow
+@pytest.mark.wide
+@pytest.mark.parametrize("seed", SEEDS)
+def test_ranges_agree_with_the_consumers(seed):
+    outcome = simulate(seed)
+    assert outcome.problems == []
+    assert not any("ended early" in name for name in outcome.counts)
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("bug", PLANTED_BUGS)
+def test_sample_finds_a_planted_bug(bug, monkeypatch):
+    expected, *replacement = PLANTED_BUGS[bug]
+    monkeypatch.setattr(*replacement)
+    assert any(expected in problem for seed in SEEDS for problem in simulate(seed).problems)
+
+
+@pytest.mark.nightly
+@pytest.mark.parametrize("library", ["confluent-classic", "confluent-consumer", "kafka-python"])
+@pytest.mark.parametrize("seed", range(3))
+def test_ranges_agree_with_real_clients_on_sockets(seed, library):
+    assert run_on_sockets(seed, library).problems == []

@@ -1,0 +1,116 @@
+"""Compares the cluster's missed ranges with the truth."""
+
+from __future__ import annotations
+
+from collections import Counter
+
+from minikafka import KafkaError
+from minikafka.cluster.internals import brokers_of
+from minikafka.cluster.missed.group_misses import find_misses
+
+
+class Verdict:
+    """The problems and the counts of one run. A record counts once for each group, however often it is judged."""
+
+    def __init__(self):
+        self.problems = []
+        self.answers = Counter()
+        self._records = set()
+
+    @property
+    def counts(self):
+        return self.answers + Counter(name for name, _, _ in self._records)
+
+    async def judge(self, schedule):
+        for group in schedule.groups:
+            if group.plan.name and group.has_begun:
+                self._judge_group(schedule, group)
+
+    def _judge_group(self, schedule, group):
+        certain, uncertain = self._ask(schedule, group)
+        schedule.story += [f"      {group.plan.name} listed: {_describe(each)}" for each in certain]
+        schedule.story += [f"      {group.plan.name} uncertain: {_describe(each)}" for each in uncertain]
+        received = group.received
+        problems = [
+            self._check_listed(schedule, group, each, offset, received)
+            for each in certain
+            for offset in range(each.start_offset, each.end_offset)
+        ]
+        named = {
+            (each.partition, offset)
+            for each in (*certain, *uncertain)
+            for offset in range(each.start_offset, each.end_offset)
+        }
+        for record in schedule.written:
+            if record in group.missed and not group.causes[record]:
+                problems.append(f"the judge cannot explain the miss of {record}")
+            elif record in group.missed and (record.partition, record.offset) not in named:
+                if kind := _blind_spot(schedule, group, record):
+                    self._records.add((f"not listed: {kind}", group, record))
+                else:
+                    problems.append(f"not listed: {record}, missed by {sorted(group.causes[record])}")
+        if uncertain and not schedule.plan.has_default_ids:
+            problems.append(f"uncertain with own client ids: {_describe(uncertain[0])}")
+        for problem in filter(None, problems):
+            if (text := f"{group.plan.name}: {problem}") not in self.problems:
+                self.problems.append(text)
+                schedule.story.append(f"      PROBLEM {problem}")
+
+    def _ask(self, schedule, group):
+        """Return the certain and the uncertain ranges."""
+        cluster, name = schedule.cluster, group.plan.name
+        ids = "default" if schedule.plan.has_default_ids else "own"
+        readers = "one group" if len(schedule.groups) == 1 else "several groups or readers"
+        self.answers[f"answers with {ids} ids, {readers}"] += 1
+        try:
+            return cluster.missed_records(name), []
+        except KafkaError:
+            if cluster.group(name).state != "Dead":
+                raise
+            return [], []
+        except RuntimeError as error:
+            if "client.id" not in str(error):
+                raise
+        self.answers[f"answers with {ids} ids, {readers}: uncertain"] += 1
+        misses = find_misses(brokers_of(cluster), name)
+        return misses.certain, misses.uncertain
+
+    def _check_listed(self, schedule, group, listed, offset, received):
+        """Return the problem of a listed offset, if any. Several records can have had that offset."""
+        records = [each for each in schedule.written if (each.partition, each.offset) == (listed.partition, offset)]
+        if not records:
+            return f"listed wrongly: no readable record was at {listed.partition}:{offset}"
+        open_records = [
+            each for each in records if group.causes[each] and (listed.was_sent or each.value not in received)
+        ]
+        if not open_records:
+            state = "was received" if records[-1].value in received else "is not missed"
+            return f"listed wrongly as {listed.reason}: {records[-1]} {state}"
+        for record in open_records:
+            # If the brokers could not see the skip, its deletion is the first that they know of the miss.
+            is_deletion = listed.reason == record.fate and _blind_spot(schedule, group, record)
+            if listed.reason in group.causes[record] or is_deletion:
+                remark = " (received, but never committed)" * (record.value in received)
+                self._records.add((f"listed: {listed.reason}{remark}", group, record))
+                return None
+        return f"wrong reason {listed.reason}: {record} was missed by {sorted(group.causes[record])}"
+
+
+def _blind_spot(schedule, group, record):
+    """Return why the brokers cannot see this miss, as the manual says; None if they can."""
+    if record in group.prefetchable:
+        return "a seek within prefetched records"
+    if group.is_miss_of_a_stranger(record):
+        return "a consumer with assign() has not committed yet"
+    # The Java client's default id contains the name of the group.
+    shares_id = schedule.plan.has_default_ids and not schedule.plan.library.startswith("java")
+    others = [other for other in (*schedule.groups, *schedule.deleted_groups) if other is not group and other.has_begun]
+    if shares_id and any(record.value in other.received for other in others):
+        return "a consumer with the same client id got it"
+    if shares_id and others:
+        return "a consumer with the same client id reads the topic"
+    return None
+
+
+def _describe(each):
+    return f"{each.partition}:{each.start_offset}..{each.end_offset - 1} {each.reason}" + " (sent)" * each.was_sent
