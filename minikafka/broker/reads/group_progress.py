@@ -340,8 +340,15 @@ class GroupProgress:
         if self._commits_start(client_id, move):
             self.committed = offset
             return []
-        if not any(each.lowest <= offset <= each.highest for each in trails):
-            trails += self._adopt(offset, may_be_committer, is_open, is_proven=is_members or client_id is None)
+        explaining = [each for each in trails if each.lowest <= offset <= each.highest]
+        # A closed connection may explain a commit, although an open one has read the same records again.
+        if not any(is_open(each.reading.reader.connection) for each in explaining):
+            is_proven = not explaining and (is_members or client_id is None)
+            adopted = self._adopt(offset, may_be_committer, is_open, is_proven=is_proven)
+            if client_id is None and not (explaining or adopted or self.group.members):
+                # A consumer with `assign()` that chooses its own offsets need never contact the coordinator.
+                adopted = self._adopt(offset, self._is_of_no_other_group, is_open, is_proven=True)
+            trails += adopted
         is_explained = any(each.lowest <= offset <= each.highest for each in trails)
         is_fetching = any(is_open(each.reading.reader.connection) for each in trails)
         if not (is_members or client_id is None or is_explained or is_fetching):
@@ -351,6 +358,11 @@ class GroupProgress:
             self._explain_jump(client_id or "", max([former, *(each.highest for each in trails)]), move)
         self.committed = offset
         return self._confirm([each for each in trails if each.lowest <= offset], trails, move)
+
+    def _is_of_no_other_group(self, reading: Reading) -> bool:
+        client_id = reading.reader.client_id
+        others = (each for each in self.reads.groups.values() if each is not self)
+        return not any(client_id in each.group.consumer_ids for each in others)
 
     def _commits_start(self, client_id: str | None, move: Move) -> bool:
         """Explain the commit of a consumer that has begun at the end, and has not fetched yet."""
@@ -403,10 +415,12 @@ class GroupProgress:
         offset = move.offset
         explaining = [each for each in passed if offset <= each.highest]
         likely = [each for each in explaining if not each.is_unlikely] or explaining
+        if explaining:  # a transaction names no consumer, but one with another id has not handed its records on
+            passed = [each for each in passed if any(each.client_id == other.client_id for other in explaining)]
         for trail in trails if likely else ():
             if trail in likely:
                 trail.is_unlikely = False
-                self.group.consumer_ids.setdefault(trail.client_id, False)
+                self._note_consumer(trail.client_id)
             elif move.is_shared and offset < trail.lowest and self.confirmed:
                 trail.is_unlikely = True
         taken = {trail: trail.take_pending_below(offset) for trail in passed}
@@ -423,6 +437,17 @@ class GroupProgress:
             best = max(likely, key=lambda each: each.end)
             self.steady, self.steady_from = best, offset
         return new
+
+    def _note_consumer(self, client_id: str) -> None:
+        """Let a client take over the partitions that it has begun to read, once it has proved to be no tool."""
+        if client_id in self.group.consumer_ids:
+            return
+        self.group.consumer_ids[client_id] = False
+        for progress in self.group.progress.values():
+            if (turn := progress.turns.get(client_id)) is not None and turn.consumer_count:
+                for trail in progress.trails.values():
+                    if trail.client_id != client_id and trail.is_current:
+                        trail.replaced_ms = turn.at_ms
 
     def on_aborted(self, former: Offset | None, confirmed: list[tuple[Trail, Piece]]) -> None:
         """Take back the commit of a transaction."""
