@@ -231,7 +231,9 @@ class GroupProgress:
     def on_end_found(self, reading: Reading, move: Move) -> None:
         """Follow a consumer that drops its fetched records in a rebalance, although its next fetch looks continuous."""
         turn = self.open_turn(reading.reader.client_id)
-        if turn is not None and turn.offset is None and reading in self.trails and move.offset == reading.end:
+        if turn is None or reading not in self.trails or move.offset != reading.end:
+            return
+        if turn.offset is None or not move.log_start <= turn.offset <= move.offset:
             self.catch_up()
             self.steady = None
             self._begin_turn(turn, reading, move)
@@ -280,6 +282,10 @@ class GroupProgress:
 
     # --- reasons ---
 
+    def _is_carried_over(self) -> bool:
+        """Return True if no consumer has asked for an offset in a re-created topic, so each has its old position."""
+        return not self.turns and not self.confirmed and self.reads.partition in self.group.former_positions
+
     def _has_found_end(self, client_id: str, offset: Offset, since_ms: int) -> bool:
         return self.reads.found_ends.get((client_id, offset), -1) >= max(0, since_ms)
 
@@ -298,7 +304,8 @@ class GroupProgress:
         is_out_of_range = client_id in self.reads.out_of_range
         former = self.group.former_positions.get(self.reads.partition)
         turn = self.turns.get(client_id)
-        if former is not None and not self.sent and (move.offset in former or is_out_of_range):
+        is_former_position = former is not None and not self.sent and (move.offset in former or is_out_of_range)
+        if is_former_position or (origin == 0 and self._is_carried_over()):
             self._add_skip(origin, move, "recreated")
         elif is_out_of_range:
             self._add_skip(origin, move, "out-of-range")
@@ -397,6 +404,9 @@ class GroupProgress:
                 namesakes = [each for each in readings if each.reader.client_id == reading.reader.client_id]
                 trail = Trail(reading, reading.start, reading.end, 0, max(offset, reading.end), self.group.arrivals)
                 self._add_trail(trail)
+                if self._is_carried_over():
+                    first = min(start for start, _, _ in reading.sent())
+                    self.skips.append(Skip(0, first, "recreated", reading.epoch))
                 for each in namesakes:
                     if each is reading or each not in self.trails:
                         self.credit(trail, each)

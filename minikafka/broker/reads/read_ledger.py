@@ -163,11 +163,14 @@ class ReadLedger:
         for progress in () if reads is None else reads.groups.values():
             progress.catch_up()
             del progress.group.progress[key]
-            if trails := progress.current_trails():
+            topic, index = replica.topic_partition
+            if (first := progress.group.first_topics.get(topic)) is not None and first[1] <= index:
+                progress.group.first_topics[topic] = first[0], index + 1, first[2]
+            if trails := [each for each in progress.trails.values() if each.is_current]:
                 positions = range(min(each.start for each in trails), max(each.highest for each in trails) + 1)
                 put_newest(progress.group.former_positions, replica.topic_partition, positions, CLIENTS_MAX)
                 for trail in trails:  # a consumer with `assign()` goes on without asking its coordinator
-                    self.on_subscribed(progress.group.name, trail.client_id, [replica.topic_partition.topic])
+                    self.on_subscribed(progress.group.name, trail.client_id, [topic])
 
     def _concerned_groups(
         self, reads: PartitionReads, topic_id: TopicId, client_id: str, reading: Reading | None
@@ -341,7 +344,9 @@ class ReadLedger:
     ) -> GroupProgress:
         first = group.first_topics.get(partition.topic)
         if topic is not None and (first is None or first[0] != topic_id):
-            first = topic_id, len(topic.partitions), first is not None
+            # The group may ask for the first time in a re-created topic because that has got a new partition.
+            count = len(topic.partitions) if first is None else min(first[1], len(topic.partitions))
+            first = topic_id, count, first is not None
             put_newest(group.first_topics, partition.topic, first, 10 * CLIENTS_MAX)
         key = topic_id, partition.partition
         if key not in group.progress:
