@@ -42,7 +42,7 @@ class Outcome(NamedTuple):
 
 
 async def _play(seed, plan, cluster, new_member):
-    verdict = Verdict()
+    verdict = Verdict(may_be_late=plan.library != "aiokafka")
     schedule = Schedule(cluster, plan, Random(seed), new_member, verdict.judge)
     try:
         await schedule.run()

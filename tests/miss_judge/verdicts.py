@@ -10,12 +10,22 @@ from minikafka.cluster.missed.group_misses import find_misses
 
 
 class Verdict:
-    """The problems and the counts of one run. A record counts once for each group, however often it is judged."""
+    """The problems and the counts of one run. A record counts once for each group, however often it is judged.
 
-    def __init__(self):
-        self.problems = []
+    Args:
+        may_be_late: a later answer may list a miss, because a real client can know its position long before it fetches.
+    """
+
+    def __init__(self, *, may_be_late):
+        self._may_be_late = may_be_late
+        self._unlisted = {}
+        self._problems = []
         self.answers = Counter()
         self._records = set()
+
+    @property
+    def problems(self):
+        return [*self._problems, *self._unlisted.values()]
 
     @property
     def counts(self):
@@ -47,13 +57,18 @@ class Verdict:
             elif record in group.missed and (record.partition, record.offset) not in named:
                 if kind := _blind_spot(schedule, group, record):
                     self._records.add((f"not listed: {kind}", group, record))
-                else:
-                    problems.append(f"not listed: {record}, missed by {sorted(group.causes[record])}")
+                elif (group, record) not in self._unlisted:
+                    problem = f"not listed: {record}, missed by {sorted(group.causes[record])}"
+                    self._unlisted[group, record] = f"{group.plan.name}: {problem}"
+                    schedule.story.append(f"      PROBLEM {problem}")
+            elif self._may_be_late and (record.partition, record.offset) in named:
+                if self._unlisted.pop((group, record), None):
+                    self._records.add(("listed only in a later answer", group, record))
         if uncertain and not schedule.plan.has_default_ids:
             problems.append(f"uncertain with own client ids: {_describe(uncertain[0])}")
         for problem in filter(None, problems):
-            if (text := f"{group.plan.name}: {problem}") not in self.problems:
-                self.problems.append(text)
+            if (text := f"{group.plan.name}: {problem}") not in self._problems:
+                self._problems.append(text)
                 schedule.story.append(f"      PROBLEM {problem}")
 
     def _ask(self, schedule, group):
@@ -102,6 +117,9 @@ def _blind_spot(schedule, group, record):
         return "a seek within prefetched records"
     if group.is_miss_of_a_stranger(record):
         return "a consumer with assign() has not committed yet"
+    predecessors = (other for other in schedule.deleted_groups if other.plan == group.plan)
+    if group.plan.ids != "member" and any(record.value in other.received for other in predecessors):
+        return "a consumer with the same client id got it"
     # The Java client's default id contains the name of the group.
     shares_id = schedule.plan.has_default_ids and not schedule.plan.library.startswith("java")
     others = [other for other in (*schedule.groups, *schedule.deleted_groups) if other is not group and other.has_begun]
