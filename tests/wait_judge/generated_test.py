@@ -124,6 +124,11 @@ class GeneratedTest:
         now = self._world.now()
         self._history.runs.append(Run([self._world.start(member) for member in self._plan.members], self._step, now))
 
+    async def close_bystander(self, step: Step) -> None:
+        self._world.end(self._bystander, "close")
+        while not self._world.has_exited(self._bystander):
+            await asyncio.sleep(0.1)
+
     async def start_bystander(self, step: Step) -> None:
         assert self._plan.bystander is not None
         self._bystander = self._world.start(self._plan.bystander)

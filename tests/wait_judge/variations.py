@@ -65,7 +65,8 @@ def _own_reader(draws: random.Random, plan: Plan) -> Plan:
     output = (OUTPUT, 0)
     reader = Member(plan.service.library, GROUP, plan.service.client_id, "assign", (output,), "earliest", commit="")
     reading = (Step("write", writes=(Write(output),)), Step("start_bystander", seconds=1.5))
-    steps = (_START, _READY, _PROBE, _CONSUMED, *reading, _CONSUMED)
+    # While it is connected, the reader looks like a worker before its first commit.
+    steps = (_START, _READY, _PROBE, _CONSUMED, *reading, Step("close_bystander"), _CONSUMED)
     return replace(plan, topics=plan.topics | {OUTPUT: 1}, bystander=reader, steps=steps)
 
 

@@ -233,13 +233,10 @@ class _Consumed(_Rules):
 
     def _may_fail(self, records: list[Written]) -> bool:
         """Return True if the rules permit a timeout, although the service has nothing left to read."""
-        has_own_reader = any(record.partition[0] == OUTPUT for record in records)
         unread = [record for record in self._unread(records) if not self._is_invisible(record)]
         is_restart = self.run is not self.history.runs[0]
-        return (
-            has_own_reader  # it looks like a worker before its first commit
-            or (bool(unread) and not self._has_consumed())
-            or (is_restart and any(record.step > self.history.runs[0].step for record in unread))
+        return (bool(unread) and not self._has_consumed()) or (
+            is_restart and any(record.step > self.history.runs[0].step for record in unread)
         )
 
     def _unread(self, records: list[Written]) -> list[Written]:
