@@ -6,7 +6,7 @@ from collections import Counter
 
 from minikafka import KafkaError
 from minikafka.cluster.internals import brokers_of
-from minikafka.cluster.missed.group_misses import find_misses
+from minikafka.cluster.waits.group_misses import find_misses
 
 
 class Verdict:
@@ -46,29 +46,26 @@ class Verdict:
             for each in certain
             for offset in range(each.start_offset, each.end_offset)
         ]
-        named = {
-            (each.partition, offset)
-            for each in (*certain, *uncertain)
-            for offset in range(each.start_offset, each.end_offset)
-        }
-        for record in schedule.written:
-            if record in group.missed and not group.causes[record]:
-                problems.append(f"the judge cannot explain the miss of {record}")
-            elif record in group.missed and (record.partition, record.offset) not in named:
-                if kind := _blind_spot(schedule, group, record):
-                    self._records.add((f"not listed: {kind}", group, record))
-                elif (group, record) not in self._unlisted:
-                    problem = f"not listed: {record}, missed by {sorted(group.causes[record])}"
-                    self._unlisted[group, record] = f"{group.plan.name}: {problem}"
-                    schedule.story.append(f"      PROBLEM {problem}")
-            elif self._may_be_late and (record.partition, record.offset) in named:
-                if self._unlisted.pop((group, record), None):
-                    self._records.add(("listed only in a later answer", group, record))
+        problems += [f"the judge cannot explain the miss of {each}" for each in group.missed if not group.causes[each]]
         if uncertain and not schedule.plan.has_default_ids:
             problems.append(f"uncertain with own client ids: {_describe(uncertain[0])}")
         for problem in filter(None, problems):
             if (text := f"{group.plan.name}: {problem}") not in self._problems:
                 self._problems.append(text)
+                schedule.story.append(f"      PROBLEM {problem}")
+        self._check_missed(schedule, group, [*certain, *uncertain])
+
+    def _check_missed(self, schedule, group, ranges):
+        named = {(each.partition, offset) for each in ranges for offset in range(each.start_offset, each.end_offset)}
+        for record in (each for each in schedule.written if each in group.missed):
+            if (record.partition, record.offset) in named:
+                if self._may_be_late and self._unlisted.pop((group, record), None):
+                    self._records.add(("listed only in a later answer", group, record))
+            elif kind := _blind_spot(schedule, group, record):
+                self._records.add((f"not listed: {kind}", group, record))
+            elif (group, record) not in self._unlisted:
+                problem = f"not listed: {record}, missed by {sorted(group.causes[record])}"
+                self._unlisted[group, record] = f"{group.plan.name}: {problem}"
                 schedule.story.append(f"      PROBLEM {problem}")
 
     def _ask(self, schedule, group):

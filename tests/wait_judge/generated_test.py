@@ -126,8 +126,7 @@ class GeneratedTest:
 
     async def close_bystander(self, step: Step) -> None:
         self._world.end(self._bystander, "close")
-        while not self._world.has_exited(self._bystander):
-            await asyncio.sleep(0.1)
+        await self._until(lambda: self._world.has_exited(self._bystander))
 
     async def start_bystander(self, step: Step) -> None:
         assert self._plan.bystander is not None
