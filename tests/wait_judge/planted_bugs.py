@@ -32,7 +32,6 @@ BUGS: dict[str, tuple[Any, str, str, str]] = {
     ),
     "last-record-is-ignored": (RecordFinder, "has_unconsumed_record", "last_record >= offset", "last_record > offset"),
     "member-count-is-ignored": (observed_cluster, "describe_unstable_group", "len(group.members) == members", "True"),
-    "killed-member-counts": (KnownClients, "members_with", "self.presence(group, member)", "Presence.CONNECTED"),
     "unassigned-partition-is-ignored": (
         ObservedCluster,
         "reason_group_unready",

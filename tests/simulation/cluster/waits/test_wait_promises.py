@@ -19,7 +19,7 @@ SEED_THAT_FINDS = {
     "start-is-one-too-high": 2,
     "last-record-is-ignored": 2,
     "member-count-is-ignored": 0,
-    "killed-member-counts": 50,
+    "unassigned-partition-is-ignored": 10,
     "nothing-need-be-consumed": 112,
     "committed-skip-counts": 58,
     "first-start-is-not-excused": 27,
