@@ -140,7 +140,8 @@ class GroupTruth:
         if reason == "recreated":
             self.committed.pop(partition, None)
             self._partitions.discard(partition)
-            self._start_reasons[partition] = {"latest", "recreated"} if self.has_begun else {"latest"}
+            self._start_reasons[partition] &= {"new-partition"}
+            self._start_reasons[partition] |= {"latest", "recreated"} if self.has_begun else {"latest"}
 
     def observe(self, committed, log_starts):
         """Take the present commits and positions, and explain how they follow from the former ones."""
