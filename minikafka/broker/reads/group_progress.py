@@ -304,10 +304,8 @@ class GroupProgress:
         is_out_of_range = client_id in self.reads.out_of_range
         former = self.group.former_positions.get(self.reads.partition)
         turn = self.turns.get(client_id)
-        # A consumer that has asked, and found no offset, has no old position left.
-        is_former_position = move.offset in (former or ()) and not (turn and turn.offset is None)
-        is_stale = former is not None and not self.sent and (is_former_position or is_out_of_range)
-        if is_stale or (origin == 0 and self._is_carried_over()):
+        is_former_position = former is not None and not self.sent and (move.offset in former or is_out_of_range)
+        if is_former_position or (origin == 0 and self._is_carried_over()):
             self._add_skip(origin, move, "recreated")
         elif is_out_of_range:
             self._add_skip(origin, move, "out-of-range")

@@ -166,7 +166,9 @@ class ReadLedger:
             topic, index = replica.topic_partition
             if (first := progress.group.first_topics.get(topic)) is not None and first[1] <= index:
                 progress.group.first_topics[topic] = first[0], index + 1, first[2]
-            if trails := [each for each in progress.trails.values() if each.is_current]:
+            progress.group.former_positions.pop(replica.topic_partition, None)
+            current = (each for each in progress.trails.values() if each.is_current)
+            if trails := [each for each in current if self.is_open(each.reading.reader.connection)]:
                 positions = range(min(each.start for each in trails), max(each.highest for each in trails) + 1)
                 put_newest(progress.group.former_positions, replica.topic_partition, positions, CLIENTS_MAX)
                 for trail in trails:  # a consumer with `assign()` goes on without asking its coordinator
