@@ -57,6 +57,7 @@ class PartitionGaps:
         self._progress = progress
         self._log = log
         self._committed = committed or 0
+        self._has_offset = committed is not None
         self._first_lost_offset = first_lost_offset
         self._is_open = is_open
         # An offset that the ledger has not seen is older than the ledger.
@@ -73,6 +74,9 @@ class PartitionGaps:
         if log is None or log.log is None:
             return
         trails = progress.current_trails()
+        is_running = any(self._is_open(each.reading.reader.connection) for each in trails)
+        if not is_running and self._has_offset and log.start <= self._committed:
+            trails = []  # the next consumer starts at the commit, which undoes a later seek
         # The successor of a closed consumer does not continue behind the records that were prefetched.
         ends = {each: each.end if self._is_open(each.reading.reader.connection) else each.start for each in trails}
         end = min(max([self._committed, *ends.values()]), log.stable_end)
