@@ -292,7 +292,9 @@ class GroupProgress:
     def _explain_start(self, client_id: str, turn: Turn, move: Move) -> None:
         """Explain the position of a consumer that has found no committed offset."""
         origin = max(self.committed or 0, self.last_start_at_end)
-        if not self._has_found_end(client_id, move.offset, turn.at_ms):
+        # A namesake that has found the end just before this turn can be the first to fetch in it.
+        is_raced = move.is_shared and not self.sent
+        if not self._has_found_end(client_id, move.offset, 0 if is_raced else turn.at_ms):
             self._explain_jump(client_id, origin, move)
         else:
             reason = "expired" if self.committed is not None else self.start_reason
@@ -305,7 +307,7 @@ class GroupProgress:
         former = self.group.former_positions.get(self.reads.partition)
         turn = self.turns.get(client_id)
         is_former_position = former is not None and not self.sent and (move.offset in former or is_out_of_range)
-        if is_former_position or (origin == 0 and self._is_carried_over()):
+        if is_former_position or (origin == 0 and not self.sent and self._is_carried_over()):
             self._add_skip(origin, move, "recreated")
         elif is_out_of_range:
             self._add_skip(origin, move, "out-of-range")
