@@ -72,6 +72,10 @@ class ReadLedger:
         self._subscribers: dict[str, dict[str, None]] = {}
         self._offers: dict[ProducerId, dict[GroupProgress, _Offer]] = {}
         self._left_open: dict[str, GroupClients | None] = {}
+        # Each group equals its copy in `_base`, unless it is in `_changed`, or that copy follows a connection.
+        self._base: SavedReads = {}
+        self._following_in_base: list[str] = []
+        self._changed: dict[str, None] = {}
 
     # --- questions ---
 
@@ -100,6 +104,7 @@ class ReadLedger:
                 return reading
         concerned = self._concerned_groups(reads, replica.topic_id, reader.client_id, reading)
         for progress in concerned:
+            self._changed[progress.group.name] = None
             progress.catch_up()
         if reading is None:
             reading = Reading(reader, key, broker, replica.topic_id, reader.last_ms, offset, offset)
@@ -146,6 +151,7 @@ class ReadLedger:
         reads = self._partitions.get((replica.topic_id, partition.partition))
         readable: dict[tuple[Offset, Offset], list[Piece]] = {}
         for progress in () if reads is None else reads.groups.values():
+            self._changed[progress.group.name] = None
             progress.catch_up()
             offers = (each[progress] for each in self._offers.values() if progress in each)
             confirmed = progress.confirmed - RecordSet(piece for offer in offers for _, piece in offer.confirmed)
@@ -161,6 +167,7 @@ class ReadLedger:
         key = replica.topic_id, replica.topic_partition.partition
         reads = self._partitions.pop(key, None)
         for progress in () if reads is None else reads.groups.values():
+            self._changed[progress.group.name] = None
             progress.catch_up()
             del progress.group.progress[key]
             topic, index = replica.topic_partition
@@ -312,11 +319,16 @@ class ReadLedger:
         """Take back the commits of an aborted transaction."""
         for progress, offer in self._offers.pop(producer_id, {}).items():
             if not is_committed:
+                self._changed[progress.group.name] = None
                 progress.on_aborted(*offer)
 
     def forget_group(self, name: str) -> None:
         """Forget a group, so that a later one of this name begins afresh."""
         self._left_open.pop(name, None)
+        if name in self._base:
+            self._changed[name] = None
+        else:
+            self._changed.pop(name, None)
         group = self.groups.pop(name, None)
         if group is None:
             return
@@ -333,6 +345,7 @@ class ReadLedger:
                 unused = (each for each, group in self.groups.items() if not self._has_connection(group))
                 self.forget_group(next(unused, next(iter(self.groups))))
             self.groups[name] = GroupClients(name)
+        self._changed[name] = None
         return self.groups[name]
 
     def _reads(self, topic_id: TopicId, partition: TopicPartition) -> PartitionReads:
@@ -352,6 +365,7 @@ class ReadLedger:
             put_newest(group.first_topics, partition.topic, first, 10 * CLIENTS_MAX)
         key = topic_id, partition.partition
         if key not in group.progress:
+            self._changed[group.name] = None
             reason: SkipReason | None = None
             if first is not None and first[0] == topic_id and partition.partition >= first[1]:
                 reason = "new-partition"
@@ -372,9 +386,17 @@ class ReadLedger:
                 for reading, trail in progress.trails.items():
                     reader = replace(reading.reader, fetch_times={reading.key: reading.last_fetch_ms})
                     trail.reading = replace(reading, reader=reader)
+        self._set_base(saved)
+        self._changed = {}
         return saved
 
-    def restore(self, saved: SavedReads, continuing: Container[str], left_open: Container[str]) -> None:
+    def _set_base(self, saved: SavedReads) -> None:
+        self._base = saved
+        self._following_in_base = [
+            name for name, group in saved.items() if any(each.trails for each in group.progress.values())
+        ]
+
+    def restore(self, saved: SavedReads, continuing: Container[str], left_open: Iterable[str]) -> None:
         """Go back to a saved state.
 
         Args:
@@ -385,10 +407,14 @@ class ReadLedger:
         for reads in self._partitions.values():
             reads.readings = [each for each in reads.readings if self.is_open(each.reader.connection)]
             reads.found_ends.clear()
-        self._left_open = {name: saved.get(name) for name in self.groups if name in left_open}
-        for name in dict.fromkeys((*self.groups, *saved)):
+        self._left_open = {name: saved.get(name) for name in sorted(left_open) if name in self.groups}
+        if saved is not self._base:
+            self._set_base(saved)
+            self._changed = dict.fromkeys((*self.groups, *saved))
+        for name in {**self._changed, **dict.fromkeys(self._following_in_base)}:
             if name not in continuing or name not in self.groups:
                 self._put_back(name, saved.get(name))
+                self._changed.pop(name, None)
                 continue
             for key, progress in self.groups[name].progress.items():
                 former = saved[name].progress.get(key) if name in saved else None
@@ -400,6 +426,7 @@ class ReadLedger:
         if saved is None:
             return
         group = self.groups[name] = saved.copy()
+        self._changed[name] = None
         for topic in group.subscriptions:
             self._subscribers.setdefault(topic, {})[name] = None
         for (topic_id, _), progress in group.progress.items():

@@ -127,7 +127,7 @@ async def use_methods(api, costs):
     await heartbeat(cluster, "billing", TOPIC, 0)
     async with reader_of(cluster, TOPIC):
         await use("wait_for_reader", TOPIC)
-        for name in ("wait_for_group", "wait_consumed", "group"):
+        for name in ("wait_for_group", "wait_consumed", "group", "missed_records"):
             await use(name, "billing")
     await use("coordinator", group="billing")
     await heartbeat(cluster, "billing", TOPIC, -1)
@@ -174,6 +174,8 @@ async def use_routes(api, costs):
         await use("wait_for_reader", topic=TOPIC)
         await use("wait_for_group", group="billing")
     await use("wait_consumed", group="billing")
+    await use("missed_records", "?group=billing")
+    await use("missed_totals", "?group=billing")
     await use("replicas")
     await use("replica_record", "?offset=0")
     await heartbeat(cluster, "billing", TOPIC, -1)
