@@ -170,6 +170,5 @@ async def write_unparsable_input_record(stage: EpisodeContext) -> bool:
     if not feed.left:
         return False
     stage.run.view.awaits_retries = False  # no retry can parse it
-    await feed.write_unparsable_record(feed.left[0])
-    await feed.write_next_records(stage.portions.backlog)
+    await feed.write_after_unparsable_record(stage.portions.backlog)
     return True

@@ -121,12 +121,21 @@ class ProgramFeed:
         self._track_stored_record(record, offset)
         self._recorder.add_step("aborted", (record.name,))
 
-    async def write_unparsable_record(self, same_partition_as: InputRecord) -> None:
-        """Write a record that is not valid text, JSON, Avro or Protobuf to the partition of `same_partition_as`."""
-        bad = InputRecord("", same_partition_as.topic, same_partition_as.partition, None, BAD_VALUE)
-        (offset,) = await self._produce_to_partition([bad])
-        position = Position(same_partition_as.topic, same_partition_as.partition, offset)
-        self._recorder.add_step("event", text=f"{position} is a record that cannot be parsed")
+    async def write_after_unparsable_record(self, count: int) -> None:
+        """Write a record that is not valid text, JSON, Avro or Protobuf, and then the next records.
+
+        Those of its partition share its batch, so that a program cannot fetch it alone.
+        """
+        place = self.left[0].topic, self.left[0].partition
+        records = await self._take_records(count)
+        self.latest = [record.name for record in records]
+        beside = [record for record in records if (record.topic, record.partition) == place]
+        first, *offsets = await self._produce_to_partition([InputRecord("", *place, None, BAD_VALUE), *beside])
+        self._recorder.add_step("event", text=f"{Position(*place, first)} is a record that cannot be parsed")
+        for record, offset in zip(beside, offsets, strict=True):
+            self._track_stored_record(record, offset)
+        others = [record for record in records if (record.topic, record.partition) != place]
+        await self._send_records(others, as_batches=True)
 
     async def _produce_and_track_records(self, records: Sequence[InputRecord]) -> None:
         for record, offset in zip(records, await self._produce_to_partition(records), strict=True):

@@ -33,8 +33,6 @@ while True:
     except ValueError:
         if design != "drops-batch":
             raise
-        while len(orders) < 2:  # on a busy machine, the bad record can arrive alone
-            orders += consumer.consume(100, 0.1)
         consumer.commit(asynchronous=False)
         continue
     for order, number in zip(orders, numbers):
