@@ -1,6 +1,7 @@
 // Requests to the HTTP API, with the token if there is one.
 
 const TOKEN = "minikafka.token";
+const TIMEOUT_MS = 35_000; // the server gives up on most requests after 30 s, and knows more about the cause
 
 /** An error response: Kafka's name of the error, and a message. */
 export class Refused extends Error {
@@ -38,7 +39,7 @@ async function parseError(response) {
   }
 }
 
-async function request(method, path, body, signal) {
+async function send(method, path, body, signal) {
   const options = { method, headers: headers(), signal, cache: "no-store", redirect: "error" };
   if (body !== undefined) {
     options.headers = headers({ "Content-Type": "application/json" });
@@ -48,26 +49,38 @@ async function request(method, path, body, signal) {
   try {
     response = await fetch(path, options);
   } catch (error) {
-    if (error.name === "AbortError") throw error;
+    if (signal.aborted) throw error;
     throw new Refused(0, "NOT CONNECTED", "the server does not respond; is minikafka still running?");
   }
   if (!response.ok) throw await parseError(response);
   return response;
 }
 
+/** Return the JSON of a response. The time limit also withdraws a request that the browser has not sent yet. */
+async function request(method, path, body, signal) {
+  const timeout = AbortSignal.timeout(TIMEOUT_MS);
+  try {
+    return await (await send(method, path, body, signal ? AbortSignal.any([signal, timeout]) : timeout)).json();
+  } catch (error) {
+    if (!timeout.aborted) throw error;
+    const doubt = method === "GET" ? "" : "; if it has received the request, it may still carry it out";
+    throw new Refused(0, "TIMED OUT", `the server did not respond within ${TIMEOUT_MS / 1_000} s${doubt}`);
+  }
+}
+
 /** Return the response to a GET. */
-export async function get(path, signal) {
-  return (await request("GET", path, undefined, signal)).json();
+export function get(path, signal) {
+  return request("GET", path, undefined, signal);
 }
 
 /** Return the response to a POST. */
-export async function post(path, body, signal) {
-  return (await request("POST", path, body, signal)).json();
+export function post(path, body, signal) {
+  return request("POST", path, body, signal);
 }
 
 /** Return the response to a DELETE. */
-export async function remove(path) {
-  return (await request("DELETE", path)).json();
+export function remove(path) {
+  return request("DELETE", path);
 }
 
 /** Return the path of a topic, followed by `rest`. */
@@ -77,7 +90,7 @@ export function topicPath(topic, rest = "") {
 
 /** Yield lists of events, [kind, data] each, as they arrive; those before hello are past. */
 export async function* events(signal) {
-  const response = await request("GET", "v1/events?offsets=true&past=true", undefined, signal);
+  const response = await send("GET", "v1/events?offsets=true&past=true", undefined, signal);
   const reader = response.body.pipeThrough(new TextDecoderStream()).getReader();
   let rest = "";
   for (;;) {

@@ -1,8 +1,9 @@
 // Start of the console: events update the model, and the page shows the model.
 
+import { ignoreRepeats } from "./actions.js";
 import * as api from "./api.js";
 import { loadBrokers, drawBrokers, startLinks } from "./brokers.js";
-import { addPartitions, askForToken, deleteTopic, emptyTopic, startDialogs } from "./dialogs.js";
+import { askForToken, startDialogs } from "./dialogs.js";
 import { byId, count, h, syncChildren, rate, setAttribute, setText } from "./dom.js";
 import { Groups } from "./groups.js";
 import { ClusterHistory } from "./history.js";
@@ -13,6 +14,7 @@ import { Partitions } from "./partitions.js";
 import { Records } from "./records.js";
 import { Replicas } from "./replicas.js";
 import { Requests } from "./requests.js";
+import { selection } from "./selection.js";
 import { aclsView, configsView, schemasView } from "./settings.js";
 import { Timeline } from "./timeline.js";
 import { Transactions } from "./transactions.js";
@@ -28,12 +30,7 @@ const SLICE_MS = 12;
 const model = new Model();
 const timeline = new Timeline();
 const losses = new Losses();
-const partitions = new Partitions(model, (act, topic, button) => {
-  if (act === "grow") addPartitions(topic, model.partitions(topic).length, button);
-  else if (act === "empty") emptyTopic(topic, button);
-  else if (act === "delete") deleteTopic(topic, button);
-  else location.hash = `#${act}/${encodeURIComponent(topic)}`;
-});
+const partitions = new Partitions(model);
 const records = new Records(model);
 // No event announces the changes of these views, so they keep asking while they are shown.
 const asking = {
@@ -176,8 +173,8 @@ async function listen() {
 // --- views, theme, keys ------------------------------------------------------------------------
 
 function route() {
-  const [wanted, topic, partition = "", text = ""] = location.hash.slice(1).split("/");
-  view = VIEWS.includes(wanted) ? wanted : "cluster";
+  const { view: named, parts } = selection();
+  view = VIEWS.includes(named) ? named : "cluster";
   // On a wide screen the events are beside every view.
   if (view === "events" && !matchMedia(NARROW).matches) view = "cluster";
   if (document.body.dataset.view !== view) scrollTo(0, 0);
@@ -187,18 +184,23 @@ function route() {
   }
   for (const link of document.querySelectorAll(".views a")) {
     setAttribute(link, "aria-current", link.hash === `#${view}` ? "page" : null);
+    if (link.hash === `#${named}`) link.lastVisit = location.hash;
   }
-  if (view === "records" && topic !== undefined) records.open(decodeUrlPart(topic), partition, decodeUrlPart(text));
-  if (view === "replicas" && topic !== undefined) asking.replicas.open(decodeUrlPart(topic), partition);
-  if (view === "configs" && topic !== undefined) asking.configs.open(decodeUrlPart(topic));
+  const [topic, partition = "", text = ""] = parts;
+  if (view === "records" && topic !== undefined) records.open(topic, partition, text);
+  if (view === "replicas" && topic !== undefined) asking.replicas.open(topic, partition);
+  if (view === "configs" && topic !== undefined) asking.configs.open(topic);
   paintSoon();
 }
 
-function decodeUrlPart(text) {
-  try {
-    return decodeURIComponent(text);
-  } catch {
-    return text;
+/** Let each link of the navigation return to the URL at which its view was left. */
+function startNavigation() {
+  for (const link of document.querySelectorAll(".views a")) {
+    link.addEventListener("click", (event) => {
+      if (link.lastVisit === undefined || event.ctrlKey || event.metaKey || event.shiftKey) return;
+      event.preventDefault();
+      location.hash = link.lastVisit;
+    });
   }
 }
 
@@ -235,7 +237,9 @@ function onKey(event) {
 }
 
 api.takeTokenFromAddress();
+ignoreRepeats();
 startTheme();
+startNavigation();
 startDialogs();
 startLinks(model);
 byId("skip").addEventListener("click", (event) => {

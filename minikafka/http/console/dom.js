@@ -82,10 +82,13 @@ export function syncChildren(parent, items, make, update) {
   }
 }
 
-/** Show a result or an error in the line with this id. */
+/** Show a result or an error in the line with this id; return the line's `turn`, which counts its messages. */
 export function showLine(id, text, bad = false) {
-  setText(byId(id), text);
-  setAttribute(byId(id), "class", bad ? "about refused" : "about");
+  const line = byId(id);
+  setText(line, text);
+  setAttribute(line, "class", bad ? "about refused" : "about");
+  line.turn = (line.turn ?? 0) + 1;
+  return line.turn;
 }
 
 /** Set the options of a list, [value, text] each. */

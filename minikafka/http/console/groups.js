@@ -63,7 +63,7 @@ function makeGroup(group) {
       h("div", { class: "bar end" }, parts.course, group.type === "share" ? null : h("button", {
         type: "button", click: () => openReset({ group: group.group_id, topic: card.group.offsets[0]?.topic }),
       }, "Reset offsets…"), h("button", {
-        type: "button", click: (event) => deleteGroup(group.group_id, event.currentTarget),
+        type: "button", click: () => deleteGroup(group.group_id),
       }, "Delete…")),
       parts.chart),
     parts.inside);

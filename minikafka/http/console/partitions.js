@@ -4,8 +4,10 @@
 // a row only if its partition has changed.
 
 import { brokerStatus } from "./brokers.js";
+import { addPartitions, deleteTopic, emptyTopic } from "./dialogs.js";
 import { byId, count, formatCount, flash, h, syncChildren, rate, setAttribute, setText } from "./dom.js";
 import { makeMenu } from "./menu.js";
+import { linkTo, select } from "./selection.js";
 
 const OVERSCAN = 8;
 const MANY_BROKERS = 7;
@@ -23,10 +25,8 @@ export class Partitions {
   #roomy = true;
   #flashes = 0;
 
-  /** act(name, topic, button) runs the action of a topic's button. */
-  constructor(model, act) {
+  constructor(model) {
     this.#model = model;
-    this.act = act;
     this.rows = byId("rows");
     this.table = byId("partitions");
     const again = () => this.draw(true);
@@ -182,15 +182,16 @@ export class Partitions {
         this.draw(true);
       },
     }, h("span", {}, name));
-    const action = (act, word, style) => h("button", {
-      type: "button", class: style, "aria-label": `${word} of ${name}`,
-      click: (event) => this.act(act, name, event.currentTarget),
-    }, word);
-    const changes = topic.internal ? [] : [action("grow", "Add partitions…"), action("empty", "Empty…"), action("delete", "Delete…")];
-    const menu = makeMenu({ class: "quiet", "aria-label": `More actions for ${name}` }, action("configs", "Configs"), ...changes);
+    const action = (word, click, style) => h("button", { type: "button", class: style, "aria-label": `${word} of ${name}`, click }, word);
+    const changes = topic.internal ? [] : [
+      action("Add partitions…", () => addPartitions(name, this.#model.partitions(name).length)),
+      action("Empty…", () => emptyTopic(name)),
+      action("Delete…", () => deleteTopic(name)),
+    ];
+    const menu = makeMenu({ class: "quiet", "aria-label": `More actions for ${name}` }, action("Configs", () => select("configs", name)), ...changes);
     const problem = h("span", { class: "pill" });
     const row = h("div", { class: "topic-row", role: "row", "data-topic": name },
-      toggle, about, problem, action("records", "Records", "quiet"), ...menu);
+      toggle, about, problem, action("Records", () => select("records", name), "quiet"), ...menu);
     row.parts = { about, problem, toggle };
     return row;
   }
@@ -222,14 +223,13 @@ export class Partitions {
 
   #makePartition(partition) {
     const { topic, number } = partition;
-    const path = `${encodeURIComponent(topic)}/${number}`;
     const parts = {
       epoch: h("span", { class: "dim", title: "leader epoch" }),
       offset: h("div", { class: "offset", role: "cell" }),
       rate: h("div", { class: "rate", role: "cell" }),
       cell: new Map(),
     };
-    const link = h("a", { href: `#replicas/${path}`, "aria-label": `Replicas of ${topic}-${number}` }, String(number));
+    const link = h("a", { href: linkTo("replicas", topic, number), "aria-label": `Replicas of ${topic}-${number}` }, String(number));
     const row = h("div", { class: "row", role: "row", "data-partition": `${topic}-${number}` },
       h("div", { class: "number", role: "cell" }, link, parts.epoch));
     row.parts = parts;
