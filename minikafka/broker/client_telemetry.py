@@ -219,5 +219,5 @@ def _matches_client(match: object, instance_id: uuid.UUID, client: ClientIdentit
         "client_source_port": str(client.port),
     }
     return all(
-        attributes[name] is not None and pattern.fullmatch(attributes[name] or "") for name, pattern in patterns.items()
+        attributes[name] is not None and pattern.matches(attributes[name] or "") for name, pattern in patterns.items()
     )

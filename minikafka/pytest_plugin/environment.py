@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-import re
-from collections.abc import Callable
 from contextlib import ExitStack
 from typing import TYPE_CHECKING
 
@@ -15,6 +13,10 @@ from minikafka.pytest_plugin.shared_cluster import session_cluster
 
 if TYPE_CHECKING:
     from minikafka.cluster.sync import Cluster
+
+_OPTIONAL_VALUES = {"registry": "schema_registry_url", "ca_file": "ca_file"}
+"""The placeholders that not every cluster can fill in, and the attributes with their values."""
+_PLACEHOLDERS = ("address", "addresses", "host", "port", *_OPTIONAL_VALUES)
 
 
 def get_or_start_cluster_for_kafka_env(config: pytest.Config) -> Cluster:
@@ -40,24 +42,19 @@ def get_or_start_cluster_for_kafka_env(config: pytest.Config) -> Cluster:
 
 def _fill_placeholders(text: str, cluster: Cluster) -> str:
     """Return the value of a variable with the addresses of a cluster for its placeholders."""
-    address = cluster.bootstrap_server
-    host, _, port = address.rpartition(":")
-    values: dict[str, Callable[[], str]] = {
-        "address": lambda: address,
-        "addresses": lambda: cluster.bootstrap_servers,
-        "host": lambda: host.strip("[]"),
-        "port": lambda: port,
-        "registry": lambda: cluster.schema_registry_url,
-        "ca_file": lambda: cluster.ca_file,
+    from minikafka.core.base import placeholders
+
+    try:
+        placeholders.reject_unknown_placeholders(text, "kafka_env", has_own_braces=True, known=_PLACEHOLDERS)
+    except ValueError as error:
+        raise pytest.UsageError(str(error)) from None
+    values = placeholders.address_placeholder_values(cluster.bootstrap_server) | {
+        "addresses": cluster.bootstrap_servers
     }
-
-    def value(match: re.Match[str]) -> str:
-        if match[1] not in values:
-            known = ", ".join(f"{{{name}}}" for name in values)
-            raise pytest.UsageError(f"kafka_env has the unknown placeholder {match[0]}: use {known}")
-        try:
-            return values[match[1]]()
-        except (RuntimeError, ValueError, pytest.skip.Exception) as error:
-            raise pytest.UsageError(f"kafka_env cannot fill in {match[0]}: {error}") from None
-
-    return re.sub(r"(?<!\$)\{(\w+)\}", value, text)
+    for name, attribute in _OPTIONAL_VALUES.items():
+        if placeholders.is_placeholder_used(name, [text]):
+            try:
+                values[name] = getattr(cluster, attribute)
+            except (RuntimeError, ValueError, pytest.skip.Exception) as error:
+                raise pytest.UsageError(f"kafka_env cannot fill in {{{name}}}: {error}") from None
+    return placeholders.expand_placeholders(text, values, has_own_braces=True)

@@ -27,7 +27,7 @@ from minikafka.broker.net.http.errors import REQUEST_TIMEOUT, TOO_LARGE, HttpErr
 from minikafka.broker.net.http.guard import AccessPolicy, Limits, negotiate_media_type
 from minikafka.broker.net.listening import listen
 from minikafka.broker.net.socket_server import stop_accepting
-from minikafka.core.base.addresses import format_host_port, host_for_clients
+from minikafka.core.base.addresses import format_host_port, host_for_clients, parse_host_port
 from minikafka.faults import FailSchemaRegistry
 from minikafka.schema_registry.commands import RegistryCommands
 from minikafka.schema_registry.errors import RegistryError
@@ -216,7 +216,7 @@ class SchemaRegistryServer:
         """Return the names by which clients may address the registry."""
         cluster = self._cluster
         addresses = ",".join(cluster.addresses(listener) for listener in cluster.listeners).split(",")
-        return (self._host, *self._hosts, *(address.rpartition(":")[0] for address in addresses))
+        return (self._host, *self._hosts, *(parse_host_port(address)[0] for address in addresses if address))
 
     async def start(self, port: int | None = None) -> None:
         """Start listening. After `stop`, the server reuses its port.

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from minikafka.cluster.cluster import AsyncCluster
+from minikafka.core.base.addresses import parse_host_port
 from minikafka.sim.engine.hosts import Host
 from minikafka.sim.engine.servers import Address
 
@@ -21,7 +22,7 @@ def route_to_cluster(cluster: AsyncCluster, target: Host, port: int) -> Address 
     is_only_name = target.name == "kafka" and not target.incarnation.tasks and target.crashed_ns < 0
     if not (is_only_name or target.incarnation is network.loop.running_incarnation):
         return None
-    servers = [server.rpartition(":") for server in cluster.bootstrap_servers.split(",")]
-    brokers = [(network.host(name), int(number)) for name, _, number in servers]
+    servers = map(parse_host_port, cluster.bootstrap_servers.split(","))
+    brokers = [(network.host(name), number) for name, number in servers]
     host, number = next((broker for broker in brokers if network.listener(*broker)), brokers[0])
     return host.ip, number

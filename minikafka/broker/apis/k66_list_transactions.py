@@ -19,7 +19,8 @@ from typing import TYPE_CHECKING
 from minikafka.broker.apis.registry import api_handler, error_code_response
 from minikafka.broker.context import RequestContext
 from minikafka.core.base.errors import ErrorCode, KafkaError
-from minikafka.core.groups.re2 import RegexError, compile_regex
+from minikafka.core.base.regex.machine import RegexError
+from minikafka.core.groups.re2 import compile_regex
 from minikafka.core.security.authorization import Operation, ResourceType
 from minikafka.core.transactions.metadata import TransactionState
 from minikafka.core.wire.shapes import Shape, field_or_default

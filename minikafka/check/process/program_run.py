@@ -36,6 +36,7 @@ from minikafka.check.process.sinks import Sink, TopicSink
 from minikafka.check.process.sqlite_sink import SQLITE, SqliteSink
 from minikafka.check.process.start_failures import build_program_crash_error, error_if_start_timed_out
 from minikafka.cluster.internals import record_cache_of
+from minikafka.core.base.addresses import parse_host_port, without_protocol
 from minikafka.core.base.words import format_list
 from minikafka.harness.record_reader import InputRecord
 
@@ -515,8 +516,8 @@ class ProgramRun:
         usage.serves_requests = not self.recorder.inputs and tree.has_accepted_connections()
         # By the real clock, a program would look lighter on a busier machine, and get more runs.
         usage.load = tree.cpu_time_s() / max(self.clock.now(), 1e-3)
-        urls = (self.context.values.get(name, ":0") for name in ("registry", "http"))
-        ports = [*self.context.ports, *(int(url.rpartition(":")[2]) for url in urls)]
+        urls = (self.context.values.get(name, "") for name in ("registry", "http"))
+        ports = [*self.context.ports, *(parse_host_port(without_protocol(url))[1] for url in urls if url)]
         ports += [relay.port for relay in self.context.relays.values()]
         usage.servers = list(dict.fromkeys(tree.external_server_addresses(ports)))
         return [*dict.fromkeys(tree.written_file_names()), *usage.servers, *(relay.name for relay in relays)]

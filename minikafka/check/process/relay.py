@@ -18,6 +18,7 @@ from minikafka.check.process.program_engines import cancel_and_wait, gather_or_c
 from minikafka.check.process.protocols.detection import detect_protocol
 from minikafka.check.process.protocols.messages import COMMIT, Message, Protocol, Statement
 from minikafka.check.process.sinks import Action, GatedSink
+from minikafka.core.base.addresses import format_host_port
 
 CHUNK_BYTES = 1 << 16
 MESSAGE_BYTES_MAX = 64 << 20
@@ -36,7 +37,7 @@ class _Relevance(IntEnum):
 
 def sink_name_for_server(host: str, port: int) -> str:
     """Return the name of the sink for a server."""
-    return f"the server at {host}:{port}"
+    return f"the server at {format_host_port(host, port)}"
 
 
 class Relay(GatedSink):
@@ -55,7 +56,7 @@ class Relay(GatedSink):
 
     def __init__(self, host: str, port: int) -> None:
         super().__init__(sink_name_for_server(host, port))
-        self._target = host.strip("[]"), port
+        self._target = host, port
         self._servers: list[asyncio.Server] = []
         self._connections: dict[asyncio.Task[None], None] = {}
         self._counts: Counter[tuple[str, _Relevance]] = Counter()

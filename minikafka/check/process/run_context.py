@@ -17,6 +17,7 @@ from minikafka.check.process.program_process import ProcessTree
 from minikafka.check.process.relay import Relay
 from minikafka.cluster.cluster import AsyncCluster
 from minikafka.cluster.listeners.lent_ports import lend_port
+from minikafka.core.base.addresses import parse_host_port
 from minikafka.core.base.config_keys import ConfigInput
 from minikafka.core.base.placeholders import address_placeholder_values, expand_placeholders
 from minikafka.harness.registry_client import RegistryClient
@@ -123,7 +124,7 @@ class RunContext:
         self.options = options
         self.cluster = cluster
         addresses = cluster.bootstrap_servers.split(",")
-        self.ports = [int(address.rpartition(":")[2]) for address in addresses]
+        self.ports = [parse_host_port(address)[1] for address in addresses]
         self.values = address_placeholder_values(cluster.bootstrap_servers)
         self.values |= {"dir": folder, "run": run_id}
         self.registry: RegistryClient | None = None

@@ -27,6 +27,7 @@ from minikafka.check.simulated.simulated_application import (
     TrialSetup,
 )
 from minikafka.check.simulated.trial_kinds import TrialWithFaults, TrialWithoutFaults
+from minikafka.core.base.addresses import format_host_port
 from minikafka.core.base.placeholders import address_placeholder_values, expand_placeholders
 from minikafka.sim.runner.job import Report
 from minikafka.sim.scenario import run
@@ -46,7 +47,7 @@ def check_importable(setup: Mapping[str, Any]) -> None:
     """Import the application with its variables; raise ValueError if it cannot be simulated."""
     options = msgspec.convert(setup["options"], CheckOptions)
     host, port = options.fixed_address or LOCAL_ADDRESS
-    values = address_placeholder_values(f"{host}:{port}")
+    values = address_placeholder_values(format_host_port(host, port))
     values |= {"registry": _REGISTRY, "run": "1", "free_port": "8000"}
     os.environ["KAFKA_BOOTSTRAP_SERVERS"] = values["address"]
     os.environ.update((name, expand_placeholders(value, values)) for name, value in options.name_value_pairs("env"))

@@ -30,6 +30,7 @@ from minikafka.check.simulated.client_calls import ClientCallInterceptor
 from minikafka.check.simulated.fresh_modules import reimport_module
 from minikafka.check.simulated.import_effects import allow_threads_and_listeners
 from minikafka.check.simulated.obstacles import UNTESTED_THREADS
+from minikafka.core.base.addresses import parse_host_port
 from minikafka.core.base.errors import ErrorCode
 from minikafka.core.wire.versions import ApiKey
 from minikafka.harness.registry_client import RegistryClient
@@ -242,7 +243,7 @@ def _create_application_host(simulation: Simulation, options: CheckOptions) -> H
     host = simulation.host(application_display_name(options.application or ""))
     network = simulation.network
     name, port = options.fixed_address or LOCAL_ADDRESS
-    broker, _, own_port = simulation.bootstrap_servers.partition(",")[0].rpartition(":")
+    broker, own_port = parse_host_port(simulation.bootstrap_servers.partition(",")[0])
     target = host if name in ("localhost", "127.0.0.1") else simulation.host(name)
     network.forwarded[target.ip, port] = network.getaddrinfo(broker, own_port)[0][4]
     return host

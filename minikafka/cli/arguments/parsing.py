@@ -8,7 +8,7 @@ from os.path import dirname, isdir
 
 from msgspec import Struct
 
-from minikafka.core.base.addresses import check_host
+from minikafka.core.base.addresses import LISTEN_PORTS, parse_host_port
 
 
 class TopicSpec(Struct, frozen=True):
@@ -66,18 +66,12 @@ def check_output_path(option: str, file: str | None) -> None:
 
 
 def parse_address(option: str, text: str) -> tuple[str, int]:
-    """Return host and port of `HOST:PORT`.
+    """Return the host and the port of a broker's listener, where port 0 picks a free one.
 
     >>> parse_address("--listen", "[::1]:9092")
     ('::1', 9092)
     """
-    host, colon, port = text.strip().rpartition(":")
-    bare = host.strip("[]")
-    if not colon or not bare or not _is_port(port) or (":" in bare) != host.startswith("["):
-        shape = "HOST:PORT, for example 127.0.0.1:9092"
-        raise ValueError(f"{option} must look like {shape}, not {text!r}")
-    check_host(f"the host of {option}", bare)
-    return bare, int(port)
+    return parse_host_port(text, option, ports=LISTEN_PORTS)
 
 
 def parse_voters(text: str) -> dict[int, tuple[str, int]]:
@@ -107,10 +101,6 @@ def parse_choice(option: str, text: str, choices: Sequence[str]) -> str:
     if text.lower() not in choices:
         raise ValueError(f"{option} must be one of {', '.join(choices)}, not {text!r}")
     return text.lower()
-
-
-def _is_port(text: str) -> bool:
-    return text.isdecimal() and text.isascii() and int(text) < 65_536
 
 
 def _is_positive_integer(text: str) -> bool:

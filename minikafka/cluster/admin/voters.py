@@ -6,6 +6,7 @@ from minikafka.cluster.admin.controller import TIMEOUT_MS, send_controller_reque
 from minikafka.cluster.brokers import Brokers
 from minikafka.cluster.views.quorum_health import QuorumHealth
 from minikafka.cluster.waits.waits import Waits
+from minikafka.core.base.addresses import parse_host_port
 from minikafka.core.base.arguments import with_argument_type_checks
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.quorum.voters import VoterSet
@@ -39,13 +40,13 @@ class VoterAdmin:
         if broker not in self._view.nodes:
             raise RuntimeError(f"broker {broker} is not up")
         node = self._view.nodes[broker]
-        host, _, port = node.address.rpartition(":")
+        host, port = parse_host_port(node.address)
         shape = {
             "cluster_id": node.broker.cluster_id,
             "timeout": TIMEOUT_MS,
             "voter_id": broker,
             "voter_directory_id": node.broker.directory_id,
-            "listeners": [{"name": "CONTROLLER", "host": host.strip("[]"), "port": int(port)}],
+            "listeners": [{"name": "CONTROLLER", "host": host, "port": port}],
         }
         await self._send_after_election(ApiKey.ADD_RAFT_VOTER, shape)
 

@@ -16,7 +16,7 @@ from minikafka.cluster.client.admin_client import AdminClient
 from minikafka.cluster.client.connection import ClientConnection
 from minikafka.cluster.client.errors import Backoff, ConnectionClosed, ConnectionLost, raise_for_error_code
 from minikafka.cluster.views.fetched_records import FETCH_VERSION, parse_complete_batches
-from minikafka.core.base.addresses import check_host, format_host_port
+from minikafka.core.base.addresses import format_host_port, parse_host_port, without_protocol
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.ids import TopicPartition
 from minikafka.core.wire.fetch import FetchPartitionResponse, FetchRequest, FetchResponse
@@ -86,18 +86,8 @@ def parse_bootstrap_servers(text: str) -> list[tuple[str, int]]:
     Raises:
         ValueError: there is no address, or one is malformed.
     """
-    addresses = []
-    for item in filter(None, (part.strip() for part in text.split(","))):
-        # As Kafka's clients, ignore a protocol: PLAINTEXT://host:port.
-        host, colon, port = item.rpartition("://")[2].rpartition(":")
-        if not colon or port.endswith("]"):
-            host = item.rpartition("://")[2]
-            port = "9092"
-        if not host or not port.isdecimal() or not 0 < int(port) < 65_536:
-            raise ValueError(f"an address must look like host:port, not {item!r}")
-        bare = host.strip("[]")
-        check_host("the host of a bootstrap server", bare)
-        addresses.append((bare, int(port)))
+    items = filter(None, map(str.strip, text.split(",")))
+    addresses = [parse_host_port(without_protocol(item), "a bootstrap server", default_port=9092) for item in items]
     if not addresses:
         raise ValueError("name at least one bootstrap server: host:port")
     return addresses

@@ -13,6 +13,8 @@ from functools import partial
 
 from minikafka.core.base.config import ConfigError
 from minikafka.core.base.properties import parse_properties
+from minikafka.core.base.regex.java_pattern import JavaPattern
+from minikafka.core.base.regex.machine import RegexError
 from minikafka.core.base.text_files import decode_text_file
 from minikafka.system import read_limited
 from minikafka.unpatched.files import Path, os
@@ -64,11 +66,9 @@ def _provider_value(
             f"{_PROVIDERS} and set {prefix}.class, for example to {likely}"
         )
     if kind == _ENV:
-        pattern = config.get(f"{prefix}.param.allowlist.pattern", ".*")
         if path:
             raise ValueError(f"Path is not supported for EnvVarConfigProvider, invalid value '{path}'")
-        if re.fullmatch(pattern, key) is None:
-            raise ValueError(f"{prefix}.param.allowlist.pattern does not allow {key}")
+        _require_allowed_variable(key, config, f"{prefix}.param.allowlist.pattern")
         if key not in environment:
             raise ValueError(f"the environment variable {key} is not set")
         return environment[key]
@@ -78,6 +78,15 @@ def _provider_value(
             f"{_ENV}, {_FILE} or {_DIRECTORY}"
         )
     return _read_value_from_file(kind, _require_allowed_path(path, config, f"{prefix}.param.allowed.paths"), key)
+
+
+def _require_allowed_variable(variable: str, config: Mapping[str, str], setting: str) -> None:
+    try:
+        is_allowed = JavaPattern(config.get(setting, ".*")).matches(variable)
+    except RegexError as error:
+        raise ValueError(f"{setting} is invalid: {error}") from None
+    if not is_allowed:
+        raise ValueError(f"{setting} does not allow {variable}")
 
 
 def _read_value_from_file(provider_type: str, path: Path, key: str) -> str:

@@ -8,6 +8,7 @@ from typing import NamedTuple
 
 from minikafka.broker.net.listening import is_this_machine
 from minikafka.cluster.listeners.lent_ports import lend_port
+from minikafka.core.base.addresses import parse_host_port
 from minikafka.core.base.cluster_variables import (
     BROKERS_VARIABLE,
     CLUSTER_VARIABLES,
@@ -24,7 +25,7 @@ from minikafka.core.base.placeholders import (
 )
 from minikafka.unpatched.files import Path, os
 
-_LOOPBACK = ("localhost", "127.", "[::1]")
+_LOOPBACK = ("localhost", "127.", "::1")
 
 
 class ClusterAccess(NamedTuple):
@@ -115,8 +116,8 @@ def _cluster_variables(access: ClusterAccess, address: str, folder: Path) -> dic
 
 def first_local_listener(servers_by_listener: Mapping[str, str]) -> str | None:
     """Return the first listener for this machine: the others of a compose file are for containers."""
-    hosts = {name: address_placeholder_values(servers)["host"] for name, servers in servers_by_listener.items()}
+    hosts = {name: parse_host_port(servers.partition(",")[0])[0] for name, servers in servers_by_listener.items()}
     for name in sorted(hosts, key=lambda name: not hosts[name].startswith(_LOOPBACK)):
-        if is_this_machine(hosts[name].strip("[]")):
+        if is_this_machine(hosts[name]):
             return name
     return None

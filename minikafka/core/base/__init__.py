@@ -16,7 +16,7 @@ Start with `ids.py`, `errors.py` and `config.py`, which nearly every module impo
     work without a loop    decisions.py, deferred.py, steps.py, coroutines.py
     history and logs       events.py, event_reasons.py, logs.py
     users' input           arguments.py, plain_values.py, placeholders.py, properties.py,
-                           cluster_variables.py, text_files.py
+                           cluster_variables.py, text_files.py, regex/
     sets of offsets        number_ranges.py, lag.py
     text for users         words.py, extras.py
 """

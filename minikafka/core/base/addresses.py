@@ -10,6 +10,11 @@ from msgspec import Struct
 EVERY_INTERFACE = ("", "0.0.0.0", "::")
 """Hosts to listen on all interfaces. Clients cannot connect to them."""
 
+PORTS = range(1, 65_536)
+"""The ports to which a client can connect."""
+LISTEN_PORTS = range(65_536)
+"""The ports on which a server can listen; 0 picks a free one."""
+
 DEFAULT_LISTENER = "PLAINTEXT"
 
 LISTENER_CONFIGS = ("listeners", "advertised.listeners", "inter.broker.listener.name", "security.inter.broker.protocol")
@@ -61,6 +66,38 @@ def format_host_port(host: str, port: int) -> str:
     '[::1]:9092'
     """
     return f"[{host}]:{port}" if ":" in host else f"{host}:{port}"
+
+
+def parse_host_port(
+    text: str, name: str = "an address", *, ports: range = PORTS, default_port: int | None = None
+) -> tuple[str, int]:
+    """Return the host and the port of `HOST:PORT`, where an IPv6 address is in brackets.
+
+    Args:
+        name: what the text is, for example an option.
+        ports: the valid ports.
+        default_port: the port of a text without one; None requires a port.
+
+    Raises:
+        ValueError: with `name` in the message.
+
+    >>> parse_host_port("[::1]:9092")
+    ('::1', 9092)
+    """
+    match = re.fullmatch(r"(?:\[([^\[\]]*:[^\[\]]*:[^\[\]]*)\]|([^\[\]:,]+))(?::([0-9]{1,5}))?", text.strip())
+    port = int(match[3]) if match and match[3] else default_port
+    if match is None or port is None:
+        raise ValueError(f"{name} must look like HOST:PORT, for example 127.0.0.1:9092 or [::1]:9092, not {text!r}")
+    if port not in ports:
+        raise ValueError(f"{name} must look like HOST:PORT, with a port from {ports[0]} to {ports[-1]}, not {text!r}")
+    host = match[1] or match[2]
+    check_host(f"the host of {name}", host)
+    return host, port
+
+
+def without_protocol(address: str) -> str:
+    """Return a bootstrap address without a prefix such as `PLAINTEXT://`, which Kafka's clients ignore."""
+    return address.rpartition("://")[2]
 
 
 def check_host(option: str, host: str) -> None:

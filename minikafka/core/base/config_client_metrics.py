@@ -5,10 +5,11 @@ Counterpart: org.apache.kafka.server.metrics.ClientMetricsConfigs; KIP-714.
 
 from __future__ import annotations
 
-import re
 from collections.abc import Mapping
 
 from minikafka.core.base.config_keys import ConfigError, ConfigValue, parse_config_key_table
+from minikafka.core.base.regex.java_pattern import JavaPattern, UnsupportedPattern
+from minikafka.core.base.regex.machine import RegexError
 
 _TABLE = """
 metrics LIST "" C unique
@@ -63,7 +64,7 @@ def check_client_metrics_config(subscription_name: str, overrides: Mapping[str, 
     parse_match_patterns(values[_MATCH])
 
 
-def parse_match_patterns(match: ConfigValue) -> dict[str, re.Pattern[str]]:
+def parse_match_patterns(match: ConfigValue) -> dict[str, JavaPattern]:
     """Return the pattern of each attribute in a `match` config.
 
     Raises:
@@ -75,7 +76,10 @@ def parse_match_patterns(match: ConfigValue) -> dict[str, re.Pattern[str]]:
         try:
             if attribute not in _ATTRIBUTES or len(texts) != 1 or not texts[0]:
                 raise ConfigError(f"Illegal client matching pattern: {item}")
-            patterns[attribute] = re.compile(texts[0])
-        except re.error:
+            patterns[attribute] = JavaPattern(texts[0])
+            patterns[attribute].matches("")  # refuses now what could not be matched later
+        except UnsupportedPattern as error:
+            raise ConfigError(f"Illegal client matching pattern: {error}") from None
+        except RegexError:
             raise ConfigError(f"Illegal client matching pattern: {item}") from None
     return patterns

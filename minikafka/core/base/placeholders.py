@@ -24,7 +24,7 @@ def address_placeholder_values(servers: str) -> dict[str, str]:
     {'address': 'a:1', 'addresses': 'a:1,b:2', 'host': 'a', 'port': '1'}
     """
     address = servers.partition(",")[0].strip()
-    host, _, port = address.rpartition(":")
+    host, _, port = address.rpartition(":")  # an IPv6 address keeps its brackets, so `{host}:{port}` is valid
     return {"address": address, "addresses": servers, "host": host, "port": port}
 
 

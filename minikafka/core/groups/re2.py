@@ -6,8 +6,6 @@ rejects the same expressions as RE2, with the same messages.
 Counterpart: Pattern, Parser, Compiler, CharGroup and UnicodeTables of com.google.re2j. KIP-848.
 
 Rules of this file
-    The matcher follows all alternatives of the compiled program at the same time. So the time is
-    proportional to the length of the text times the length of the program.
     Greedy and lazy repetitions compile to the same program, because they match the
     same whole texts.
     An expression has limits that re2j lacks, because a broker waits while it matches.
@@ -15,192 +13,20 @@ Rules of this file
 
 from __future__ import annotations
 
-import unicodedata
-from collections.abc import Callable, Iterable, Mapping
-from types import MappingProxyType
-from typing import TypeAlias
-
 from msgspec import Struct
 from msgspec.structs import replace
 
-
-class RegexError(Exception):
-    """The expression is invalid. The message is RE2's."""
-
-
-class Step(Struct):
-    """One instruction of a program.
-
-    Attributes:
-        mask: the characters that this step accepts, as a bit set.
-        reads: whether the step reads a character.
-        check: an assertion about the position in the text, or None.
-        to: the next steps, which are followed together. If empty, the text matches if it ends here.
-    """
-
-    reads: bool = False
-    mask: int = 0
-    check: Assertion | None = None
-    to: tuple[int, ...] = ()
-
-
-Assertion: TypeAlias = Callable[[str, int], bool]
-
-
-_States: TypeAlias = tuple[int, ...]
-
-_KEPT_MAX = 100_000
-"""The maximum number of steps in a program's transition cache."""
-
-
-class Program:
-    """A compiled expression. It begins at step `start`."""
-
-    def __init__(self, steps: list[Step], start: int) -> None:
-        self._steps = steps
-        self._start = start
-        self._looks_back = any(step.check is not None for step in steps)
-        # Topic names often share a prefix, so the same transitions are needed repeatedly.
-        self._moves: dict[tuple[_States, str, str], _States] = {}
-        self._kept = 0
-
-    @property
-    def initial_states(self) -> _States:
-        """The steps before the first character."""
-        return (self._start,)
-
-    def __len__(self) -> int:
-        return len(self._steps)
-
-    def matches(self, text: str) -> bool:
-        """Return whether the whole text matches."""
-        states = self.initial_states
-        for position, char in enumerate(text):
-            # An assertion of RE2 depends on the characters before and after its position.
-            before = text[position - 1] if self._looks_back and position else ""
-            move = (states, before, char)
-            following = self._moves.get(move)
-            if following is None:
-                following = self.advance_one_char(states, text, position)[0]
-                self._cache_transition(move, following)
-            if not following:
-                return False
-            states = following
-        return self.advance_one_char(states, text, len(text))[1]
-
-    def _cache_transition(self, move: tuple[_States, str, str], following: _States) -> None:
-        self._kept += len(following) + 1
-        if self._kept > _KEPT_MAX:
-            self._moves, self._kept = {}, len(following)
-        self._moves[move] = following
-
-    def advance_one_char(self, states: _States, text: str, position: int) -> tuple[_States, bool]:
-        """Return the steps after the character at a position, and whether a match ends before it."""
-        bit = 1 << min(ord(text[position]), _SIZE) if position < len(text) else 0
-        steps = [self._steps[number] for number in self._epsilon_closure(states, text, position)]
-        following = {step.to[0] for step in steps if step.mask & bit}
-        return tuple(sorted(following)), any(not step.reads for step in steps)
-
-    def _epsilon_closure(self, begin: Iterable[int], text: str, position: int) -> list[int]:
-        """Return the steps that read a character or end, and are reached without reading."""
-        seen = bytearray(len(self._steps))
-        waiting = list(begin)
-        reached = []
-        while waiting:
-            number = waiting.pop()
-            if seen[number]:
-                continue
-            seen[number] = 1
-            step = self._steps[number]
-            if step.reads or not step.to:
-                reached.append(number)
-            elif step.check is None or step.check(text, position):
-                waiting += step.to
-        return reached
-
-
-_SIZE = 128
-ALL = (1 << _SIZE) - 1
-
-
-def char_range_mask(low: int, high: int | None = None) -> int:
-    """Return the bits of the characters from `low` to `high`, both inclusive."""
-    last = min(low if high is None else high, _SIZE - 1)
-    return ((1 << (last + 1)) - (1 << low)) if low <= last else 0
-
-
-def _mask_of_chars(text: Iterable[str]) -> int:
-    return sum(1 << ord(char) for char in dict.fromkeys(text))
-
-
-def fold_case(mask: int) -> int:
-    """Return the bits, and those of the same letters in the other case."""
-    return mask | (mask & _UPPER) << 32 | (mask & _LOWER) >> 32
-
-
-_DIGIT = char_range_mask(48, 57)
-_UPPER = char_range_mask(65, 90)
-_LOWER = char_range_mask(97, 122)
-_ALPHA = _UPPER | _LOWER
-_WORD = _ALPHA | _DIGIT | _mask_of_chars("_")
-PERL: Mapping[str, int] = MappingProxyType({"d": _DIGIT, "s": _mask_of_chars("\t\n\f\r "), "w": _WORD})
-"""The classes of a backslash and a letter. The upper-case letter is the complement."""
-POSIX: Mapping[str, int] = MappingProxyType(
-    {
-        "alnum": _ALPHA | _DIGIT,
-        "alpha": _ALPHA,
-        "ascii": ALL,
-        "blank": _mask_of_chars("\t "),
-        "cntrl": char_range_mask(0, 31) | char_range_mask(127),
-        "digit": _DIGIT,
-        "graph": char_range_mask(33, 126),
-        "lower": _LOWER,
-        "print": char_range_mask(32, 126),
-        "punct": char_range_mask(33, 126) & ~(_ALPHA | _DIGIT),
-        "space": _mask_of_chars("\t\n\v\f\r "),
-        "upper": _UPPER,
-        "word": _WORD,
-        "xdigit": _DIGIT | char_range_mask(65, 70) | char_range_mask(97, 102),
-    }
+from minikafka.core.base.regex.char_masks import ALL, PERL, POSIX, char_range_mask, fold_case, unicode_class_mask
+from minikafka.core.base.regex.machine import (
+    LENGTH_MAX,
+    NEST_MAX,
+    TOO_DEEP,
+    Program,
+    ProgramBuilder,
+    RegexError,
+    RegexFragment,
+    too_large_error,
 )
-# Unicode's general categories: the second letters for each first letter.
-_CATEGORIES: Mapping[str, str] = MappingProxyType(
-    {"C": "cfos", "L": "lmotu", "M": "cen", "N": "dlo", "P": "cdefios", "S": "ckmo", "Z": "lps"}
-)
-# The Unicode scripts that an expression can name; only the first two contain ASCII characters.
-_SCRIPTS = [
-    "Latin",
-    "Common",
-    "Arabic",
-    "Armenian",
-    "Bengali",
-    "Cyrillic",
-    "Devanagari",
-    "Georgian",
-    "Greek",
-    "Han",
-    "Hangul",
-    "Hebrew",
-    "Hiragana",
-    "Inherited",
-    "Katakana",
-    "Thai",
-]
-
-
-def unicode_class_mask(name: str) -> int | None:
-    """Return the bits of a general category or a script, or None if its name is unknown."""
-    if name == "Any":
-        return ALL
-    if name[:1] in _CATEGORIES and name[1:] in ("", *_CATEGORIES[name[0]]):
-        chars = (chr(code) for code in range(_SIZE))
-        return _mask_of_chars(char for char in chars if unicodedata.category(char).startswith(name))
-    if name not in _SCRIPTS:
-        return None
-    if name == "Latin":
-        return _ALPHA
-    return ALL & ~_ALPHA if name == "Common" else 0
-
 
 INVALID_ESCAPE = "invalid escape sequence"
 INVALID_RANGE = "invalid character class range"
@@ -355,99 +181,6 @@ INVALID_REPEAT = "invalid repeat count"
 INVALID_NESTING = "invalid nested repetition operator"
 
 _REPEAT_MAX = 1000
-_LENGTH_MAX = 100_000
-"""The limit of an expression's characters, and of a program's steps."""
-_BRANCHES_MAX = 10_000
-"""The limit of the alternatives in a program, which the matcher follows for each character."""
-_EXPANSION_MAX = 500_000
-"""The limit of parts after the expansion of repetitions, empty parts included."""
-_NEST_MAX = 100
-"""The limit of nested groups and repetitions, because the compiler is recursive."""
-TOO_DEEP = "expression nests too deeply"
-
-RegexFragment: TypeAlias = Callable[[int], int]
-"""Adds the steps of a part of an expression before a given step, and returns the first one."""
-
-
-def _too_large_error(limit: int, unit_name: str) -> RegexError:
-    return RegexError(f"expression too large: the limit is {limit:,} {unit_name}")
-
-
-class ProgramBuilder:
-    """Makes the parts of an expression, and the program of one part."""
-
-    def __init__(self) -> None:
-        self._steps: list[Step] = []
-        self._branches = 0
-        self._expanded = 0
-        self._depth = 0
-
-    def build_program(self, part: RegexFragment) -> Program:
-        """Return the program of a whole expression; raises RegexError if it exceeds a limit."""
-        self._steps = []
-        start = part(self._add_step(Step()))
-        return Program(self._steps, start)
-
-    def _add_step(self, step: Step, branches: int = 0) -> int:
-        self._branches += branches
-        if self._branches > _BRANCHES_MAX:
-            raise _too_large_error(_BRANCHES_MAX, "alternatives and repetitions")
-        if len(self._steps) > _LENGTH_MAX:
-            raise _too_large_error(_LENGTH_MAX, "characters after the expansion of repetitions")
-        self._steps.append(step)
-        return len(self._steps) - 1
-
-    def char_class_fragment(self, mask: int) -> RegexFragment:
-        """Return a part that reads one of some characters."""
-        return lambda next_step: self._add_step(Step(reads=True, mask=mask, to=(next_step,)))
-
-    def assertion_fragment(self, check: Assertion) -> RegexFragment:
-        """Return a part that matches without reading, if an assertion holds."""
-        return lambda next_step: self._add_step(Step(check=check, to=(next_step,)))
-
-    def sequence_fragment(self, parts: list[RegexFragment]) -> RegexFragment:
-        """Return a part that matches one part after the other."""
-
-        def emit_steps(next_step: int) -> int:
-            for part in reversed(parts):
-                next_step = self._emit_fragment(part, next_step)
-            return next_step
-
-        return emit_steps
-
-    def alternation_fragment(self, parts: list[RegexFragment]) -> RegexFragment:
-        """Return a part that matches if one of the parts does."""
-        if len(parts) == 1:
-            return parts[0]
-        return lambda next_step: self._add_step(Step(to=tuple(part(next_step) for part in parts)), len(parts))
-
-    def repetition_fragment(self, part: RegexFragment, low: int, high: int | None) -> RegexFragment:
-        """Return a part that matches `low` to `high` times; None means no limit."""
-
-        def emit_steps(next_step: int) -> int:
-            first = next_step
-            if high is None:
-                loop = Step()
-                first = self._add_step(loop, 1)
-                loop.to = (self._emit_fragment(part, first), next_step)
-            for _ in range(0 if high is None else high - low):
-                first = self._add_step(Step(to=(self._emit_fragment(part, first), next_step)), 1)
-            for _ in range(low):
-                first = self._emit_fragment(part, first)
-            return first
-
-        return emit_steps
-
-    def _emit_fragment(self, part: RegexFragment, next_step: int) -> int:
-        self._expanded += 1
-        if self._expanded > _EXPANSION_MAX:
-            raise _too_large_error(_EXPANSION_MAX, "parts after the expansion of repetitions")
-        if self._depth > 2 * _NEST_MAX:  # each group can have a repetition
-            raise RegexError(TOO_DEEP)
-        self._depth += 1
-        first = part(next_step)
-        self._depth -= 1
-        return first
 
 
 class _Flags(Struct, frozen=True):
@@ -458,8 +191,8 @@ class _Flags(Struct, frozen=True):
 
 def compile_regex(regex: str) -> Program:
     """Return the program of an expression; raises RegexError if it is invalid."""
-    if len(regex) > _LENGTH_MAX:
-        raise _too_large_error(_LENGTH_MAX, "characters")
+    if len(regex) > LENGTH_MAX:
+        raise too_large_error(LENGTH_MAX, "characters")
     builder = ProgramBuilder()
     parser = _Parser(regex, builder)
     part = parser.parse_alternatives(_Flags())
@@ -482,7 +215,7 @@ class _Parser(CharacterReader):
     def parse_alternatives(self, flags: _Flags) -> RegexFragment:
         """Read to the end, or to the closing parenthesis."""
         self._depth += 1
-        if self._depth > _NEST_MAX:
+        if self._depth > NEST_MAX:
             raise RegexError(TOO_DEEP)
         outer = self._flags
         self._flags = flags
@@ -679,7 +412,7 @@ def _is_at_line_end(text: str, position: int) -> bool:
 
 
 def _is_word_char(text: str, position: int) -> bool:
-    return 0 <= position < len(text) and bool(_WORD >> ord(text[position]) & 1)
+    return 0 <= position < len(text) and bool(PERL["w"] >> ord(text[position]) & 1)
 
 
 def _is_at_word_boundary(text: str, position: int) -> bool:

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Mapping
 from typing import Any, NamedTuple
 
-from minikafka.schema_registry.json.java_regex import JavaPattern
+from minikafka.schema_registry.json.schema_pattern import parse_schema_pattern
 from minikafka.schema_registry.parsed_schema import InvalidSchema
 from minikafka.schema_registry.schema_limits import count_toward_work_limit
 
@@ -144,7 +144,7 @@ def _check_items_and_patterns(keywords: Mapping[str, Any], draft: int) -> None:
         raise InvalidSchema("items must be an object or a list in draft 4, not a boolean")
     for pattern in (*keywords.get("patternProperties", ()), keywords.get("pattern")):
         if pattern is not None:
-            JavaPattern(pattern)
+            parse_schema_pattern(pattern)
 
 
 def _check_keyword_value(keyword: str, value: Any, rule: _KeywordRule) -> None:

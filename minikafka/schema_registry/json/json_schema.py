@@ -17,8 +17,9 @@ from typing import TYPE_CHECKING, Any
 
 import msgspec
 
-from minikafka.schema_registry.json.java_regex import JavaPattern
+from minikafka.core.base.regex.java_pattern import JavaPattern
 from minikafka.schema_registry.json.json_types import ANYTHING, COMBINATIONS, JsonDocuments, JsonType
+from minikafka.schema_registry.json.schema_pattern import parse_schema_pattern, pattern_errors_as_invalid_schema
 from minikafka.schema_registry.schema_limits import (
     PATH_LENGTH_MAX,
     IncompatibilitySearch,
@@ -209,9 +210,10 @@ class _CompatibilityCheck:
         patterns = schema.keywords.get("patternProperties", {})
         for pattern, node in patterns.items():
             if pattern not in self._patterns:
-                self._patterns[pattern] = JavaPattern(pattern)
-            if self._patterns[pattern].is_found_in(name):
-                return node
+                self._patterns[pattern] = parse_schema_pattern(pattern)
+            with pattern_errors_as_invalid_schema():
+                if self._patterns[pattern].is_found_in(name):
+                    return node
         rest = _schema_of_undeclared_members(schema, "additionalProperties", "unevaluatedProperties")
         # The registry does not count a schema with patterns as open.
         return None if patterns and rest is ANYTHING else rest

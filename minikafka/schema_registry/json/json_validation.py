@@ -8,15 +8,15 @@ from __future__ import annotations
 
 import json
 import math
-import re
 from collections.abc import Callable, Iterable, Iterator
 from fractions import Fraction
 from functools import cache
 from itertools import product
 from typing import Any
 
-from minikafka.schema_registry.json.java_regex import JavaPattern, UnsupportedPattern
+from minikafka.core.base.regex.java_pattern import UnsupportedPattern
 from minikafka.schema_registry.json.json_keywords import MODERN, detect_draft_version
+from minikafka.schema_registry.json.schema_pattern import parse_schema_pattern, pattern_errors_as_invalid_schema
 from minikafka.schema_registry.record_values import check_stack
 from minikafka.schema_registry.schema_limits import count_toward_work_limit
 from minikafka.schema_registry.whole_schema import SchemaWithReferences, import_optional
@@ -102,7 +102,7 @@ class _KeywordValidators:
         self._usual = usual
         self._is_bounded = is_bounded
         self._error = import_optional("jsonschema").ValidationError
-        self._parsed = cache(JavaPattern)
+        self._parsed = cache(parse_schema_pattern)
         self.by_name: dict[str, _Keyword] = {
             "pattern": self._validate_pattern,
             "patternProperties": self._validate_pattern_properties,
@@ -117,7 +117,8 @@ class _KeywordValidators:
         except UnsupportedPattern as problem:
             if self._is_bounded:
                 raise ValueError(f"{problem}; use minikafka produce --schema") from None
-            return re.search(pattern, text) is not None
+            with pattern_errors_as_invalid_schema():
+                return self._parsed(pattern).with_backtracking.search(text) is not None
 
     def _validate_pattern(self, _: Any, keyword_value: str, value: Any, __: Any) -> Iterator[Any]:
         if isinstance(value, str) and not self._matches_pattern(keyword_value, value):

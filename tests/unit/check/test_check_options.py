@@ -77,8 +77,8 @@ def test_replay_command_is_shell_quoted_and_omits_pyproject_options() -> None:
 @pytest.mark.parametrize(
     ("given", "complaint"),
     [
-        ({"env": "URL={via:db}"}, "must look like {via:HOST:PORT}"),
-        ({"env": "URL={via:db:70000}"}, "must look like {via:HOST:PORT}"),
+        ({"env": "URL={via:db}"}, "the server in {via:db} must look like HOST:PORT"),
+        ({"env": "URL={via:db:70000}"}, "with a port from 1 to 65535"),
         ({"env": "URL={via:db:{free_port}}"}, "needs a fixed port"),
         ({"request": "/orders"}, "--request must look like 'METHOD URL'"),
         ({"request": "POST http://localhost/", "topic": "orders"}, "leave out --topic"),

@@ -436,6 +436,7 @@ def test_kafka_env_cluster_is_ready_at_import_and_reset_for_each_test(project: p
         kafka_env =
             SHOP_SERVERS = {addresses}
             SHOP_URL=kafka://{host}:{port}
+            SHOP_LABEL={{host}}
         kafka_options =
             brokers=2
             version=3.9
@@ -453,6 +454,7 @@ def test_kafka_env_cluster_is_ready_at_import_and_reset_for_each_test(project: p
 
         def test_without_fixture():
             assert os.environ["SHOP_URL"] == "kafka://" + SERVERS.split(",")[0]
+            assert os.environ["SHOP_LABEL"] == "{host}"
             producer = Producer({"bootstrap.servers": SERVERS})
             producer.produce("orders", b"tea")
             assert producer.flush(120) == 0
@@ -480,7 +482,7 @@ def test_kafka_env_cluster_is_ready_at_import_and_reset_for_each_test(project: p
     ("settings", "message"),
     [
         (["kafka_env=SERVERS"], "*must look like KAFKA_BOOTSTRAP_SERVERS={address}, not 'SERVERS'"),
-        (["kafka_env=A={adress}"], "*unknown placeholder {adress}: use {address}, *"),
+        (["kafka_env=A={adress}"], "*unknown placeholder {adress}: use {address}, or *"),
         (["kafka_env=A={registry}"], "*{registry}: *schema_registry=True or --schema-registry"),
         (["kafka_env=A={address}", "kafka_options=broker=1"], "*did you mean 'brokers'?"),
     ],

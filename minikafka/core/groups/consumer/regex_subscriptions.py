@@ -13,8 +13,9 @@ from enum import Enum
 from minikafka.core.base.decisions import NOTHING, Decision, Moment
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.events import RebalanceStarted
+from minikafka.core.base.regex.machine import RegexError
 from minikafka.core.groups.assignable_topics import Topics, subscribed_topics_hash
-from minikafka.core.groups.re2 import RegexError, compile_regex
+from minikafka.core.groups.re2 import compile_regex
 from minikafka.core.groups.records.consumer_group_records import (
     GroupEpoch,
     PartitionMetadata,

@@ -12,6 +12,8 @@ from functools import lru_cache
 from msgspec import Struct
 
 from minikafka.core.base.config import ConfigError
+from minikafka.core.base.regex.java_pattern import JavaPattern
+from minikafka.core.base.regex.machine import RegexError
 from minikafka.core.security.extra import require_cryptography
 
 _RULE = r"(DEFAULT)|RULE:((?:\\.|[^\\/])*)/((?:\\.|[^\\/])*)/([LU]?).*?|(?:.*?)"
@@ -42,7 +44,7 @@ class NoMatchingRule(Exception):
 class _PrincipalMappingRule(Struct, frozen=True):
     """A pattern and its replacement; DEFAULT has no pattern."""
 
-    pattern: str | None
+    pattern: re.Pattern[str] | None
     replacement: str = ""
     case: str = ""
 
@@ -85,21 +87,15 @@ def _parse_rules(text: str) -> tuple[_PrincipalMappingRule, ...]:
         if match[1] is not None:
             rules.append(_PrincipalMappingRule(None))
         elif match[2] is not None:
-            rules.append(_PrincipalMappingRule(_translate_java_regex(match[2]), match[3], match[4]))
+            rules.append(_PrincipalMappingRule(_compile_pattern(match[2]), match[3], match[4]))
     return tuple(rules)
 
 
-def _translate_java_regex(text: str) -> str:
-    """Return a regular expression of Java in the syntax of Python."""
-    pattern = re.sub(r"(?<!\\)\(\?<(?=[A-Za-z])", "(?P<", text)
+def _compile_pattern(text: str) -> re.Pattern[str]:
     try:
-        # Java's \w and \d are ASCII.
-        return re.compile(f"(?a){pattern}").pattern
-    except (re.error, RecursionError, OverflowError) as error:
-        raise ConfigError(
-            f"{_CONFIG} has the pattern `{text}`, which Python cannot read: "
-            f"{getattr(error, 'msg', error)}; write it without constructs that only Java has"
-        ) from error
+        return JavaPattern(text).with_backtracking  # a replacement needs the groups
+    except RegexError as error:
+        raise ConfigError(f"{_CONFIG} is invalid: {error}") from None
 
 
 def check_principal_mapping_rules(rules: str) -> None:

@@ -61,7 +61,7 @@ def test_address_option_is_parsed_into_host_and_port(text: str, expected: tuple[
 
 @pytest.mark.parametrize("text", ["", "h", ":9", "h:", "h:x", "h:-1", "h:65536", "::1:9", "[h]:9"])
 def test_malformed_address_is_refused(text: str) -> None:
-    with pytest.raises(ValueError, match="--listen must look like HOST:PORT, for example"):
+    with pytest.raises(ValueError, match="--listen must look like HOST:PORT, "):
         parse_address("--listen", text)
 
 

@@ -24,7 +24,7 @@ def test_bootstrap_servers_are_split_at_commas_and_default_to_port_9092(
     assert parse_bootstrap_servers(text) == expected
 
 
-@pytest.mark.parametrize("text", ["", ",", ":9092", "host:port", "host:0", "host:65536"])
+@pytest.mark.parametrize("text", ["", ",", ":9092", "host:port", "host:0", "host:65536", "::1", "[h]:9"])
 def test_invalid_bootstrap_address_is_refused(text: str) -> None:
-    with pytest.raises(ValueError, match=r"host:port|no bootstrap"):
+    with pytest.raises(ValueError, match=r"HOST:PORT|at least one bootstrap"):
         parse_bootstrap_servers(text)

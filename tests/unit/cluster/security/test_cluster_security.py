@@ -130,7 +130,7 @@ def test_invalid_or_unsupported_sasl_config_raises_a_config_error(config: Any, c
 @pytest.mark.parametrize(
     ("config", "cause"),
     [
-        ({"ssl.principal.mapping.rules": "RULE:(/x/"}, "Python cannot read"),
+        ({"ssl.principal.mapping.rules": "RULE:(/x/"}, "not a regular expression of Java"),
         ({"ssl.engine.factory.class": "a.B"}, "no Java classes"),
         ({"listener.name.ssl.ssl.client.auth": "true"}, "must be one of"),
         ({"ssl.truststore.location": "none.pem"}, "cannot read ssl.truststore.location"),

@@ -16,7 +16,7 @@ PACKAGE = "org.apache.kafka.common.config.provider."
 PROVIDERS = {
     "config.providers": "env,file,dir,vault",
     "config.providers.env.class": f"{PACKAGE}EnvVarConfigProvider",
-    "config.providers.env.param.allowlist.pattern": "P.*",
+    "config.providers.env.param.allowlist.pattern": r"P\p{ASCII}*",
     "config.providers.file.class": f"{PACKAGE}FileConfigProvider",
     "config.providers.dir.class": f"{PACKAGE}DirectoryConfigProvider",
     "config.providers.vault.class": "org.example.Vault",

@@ -37,15 +37,15 @@ def test_invalid_subscription_raises_client_metrics_error(name: str, overrides: 
     assert str(raised.value) == message
 
 
-@pytest.mark.parametrize("item", ["client_id", "nope=1", "client_id=[", "client_id=a=b"])
+@pytest.mark.parametrize("item", ["client_id", "nope=1", "client_id=[", "client_id=(?P<python>a)", "client_id=a=b"])
 def test_malformed_client_match_pattern_is_rejected(item: str) -> None:
     with pytest.raises(ConfigError, match="Illegal client matching pattern"):
         check_client_metrics_config("s", {"match": item})
 
 
 def test_match_patterns_are_keyed_by_client_attribute() -> None:
-    patterns = parse_match_patterns(("client_id = app-.*", "client_source_address=127.0.0.1"))
-    assert {name: each.pattern for name, each in patterns.items()} == {
-        "client_id": "app-.*",
-        "client_source_address": "127.0.0.1",
+    patterns = parse_match_patterns((r"client_id = (?<service>app)-\p{Digit}+", "client_source_address=127.0.0.1"))
+    assert {name: each.matches("app-1") for name, each in patterns.items()} == {
+        "client_id": True,
+        "client_source_address": False,
     }

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from minikafka.core.groups import re2
-from minikafka.core.groups.re2 import Program, compile_regex
+from minikafka.core.base.regex.machine import Program
+from minikafka.core.groups.re2 import compile_regex
 
 
 @pytest.mark.parametrize("regex", ["(a+)+b", "(a|aa)+b", "(a*)*b", "(.*a){20}b", "(a?){50}a{50}b"])
@@ -20,7 +20,7 @@ def test_nested_repetitions_take_no_exponential_time(regex: str, monkeypatch: py
         turns += 1
         return original(self, begin, text, position)
 
-    monkeypatch.setattr(re2.Program, "_epsilon_closure", counted)
+    monkeypatch.setattr(Program, "_epsilon_closure", counted)
     assert not program.matches("a" * 249)
     assert turns <= 250
 

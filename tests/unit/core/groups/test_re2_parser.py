@@ -6,7 +6,8 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from minikafka.core.groups.re2 import RegexError, compile_regex
+from minikafka.core.base.regex.machine import RegexError
+from minikafka.core.groups.re2 import compile_regex
 
 TEXTS = (
     "", "a", "b", "aa", "ab", "abA", "A", "a.b", "-", "AB", "aab", "aaab", "1", "a1", "{", "a{", "{a",

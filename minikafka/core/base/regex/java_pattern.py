@@ -1,24 +1,24 @@
-"""The patterns of JSON schemas, in the syntax of `java.util.regex`, searched without backtracking.
+"""Patterns in the syntax of `java.util.regex`, as in Kafka's configs and in JSON schemas.
 
-Confluent Schema Registry compiles each pattern with Java, so Java decides which patterns are valid.
-A comparison of two schemas searches the patterns of `patternProperties` in names of properties. The
-machine of `core/groups/re2.py` does that in linear time; a lookahead starts a search of its own.
+The parser accepts what Java accepts, and builds a program that runs in linear time; a lookahead
+starts a search of its own. A pattern that needs backtracking, and a caller that needs the text of
+groups, get a translation for Python's `re` instead.
 """
 
 from __future__ import annotations
 
 import re
 import unicodedata
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
+from functools import cached_property
 from typing import NoReturn, TypeAlias
 
-from minikafka.core.groups.re2 import PERL, POSIX, Program, ProgramBuilder, RegexError, RegexFragment
-from minikafka.schema_registry.parsed_schema import InvalidSchema
-from minikafka.schema_registry.schema_limits import count_toward_work_limit
+from minikafka.core.base.regex.char_masks import PERL, POSIX, fold_case
+from minikafka.core.base.regex.machine import NEST_MAX, Program, ProgramBuilder, RegexError, RegexFragment
 
+_WorkCounter: TypeAlias = Callable[[int], None]
 _CharacterClass: TypeAlias = Callable[[str], bool]
 
-_NEST_MAX = 100
 _ANY = -1  # the mask with all bits
 _LINE_ENDS = "\n\r\x85\u2028\u2029"
 _COUNTS = re.compile(r"[*+?]|\{([0-9]{1,10})(,([0-9]{0,10}))?\}")
@@ -28,8 +28,14 @@ _CODE = re.compile(
 )
 _PROPERTY = re.compile(r"([pP])(?:\{([\w =-]+)\}|([A-Z]))")
 _QUOTE_OR_ESCAPE = re.compile(r"\\Q(.*?)(?:\\E|\Z)|\\.", re.DOTALL)
+_TRANSLATED = re.compile(
+    r"\\Q(?P<quoted>.*?)(?:\\E|\Z)|\\k<(?P<reference>\w+)>|\\.|\(\?<(?=[A-Za-z])"
+    r"|(?P<set_operation>\[(?:\\.|[^]\\[&]|&(?!&))*+(?:\[|&&))|\[(?:\\.|[^]\\])*+\]",
+    re.DOTALL,
+)
 _CONTROLS = {"t": "\t", "n": "\n", "r": "\r", "f": "\f", "a": "\a", "e": "\x1b"}
 _CATEGORY = re.compile("L[ultmo]?|M[nce]?|N[dlo]?|P[cdseifo]?|S[mcko]?|Z[slp]?|C[cfson]?")
+_CASED = ("Lu", "Ll", "Lt")
 _ASCII_NAMES = "Lower Upper ASCII Alpha Digit Alnum Punct Graph Print Blank Cntrl XDigit Space"
 _CHECKS: dict[str, Callable[[str, int], bool]] = {
     **dict.fromkeys(("^", r"\A", r"\G"), lambda _, at: at == 0),
@@ -40,42 +46,90 @@ _CHECKS: dict[str, Callable[[str, int], bool]] = {
 }
 
 
-class UnsupportedPattern(InvalidSchema):
-    """A valid pattern needs backtracking, or is too large."""
+class UnsupportedPattern(RegexError):
+    """Java accepts the pattern, but it cannot be matched here."""
 
 
 class JavaPattern:
     """A valid pattern.
 
+    Args:
+        count_work: gets the steps of work as they are done, and may raise to end it.
+
     Raises:
-        InvalidSchema: Java refuses the pattern.
+        RegexError: Java refuses the pattern.
     """
 
-    def __init__(self, pattern: str) -> None:
-        self._parser = _Parser(pattern)
+    def __init__(self, pattern: str, count_work: _WorkCounter = lambda _: None) -> None:
+        self._pattern = pattern
+        self._count_work = count_work
+        self._parser = _Parser(pattern, count_work)
         self._part = self._parser.parse()
-        self._program: Program | None = None
+
+    @cached_property
+    def _program(self) -> Program:
+        return self._parser.compile(self._part)
 
     def is_found_in(self, text: str) -> bool:
-        """Return whether a part of the text matches.
+        """Return whether a part of the text matches, in linear time.
 
         Raises:
-            UnsupportedPattern: the pattern cannot be searched in linear time.
+            UnsupportedPattern: the pattern needs backtracking, or is too large.
         """
-        if self._program is None:
-            self._program = self._parser.compile(self._part)
-        return _program_matches(self._program, text, 0, anywhere=True)
+        return any(_match_ends(self._program, text, 0, self._count_work, anywhere=True))
+
+    def matches(self, text: str) -> bool:
+        """Return whether the whole text matches. Like Java, this backtracks if the pattern needs it.
+
+        Raises:
+            UnsupportedPattern: as `with_backtracking`.
+        """
+        try:
+            ends = list(_match_ends(self._program, text, 0, self._count_work, anywhere=False))
+        except UnsupportedPattern:
+            return self.with_backtracking.fullmatch(text) is not None
+        return len(ends) > len(text) and ends[-1]
+
+    @cached_property
+    def with_backtracking(self) -> re.Pattern[str]:
+        """The pattern for Python's `re`, which knows groups, but can take exponential time.
+
+        Raises:
+            UnsupportedPattern: `re` lacks a construct of the pattern.
+        """
+        try:
+            return re.compile(_TRANSLATED.sub(_translate_to_python, self._pattern), re.ASCII)
+        except (re.error, RecursionError, OverflowError) as error:
+            raise UnsupportedPattern(
+                f"Python cannot read the pattern {_shortened(self._pattern)!r}: {getattr(error, 'msg', error)}; "
+                "write it without constructs that only Java has"
+            ) from None
 
 
-def _program_matches(program: Program, text: str, begin: int, *, anywhere: bool) -> bool:
+def _match_ends(program: Program, text: str, begin: int, count_work: _WorkCounter, *, anywhere: bool) -> Iterator[bool]:
+    """Yield for each position from `begin` whether a match ends there, for as long as one still can."""
     threads = program.initial_states
     for position in range(begin, len(text) + 1):
-        count_toward_work_limit(3 + len(program) // 4)
+        count_work(3 + len(program) // 4)
         threads, ends = program.advance_one_char(threads, text, position)
+        yield ends
         threads += program.initial_states if anywhere else ()
-        if ends or not threads:
-            return ends
-    return False
+        if not threads:
+            return
+
+
+def _translate_to_python(match: re.Match[str]) -> str:
+    if match["quoted"] is not None:
+        return re.escape(match["quoted"])
+    if match["set_operation"]:
+        raise re.error("it would take && or [ inside a class for ordinary characters")
+    if match["reference"]:
+        return f"(?P={match['reference']})"
+    return {"(?<": "(?P<", r"\z": r"\Z"}.get(match[0], match[0])
+
+
+def _shortened(pattern: str) -> str:
+    return pattern if len(pattern) <= 200 else f"{pattern[:200]}…"
 
 
 def _is_word_char(text: str, position: int) -> bool:
@@ -99,20 +153,20 @@ _CLASSES: dict[str, _CharacterClass] = {
 }
 
 
-def _expand_quoted_literal(match: re.Match[str]) -> str:
-    count_toward_work_limit()
-    return match[0] if match[1] is None else "".join(f"\\x{{{ord(c):x}}}" for c in match[1])
-
-
 class _Parser:
-    def __init__(self, pattern: str) -> None:
-        self._shown = pattern if len(pattern) <= 200 else f"{pattern[:200]}…"
-        self._text = _QUOTE_OR_ESCAPE.sub(_expand_quoted_literal, pattern)
+    def __init__(self, pattern: str, count_work: _WorkCounter) -> None:
+        self._shown = _shortened(pattern)
+        self._count_work = count_work
+        self._text = _QUOTE_OR_ESCAPE.sub(self._expand_quoted_literal, pattern)
         self._at = 0
         self._build = ProgramBuilder()
         self._flags = ""
         self._names: set[str] = set()
         self._unsupported = ""
+
+    def _expand_quoted_literal(self, match: re.Match[str]) -> str:
+        self._count_work(1)
+        return match[0] if match[1] is None else "".join(f"\\x{{{ord(c):x}}}" for c in match[1])
 
     def parse(self) -> RegexFragment:
         """Read the whole pattern."""
@@ -125,15 +179,15 @@ class _Parser:
         """Return the program of a part."""
         try:
             if self._unsupported:
-                raise RegexError(f"this registry does not match {self._unsupported}")
+                raise RegexError(f"minikafka does not match {self._unsupported} here")
             program = self._build.build_program(part)
         except RegexError as error:
             raise UnsupportedPattern(f"the pattern {self._shown!r} cannot be compared with a text: {error}") from None
-        count_toward_work_limit(len(program))
+        self._count_work(len(program))
         return program
 
     def _raise_syntax_error(self, problem: str) -> NoReturn:
-        raise InvalidSchema(f"the pattern {self._shown!r} is not a regular expression of Java: {problem}")
+        raise RegexError(f"the pattern {self._shown!r} is not a regular expression of Java: {problem}")
 
     def _peek(self) -> str:
         return self._text[self._at : self._at + 1]
@@ -149,11 +203,11 @@ class _Parser:
         return match
 
     def _parse_alternatives(self, depth: int) -> RegexFragment:
-        if depth > _NEST_MAX:
-            self._raise_syntax_error(f"groups are nested more than {_NEST_MAX} levels deep")
+        if depth > NEST_MAX:
+            self._raise_syntax_error(f"groups are nested more than {NEST_MAX} levels deep")
         sequences: list[list[RegexFragment]] = [[]]
         while self._peek() not in ("", ")"):
-            count_toward_work_limit(15)
+            self._count_work(15)
             if self._skip_if_next("|"):
                 sequences.append([])
             elif "x" in self._flags and self._peek() in "# \t\r\n":
@@ -245,7 +299,7 @@ class _Parser:
         def lookahead_matches(text: str, position: int) -> bool:
             if not programs:
                 programs.append(self.compile(part))
-            return _program_matches(programs[0], text, position, anywhere=False) == is_positive
+            return any(_match_ends(programs[0], text, position, self._count_work, anywhere=False)) == is_positive
 
         return self._build.assertion_fragment(lookahead_matches)
 
@@ -283,10 +337,13 @@ class _Parser:
 
     def _class_from_property(self, name: str) -> _CharacterClass:
         category = name.removeprefix("Is")
+        ignores_case = "i" in self._flags
+        if ignores_case and category in _CASED:
+            return lambda char: unicodedata.category(char) in _CASED
         if _CATEGORY.fullmatch(category):
             return lambda char: unicodedata.category(char).startswith(category)
         if name in _ASCII_NAMES.split():
-            return _class_from_mask(POSIX[name.lower()])
+            return _class_from_mask(fold_case(POSIX[name.lower()]) if ignores_case else POSIX[name.lower()])
         if not (name.startswith(("Is", "In", "java")) or "=" in name or name in ("LC", "LD")):
             self._raise_syntax_error(f"unknown character property {name}")
         self._unsupported = f"the character property {name}"
@@ -299,13 +356,13 @@ class _Parser:
 
     def _parse_class(self, depth: int) -> _CharacterClass:
         """Read a class after its opening bracket."""
-        if depth > _NEST_MAX:
-            self._raise_syntax_error(f"classes are nested more than {_NEST_MAX} levels deep")
+        if depth > NEST_MAX:
+            self._raise_syntax_error(f"classes are nested more than {NEST_MAX} levels deep")
         negated = self._skip_if_next("^")
         begin = self._at
         unions: list[list[_CharacterClass]] = [[]]  # `&&` intersects them
         while self._at == begin or not self._skip_if_next("]"):
-            count_toward_work_limit(5)
+            self._count_work(5)
             if self._skip_if_next("&&"):
                 unions.append([])
             else:
@@ -313,7 +370,7 @@ class _Parser:
         size = sum(map(len, unions))
 
         def is_member(char: str) -> bool:
-            count_toward_work_limit(size // 4)
+            self._count_work(size // 4)
             return negated != all(any(member(char) for member in union) for union in unions if union)
 
         return is_member
