@@ -31,5 +31,5 @@ Where to find the code
                               record_schemas.py, write_checks.py
     changes                   actions.py, admin_routes.py, settings_routes.py
     faults and waits          broker_fault_routes.py, fault_routes.py
-    the event feed            feed.py, changes.py, history_events.py, lag_history.py
+    the event feed            feed.py, cluster_state.py, changes.py, history_events.py, lag_history.py
 """

@@ -13,9 +13,8 @@ from collections import deque
 from collections.abc import Sequence
 from dataclasses import replace
 from heapq import merge
-from typing import Any, TypeVar
+from typing import TypeVar
 
-from minikafka.cluster.brokers import Brokers
 from minikafka.cluster.cluster import AsyncCluster
 from minikafka.cluster.internals import brokers_of
 from minikafka.cluster.overview import Overview, build_overview_in_steps, overview
@@ -24,6 +23,7 @@ from minikafka.cluster.views.quorum_health import QuorumHealth
 from minikafka.core.base import events as history
 from minikafka.core.base.steps import Steps
 from minikafka.http.changes import Event, build_changed_offsets_event, find_moved_watermarks
+from minikafka.http.cluster_state import ClusterState, read_cluster_state
 from minikafka.http.history_events import HistoryTranslator, describe_existing_topics, in_feed_order
 
 T = TypeVar("T")
@@ -47,12 +47,14 @@ class EventListener:
 
     Attributes:
         gone: True if the queue has ended.
+        state: the state that it got last; None if it does not want `state` events.
     """
 
-    def __init__(self, *, offsets: bool = False) -> None:
+    def __init__(self, *, offsets: bool = False, state: ClusterState | None = None) -> None:
         self._queue: asyncio.Queue[Event | None] = asyncio.Queue()
         self.gone = False
         self.offsets = offsets
+        self.state = state
 
     def enqueue_event(self, event: Event | None) -> None:
         """Add an event; None ends the queue."""
@@ -127,21 +129,22 @@ class EventFeed:
         if not self._is_polling:
             await self._publish_moved_offsets()
 
-    def add_listener(self, *, offsets: bool = False, replay_past_events: bool = False) -> EventListener:
+    def add_listener(
+        self, *, offsets: bool = False, states: bool = False, replay_past_events: bool = False
+    ) -> EventListener:
         """Return a new listener; its first event is `hello`, with the current state.
 
         Args:
+            states: send a `state` event whenever the content of `hello` changes.
             replay_past_events: first send the earlier events.
         """
         self._publish_quorum_problem()
-        hello = _build_initial_state_event(self._brokers)
-        listener = EventListener(offsets=offsets)
+        state = read_cluster_state(self._brokers)
+        hello, *all_offsets = self._describe("hello", state)
+        listener = EventListener(offsets=offsets, state=state if states else None)
         past = merge(self._past, self._past_deletions, key=lambda event: event.data["time_ms"])
-        for event in [*past, hello] if replay_past_events else [hello]:
+        for event in (*(past if replay_past_events else ()), hello, *all_offsets):
             listener.enqueue_event(event)
-        offset_changes = build_changed_offsets_event(None, self._without_deleted_topics(self._latest))
-        if offset_changes is not None:
-            listener.enqueue_event(_with_timestamp(hello.data["time_ms"], offset_changes))
         self._listeners.append(listener)
         if not self._is_polling:
             self._task = asyncio.get_running_loop().create_task(self._poll_while_listeners_exist())
@@ -162,6 +165,21 @@ class EventFeed:
             listener.enqueue_event(None)
         self._listeners.clear()
         await cancel_and_wait(self._task)
+
+    def _describe(self, kind: str, state: ClusterState) -> list[Event]:
+        """Return the event with a state, and the one with the offsets of all its partitions."""
+        offsets = build_changed_offsets_event(None, self._without_deleted_topics(self._latest))
+        now_ms = self._brokers.hosting.clock.wall_ms()
+        return [_with_timestamp(now_ms, event) for event in (Event(kind, state.describe()), offsets) if event]
+
+    def _publish_state(self) -> None:
+        state = read_cluster_state(self._brokers)
+        behind = [listener for listener in self._listeners if listener.state not in (None, state)]
+        events = self._describe("state", state) if behind else []
+        for listener in behind:
+            listener.state = state
+            for event in events:
+                listener.enqueue_event(event)
 
     def _publish_history(self, changes: Sequence[history.Event]) -> None:
         # Without listeners, only the events that `_past` can keep are worth translating.
@@ -228,6 +246,7 @@ class EventFeed:
                 began = loop.time()
                 await self._publish_moved_offsets()
                 self._publish_quorum_problem()
+                self._publish_state()
                 self._listeners = [listener for listener in self._listeners if not listener.gone]
                 took = loop.time() - began
         finally:
@@ -249,28 +268,3 @@ async def _run_yielding_to_event_loop(steps: Steps[T]) -> T:
 
 def _with_timestamp(time_ms: int, event: Event) -> Event:
     return Event(event.kind, {"time_ms": time_ms, **event.data})
-
-
-def _build_initial_state_event(brokers: Brokers) -> Event:
-    state = overview(brokers, with_topics=False)
-    topics = brokers.view.image().topics if brokers.nodes else {}
-    data: dict[str, Any] = {
-        "cluster_id": state.cluster_id,
-        "controller": state.controller,
-        "quorum_problem": state.quorum_problem,
-        "brokers": [{"id": broker.id, "state": broker.condition, "fenced": broker.fenced} for broker in state.brokers],
-        "partitions": [
-            {
-                "topic": name,
-                "partition": number,
-                "leader": partition.leader if partition.has_leader else None,
-                "leader_epoch": partition.leader_epoch,
-                "replicas": list(partition.replicas),
-                "isr": sorted(partition.isr),
-            }
-            for name in sorted(topics)
-            for number, partition in enumerate(topics[name].partitions)
-        ],
-        "cuts": [list(link) for link in brokers.hosting.severed_links()],
-    }
-    return _with_timestamp(state.timestamp_ms, Event("hello", data))

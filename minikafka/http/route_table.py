@@ -39,7 +39,10 @@ async def get_events(call: ApiRequest) -> EventListener:
     if call.server.feed.has_max_listeners:
         message = "too many clients receive events; close some, or retry later"
         raise HttpError(UNAVAILABLE, ErrorCode.THROTTLING_QUOTA_EXCEEDED, message)
-    return call.server.feed.add_listener(offsets=call.given["offsets"], replay_past_events=call.given["past"])
+    given = call.given
+    return call.server.feed.add_listener(
+        offsets=given["offsets"], states=given["state"], replay_past_events=given["past"]
+    )
 
 
 _READING = (
@@ -73,7 +76,7 @@ _READING = (
     Route("GET", "/v1/requests", "requests", "List the most recent client requests, newest last.",
           fault_routes.list_requests, structs.RequestsBody, query=structs.RequestsQuery),
     Route("GET", "/v1/events", "events", "Receive changes as server-sent events. The first is "
-          "hello, with the current state; then leader, isr, replicas, watermark or offsets, "
+          "hello, with the current state; then state, leader, isr, replicas, watermark or offsets, "
           "broker, controller, quorum, topic_created, topic_deleted, partition, heal, fault, "
           "injection, truncation, loss, retention, producer, rebalance, transaction, expiry and race.",
           get_events, kind="events", query=structs.EventsQuery),

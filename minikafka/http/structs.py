@@ -231,6 +231,7 @@ class EventsQuery(Fields):
         bool, openapi_description("One offsets event for all replicas that changed, not watermark events.")
     ] = False
     past: Annotated[bool, openapi_description("At most 5,000 earlier events come before hello.")] = False
+    state: Annotated[bool, openapi_description("A state event repeats hello whenever its content changes.")] = False
 
 
 # --- changes -----------------------------------------------------------------------------

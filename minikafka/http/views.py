@@ -63,6 +63,7 @@ async def get_broker(call: ApiRequest) -> dict[str, Any]:
 async def get_topics(call: ApiRequest) -> dict[str, Any]:
     """Return the topics, with or without internal ones."""
     _require_metadata(call.cluster)
+    brokers_of(call.cluster).view.require_loaded_metadata()
     return {
         "topics": [
             {

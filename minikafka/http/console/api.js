@@ -90,7 +90,7 @@ export function topicPath(topic, rest = "") {
 
 /** Yield lists of events, [kind, data] each, as they arrive; those before hello are past. */
 export async function* events(signal) {
-  const response = await send("GET", "v1/events?offsets=true&past=true", undefined, signal);
+  const response = await send("GET", "v1/events?offsets=true&past=true&state=true", undefined, signal);
   const reader = response.body.pipeThrough(new TextDecoderStream()).getReader();
   let rest = "";
   for (;;) {

@@ -2,7 +2,7 @@
 
 import { ignoreRepeats } from "./actions.js";
 import * as api from "./api.js";
-import { loadBrokers, drawBrokers, startLinks } from "./brokers.js";
+import { drawBrokers, loadBrokerFaults, startLinks } from "./brokers.js";
 import { askForToken, startDialogs } from "./dialogs.js";
 import { byId, count, h, syncChildren, rate, setAttribute, setText } from "./dom.js";
 import { Groups } from "./groups.js";
@@ -26,6 +26,7 @@ const SILENCE_MS = 40_000; // the server sends a ping every 15 s
 const TICK_MS = 1_000;
 const MEASURES_MAX = 500;
 const SLICE_MS = 12;
+const DISCONNECTED = "there is no connection to the cluster, so this page is out of date; is minikafka still running?";
 
 const model = new Model();
 const timeline = new Timeline();
@@ -48,8 +49,6 @@ let shape = -1;
 let waiting = false;
 let measured = 0;
 let slice = 0;
-let greeted = false; // by any connection
-let connected = false;
 
 /** Paint at the next frame, and record the duration as a performance measure. */
 function paintSoon() {
@@ -73,9 +72,10 @@ function paint() {
     drawBrokers(model);
   }
   drawCounts();
+  drawWarning();
   timeline.draw();
-  if (view === "records" && greeted) records.draw();
-  if (connected) asking[view]?.refresh();
+  if (view === "records" && model.connection > 0) records.draw();
+  if (model.connected) asking[view]?.refresh();
   if (view === "history") clusterHistory.draw();
 }
 
@@ -83,7 +83,8 @@ function drawCounts() {
   const now = model.summary();
   // The table hides internal topics by default, so each count names their part.
   const internal = model.summary({ onlyInternal: true });
-  const partitions = (name) => count(now[name]) + (internal[name] > 0 ? ` (${count(internal[name])} internal)` : "");
+  const partitions = (name) => (model.whyTopicsAreUnknown !== null ? "–"
+    : count(now[name]) + (internal[name] > 0 ? ` (${count(internal[name])} internal)` : ""));
   const all = [
     ["Controller", model.controller ?? "none", model.controller === null ? "bad" : "plain", "medium"],
     ["Brokers", `${now.up}/${now.brokers} up`, now.up < now.brokers ? "warn" : "plain", ""],
@@ -92,13 +93,19 @@ function drawCounts() {
     ["Leaderless", partitions("leaderless"), now.leaderless > 0 ? "bad" : "plain", "medium"],
     ["Records", rate(model.rate()) || "0/s", "plain", "wide"],
   ];
-  byId("quorum").hidden = !model.quorumProblem;
-  setText(byId("quorum"), model.quorumProblem ? `Warning: ${model.quorumProblem}.` : "");
   syncChildren(byId("counts"), all.map((entry) => [entry[0], entry]), ([name, , , when]) =>
     h("div", { class: when }, h("dt", {}, name), h("dd")), (element, [, value, tone]) => {
-    setText(element.lastElementChild, value);
-    setAttribute(element.lastElementChild, "data-tone", tone);
+    setText(element.lastElementChild, model.connected ? value : "–");
+    setAttribute(element.lastElementChild, "data-tone", model.connected ? tone : "plain");
   });
+}
+
+function drawWarning() {
+  const isOutOfDate = model.connection > 0 && !model.connected;
+  const warning = isOutOfDate ? DISCONNECTED : model.quorumProblem && `${model.quorumProblem}.`;
+  setAttribute(document.body, "data-disconnected", isOutOfDate);
+  byId("quorum").hidden = !warning;
+  setText(byId("quorum"), warning ? `Warning: ${warning}` : "");
 }
 
 // --- the feed --------------------------------------------------------------------------------
@@ -126,6 +133,12 @@ async function yieldToBrowser() {
   slice = performance.now();
 }
 
+function disconnect() {
+  model.disconnect();
+  clusterHistory.disconnect();
+  paintSoon();
+}
+
 async function listen() {
   for (let tries = 0; ; tries += 1) {
     const control = new AbortController();
@@ -139,18 +152,17 @@ async function listen() {
       const past = [];
       for await (const piece of api.events(control.signal)) {
         restartTimer();
-        if (!connected) {
+        if (!model.connected) {
           const at = piece.findIndex(([kind]) => kind === "hello");
           for (const event of piece.splice(0, at < 0 ? piece.length : at)) past.push(event);
           if (at < 0) continue;
-          if (!greeted) clusterHistory.add(past);
+          clusterHistory.connect(past, piece[0][1]);
           timeline.restart(past);
           tries = 0;
           showStatus("live", "good");
-          loadBrokers().then(() => drawBrokers(model), () => {});
+          loadBrokerFaults().then(() => drawBrokers(model), () => {});
         }
         await applyEvents(piece);
-        greeted = connected = true;
       }
     } catch (error) {
       if (error.status === 401) {
@@ -162,7 +174,7 @@ async function listen() {
       if (error.status === 403) notice(`${error.name}: ${error.message}`, "bad");
     } finally {
       clearTimeout(silence);
-      connected = false;
+      disconnect();
     }
     showStatus("disconnected; reconnecting", "bad");
     const wait = RETRY_MS[Math.min(tries, RETRY_MS.length - 1)];

@@ -7,20 +7,19 @@ import { makeMenu } from "./menu.js";
 import { attempt } from "./notices.js";
 
 const COMMON_FAULTS = ["stop", "crash", "restart", "pause", "resume"];
-const addresses = new Map();
+const LINK_WORDS = { partition: "cut", set_link: "slow" };
+const CHIPS_MAX = 8;
 let faults = [];
 
-/** Fetch the addresses of the brokers and their faults, which events do not have. */
-export async function loadBrokers() {
+/** Fetch the faults that a broker can have. */
+export async function loadBrokerFaults() {
   ({ faults } = await api.get("v1/broker-faults"));
-  for (const broker of (await api.get("v1/brokers")).brokers) {
-    if (broker.host !== null) addresses.set(broker.id, `${broker.host}:${broker.port}`);
-  }
 }
 
 /** Return the state of a broker, and its colour. */
 export function brokerStatus(broker) {
-  if (broker === undefined || broker.state === "down") return ["down", "bad"];
+  if (broker === undefined || broker.state === "unknown") return ["unknown", "plain"];
+  if (broker.state === "down") return ["down", "bad"];
   if (broker.state === "paused") return ["paused", "warn"];
   if (broker.fenced === true) return ["fenced", "warn"];
   if (broker.fenced === null) return ["unregistered", "warn"];
@@ -35,13 +34,14 @@ export function drawBrokers(model) {
   syncChildren(byId("brokers"), items, makeBroker, (card, id) => {
     fillBroker(card, model, id, leads.get(id) ?? 0);
   });
-  drawCuts(model);
+  drawNetworkFaults(model);
 }
 
 function makeBroker(id) {
   const parts = {
     state: pill(""),
     controller: pill("controller", "accent"),
+    frozen: pill("stale metadata", "warn"),
     address: h("span"),
     leads: h("span"),
     faults: makeFaults(id),
@@ -49,7 +49,7 @@ function makeBroker(id) {
   const title = h("h3", {}, `Broker ${id}`);
   const card = h("li", { class: "broker", "data-broker": id },
     h("div", { class: "head" }, title, parts.controller, parts.state),
-    h("div", { class: "facts" }, parts.leads, parts.address),
+    h("div", { class: "facts" }, parts.leads, parts.address, parts.frozen),
     parts.faults);
   card.parts = parts;
   return card;
@@ -63,10 +63,11 @@ function fillBroker(card, model, id, leads) {
   setAttribute(card, "data-state", broker.state);
   if (setText(parts.state, word) && card.isConnected) flash(card);
   setAttribute(parts.state, "data-tone", tone);
-  parts.controller.hidden = model.controller !== id;
-  setText(parts.leads, `leads ${formatCount(leads, "partition")}`);
-  setText(parts.address, addresses.get(id) ?? "");
-  fillFaults(parts.faults, id, broker.state);
+  parts.controller.hidden = !model.connected || model.controller !== id;
+  parts.frozen.hidden = !broker.frozen;
+  setText(parts.leads, model.connected && model.whyTopicsAreUnknown === null ? `leads ${formatCount(leads, "partition")}` : "");
+  setText(parts.address, broker.host === null ? "" : `${broker.host}:${broker.port}`);
+  fillFaults(parts.faults, id, broker);
 }
 
 /** Make the element for the buttons of a broker's faults. */
@@ -77,10 +78,12 @@ export function makeFaults(id) {
 }
 
 /** Show the faults that a broker in this state can have. */
-export function fillFaults(element, id, state) {
+export function fillFaults(element, id, { state, frozen }) {
   const { buttons, menu } = element.parts;
   const hadFocus = element.contains(document.activeElement);
-  const acts = faults.filter((fault) => fault.states.includes(state)).map((fault) => [fault.route, fault]);
+  const needless = frozen ? "freeze-metadata" : "thaw-metadata";
+  const applies = ({ route, states }) => states.includes(state) && route !== needless;
+  const acts = faults.filter(applies).map((fault) => [fault.route, fault]);
   const common = acts.filter(([route]) => COMMON_FAULTS.includes(route));
   syncChildren(buttons, common, (act) => makeFaultButton(id, act), () => {});
   syncChildren(menu, acts.filter((act) => !common.includes(act)), (act) => makeFaultButton(id, act), () => {});
@@ -101,18 +104,34 @@ function makeFaultButton(id, { label, route, summary, erases }) {
 
 // --- links -----------------------------------------------------------------------------------
 
-function drawCuts(model) {
-  const shown = [];
-  for (const cut of [...model.cuts].sort()) {
-    const [from, to] = cut.split(">").map(Number);
-    if (!model.cuts.has(`${to}>${from}`)) shown.push([cut, `${from} → ${to} cut`]);
-    else if (from < to) shown.push([cut, `${from} ↔ ${to} cut`]);
-  }
-  const most = 8;
-  const items = shown.slice(0, most);
-  if (shown.length > most) items.push(["more", `and ${shown.length - most} more`]);
+function drawNetworkFaults(model) {
+  const active = model.connected ? model.networkFaults : [];
+  const chips = [
+    ...Object.entries(LINK_WORDS).flatMap(([name, word]) =>
+      formatLinks(active.filter((fault) => fault.name === name)).map((link) => `${link} ${word}`)),
+    ...active.filter((fault) => !(fault.name in LINK_WORDS)).map((fault) => fault.text),
+  ];
+  if (chips.length > CHIPS_MAX) chips.splice(CHIPS_MAX, Infinity, `and ${chips.length - CHIPS_MAX} more`);
+  const items = chips.map((text) => [text, text]);
   for (const list of document.querySelectorAll(".cuts")) syncChildren(list, items, () => pill("", "bad"), setText);
-  for (const button of document.querySelectorAll(".heal")) button.disabled = shown.length === 0;
+  for (const button of document.querySelectorAll(".heal")) button.disabled = active.length === 0;
+}
+
+/** Return each link of these faults once, as "1 ↔ 2" or "1 → 2". An end is a broker id or a client id. */
+function formatLinks(linkFaults) {
+  const links = new Map();
+  const add = (from, to) => from !== to && links.set(JSON.stringify([from, to]), [from, to]);
+  for (const { a, b, oneway } of linkFaults) {
+    for (const [from, to] of a.flatMap((one) => b.map((other) => [one, other]))) {
+      add(from, to);
+      if (!oneway) add(to, from);
+    }
+  }
+  const compare = (one, other) => String(one).localeCompare(String(other), "en", { numeric: true });
+  return [...links.values()].flatMap(([from, to]) => {
+    if (!links.has(JSON.stringify([to, from]))) return [`${from} → ${to}`];
+    return compare(from, to) < 0 ? [`${from} ↔ ${to}`] : [];
+  }).sort(compare);
 }
 
 /** Add the listeners for links. */

@@ -127,7 +127,7 @@ function fillHead(lane, replica, { leader, isr, elr }, known) {
   setAttribute(status, "data-tone", conditionTone);
   status.hidden = condition === "up";
   setAttribute(lane, "data-state", replica.state);
-  fillFaults(faults, replica.broker, replica.state);
+  fillFaults(faults, replica.broker, { ...known, state: replica.state });
 }
 
 function fillLog(lane, { log, problem, truncation }, state, axis) {

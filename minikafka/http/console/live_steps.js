@@ -61,10 +61,9 @@ export class LiveSteps {
     return { index, name, state: this.#states.get(index) };
   }
 
-  forgetTopic(topic, at) {
+  forgetTopics(isDeleted, at) {
     for (const [name, index] of this.#indexes) {
-      if (name.slice(0, name.lastIndexOf("-")) !== topic) continue;
-      this.#states.delete(index);
+      if (!isDeleted(name.slice(0, name.lastIndexOf("-"))) || !this.#states.delete(index)) continue;
       this.addChange(at, "elected", `${name} was deleted`, { partition: index });
     }
   }
@@ -135,6 +134,8 @@ function step(at, kind, text, details) {
 const ACTS = {
   hello(live, data, at) {
     for (const broker of data.brokers) live.broker(at, broker);
+    const names = new Set(data.topics?.map(({ name }) => name));
+    if (data.topics !== null) live.forgetTopics((topic) => !names.has(topic), at);
     for (const partition of data.partitions) {
       const { leader, epoch, isr } = live.ensurePartition(partition).state;
       const isKnown = leader === (partition.leader ?? -1) && epoch === partition.leader_epoch && isr.join() === partition.isr.join();
@@ -154,7 +155,7 @@ const ACTS = {
     }
   },
   truncation: (live, data, at) => live.truncate(at, data),
-  topic_deleted: (live, data, at) => live.forgetTopic(data.topic, at),
+  topic_deleted: (live, data, at) => live.forgetTopics((topic) => topic === data.topic, at),
   partition: addFault,
   heal: addFault,
   fault: addFault,

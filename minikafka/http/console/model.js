@@ -1,31 +1,31 @@
-// The state of the cluster, built from events. Independent of the page, for tests.
+// The state of the cluster, as the server last sent it. Independent of the page, for tests.
 
-const INTERNAL = new Set(["__consumer_offsets", "__transaction_state", "__share_group_state"]);
 const RATE_MS = 1_000;
 const STILL_MS = 2_500;
 
 class Partition {
-  constructor(topic, number) {
-    this.topic = topic;
-    this.number = number;
-    this.leader = null;
-    this.leaderEpoch = -1;
-    this.replicas = [];
-    this.isr = [];
-    this.highWatermark = null;
-    this.logStart = null;
-    this.ends = {};
-    this.rate = 0;
-    this.sample = null;
-    this.movedAt = 0;
+  /** before: the same partition in the previous state, whose rate continues. */
+  constructor(state, brokers, before) {
+    this.topic = state.topic;
+    this.number = state.partition;
+    this.leader = state.leader;
+    this.leaderEpoch = state.leader_epoch;
+    this.replicas = state.replicas;
+    this.isr = state.isr;
+    // The metadata still names a leader that is down, until a controller replaces it.
+    this.leaderless = state.leader === null || brokers.get(state.leader)?.state === "down";
+    this.underReplicated = state.isr.length < state.replicas.length;
+    // Offsets follow in an event of their own. Until then, the previous ones are the newest.
+    this.highWatermark = before?.highWatermark ?? null;
+    this.logStart = before?.logStart ?? null;
+    this.ends = before?.ends ?? {};
+    this.rate = before?.rate ?? 0;
+    this.sample = before?.sample ?? null;
+    this.movedAt = before?.movedAt ?? 0;
     this.version = 0;
   }
 
-  get underReplicated() {
-    return this.isr.length < this.replicas.length;
-  }
-
-  /** Return the lag of a replica, or null if the leader or the replica is down. */
+  /** Return the lag of a replica, or null if its end or the leader's is unknown. */
   lag(broker) {
     const end = this.ends[broker];
     const leaders = this.leader === null ? undefined : this.ends[this.leader];
@@ -53,34 +53,38 @@ class Partition {
 
 /** The current brokers, topics and links. */
 export class Model {
-  constructor() {
-    this.clusterId = "";
-    this.controller = null;
-    this.quorumProblem = null;
-    this.brokers = new Map();
-    this.topics = new Map();
-    this.cuts = new Set();
-    this.shape = 0;
-    this.timeMs = 0;
+  connected = false;
+  connection = 0; // counts the connections
+  shape = 0; // counts the changes of anything but offsets
+  clusterId = "";
+  controller = null;
+  quorumProblem = null;
+  brokers = new Map();
+  topics = new Map();
+  whyTopicsAreUnknown = "The topics are unknown, because there is no connection to the cluster yet.";
+  networkFaults = [];
+
+  /** Apply an event. All others only tell the history of the state that these contain. */
+  apply(kind, data) {
+    if (kind === "hello") {
+      this.connected = true;
+      this.connection += 1;
+    }
+    if (kind === "hello" || kind === "state") this.#replaceState(data);
+    else if (kind === "offsets") this.#applyOffsets(data);
   }
 
-  /** Apply an event; `shape` counts the events that change more than offsets. */
-  apply(kind, data) {
-    this.timeMs = data.time_ms;
-    if (kind === "offsets") return this.#applyOffsets(data);
+  /** Note that the connection has ended. The topics stay as they were last seen. */
+  disconnect() {
+    if (!this.connected) return;
+    this.connected = false;
     this.shape += 1;
-    const act = ACTS[kind];
-    if (act !== undefined) act(this, data);
+    for (const broker of this.brokers.values()) Object.assign(broker, { state: "unknown", frozen: false });
+    for (const partition of this.partitions()) Object.assign(partition, { rate: 0, sample: null });
   }
 
   topicNames() {
     return [...this.topics.keys()].sort();
-  }
-
-  /** Return why there are no topics to show, if it is that no broker can report them; else null. */
-  get whyTopicsAreUnknown() {
-    const isKnown = this.topics.size > 0 || [...this.brokers.values()].some((broker) => broker.state !== "down");
-    return isKnown ? null : "The topics are unknown, because no broker is running. Restart one under “Cluster”.";
   }
 
   brokerIds() {
@@ -97,35 +101,22 @@ export class Model {
     return this.partitions(topic)[number];
   }
 
-  isInternal(topic) {
-    return INTERNAL.has(topic);
-  }
-
   /** Return counts of brokers and partitions. */
   summary({ onlyInternal = false } = {}) {
-    const all = this.partitions().filter((partition) => !onlyInternal || this.isInternal(partition.topic));
+    const all = this.partitions().filter((partition) => !onlyInternal || this.topics.get(partition.topic).internal);
     const brokers = [...this.brokers.values()];
     return {
       brokers: brokers.length,
       up: brokers.filter((broker) => broker.state === "up").length,
       partitions: all.length,
       underReplicated: all.filter((partition) => partition.underReplicated).length,
-      leaderless: all.filter((partition) => this.isLeaderless(partition)).length,
+      leaderless: all.filter((partition) => partition.leaderless).length,
     };
-  }
-
-  /** Without a controller, the metadata still names a leader that is down. */
-  isLeaderless(partition) {
-    return partition.leader === null || this.brokers.get(partition.leader)?.state === "down";
   }
 
   /** Return true if a coordinator that keeps its state in this internal topic is down. */
   lacksCoordinator(topic) {
-    return this.whyTopicsAreUnknown !== null || this.partitions(topic).some((partition) => this.isLeaderless(partition));
-  }
-
-  leads(broker) {
-    return this.partitions().filter((partition) => partition.leader === broker).length;
+    return this.whyTopicsAreUnknown !== null || this.partitions(topic).some((partition) => partition.leaderless);
   }
 
   /** Return the records per second of all topics that are not internal. */
@@ -152,94 +143,26 @@ export class Model {
     return any;
   }
 
-  touchPartition(data) {
-    const topic = this.topic(data.topic);
-    for (let number = topic.partitions.length; number <= data.partition; number += 1) {
-      topic.partitions.push(new Partition(data.topic, number));
+  #replaceState(state) {
+    const before = new Map([...this.topics.values()].map((topic) => [topic.id, topic.partitions]));
+    this.shape += 1;
+    this.clusterId = state.cluster_id;
+    this.controller = state.controller;
+    this.quorumProblem = state.quorum_problem;
+    this.networkFaults = state.network_faults;
+    this.brokers = new Map(state.brokers.map((broker) => [broker.id, { ...broker }]));
+    this.whyTopicsAreUnknown = state.topics === null ? `The topics are unknown, because ${state.topics_problem}.` : null;
+    this.topics = new Map((state.topics ?? []).map(({ name, topic_id: id, internal }) => [name, { name, id, internal, partitions: [] }]));
+    for (const line of state.partitions) {
+      const { id, partitions } = this.topics.get(line.topic);
+      partitions.push(new Partition(line, this.brokers, before.get(id)?.[line.partition]));
     }
-    const partition = topic.partitions[data.partition];
-    partition.version += 1;
-    return partition;
-  }
-
-  topic(name) {
-    let topic = this.topics.get(name);
-    if (topic === undefined) {
-      topic = { name, internal: this.isInternal(name), partitions: [] };
-      this.topics.set(name, topic);
-    }
-    return topic;
   }
 
   #applyOffsets(data) {
     for (const [name, lines] of Object.entries(data.topics)) {
-      for (const line of lines) {
-        this.touchPartition({ topic: name, partition: line.partition }).updateOffsets(data.time_ms, line);
-      }
+      // If the partition is newer than the state, the next state brings its offsets again.
+      for (const line of lines) this.partition(name, line.partition)?.updateOffsets(data.time_ms, line);
     }
   }
 }
-
-const ACTS = {
-  hello(model, data) {
-    model.clusterId = data.cluster_id;
-    model.controller = data.controller;
-    model.quorumProblem = data.quorum_problem;
-    model.brokers = new Map(data.brokers.map((broker) => [broker.id, broker]));
-    model.topics = new Map();
-    model.cuts = new Set(data.cuts.map(([from, to]) => `${from}>${to}`));
-    for (const state of data.partitions) {
-      const partition = model.touchPartition(state);
-      partition.leader = state.leader;
-      partition.leaderEpoch = state.leader_epoch;
-      partition.replicas = state.replicas;
-      partition.isr = state.isr;
-    }
-  },
-  leader(model, data) {
-    const partition = model.touchPartition(data);
-    partition.leader = data.leader;
-    partition.leaderEpoch = data.leader_epoch;
-  },
-  isr(model, data) {
-    model.touchPartition(data).isr = data.isr;
-  },
-  replicas(model, data) {
-    model.touchPartition(data).replicas = data.replicas;
-  },
-  broker(model, data) {
-    model.brokers.set(data.id, { id: data.id, state: data.state, fenced: data.fenced });
-    if (data.state !== "down") return;
-    // The offsets of its replicas are unknown from now on.
-    for (const partition of model.partitions()) {
-      if (partition.ends[data.id] === undefined) continue;
-      partition.ends = { ...partition.ends };
-      delete partition.ends[data.id];
-      partition.version += 1;
-    }
-  },
-  controller(model, data) {
-    model.controller = data.broker;
-  },
-  quorum(model, data) {
-    model.quorumProblem = data.problem;
-  },
-  topic_created(model, data) {
-    model.topics.delete(data.topic);
-    model.topic(data.topic);
-  },
-  topic_deleted(model, data) {
-    model.topics.delete(data.topic);
-  },
-  partition(model, data) {
-    for (const a of data.a) {
-      for (const b of data.b) {
-        model.cuts.add(`${a}>${b}`);
-        if (!data.oneway) model.cuts.add(`${b}>${a}`);
-      }
-    }
-  },
-  heal(model) {
-    model.cuts.clear();
-  },
-};

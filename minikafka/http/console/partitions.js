@@ -9,6 +9,7 @@ import { byId, count, formatCount, flash, h, syncChildren, rate, setAttribute, s
 import { makeMenu } from "./menu.js";
 import { linkTo, select } from "./selection.js";
 
+const HALTED = ["down", "paused"];
 const OVERSCAN = 8;
 const MANY_BROKERS = 7;
 const ROOMY_PX = 70;
@@ -79,7 +80,7 @@ export class Partitions {
       const topic = this.#model.topics.get(name);
       if ((topic.internal && !internal) || !name.toLowerCase().includes(filter)) continue;
       const shown = topic.partitions.filter(
-        (partition) => !troubled || partition.underReplicated || partition.leader === null,
+        (partition) => !troubled || partition.underReplicated || partition.leaderless,
       );
       if (troubled && shown.length === 0) continue;
       this.#lines.push({ kind: "topic", key: `t:${name}`, topic });
@@ -203,16 +204,18 @@ export class Partitions {
     let perSecond = 0;
     let short = 0;
     let offline = 0;
+    let unknown = 0;
     for (const partition of topic.partitions) {
-      if (partition.highWatermark === null) offline += 1;
+      if (partition.highWatermark === null) unknown += 1;
       else records += partition.highWatermark - partition.logStart;
       perSecond += partition.rate;
       if (partition.underReplicated) short += 1;
+      if (partition.leaderless) offline += 1;
     }
     const said = [
       formatCount(topic.partitions.length, "partition"),
       formatCount(topic.partitions[0]?.replicas.length ?? 0, "replica"),
-      offline > 0 && records === 0 ? "records unknown" : `${offline > 0 ? "at least " : ""}${formatCount(records, "record")}`,
+      unknown > 0 && records === 0 ? "records unknown" : `${unknown > 0 ? "at least " : ""}${formatCount(records, "record")}`,
     ];
     problem.hidden = short + offline === 0;
     setText(problem, offline > 0 ? `${count(offline)} offline` : `${count(short)} under-replicated`);
@@ -244,9 +247,9 @@ export class Partitions {
     row.state = state;
     const { parts } = row;
     setText(parts.epoch, `e${partition.leaderEpoch}`);
-    setAttribute(row, "class", partition.leader === null ? "row leaderless" : "row");
+    setAttribute(row, "class", partition.leaderless ? "row leaderless" : "row");
     const ids = this.#model.brokerIds();
-    if (parts.cell.size !== ids.length) {
+    if ([...parts.cell.keys()].join() !== ids.join()) {
       for (const cell of parts.cell.values()) cell.remove();
       parts.cell = new Map(ids.map((id) => [id, h("div", { class: "cell", role: "cell", "data-broker": id })]));
       row.append(...parts.cell.values(), parts.offset, parts.rate);
@@ -257,11 +260,12 @@ export class Partitions {
   }
 
   #fillCell(cell, partition, id) {
-    const [role, text, short, about] = roleOf(partition, id);
-    // A broker that is down stays leader or in sync until its session expires.
-    const dead = role !== "none" && this.#model.brokers.get(id)?.state === "down";
-    setText(cell, this.#roomy ? `${text}${dead && role !== "down" ? ", down" : ""}` : short);
-    setAttribute(cell, "data-dead", dead);
+    const { state } = this.#model.brokers.get(id);
+    const [role, text, short, about] = roleOf(partition, id, state);
+    // A broker that has halted stays leader or in sync until its session expires.
+    const halted = ["leader", "in-sync"].includes(role) && HALTED.includes(state);
+    setText(cell, this.#roomy ? `${text}${halted ? `, ${state}` : ""}` : short);
+    setAttribute(cell, "data-dead", halted);
     setAttribute(cell, "title", about);
     if (cell.dataset.role !== undefined && cell.dataset.role !== role) {
       this.#flashes += 1;
@@ -272,19 +276,13 @@ export class Partitions {
 }
 
 /** Return the role of a broker for a partition, with a word, a symbol and a sentence for it. */
-function roleOf(partition, id) {
+function roleOf(partition, id, state) {
   if (partition.leader === id) return ["leader", "leader", "L", `broker ${id} leads`];
   if (!partition.replicas.includes(id)) return ["none", "", "", null];
-  const inSync = partition.isr.includes(id);
   const lag = partition.lag(id);
-  if (lag === null) {
-    const seen = partition.ends[id] !== undefined;
-    const where = seen ? "the partition has no leader" : "the broker is down";
-    if (inSync) return ["in-sync", "in sync", "=", `in sync; ${where}`];
-    return seen ? ["behind", "out of sync", "≠", `out of sync; ${where}`] : ["down", "down", "✕", `out of sync; ${where}`];
-  }
-  const behind = lag === 0 ? "in sync" : `−${count(lag)}`;
-  const sentence = `broker ${id} follows, ${formatCount(lag, "record")} behind`;
-  if (inSync) return ["in-sync", behind, lag === 0 ? "=" : `−${count(lag)}`, `${sentence}, in sync`];
-  return ["behind", lag === 0 ? "catching up" : behind, `−${count(lag)}`, `${sentence}, out of sync`];
+  const behind = lag > 0 ? `−${count(lag)}` : null;
+  const sentence = `broker ${id} follows${lag === null ? "" : `, ${formatCount(lag, "record")} behind`}`;
+  if (partition.isr.includes(id)) return ["in-sync", behind ?? "in sync", behind ?? "=", `${sentence}, in sync`];
+  if (state === "down") return ["down", "down", "✕", `broker ${id} is down, out of sync`];
+  return ["behind", behind ?? "out of sync", behind ?? "≠", `${sentence}, out of sync`];
 }

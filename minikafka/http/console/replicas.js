@@ -81,8 +81,8 @@ export class Replicas {
   async #poll() {
     if (document.body.dataset.view !== "replicas") return;
     if (this.#topic === null) return this.#showProblem(this.#model.whyTopicsAreUnknown ?? "There are no topics yet.");
-    // The model has no topics if the page was loaded while all brokers were down.
-    const isMissing = this.#model.topics.size > 0 && this.#model.partition(this.#topic, this.#number) === undefined;
+    // While the topics are unknown, the server still reads the logs from the disks.
+    const isMissing = this.#model.whyTopicsAreUnknown === null && this.#model.partition(this.#topic, this.#number) === undefined;
     if (isMissing) return this.#showProblem(`There is no partition ${this.#name}.`, true);
     const name = this.#name;
     const { valueAsNumber: from, validity } = byId("log-offset");

@@ -1,4 +1,4 @@
-"""The console's model without its page: events change the state."""
+"""The console's model without its page: the server's state replaces its own."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ HELLO = (
             {"topic": "orders", "partition": 0, "leader": 1, "leader_epoch": 0,
              "replicas": [1, 2, 3], "isr": [1, 2, 3]}
         ],
-        "cuts": [[1, 2]],
+        "topics": [{"name": "orders", "topic_id": "o", "internal": False}],
     },
 )  # fmt: skip
 
@@ -70,26 +70,25 @@ def test_records_per_second_is_zero_until_offset_samples_span_at_least_a_second(
     assert after([HELLO, offsets(0, b1=0), offsets(2_000, b1=50)], rate) == 25
 
 
-@pytest.mark.long
-def test_lag_of_a_down_broker_is_unknown() -> None:
-    down = ("broker", {"time_ms": 2, "id": 2, "state": "down", "fenced": False})
-    events = [HELLO, offsets(1, b1=9, b2=9), down]
-    assert after(events, "model.partition('orders', 0).lag(2)") is None
-    assert after(events, "model.summary()") == {
-        "brokers": 3,
-        "up": 2,
-        "partitions": 1,
-        "underReplicated": 0,
-        "leaderless": 0,
-    }
+def state(**changed: object) -> tuple[str, dict[str, Any]]:
+    """Return a `state` event that differs from `HELLO` in these fields."""
+    return "state", {**HELLO[1], **changed}
 
 
 @pytest.mark.long
-def test_console_model_tracks_each_cut_link_and_clears_all_on_heal() -> None:
-    """Each direction of a link is separate."""
-    cut = ("partition", {"time_ms": 1, "a": [3], "b": [1], "oneway": False})
-    assert after([HELLO, cut], "[...model.cuts]") == ["1>2", "3>1", "1>3"]
-    assert after([HELLO, cut, ("heal", {"time_ms": 2})], "[...model.cuts]") == []
+def test_partition_whose_leader_is_down_is_leaderless() -> None:
+    down = state(brokers=[{"id": 1, "state": "down"}, {"id": 2, "state": "up"}])
+    counts = {"brokers": 2, "up": 1, "partitions": 1, "underReplicated": 0, "leaderless": 1}
+    assert after([HELLO, down], "model.summary()") == counts
+
+
+@pytest.mark.long
+def test_offsets_and_rate_outlast_a_state_unless_the_topic_is_another() -> None:
+    events = [HELLO, offsets(0, b1=0), offsets(2_000, b1=50)]
+    recreated = state(topics=[{"name": "orders", "topic_id": "another", "internal": False}])
+    shown = "[model.partition('orders', 0).highWatermark, model.rate()]"
+    assert after([*events, state()], shown) == [50, 25]
+    assert after([*events, recreated], shown) == [None, 0]
 
 
 def watermark_in(event: tuple[str, dict[str, Any]]) -> tuple[str, int] | None:
@@ -98,28 +97,35 @@ def watermark_in(event: tuple[str, dict[str, Any]]) -> tuple[str, int] | None:
     return next(((name, lines[0]["high_watermark"]) for name, lines in topics.items()), None)
 
 
+def isrs_in(events: Sequence[tuple[str, dict[str, Any]]]) -> list[list[int]]:
+    """Return the ISRs in the newest `state` event."""
+    return [partition["isr"] for partition in dict(events).get("state", {}).get("partitions", [])]
+
+
 @pytest.mark.long
 async def test_console_updates_leader_isr_controller_and_topic_list_from_server_events() -> None:
     async with AsyncCluster(2) as cluster:
         feed = EventFeed(cluster, 1)
         feed.start_recording_events()
-        listener = feed.add_listener(offsets=True)
+        listener = feed.add_listener(offsets=True, states=True)
         await cluster.create_topic("orders")
         await cluster.reassign("orders", 0, [1, 2])
         await cluster.produce("orders", [b"x"] * 4)
         await cluster.stop(2)
         epoch = cluster.describe("orders", 0).leader_epoch
         events = []
-        while ("orders", 4) not in map(watermark_in, events):
+        while ("orders", 4) not in map(watermark_in, events) or isrs_in(events) != [[1]]:
             events += [(each.kind, each.data) for each in await listener.wait_for_events(PATIENCE_S)]
         await cluster.delete_topic("orders")
-        gone = [(each.kind, each.data) for each in await listener.wait_for_events(PATIENCE_S)]
+        gone = []
+        while dict(gone).get("state", {}).get("topics") != []:
+            gone += [(each.kind, each.data) for each in await listener.wait_for_events(PATIENCE_S)]
         await feed.close()
-    state = """(({ leader, leaderEpoch, replicas, isr, highWatermark, underReplicated }) =>
+    shown = """(({ leader, leaderEpoch, replicas, isr, highWatermark, underReplicated }) =>
         [leader, leaderEpoch, replicas, isr, highWatermark, underReplicated])(
             model.partition("orders", 0))"""
-    assert after(events, state) == [1, epoch, [1, 2], [1], 4, True]
-    assert after(events, "[model.controller, model.leads(1)]") == [1, 1]
+    assert after(events, shown) == [1, epoch, [1, 2], [1], 4, True]
+    assert after(events, "model.controller") == 1
     assert after([*events, *gone], "model.topicNames()") == []
 
 
@@ -127,7 +133,8 @@ def test_partitions_of_internal_topics_are_counted_separately() -> None:
     """The page hides them, so it names their part of each count."""
     own = HELLO[1]["partitions"][0]
     hidden = {**own, "topic": "__consumer_offsets", "isr": [1]}
-    events = [("hello", {**HELLO[1], "partitions": [own, hidden]})]
+    topics = [*HELLO[1]["topics"], {"name": "__consumer_offsets", "topic_id": "c", "internal": True}]
+    events = [state(topics=topics, partitions=[own, hidden])]
     counts = "[false, true].map((onlyInternal) => model.summary({ onlyInternal }))"
     found = [(each["partitions"], each["underReplicated"]) for each in after(events, counts)]
     assert found == [(2, 1), (1, 1)]
