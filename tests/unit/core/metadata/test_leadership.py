@@ -5,12 +5,15 @@ from __future__ import annotations
 import uuid
 
 import pytest
+from msgspec.structs import replace
 
+from minikafka.core.base.decisions import Decision
 from minikafka.core.base.ids import NO_LEADER
 from minikafka.core.metadata.controller_commands import NewTopic
 from minikafka.core.metadata.image_parts import PartitionImage
 from minikafka.core.metadata.leadership import (
     change_partition,
+    change_partition_in_image,
     elect_leader,
     eligible_leader_replicas,
     is_unclean_election,
@@ -307,3 +310,21 @@ def test_start_of_a_stored_cluster_waits_for_the_last_leader_although_it_has_lef
     found = cluster.partition("t")
     assert (found.isr, found.elr, found.last_known_elr) == ((), (), (1,))
     assert [record.leader for record in partition_changes_on_unfence(cluster.image, 2, starting)] == leaders
+
+
+def test_election_from_the_elr_ends_the_wait_for_a_comparison() -> None:
+    """Otherwise the next leader that fails would not be elected again, although nothing is being compared."""
+    waiting = replace(_partition(NO_LEADER, (), (2,), (1,)), awaits_comparison=True)
+    elected = _change(waiting, (), alive=(1, 2))
+    assert (elected.leader, elected.awaits_comparison) == (2, False)
+
+
+def test_unfencing_leaves_a_partition_with_a_leader_unchanged() -> None:
+    """As in Kafka, an ELR that has outlived its purpose stays until the partition's own next change."""
+    cluster = Cluster(3)
+    cluster.create_assigned("t", (1, 2))
+    cluster.fence(3)
+    record = PartitionChanged(cluster.image.topics["t"].topic_id, 0, (1,), 1, 0, 1, False, elr=(2,))
+    cluster.carry_out(Decision((record,), None))
+    assert change_partition_in_image(cluster.image, cluster.image.topics["t"], 0) is not None
+    assert partition_changes_on_unfence(cluster.image, 3) == []
