@@ -26,7 +26,8 @@ Where to find the code
 
     the broker              broker.py, services.py, lifecycle.py, background_work.py, own_tasks.py,
                             loggers.py
-    requests                net/, apis/, requests/, context.py, purgatory.py, shared_rounds.py
+    requests                net/, apis/, requests/, context.py, purgatory.py, pending_acks.py,
+                            shared_rounds.py
     to the controller       quorum/, forwarding.py, envelope.py, forwarded_client.py
     partitions              partition.py, replicas/, fetch/, memory_limit.py
     groups, transactions    coordinators/, shares/

@@ -14,6 +14,7 @@ if TYPE_CHECKING:
     from collections.abc import Mapping
 
     from minikafka.broker.broker import Broker
+    from minikafka.broker.shared_rounds import SharedRound
     from minikafka.core.base.ids import Offset, TopicPartition
     from minikafka.core.metadata.image import MetadataImage
     from minikafka.core.quotas.quota_manager import QuotaManager
@@ -41,6 +42,7 @@ class RequestContext(Struct):
             uses again; 0 for an in-process call.
         former_image: the metadata that a client gets because it has lost a race; see `races`.
         former_end_offsets: the same for the end offsets of partitions.
+        shared_round: the round of replication that this Produce request may join.
     """
 
     broker: Broker
@@ -58,6 +60,7 @@ class RequestContext(Struct):
     connection_record_id: int = 0
     former_image: MetadataImage | None = None
     former_end_offsets: Mapping[TopicPartition, Offset] | None = None
+    shared_round: SharedRound | None = None
 
     @property
     def image(self) -> MetadataImage:

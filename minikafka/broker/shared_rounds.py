@@ -13,8 +13,12 @@ drain of the `CallbackQueue`. No client can tell that from serial requests:
 - A round begins only while no other message is under way, so no new leader is announced during it.
 - A follower counts as instant only after its fetch session has replicated a write within one drain,
   and only until the next fault of any link or broker. A slow, frozen or remote one never does.
-- Fault rules, quotas, throttles and slow client links act on single requests, so they turn sharing
-  off. A transactional request may have to wait for its coordinator, so it never joins a round.
+- Fault rules, races, quotas, throttles and slow client links act on single requests, so they turn
+  sharing off. A transactional request may have to wait for its coordinator, so it never joins a round.
+
+A round has three steps. The dispatcher passes each request to the usual handler, which appends it and
+calls `SharedRound.try_join` instead of waiting. `SharedRound.replicate` then waits once for all partitions.
+Finally, the dispatcher sends the responses. A request that cannot join ends the round, and waits on its own.
 
 Only a failure of a follower's real disk can interrupt a round. Its requests then wait for the ISR
 together, and none is acknowledged before it is committed.
@@ -23,35 +27,16 @@ together, and none is acknowledged before it is committed.
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import Any, Protocol
 
 from minikafka.broker.net.links import LinkTable
 from minikafka.broker.net.turns import CallbackQueue
+from minikafka.broker.partition import Partition
+from minikafka.broker.pending_acks import PendingAck, await_acks
+from minikafka.broker.replicas.replica_manager import ReplicaManager
 from minikafka.core.base.deferred import Deferred
-from minikafka.core.base.ids import BrokerId, Offset
+from minikafka.core.base.ids import BrokerId
 from minikafka.core.replication.leader import PartitionLeader
 from minikafka.core.replication.progress import SessionActivity
-
-
-class _Append(Protocol):
-    leader: PartitionLeader
-    required_offset: Offset
-
-
-class AwaitedCommit(Deferred[Any]):
-    """The response to a Produce request that waits only for the replication of `appends`.
-
-    It follows the replication only once it has a listener. In a round, only the oldest response has
-    one, because the others cannot leave before it, and are usually committed by then.
-    """
-
-    __slots__ = ("appends",)
-
-    appends: Sequence[_Append]
-
-    def complete_if_committed(self) -> None:
-        """Set the response if the outcome of every append is known."""
-        raise NotImplementedError
 
 
 class InstantFollowers:
@@ -63,27 +48,23 @@ class InstantFollowers:
         self._fault_count = links.fault_count
         self._sessions: dict[BrokerId, SessionActivity | None] = {}
 
-    def will_commit(self, awaited: AwaitedCommit) -> bool:
-        """Return True if all replicas are certain to get these appends in the current drain."""
+    def will_commit(self, leader: PartitionLeader) -> bool:
+        """Return True if all replicas are certain to get this leader's appends in the current drain."""
         if self._fault_count != self._links.fault_count:
             self._fault_count = self._links.fault_count
             self._sessions.clear()
-        for append in awaited.appends:
-            leader = append.leader
-            if len(leader.isr) != len(leader.replicas):
+        for follower, progress in leader.progress.items():
+            if progress.session is None or self._sessions.get(follower) is not progress.session:
                 return False
-            for follower, progress in leader.progress.items():
-                if progress.session is None or self._sessions.get(follower) is not progress.session:
-                    return False
-        return True
+        return len(leader.isr) == len(leader.replicas)
 
-    def observe(self, awaited: AwaitedCommit) -> None:
+    def observe(self, acks: Sequence[PendingAck]) -> None:
         """Note the followers that replicate these appends before the current drain ends."""
         behind = [
-            (progress, append.required_offset)
-            for append in awaited.appends
-            for progress in append.leader.progress.values()
-            if progress.log_end_offset < append.required_offset
+            (progress, ack.required_offset)
+            for ack in acks
+            for progress in ack.leader.progress.values()
+            if progress.log_end_offset < ack.required_offset
         ]
 
         def note_those_that_caught_up() -> None:
@@ -92,3 +73,41 @@ class InstantFollowers:
                     self._sessions[progress.broker_id] = progress.session
 
         self._turns.call_when_drained(note_those_that_caught_up)
+
+
+class SharedRound:
+    """The appends of the requests in one round. They wait for the replicas together.
+
+    Attributes:
+        acks: one for all batches of each partition. Only the first batch of a partition is announced
+            when it is appended; `replicate` announces the others.
+    """
+
+    def __init__(self, followers: InstantFollowers, turns: CallbackQueue) -> None:
+        self._followers = followers
+        self._turns = turns
+        self.acks: dict[Partition, PendingAck] = {}
+
+    def try_join(self, acks: Sequence[PendingAck]) -> bool:
+        """Take over the wait of a request, unless one of its partitions may not commit in this drain."""
+        joined = self.acks
+        for ack in acks:
+            if ack.partition not in joined and not self._followers.will_commit(ack.leader):
+                self._followers.observe(acks)
+                return False
+        for ack in acks:
+            first = joined.setdefault(ack.partition, ack)
+            if first is not ack:
+                first.results += ack.results
+                if ack.required_offset > first.required_offset:  # that of a duplicate is lower
+                    first.required_offset = ack.required_offset
+        return True
+
+    def replicate(self, replicas: ReplicaManager, deadline_ms: int) -> Deferred[None] | None:
+        """Return a value that is set when the results of all joined requests are final; None if they are."""
+        for partition in self.acks:
+            replicas.announce_log_end(partition)
+        committed = await_acks(self.acks.values(), None, replicas.purgatory, deadline_ms)
+        if committed is not None:
+            self._turns.must_finish.append(committed)
+        return committed

@@ -7,8 +7,7 @@ a round of replication. Counterpart: KafkaRequestHandler and KafkaApis.handle.
 
 from __future__ import annotations
 
-from collections import deque
-from collections.abc import Coroutine, Mapping, Sequence
+from collections.abc import Coroutine, Iterator, Mapping, Sequence
 from functools import partial
 from types import CoroutineType
 from typing import TYPE_CHECKING, Any, TypeAlias
@@ -20,7 +19,7 @@ from minikafka.broker.forwarding import forward_to_controller, uses_former_contr
 from minikafka.broker.net.connection import Connection, ResponseSlot
 from minikafka.broker.net.links import LinkTable
 from minikafka.broker.requests.request_journal import ClientTraffic
-from minikafka.broker.shared_rounds import AwaitedCommit, InstantFollowers
+from minikafka.broker.shared_rounds import InstantFollowers, SharedRound
 from minikafka.core.base.deferred import Deferred
 from minikafka.core.base.errors import ErrorCode, KafkaError, QuorumDataLost
 from minikafka.core.base.logs import BrokerLogger
@@ -35,6 +34,7 @@ if TYPE_CHECKING:
     from minikafka.broker.apis.fault_injection import FaultInjector, FaultyRequest
     from minikafka.broker.requests.fault_rules import ActiveFault
     from minikafka.core.wire.primitives import Buffer
+    from minikafka.core.wire.produce import ProduceRequest
 
 logger = BrokerLogger(__name__)
 
@@ -46,8 +46,8 @@ _HAND_WRITTEN = frozenset((ApiKey.PRODUCE, ApiKey.FETCH))
 _INTERNAL = frozenset(key for key in ApiKey if key.internal)
 _EVERY_VERSION = {key: range(row.min, row.max + 1) for key, row in SERVED.items()}
 
-_Handled: TypeAlias = tuple[RequestHeader, Any, Deferred[Any], ResponseSlot, memoryview]
-"""The header, request, result, slot and frame of a request whose handler has run."""
+_Received: TypeAlias = tuple[RequestHeader, Any, ResponseSlot, memoryview]
+"""The header, request, slot and frame of a request."""
 
 
 class Dispatcher:
@@ -145,54 +145,26 @@ class Dispatcher:
             if faulty is not None:
                 self._run_with_faults(faulty, header, client_frame, slot)
                 return
-        may_share = key == ApiKey.PRODUCE and self._broker.services.turns.is_empty
+        if key == ApiKey.PRODUCE and connection.has_buffered_bytes and self._may_begin_round(request, context):
+            self._share_round((header, request, slot, frame), context, connection)
+            return
         result = self._run_handler(registration, request, context)
-        if not isinstance(result, Deferred):
-            self._send_response(header, request, result, slot, client_frame)
-        elif may_share and not context.from_broker and connection.has_buffered_bytes:
-            self._share_round((header, request, result, slot, frame), context, connection)
-        else:
+        if isinstance(result, Deferred):
             self._respond_when_done(header, request, result, connection, slot, client_frame)
+        else:
+            self._send_response(header, request, result, slot, client_frame)
 
-    def _share_round(self, first: _Handled, context: RequestContext, connection: Connection) -> None:
-        """Append the buffered Produce requests that `shared_rounds` allows; respond in order."""
-        handled = deque([first])
-        header, _, result, *_ = first
-        may_share = isinstance(result, AwaitedCommit) and self._may_share_rounds()
-        followers = self._followers if may_share else None
-        while followers is not None:
-            if not result.done:
-                if not isinstance(result, AwaitedCommit):
-                    break
-                if not followers.will_commit(result):
-                    followers.observe(result)
-                    break
-                self._broker.services.turns.must_finish.append(result)
-            following = self._handle_next_produce(header, context, connection)
-            if following is None:
-                break
-            handled.append(following)
-            result = following[2]
-
-        def respond_in_order(_: object = None) -> None:
-            while handled:
-                oldest = handled[0][2]
-                if not oldest.done and isinstance(oldest, AwaitedCommit):
-                    oldest.complete_if_committed()
-                if not oldest.done:
-                    oldest.on_done(respond_in_order)
-                    return
-                self._respond_or_close(*handled.popleft())
-            connection.unmute()
-
-        connection.mute()
-        respond_in_order()
-
-    def _may_share_rounds(self) -> bool:
+    def _may_begin_round(self, request: ProduceRequest, context: RequestContext) -> bool:
+        """Return True if nothing can tell a round from serial requests; `shared_rounds` has the reasons."""
         broker = self._broker
         rules = self._traffic.rules
         return not (
-            (rules is not None and rules.active)
+            request.acks != -1
+            or request.transactional_id is not None
+            or context.from_broker
+            or not broker.services.turns.is_empty
+            or (rules is not None and rules.active)
+            or self._races is not None
             or broker.quotas is not None
             or broker.replicas.throttles.leader.active
             or broker.config.replica_fetch_min_bytes > 1
@@ -200,30 +172,36 @@ class Dispatcher:
             or self._links.has_client_links
         )
 
-    def _handle_next_produce(
-        self, like: RequestHeader, context: RequestContext, connection: Connection
-    ) -> _Handled | None:
-        """Handle the next buffered request if it can join a round; otherwise leave it there."""
-        frame = connection.peek_frame()
-        if frame is None:
-            return None
-        try:
-            header = decode_header(frame)
-            key, version = header.api_key, header.api_version
-            if (key, version, header.client_id) != (like.api_key, like.api_version, like.client_id):
-                return None
-            request = decode_request(key, version, frame, header.body_position)
-        except FrameError:
-            return None  # `on_frame` reports it, after the responses to the earlier requests
-        if request.acks != -1 or request.transactional_id is not None:
-            return None
-        slot = connection.take_frame(frame)
-        result = self._run_handler(REGISTERED[key], request, context)
-        if not isinstance(result, Deferred):
-            response = result
-            result = Deferred()
-            result.set_result(response)
-        return header, request, result, slot, frame
+    def _share_round(self, first: _Received, context: RequestContext, connection: Connection) -> None:
+        """Append a Produce request and the buffered ones that can join its round; respond in order."""
+        assert self._followers is not None
+        context.shared_round = shared = SharedRound(self._followers, self._broker.services.turns)
+        registration = REGISTERED[ApiKey.PRODUCE]
+        joined = []
+        last = None  # the request that could not join
+        for header, request, slot, frame in _take_similar_requests(first, connection):
+            result = self._run_handler(registration, request, context)
+            if isinstance(result, Deferred):
+                last = (header, request, result, connection, slot, frame)
+                break
+            joined.append((header, request, result, slot, frame))
+
+        def respond_in_order() -> None:
+            for handled in joined:
+                self._send_response(*handled)
+            if last is not None:
+                self._respond_when_done(*last)
+
+        def respond_and_unmute(_: object) -> None:
+            respond_in_order()
+            connection.unmute()
+
+        committed = shared.replicate(self._broker.replicas, context.received_ms + max(0, first[1].timeout_ms))
+        if committed is None:
+            respond_in_order()
+        else:
+            connection.mute()
+            committed.on_done(respond_and_unmute)
 
     def _respond_when_done(
         self,
@@ -584,6 +562,25 @@ class Dispatcher:
 
         response = build_response(ApiKey.API_VERSIONS, 0, unsupported_version_response(self._release))
         slot.set_response(encode_response(ApiKey.API_VERSIONS, 0, header.correlation_id, response))
+
+
+def _take_similar_requests(first: _Received, connection: Connection) -> Iterator[_Received]:
+    """Yield a Produce request, and then take the buffered ones with the same settings, one by one."""
+    yield first
+    like, like_request, *_ = first
+    settings = (like_request.transactional_id, like_request.acks, like_request.timeout_ms)
+    while (frame := connection.peek_frame()) is not None:
+        try:
+            header = decode_header(frame)
+            key, version = header.api_key, header.api_version
+            if (key, version, header.client_id) != (like.api_key, like.api_version, like.client_id):
+                return
+            request = decode_request(key, version, frame, header.body_position)
+        except FrameError:
+            return  # `on_frame` reports it, after the responses to the earlier requests
+        if (request.transactional_id, request.acks, request.timeout_ms) != settings:
+            return
+        yield header, request, connection.take_frame(frame), frame
 
 
 def _describe_unsupported_version(key: int, version: int, release: Release) -> tuple[str, str | None]:

@@ -23,7 +23,7 @@ Versions
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Sequence
 from typing import Any, TypeAlias
 
 from msgspec.structs import replace
@@ -39,14 +39,15 @@ from minikafka.broker.apis.registry import CloseConnection, api_handler
 from minikafka.broker.context import RequestContext
 from minikafka.broker.coordinators.transaction_verification import TransactionUnverified, UnverifiedTransaction
 from minikafka.broker.partition import Partition
-from minikafka.broker.purgatory import DelayedOperation, Purgatory, wait_for
-from minikafka.broker.shared_rounds import AwaitedCommit
+from minikafka.broker.pending_acks import PendingAck, await_acks
+from minikafka.broker.purgatory import wait_for
 from minikafka.core.base.config import LogConfig
 from minikafka.core.base.deferred import Deferred, map_deferred
 from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.core.base.event_reasons import ProducerReason
 from minikafka.core.base.events import WriteNotStored
 from minikafka.core.base.ids import ZERO_ID, TopicPartition
+from minikafka.core.log.partition_log import AppendInfo
 from minikafka.core.log.producer_state import OutOfOrderSequence
 from minikafka.core.metadata.names import is_internal_topic
 from minikafka.core.records.batch import Batch
@@ -80,89 +81,6 @@ _ADMIN = "__admin_client"
 
 _Answer: TypeAlias = ProduceResponse | Deferred[ProduceResponse] | Deferred[ProduceResponse | None] | None
 """The value is None if the client wants no response."""
-
-
-class _PendingAck:
-    """An appended batch that the ISR does not have yet."""
-
-    __slots__ = ("leader", "partition", "required_offset", "result")
-
-    def __init__(self, partition: Partition, required_offset: int, result: ProducePartitionResult) -> None:
-        assert partition.leader is not None
-        self.partition = partition
-        self.leader: PartitionLeader = partition.leader
-        self.required_offset = required_offset
-        self.result = result
-
-    def is_complete(self) -> bool:
-        """Return True, and fill in the result, if the outcome is known."""
-        leader = self.partition.leader
-        if leader is not self.leader:
-            if leader is None or leader.tenure is not self.leader.tenure:
-                gone = self.partition.deleted and not self.partition.moved
-                self.result.error_code = (
-                    ErrorCode.UNKNOWN_TOPIC_OR_PARTITION if gone else ErrorCode.NOT_LEADER_OR_FOLLOWER
-                )
-                return True
-            # A new epoch of the same leader, for example after a replica was removed.
-            self.leader = leader
-        if self.leader.log.high_watermark < self.required_offset:
-            return False
-        self.result.error_code = self.leader.acks_all_error_after_append()
-        return True
-
-
-class _AwaitedResponse(AwaitedCommit):
-    """The response to an acks=-1 request whose batches are appended and wait for the ISR."""
-
-    __slots__ = ("_deadline_ms", "_purgatory", "_response")
-
-    appends: list[_PendingAck]
-
-    def __init__(
-        self, appends: list[_PendingAck], response: ProduceResponse, purgatory: Purgatory, deadline_ms: int
-    ) -> None:
-        super().__init__()
-        self.appends = appends
-        self._response = response
-        self._purgatory = purgatory
-        self._deadline_ms = deadline_ms
-
-    def complete_if_committed(self) -> None:
-        self.appends = [append for append in self.appends if not append.is_complete()]
-        if not self.appends:
-            self.set_result(self._response)
-
-    def time_out(self) -> None:
-        """Respond with a timeout for the appends that are not committed."""
-        for append in self.appends:
-            append.result.error_code = ErrorCode.REQUEST_TIMED_OUT
-        self.set_result(self._response)
-
-    def on_done(self, listener: Callable[[Deferred[Any]], None]) -> None:
-        if not self.done:
-            self.complete_if_committed()
-        if not self.done:
-            conditions = [append.partition.high_watermark_moved for append in self.appends]
-            self._purgatory.watch(_DelayedProduce(self), conditions, self._deadline_ms)
-        super().on_done(listener)
-
-
-class _DelayedProduce(DelayedOperation):
-    """Waits in the purgatory for a response."""
-
-    __slots__ = ("answer",)
-
-    def __init__(self, answer: _AwaitedResponse) -> None:
-        super().__init__()
-        self.answer = answer
-
-    def try_complete(self) -> bool:
-        self.answer.complete_if_committed()
-        return self.answer.done
-
-    def expire(self) -> None:
-        self.answer.time_out()
 
 
 def _authorize_and_produce(request: ProduceRequest, context: RequestContext) -> _Answer:
@@ -271,50 +189,50 @@ async def _verify_transactions_and_produce(
 def _append_and_respond(
     request: ProduceRequest, context: RequestContext, refusals: Refusals
 ) -> ProduceResponse | Deferred[ProduceResponse] | None:
-    response = ProduceResponse(topics=[])
-    awaited: list[_PendingAck] = []
-    refused = False
+    """Append the batches, and wait as `acks` requires.
+
+    If the request joins a shared round, its response is final only when that round has ended.
+    """
+    response = ProduceResponse([])
+    pending: list[PendingAck] = []
+    is_refused = False
     topics = request.topics
     if len(topics) != 1 or len(topics[0].partitions) != 1:
         topics = _deduplicate_partitions(topics)
     for topic in topics:
-        name = topic.name
-        if name is None and topic.topic_id is not None:
-            name = context.broker.image.topic_names.get(topic.topic_id)
-        results = ProduceTopicResult(topic.name, topic.topic_id, [])
-        response.topics.append(results)
-        for partition_data in topic.partitions:
-            result = ProducePartitionResult(partition_data.index)
-            results.partitions.append(result)
+        name = context.broker.image.topic_names.get(topic.topic_id or ZERO_ID) if topic.name is None else topic.name
+        results = []
+        for data in topic.partitions:
             try:
-                _append_partition_batch(request, name, partition_data, context, result, awaited, refusals)
+                partition, leader, info = _append_partition_batch(name, data, request.acks, context, refusals)
             except KafkaError as error:
-                refused = True
-                _set_partition_error(result, error, context, name, response)
-                if error.code in _EVENT_REASONS:
-                    expected = error.expected if isinstance(error, OutOfOrderSequence) else None
-                    _record_write_not_stored(_EVENT_REASONS[error.code], name, partition_data, context, expected)
+                is_refused = True
+                result = _refuse_batch(name, data, error, context)
+                if result.current_leader is not None:
+                    response.node_endpoints = with_leader_endpoint(
+                        context.broker.image, response.node_endpoints, result.current_leader[0], context.listener
+                    )
+            else:
+                result = ProducePartitionResult(
+                    data.index, 0, info.base_offset, info.log_append_time_ms, info.log_start_offset
+                )
+                pending.append(PendingAck(partition, leader, info.last_offset + 1, [result]))
+            results.append(result)
+        response.topics.append(ProduceTopicResult(topic.name, topic.topic_id, results))
     if request.acks == 0:
-        if refused:
+        if is_refused:
             raise CloseConnection("a batch with acks=0 was rejected")
         return None
-    incomplete = [item for item in awaited if not item.is_complete()]
-    if not incomplete:
+    if request.acks == 1 or (context.shared_round is not None and context.shared_round.try_join(pending)):
         return response
-    deadline_ms = context.received_ms + max(0, request.timeout_ms)
-    return _AwaitedResponse(incomplete, response, context.broker.purgatory, deadline_ms)
+    waiting = await_acks(pending, response, context.broker.purgatory, context.received_ms + max(0, request.timeout_ms))
+    return response if waiting is None else waiting
 
 
 def _append_partition_batch(
-    request: ProduceRequest,
-    name: str | None,
-    partition_data: ProducePartition,
-    context: RequestContext,
-    result: ProducePartitionResult,
-    pending_acks: list[_PendingAck],
-    refusals: Refusals,
-) -> None:
-    """Append one partition's batch and fill in its result; with acks=-1, add it to `pending_acks`."""
+    name: str | None, partition_data: ProducePartition, acks: int, context: RequestContext, refusals: Refusals
+) -> tuple[Partition, PartitionLeader, AppendInfo]:
+    """Append one partition's batch, and return where it is; raise KafkaError if it is rejected."""
     broker = context.broker
     if name is None:
         raise KafkaError(ErrorCode.UNKNOWN_TOPIC_ID)
@@ -322,8 +240,13 @@ def _append_partition_batch(
         raise refusal
     if is_internal_topic(name):
         _check_internal_topic_write(name, partition_data.index, context)
-    partition = _leader_partition(name, partition_data, context)
-    if request.acks not in (-1, 0, 1):
+    try:
+        partition = broker.replicas.get_leader_partition(name, partition_data.index)
+    except KafkaError as error:
+        if error.code == ErrorCode.NOT_LEADER_OR_FOLLOWER:
+            parse_single_batch(partition_data.records, context.api_version)  # as in Kafka, its errors come first
+        raise
+    if acks not in (-1, 0, 1):
         raise KafkaError(ErrorCode.INVALID_REQUIRED_ACKS)
     if broker.memory_limit is not None:
         broker.memory_limit.raise_if_exceeded()
@@ -345,16 +268,13 @@ def _append_partition_batch(
     )
     if config.compression_type != "producer":
         batch = _recompress_for_topic(batch, config)
-    info = leader.append(batch, request.acks, now_timestamp_ms)
-    result.base_offset = info.base_offset
-    result.log_append_time_ms = info.log_append_time_ms
-    result.log_start_offset = info.log_start_offset
+    info = leader.append(batch, acks, now_timestamp_ms)
     if info.duplicate:
         _record_write_not_stored("duplicate", name, partition_data, context)
     else:
-        broker.replicas.on_appended(partition, request.acks)
-    if request.acks == -1:
-        pending_acks.append(_PendingAck(partition, info.last_offset + 1, result))
+        shared = context.shared_round
+        broker.replicas.on_appended(partition, acks, announces=shared is None or partition not in shared.acks)
+    return partition, leader, info
 
 
 def _record_write_not_stored(
@@ -378,16 +298,6 @@ def _record_write_not_stored(
         client_id=context.client_id,
     )
     context.broker.replicas.events.record(event)
-
-
-def _leader_partition(name: str, partition_data: ProducePartition, context: RequestContext) -> Partition:
-    """Return a partition that this broker leads; as in Kafka, errors of the batch come first."""
-    try:
-        return context.broker.replicas.get_leader_partition(name, partition_data.index)
-    except KafkaError as error:
-        if error.code == ErrorCode.NOT_LEADER_OR_FOLLOWER:
-            parse_single_batch(partition_data.records, context.api_version)
-        raise
 
 
 def _check_internal_topic_write(name: str, index: int, context: RequestContext) -> None:
@@ -424,15 +334,17 @@ def _recompress_for_topic(batch: Batch, config: LogConfig) -> Batch:
     return batch
 
 
-def _set_partition_error(
-    result: ProducePartitionResult,
-    error: KafkaError,
-    context: RequestContext,
-    name: str | None,
-    response: ProduceResponse,
-) -> None:
-    """Fill in the result of a rejected batch; for most errors Kafka sends only the code."""
-    result.error_code = error.code
+def _refuse_batch(
+    name: str | None, partition_data: ProducePartition, error: KafkaError, context: RequestContext
+) -> ProducePartitionResult:
+    """Record the event of a rejected batch, if it has one, and return its result.
+
+    For most errors, Kafka sends only the code.
+    """
+    if error.code in _EVENT_REASONS:
+        expected = error.expected if isinstance(error, OutOfOrderSequence) else None
+        _record_write_not_stored(_EVENT_REASONS[error.code], name, partition_data, context, expected)
+    result = ProducePartitionResult(partition_data.index, error.code)
     if isinstance(error, TransactionUnverified) or error.code in _EXPLAINED:
         result.error_message = error.message
     elif isinstance(error, RecordsRefused) or error.code == ErrorCode.NOT_ENOUGH_REPLICAS:
@@ -444,9 +356,5 @@ def _set_partition_error(
         result.error_message = error.message
         result.record_errors = [(item.batch_index, item.message) for item in error.record_errors]
     if error.code == ErrorCode.NOT_LEADER_OR_FOLLOWER and name is not None:
-        leader = current_leader(context.broker.image, TopicPartition(name, result.index))
-        if leader is not None:
-            result.current_leader = leader
-            response.node_endpoints = with_leader_endpoint(
-                context.broker.image, response.node_endpoints, leader[0], context.listener
-            )
+        result.current_leader = current_leader(context.broker.image, TopicPartition(name, result.index))
+    return result

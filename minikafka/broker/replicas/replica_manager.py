@@ -218,16 +218,25 @@ class ReplicaManager:
 
     # progress of logs and followers
 
-    def on_appended(self, partition: Partition, acks: int) -> None:
+    def on_appended(self, partition: Partition, acks: int, announces: bool = True) -> None:
+        """Report the batch that a leader has just appended.
+
+        Args:
+            announces: False if the caller calls `announce_log_end` later in this step, once for several batches.
+        """
+        if self._on_produced is not None:
+            self._on_produced(partition, acks)
+        if announces:
+            self.announce_log_end(partition)
+        self.events.leaders.on_appended(partition, acks)
+
+    def announce_log_end(self, partition: Partition) -> None:
         """Wake the requests that wait for new records, and advance the high watermark if possible."""
         leader = partition.leader
         assert leader is not None
-        if self._on_produced is not None:
-            self._on_produced(partition, acks)
         partition.log_end_moved.notify_watchers()
         if leader.maybe_advance_high_watermark(self.clock.unadvanced_monotonic_ms()):
             partition.high_watermark_moved.notify_watchers()
-        self.events.leaders.on_appended(partition, acks)
 
     def on_follower_fetch(
         self,

@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from typing import Any
 
-from minikafka.broker.apis import k00_produce, k02_list_offsets
+from minikafka.broker.apis import k02_list_offsets
+from minikafka.broker.pending_acks import PendingAck
 from minikafka.broker.quorum.metadata_leader import MetadataLeader
 from minikafka.broker.replicas.isr_changes import AlterPartitionManager
 from minikafka.broker.replicas.replica_manager import ReplicaManager
@@ -152,7 +153,7 @@ MUTATIONS: dict[str, Mutation] = {
     "M16": Mutation(
         "the leader responds to acks=all when it has appended the batch",
         ("R11",),
-        patch_to_return(k00_produce._PendingAck, "is_complete", True),
+        patch_to_return(PendingAck, "is_complete", True),
         ancestor="definition of acks=all",
         tier=1,
     ),

@@ -54,16 +54,25 @@ def test_buffered_requests_share_a_round():
         assert count_rounds(kafka, client, [produce()] * 40) <= 5
 
 
+def test_round_on_a_single_replica_commits_all_of_its_requests():
+    with Cluster(brokers=1) as kafka:
+        kafka.create_topic("orders", partitions=2)
+        with RawClient.to(kafka.bootstrap_server, PATIENCE_S) as client:
+            results = exchange(client, [produce(0), produce(1)] * 10)
+        assert results == [(partition, 0, offset) for offset in range(10) for partition in (0, 1)]
+        assert [kafka.describe("orders", index).replica_states[1].high_watermark for index in (0, 1)] == [10, 10]
+
+
 @pytest.mark.long
-@pytest.mark.parametrize("obstacle", ["tcp", "rule", "quota", "follower link", "client link"])
+@pytest.mark.parametrize("obstacle", ["tcp", "races", "rule", "quota", "follower link", "client link"])
 def test_each_request_has_its_own_round_if_a_client_could_tell(obstacle):
     transport = "tcp" if obstacle == "tcp" else "memory"
-    with Cluster(transport=transport) as kafka, connect(kafka) as client:
+    with Cluster(transport=transport, races=obstacle == "races") as kafka, connect(kafka) as client:
         if obstacle == "rule":
             kafka.fail_next("DeleteGroups", "NOT_COORDINATOR")
         elif obstacle == "quota":
             kafka.set_quotas(client_id="other", producer_byte_rate=1)
-        elif obstacle != "tcp":
+        elif obstacle.endswith("link"):
             kafka.network.set_link(1, 3 if obstacle == "follower link" else "clients", latency=0.001)
         assert count_rounds(kafka, client, [produce()] * 20) == 20
 
@@ -82,6 +91,23 @@ def test_leader_appends_only_one_request_after_a_follower_has_failed(fault):
         client.write(produce() * 20)
         kafka.wait_until(lambda: leader_end() > before)
         assert leader_end() == before + 1
+
+
+def test_round_does_not_wait_for_a_request_whose_follower_has_failed():
+    with Cluster(config={"broker.session.timeout.ms": 600_000}) as kafka:
+        kafka.create_topic("orders", partitions=2)
+        for partition, replicas in enumerate([[1, 2], [1, 3]]):
+            kafka.move_leader("orders", partition, 1)
+            kafka.reassign("orders", partition, replicas)
+        kafka.broker(3).pause()
+        with RawClient.to(kafka.bootstrap_server, PATIENCE_S) as client:
+            for _ in range(2):
+                exchange(client, [produce(0)] * 2)
+            results = exchange(client, [produce(0)] * 3, tail=produce(1) + produce(0))
+            assert results == [(0, 0, 4), (0, 0, 5), (0, 0, 6)]
+            assert kafka.describe("orders", 0).replica_states[1].log_end_offset == 7
+            kafka.broker(3).resume()
+            kafka.wait_until(lambda: kafka.describe("orders", 0).replica_states[1].high_watermark == 8)
 
 
 @pytest.mark.long
