@@ -313,6 +313,10 @@ class Connection(asyncio.BufferedProtocol):
             else:
                 self._filled += nbytes
                 was_full = self._filled == len(self._scratch)
+                if self._filled > SCRATCH_BYTES and not self._mutes:
+                    # Otherwise other clients would wait for the large rounds of all connections.
+                    self.mute()
+                    self._turns.call_in_own_turn(self.unmute)
                 self._split_frames()
                 if was_full:
                     self._grow_read_buffer()

@@ -34,12 +34,13 @@ class CallbackQueue:
         must_finish: the steps go on past the limit until these values are set, or none is left.
     """
 
-    __slots__ = ("_entered", "_last_steps", "_loop", "_scheduled", "_steps", "later", "must_finish")
+    __slots__ = ("_entered", "_last_steps", "_long_steps", "_loop", "_scheduled", "_steps", "later", "must_finish")
 
     def __init__(self, loop: asyncio.AbstractEventLoop, timers: TimerSource | None = None) -> None:
         self._loop = loop
         self._steps: deque[tuple[Callable[..., Any], tuple[Any, ...]]] = deque()
         self._last_steps: list[Callable[[], None]] = []
+        self._long_steps: deque[Callable[[], None]] = deque()
         self._entered = False
         self._scheduled = False
         self.must_finish: list[Deferred[Any]] = []
@@ -63,6 +64,22 @@ class CallbackQueue:
             self._last_steps.append(step)
         else:
             self.call_soon(step)
+
+    def call_in_own_turn(self, step: Callable[[], None]) -> None:
+        """Run a long `step` in a later turn. The loop serves its sockets before each such step."""
+        self._long_steps.append(step)
+        if len(self._long_steps) == 1:
+            self._schedule_long_step()
+
+    def _schedule_long_step(self) -> None:
+        # The callbacks of the next turn come before its sockets, so this takes the turn after it.
+        self._loop.call_soon(self._loop.call_soon, self._run_long_step)
+
+    def _run_long_step(self) -> None:
+        step = self._long_steps.popleft()
+        if self._long_steps:
+            self._schedule_long_step()
+        self.run_and_drain(step)
 
     def run_and_drain(self, step: Callable[..., Any], *args: Any) -> None:
         """Run `step(*args)` now, then all steps that it added.

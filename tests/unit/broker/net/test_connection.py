@@ -361,6 +361,18 @@ def test_read_buffer_grows_for_rounds_of_small_requests_and_shrinks_for_a_large_
     assert len(peer.connection.get_buffer(-1)) == SCRATCH_BYTES
 
 
+def test_large_round_waits_for_a_turn_of_its_own() -> None:
+    peer = RoundPeer()
+    peer.fill_buffer(252)
+    before = len(peer.got())
+    data = framed(*[bytes(252)] * 600)
+    peer.connection.get_buffer(-1)[: len(data)] = data
+    peer.connection.buffer_updated(len(data))
+    assert len(peer.got()) == before
+    peer.loop.run()
+    assert len(peer.got()) == before + 600
+
+
 def test_read_buffer_stays_small_for_rounds_of_few_requests() -> None:
     peer = RoundPeer()
     peer.fill_buffer(2044)
