@@ -7,10 +7,10 @@ a round of replication. Counterpart: KafkaRequestHandler and KafkaApis.handle.
 
 from __future__ import annotations
 
-from collections.abc import Coroutine, Iterator, Mapping, Sequence
+from collections.abc import Coroutine, Mapping, Sequence
 from functools import partial
 from types import CoroutineType
-from typing import TYPE_CHECKING, Any, TypeAlias
+from typing import TYPE_CHECKING, Any
 
 from minikafka.broker.apis.registry import REGISTERED, CloseConnection, Registration
 from minikafka.broker.broker import Broker
@@ -27,6 +27,7 @@ from minikafka.core.wire.codec import RequestHeader, decode_header, decode_reque
 from minikafka.core.wire.primitives import FrameError
 from minikafka.core.wire.releases import RELEASES, Release, get_release
 from minikafka.core.wire.shapes import build_response
+from minikafka.core.wire.similar_produce import SimilarProduceDecoder
 from minikafka.core.wire.versions import SERVED, ApiKey
 from minikafka.unpatched import asyncio
 
@@ -45,9 +46,6 @@ _NO_RESPONSE = "the broker failed to build its response"
 _HAND_WRITTEN = frozenset((ApiKey.PRODUCE, ApiKey.FETCH))
 _INTERNAL = frozenset(key for key in ApiKey if key.internal)
 _EVERY_VERSION = {key: range(row.min, row.max + 1) for key, row in SERVED.items()}
-
-_Received: TypeAlias = tuple[RequestHeader, Any, ResponseSlot, memoryview]
-"""The header, request, slot and frame of a request."""
 
 
 class Dispatcher:
@@ -146,7 +144,7 @@ class Dispatcher:
                 self._run_with_faults(faulty, header, client_frame, slot)
                 return
         if key == ApiKey.PRODUCE and connection.has_buffered_bytes and self._may_begin_round(request, context):
-            self._share_round((header, request, slot, frame), context, connection)
+            self._share_round(header, request, context, slot, frame)
             return
         result = self._run_handler(registration, request, context)
         if isinstance(result, Deferred):
@@ -172,19 +170,33 @@ class Dispatcher:
             or self._links.has_client_links
         )
 
-    def _share_round(self, first: _Received, context: RequestContext, connection: Connection) -> None:
+    def _share_round(
+        self,
+        header: RequestHeader,
+        request: ProduceRequest,
+        context: RequestContext,
+        slot: ResponseSlot,
+        frame: memoryview,
+    ) -> None:
         """Append a Produce request and the buffered ones that can join its round; respond in order."""
         assert self._followers is not None
         context.shared_round = shared = SharedRound(self._followers, self._broker.services.turns)
+        connection = slot.connection
         registration = REGISTERED[ApiKey.PRODUCE]
+        similar = SimilarProduceDecoder(header, request, frame)
         joined = []
         last = None  # the request that could not join
-        for header, request, slot, frame in _take_similar_requests(first, connection):
+        while True:
             result = self._run_handler(registration, request, context)
             if isinstance(result, Deferred):
                 last = (header, request, result, connection, slot, frame)
                 break
             joined.append((header, request, result, slot, frame))
+            # Any other frame stays in the buffer, and goes to `on_frame` after the round.
+            if (following := connection.peek_frame()) is None or (decoded := similar.decode(following)) is None:
+                break
+            header, request = decoded
+            frame, slot = following, connection.take_frame(following)
 
         def respond_in_order() -> None:
             for handled in joined:
@@ -196,7 +208,7 @@ class Dispatcher:
             respond_in_order()
             connection.unmute()
 
-        committed = shared.replicate(self._broker.replicas, context.received_ms + max(0, first[1].timeout_ms))
+        committed = shared.replicate(self._broker.replicas, context.received_ms + max(0, request.timeout_ms))
         if committed is None:
             respond_in_order()
         else:
@@ -562,25 +574,6 @@ class Dispatcher:
 
         response = build_response(ApiKey.API_VERSIONS, 0, unsupported_version_response(self._release))
         slot.set_response(encode_response(ApiKey.API_VERSIONS, 0, header.correlation_id, response))
-
-
-def _take_similar_requests(first: _Received, connection: Connection) -> Iterator[_Received]:
-    """Yield a Produce request, and then take the buffered ones with the same settings, one by one."""
-    yield first
-    like, like_request, *_ = first
-    settings = (like_request.transactional_id, like_request.acks, like_request.timeout_ms)
-    while (frame := connection.peek_frame()) is not None:
-        try:
-            header = decode_header(frame)
-            key, version = header.api_key, header.api_version
-            if (key, version, header.client_id) != (like.api_key, like.api_version, like.client_id):
-                return
-            request = decode_request(key, version, frame, header.body_position)
-        except FrameError:
-            return  # `on_frame` reports it, after the responses to the earlier requests
-        if (request.transactional_id, request.acks, request.timeout_ms) != settings:
-            return
-        yield header, request, connection.take_frame(frame), frame
 
 
 def _describe_unsupported_version(key: int, version: int, release: Release) -> tuple[str, str | None]:

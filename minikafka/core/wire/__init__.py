@@ -11,6 +11,6 @@ Start with `codec.py`, which turns a frame into a request, and `versions.py`.
     any message          codec.py, schemas.py, struct_reader.py, struct_writer.py, primitives.py
     building messages    shapes.py, message_fields.py, request_types.py, broker_messages.py
     Produce and Fetch    produce.py, produce_codec.py, fetch.py, fetch_codec.py,
-                         fetch_response_codec.py, endpoints.py
+                         fetch_response_codec.py, endpoints.py, similar_produce.py
     internal records     field_codecs.py, record_reader.py
 """
