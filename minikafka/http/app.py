@@ -42,7 +42,7 @@ from minikafka.http.routes import ApiRequest, Route, ServerState, find_route, re
 
 INDEX = "index.html"
 
-_PICTURE = ("picture.css", "picture.js")  # the console draws brokers as a simulated run does
+_PICTURE = ("drawing.js", "picture.css", "picture.js")  # the console draws brokers as a simulated run does
 _TYPES: Mapping[str, str] = {
     "css": "text/css; charset=utf-8",
     "html": "text/html; charset=utf-8",
@@ -60,8 +60,9 @@ _HEADERS: Mapping[str, str] = {
 PAGE_HEADERS: Mapping[str, str] = {
     **_HEADERS,
     # Load scripts and styles only from this server, and never turn text into markup or code.
+    # Save PNG loads the drawing as an image from a `data:` URL.
     "Content-Security-Policy": (
-        "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; "
+        "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; "
         "connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; "
         "require-trusted-types-for 'script'; trusted-types 'none'"
     ),

@@ -426,14 +426,14 @@ def test_history_view_shows_a_crash_and_the_new_leader(page: Any, shot: Callable
         page.wait_for_selector("#history-story li >> nth=3")
         leader = up.ask("/v1/topics/orders")["partitions"][0]["leader"]
         up.ask(f"/v1/brokers/{leader}/crash", {})
-        page.fill("#history-search", "became the leader of orders-0")
+        page.fill("#history-search", "orders-0 became the leader")
         page.wait_for_function(
             """(old) => document.querySelector("#history-events li")
                 ?.textContent.includes(`broker ${old} became`) === false""",
             arg=leader,
             timeout=30_000,
         )
-        assert page.locator("#history-drawing title", has_text=f"broker {leader} is down").count() == 1
+        assert page.locator("#history-drawing rect title", has_text=f"broker {leader} was killed").count() == 1
         shot("history")
         leave(page)
 

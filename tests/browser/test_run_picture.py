@@ -41,7 +41,7 @@ def file(tmp_path_factory: pytest.TempPathFactory) -> Path:
 def test_simulation_diagram_traces_a_record_and_supports_search_zoom_and_download(page: Any, file: Path) -> None:
     page.goto(file.as_uri())
     assert page.inner_text("h1") == "A crash"
-    assert page.locator("#drawing text", has_text="broker 3").count() == 1
+    assert page.locator("#drawing").get_by_text("broker 3", exact=True).count() == 1
     assert "stored it as orders-0@0" in page.inner_text("#story")
     assert "lost power" in page.inner_text("#story")
     page.fill("#search", "lost power")

@@ -1,6 +1,6 @@
 // The view of the cluster over time. It has the same picture as the page of a simulated run.
 
-import { byId, clock } from "./dom.js";
+import { byId, clock, moment } from "./dom.js";
 import { LiveSteps } from "./live_steps.js";
 import { Picture } from "./picture.js";
 
@@ -47,13 +47,14 @@ export class ClusterHistory {
     if (performance.now() < this.#nextMs) return;
     this.#picture ??= new Picture(byId("history"), {
       prefix: "history-",
-      top: "links",
+      top: "cluster",
       live: true,
       time: (at, digits) => (digits === undefined ? clock(at * 1_000).replace(/\.000$/, "") : clock(at * 1_000)),
+      period: (from, to) => `from ${moment(from * 1_000)} to ${moment(to * 1_000)}`,
     });
     const { partitions, brokers } = this.#live;
     const steps = this.#live.steps(this.#picture.partition);
-    this.#picture.show({ steps, partitions, brokers, gaps: this.#gaps, now: this.#now, title: "minikafka" });
+    this.#picture.show({ steps, partitions, brokers, gaps: this.#gaps, now: this.#now, title: "History of a minikafka cluster" });
     this.#selectUserPartition(partitions);
     this.#nextMs = performance.now() + PAUSE_MS;
   }

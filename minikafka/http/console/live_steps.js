@@ -4,12 +4,8 @@ const CHANGES_MAX = 20_000;
 const MOVES_MAX = 4_000; // of one partition
 const ALL_MOVES_MAX = 100_000;
 const ROLES = ["elected", "isr"];
-const DOWN = ["killed", "halted"];
-
-/** Return "1, 2 and 3". */
-function formatList(ids) {
-  return ids.length < 2 ? ids.join("") : `${ids.slice(0, -1).join(", ")} and ${ids.at(-1)}`;
-}
+const KIND_BY_STATE = { up: "restarted", paused: "paused", down: "killed" };
+const DOWN = ["killed", "paused"];
 
 export class LiveSteps {
   partitions = []; // names, in the order of their indexes
@@ -68,27 +64,24 @@ export class LiveSteps {
     }
   }
 
-  setLeader(at, data, verb) {
+  setLeader(at, data) {
     const { index, name, state } = this.ensurePartition(data);
-    Object.assign(state, { leader: data.leader ?? -1, epoch: data.leader_epoch, isr: data.isr ?? state.isr });
-    const text = state.leader < 0 ? `${name} has no leader` : `broker ${state.leader} ${verb} ${name}`;
-    this.addChange(at, "elected", text, { broker: state.leader, partition: index, epoch: state.epoch, isr: state.isr, unclean: data.reason === "unclean" });
+    Object.assign(state, { leader: data.leader ?? -1, epoch: data.leader_epoch, isr: data.isr ?? state.isr, unclean: data.reason === "unclean" });
+    const text = data.text ?? (state.leader < 0 ? `${name} has no leader` : `broker ${state.leader} leads ${name}`);
+    this.addChange(at, "elected", text, { broker: state.leader, partition: index, epoch: state.epoch, isr: state.isr, unclean: state.unclean });
   }
 
   setIsr(at, data) {
-    const { index, name, state } = this.ensurePartition(data);
+    const { index, state } = this.ensurePartition(data);
     state.isr = data.isr;
-    const text = `the in-sync replicas of ${name} are ${formatList(data.isr) || "none"}`;
-    this.addChange(at, "isr", text, { broker: state.leader, partition: index, isr: data.isr });
+    this.addChange(at, "isr", data.text, { broker: state.leader, partition: index, isr: data.isr, unclean: state.unclean });
   }
 
-  broker(at, { id, state }) {
+  /** Add a change of a broker's state. An event has the server's sentence; a state that is found has none. */
+  broker(at, { id, state, text = `broker ${id} is ${state}` }) {
     const before = this.#brokers.get(id) ?? "up";
     this.#brokers.set(id, state);
-    if (before === state) return;
-    if (before !== "up") this.addChange(at, "restarted", `broker ${id} is up again`, { broker: id });
-    if (state === "down") this.addChange(at, "killed", `broker ${id} is down`, { broker: id });
-    if (state === "paused") this.addChange(at, "halted", `broker ${id} was paused`, { broker: id });
+    if (before !== state) this.addChange(at, KIND_BY_STATE[state], text, { broker: id });
   }
 
   /** Add a loss. The offsets that the replica fills again are new records, whatever the samples show. */
@@ -139,16 +132,13 @@ const ACTS = {
     for (const partition of data.partitions) {
       const { leader, epoch, isr } = live.ensurePartition(partition).state;
       const isKnown = leader === (partition.leader ?? -1) && epoch === partition.leader_epoch && isr.join() === partition.isr.join();
-      if (!isKnown) live.setLeader(at, partition, "leads");
+      if (!isKnown) live.setLeader(at, partition);
     }
   },
-  leader: (live, data, at) => live.setLeader(at, data, "became the leader of"),
+  leader: (live, data, at) => live.setLeader(at, data),
   isr: (live, data, at) => live.setIsr(at, data),
   broker: (live, data, at) => live.broker(at, data),
-  controller(live, data, at) {
-    const text = data.broker === null ? "the cluster has no controller" : `broker ${data.broker} became the controller`;
-    live.addChange(at, "led", text, { broker: data.broker ?? -1 });
-  },
+  controller: (live, data, at) => live.addChange(at, "led", data.text, { broker: data.broker ?? -1 }),
   offsets(live, data, at) {
     for (const [topic, lines] of Object.entries(data.topics)) {
       for (const line of lines) live.updateOffsets(at, topic, line);
@@ -162,7 +152,7 @@ const ACTS = {
   injection: addFault,
 };
 
-/** Show a fault in the words of the server. */
+/** Show a fault in the words of the server, in the lane of the broker that it singles out. */
 function addFault(live, data, at) {
-  live.addChange(at, "fault", data.text);
+  live.addChange(at, "fault", data.text, { broker: data.victim ?? data.broker ?? -1 });
 }

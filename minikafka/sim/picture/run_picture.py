@@ -46,12 +46,19 @@ def render_run_as_html(
     parts = {
         "title": escape(escape_unprintable(title)),
         "style": files("minikafka.sim.picture").joinpath("picture.css").read_text("utf-8"),
-        "script": files("minikafka.sim.picture").joinpath("picture.js").read_text("utf-8"),
+        "script": _join_modules(),
         # "<" could end the element that holds the data.
         "data": json.dumps(model, separators=(",", ":")).replace("<", "\\u003c"),
     }
     # In one pass, because a title may have the name of another part.
     return re.sub(r"\{\{(title|style|script|data)\}\}", lambda match: parts[match[1]], page)
+
+
+def _join_modules() -> str:
+    """Return the scripts as one module, because a page without a server cannot import files."""
+    folder = files("minikafka.sim.picture")
+    text = "".join(folder.joinpath(name).read_text("utf-8") for name in ("drawing.js", "picture.js"))
+    return re.sub(r"^import .*\n", "", text, flags=re.MULTILINE)
 
 
 def _steps_as_json_rows(

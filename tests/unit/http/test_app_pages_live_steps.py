@@ -82,23 +82,23 @@ def test_console_history_shows_no_loss_without_a_truncation_event() -> None:
 
 
 def test_history_describes_a_leader_failover() -> None:
-    """A reconnected page gets the state again, and repeats no broker."""
-    leader = {"topic": "orders", "partition": 0, "leader": 2, "leader_epoch": 1}
+    """The sentences are the server's. A reconnected page gets the state again, and repeats no broker."""
+    leader = {"topic": "orders", "partition": 0, "leader": 2, "leader_epoch": 1, "text": "broker 2 became the leader"}
     events = [
         ("hello", HELLO),
-        ("broker", {"id": 1, "state": "down"}),
+        ("broker", {"id": 1, "state": "down", "text": "broker 1 was killed"}),
         ("leader", leader),
-        ("isr", {"topic": "orders", "partition": 0, "isr": [2, 3]}),
-        ("broker", {"id": 1, "state": "up"}),
+        ("isr", {"topic": "orders", "partition": 0, "isr": [2, 3], "text": "broker 1 left the ISR"}),
+        ("broker", {"id": 1, "state": "up", "text": "broker 1 was started again"}),
         ("partition", {"a": [1], "b": [2, 3], "oneway": False, "text": "the links were cut"}),
         ("hello", HELLO),
     ]
     assert after(events, "live.steps(0).map((step) => step.text)") == [
         "broker 1 leads orders-0",
-        "broker 1 is down",
-        "broker 2 became the leader of orders-0",
-        "the in-sync replicas of orders-0 are 2 and 3",
-        "broker 1 is up again",
+        "broker 1 was killed",
+        "broker 2 became the leader",
+        "broker 1 left the ISR",
+        "broker 1 was started again",
         "the links were cut",
         "broker 1 leads orders-0",
     ]
