@@ -2,6 +2,7 @@
 
 const UNSEEN = /[\0-\x08\x0b\x0c\x0e-\x1f\x7f-\x9f\u202a-\u202e\u2066-\u2069]/g;
 const NUMBERS = ["Committed", "High watermark", "Lag", "New offset", "Versions", ""];
+const LONG_WORD = /\S{25}/;
 const NUMBER = new Intl.NumberFormat("en");
 const CLOCK = new Intl.DateTimeFormat("en-GB", {
   hour: "2-digit", minute: "2-digit", second: "2-digit", fractionalSecondDigits: 3,
@@ -109,21 +110,27 @@ export function onSubmit(id, work) {
 
 /** Make a table for `fillTable`; numbers are right-aligned. */
 export function makeTable([heads]) {
-  const right = (n) => (n > 0 && NUMBERS.includes(heads[n]) ? "right" : "wrap");
+  const right = (n) => (n > 0 && NUMBERS.includes(heads[n]) ? "right" : null);
   const body = h("tbody");
   const head = h("tr", {}, ...heads.map((text, n) => h("th", { class: right(n), scope: "col" }, text)));
   return Object.assign(h("div", { class: "scroll" }, h("table", {}, h("thead", {}, head), body)), { body, right });
 }
 
-/** Fill a table. A cell is a text or an element, which stays while its words do. */
-export function fillTable(table, [, rows]) {
+/**
+ * Fill a table. A cell is a text or an element, which stays while its words do.
+ *
+ * The style sheet breaks only long words, so that one long name does not squeeze the other columns.
+ * On a phone it replaces the columns by the cells' labels.
+ */
+export function fillTable(table, [heads, rows]) {
   const words = (button) => button?.ariaLabel ?? button?.textContent;
   syncChildren(table.body, rows.map((row, n) => [n, row]),
-    (row) => h("tr", {}, ...row.map((_, n) => h("td", { class: table.right(n) }))),
+    (row) => h("tr", {}, ...row.map((_, n) => h("td", { class: table.right(n), "data-label": heads[n] || null }))),
     (line, row) => row.forEach((value, n) => {
       const cell = line.children[n];
       if (!(value instanceof Node)) setText(cell, value);
       else if (words(cell.firstElementChild) !== words(value)) Object.assign(cell, { shownText: null }).replaceChildren(value);
+      setAttribute(cell, "data-long", LONG_WORD.test(cell.textContent));
     }));
 }
 
