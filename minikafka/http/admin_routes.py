@@ -4,8 +4,15 @@ from __future__ import annotations
 
 from typing import Any
 
-from minikafka.cluster.admin.offset_reset import ResetTarget, plan_offset_reset, refuse_offset_beyond_all_ends
+from minikafka.cluster.admin.offset_reset import (
+    LogPosition,
+    ResetTarget,
+    plan_offset_reset,
+    refuse_offset_beyond_all_ends,
+)
 from minikafka.cluster.internals import admin_of, brokers_of, waits_of
+from minikafka.core.base.errors import ErrorCode, KafkaError
+from minikafka.core.base.ids import TopicPartition
 from minikafka.core.metadata.image import MetadataImage
 from minikafka.http.actions import translate_cluster_errors
 from minikafka.http.routes import ApiRequest
@@ -21,13 +28,19 @@ async def reset_offsets(call: ApiRequest) -> dict[str, Any]:
     body: OffsetResetBody = call.body
     admin = admin_of(call.cluster, _RETRY_S)
     numbers = partition_indexes_of(call.cluster, body.topic, body.partition)
-    await waits_of(call.cluster).catch_up.wait_for_leaders(body.topic, body.partition)
+    if body.offsets is not None:
+        numbers = [partition_indexes_of(call.cluster, body.topic, new.partition)[0] for new in body.offsets]
+    await waits_of(call.cluster).catch_up.wait_for_leaders(body.topic, numbers[0] if len(numbers) == 1 else None)
     group = call.cluster.group(body.group)
     previous = group.committed
-    target = ResetTarget(body.to, body.value or 0)
+    target = ResetTarget("latest" if body.to == "offsets" else body.to, body.value or 0)
     positions = await plan_offset_reset(admin, group, body.topic, numbers, target)
     refuse_offset_beyond_all_ends(target, positions)
-    offsets = {partition: position.offset for partition, position in positions.items()}
+    if body.offsets is None:
+        offsets = {partition: position.offset for partition, position in positions.items()}
+    else:
+        offsets = {TopicPartition(body.topic, new.partition): new.offset for new in body.offsets}
+        _refuse_offsets_outside_logs(offsets, positions)
     if not body.dry_run:
         await admin.commit_offsets(body.group, offsets)
     return {
@@ -36,6 +49,20 @@ async def reset_offsets(call: ApiRequest) -> dict[str, Any]:
             for partition, offset in offsets.items()
         ]
     }
+
+
+def _refuse_offsets_outside_logs(
+    offsets: dict[TopicPartition, int], positions: dict[TopicPartition, LogPosition]
+) -> None:
+    """Raise OFFSET_OUT_OF_RANGE instead of moving an offset, because the caller has asked for exactly this one."""
+    for partition, offset in offsets.items():
+        _, start, end = positions[partition]
+        if not start <= offset <= end:
+            raise KafkaError(
+                ErrorCode.OFFSET_OUT_OF_RANGE,
+                f"offset {offset} is outside the log of {partition.topic}-{partition.partition}, "
+                f"which now starts at {start} and ends at {end}; choose the offsets again",
+            )
 
 
 async def delete_group(call: ApiRequest) -> dict[str, Any]:

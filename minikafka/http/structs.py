@@ -619,21 +619,39 @@ class PartitionCountBody(Fields):
     partitions: Annotated[int, Meta(ge=1, le=PARTITIONS_MAX)]
 
 
+class NewOffsetBody(Fields):
+    """The offset to commit in a partition."""
+
+    partition: Id
+    offset: Count
+
+
 class OffsetResetBody(Fields):
     """New offsets for a group without members."""
 
     group: _Given
     topic: _Given
-    to: Literal["earliest", "latest", "offset", "timestamp", "shift"]
+    to: Literal["earliest", "latest", "offset", "timestamp", "shift", "offsets"]
     value: Annotated[
         Annotated[int, Meta(ge=-(2**62), le=2**62)] | None,
         openapi_description("The offset, the milliseconds since 1970, or the number of offsets to add."),
     ] = None
     partition: _Partition = None
     dry_run: Annotated[bool, openapi_description("Return the new offsets, and change nothing.")] = False
+    offsets: Annotated[
+        Annotated[list[NewOffsetBody], Meta(min_length=1)] | None,
+        openapi_description("For a reset to `offsets`: the exact offsets, such as those of a dry run."),
+    ] = None
 
     def __post_init__(self) -> None:
-        if (self.value is None) != (self.to in ("earliest", "latest")):
+        if (self.offsets is None) == (self.to == "offsets"):
+            need = "needs a list of" if self.offsets is None else "takes no list of"
+            raise ValueError(f"a reset to {self.to} {need} offsets")
+        if self.offsets is not None:
+            partitions = {new.partition for new in self.offsets}
+            if self.partition is not None or len(partitions) < len(self.offsets):
+                raise ValueError("a reset to offsets must name each partition once, and only in its list of offsets")
+        if (self.value is None) != (self.to in ("earliest", "latest", "offsets")):
             need = "needs a" if self.value is None else "takes no"
             raise ValueError(f"a reset to {self.to} {need} value")
         if (self.value or 0) < 0 and self.to != "shift":

@@ -1,60 +1,105 @@
-// The dialog that resets the offsets of a group. It shows the new offsets before it commits them.
+// The dialog that resets the offsets of a group. It commits exactly the offsets that it has shown.
 
 import * as api from "./api.js";
-import { byId, count, setOptions, showLine, showTable, onSubmit } from "./dom.js";
-import { errorText, notice } from "./notices.js";
+import { openDialog } from "./dialogs.js";
+import { byId, count, setOptions, setText, showLine, showTable } from "./dom.js";
+import { errorText } from "./notices.js";
+import { showChoice } from "./selection.js";
+import { fixTarget, groupTarget, topicTarget } from "./targets.js";
 
+const PATH = "v1/groups/reset-offsets";
 const form = byId("reset");
-let turn = 0;
+const submit = form.querySelector("[type=submit]");
 
-/** Open the dialog for a group, or for the position of a record. */
-export async function openReset({ group, topic, partition, offset }) {
-  const [{ groups }, { topics }] = await Promise.all([api.get("v1/groups"), api.get("v1/topics")]).catch((error) => {
-    notice(errorText(error), "bad");
-    return [{ groups: [] }, { topics: [] }];
+/** Open the dialog for a group, whose topic the user chooses, or for a record, whose group the user chooses. */
+export function openReset({ group, topic, partition, offset }) {
+  const isForGroup = group !== undefined;
+  let plan = null; // what the table shows
+  let request = null;
+
+  const preview = async (closed) => {
+    request?.abort();
+    request = new AbortController();
+    const signal = AbortSignal.any([closed, request.signal]);
+    const body = readForm();
+    plan = null;
+    showPlan(null, body === null ? "" : "Reading the offsets…");
+    showLine("reset-result", "");
+    if (body === null) return;
+    try {
+      const made = await makePlan(body, signal);
+      signal.throwIfAborted();
+      plan = made;
+      if (plan.isNewGroup) showPlan(plan, `There is no group ${plan.group}. Check the name, or create the group with these offsets.`, true);
+      else showPlan(plan, "The group reads the record at the new offset next.");
+    } catch (error) {
+      if (!signal.aborted) showPlan(null, errorText(error), true);
+    }
+  };
+
+  const fill = async (closed) => {
+    const [{ groups }, { topics }] = await Promise.all([api.get("v1/groups", closed), api.get("v1/topics?internal=true", closed)]);
+    const names = topics.filter((known) => !known.internal || known.name === topic).map((known) => known.name);
+    const reader = groups.find((known) => known.offsets.some((commit) => commit.topic === topic));
+    setOptions("reset-groups", groups.map((known) => [known.group_id, ""]));
+    showChoice("reset-topic", names.map((name) => [name, name]), topic ?? "");
+    byId("reset-topic").disabled = !isForGroup;
+    byId("reset-group").disabled = isForGroup;
+    byId("reset-group").value = group ?? reader?.group_id ?? "";
+    byId("reset-partition").value = partition ?? "";
+    byId("reset-to").value = offset === undefined ? "earliest" : "offset";
+    byId("reset-number").value = offset ?? 0;
+    form.addEventListener("input", () => preview(closed), { signal: closed });
+    preview(closed);
+  };
+
+  openDialog("reset", {
+    title: isForGroup ? `Reset the offsets of ${group}` : `Reset a group's offsets in ${topic}`,
+    target: isForGroup ? groupTarget(group) : topicTarget(topic),
+    fill,
+    read: () => plan,
+    save: commit,
+    done: (done) => `The offsets of ${done.group} in ${done.topic} were ${done.isNewGroup ? "set, which created the group" : "reset"}`,
   });
-  const reader = groups.find((known) => known.offsets.some((commit) => commit.topic === topic));
-  setOptions("reset-groups", groups.map((known) => [known.group_id, ""]));
-  setOptions("reset-topic", topics.map((known) => [known.name, known.name]));
-  byId("reset-group").value = group ?? reader?.group_id ?? "";
-  if (topic !== undefined) byId("reset-topic").value = topic;
-  byId("reset-partition").value = partition ?? "";
-  byId("reset-to").value = offset === undefined ? "earliest" : "offset";
-  byId("reset-number").value = offset ?? 0;
-  form.closest("dialog").showModal();
-  requestReset(true);
 }
 
-async function requestReset(dry) {
+/** Show the fields that the chosen position needs; return the request, or null if the form is incomplete. */
+function readForm() {
   const to = byId("reset-to").value;
   for (const [id, shown] of [["reset-number", ["offset", "shift"].includes(to)], ["reset-time", to === "timestamp"]]) {
     byId(id).closest("label").hidden = byId(id).disabled = !shown;
   }
-  const own = ++turn;
-  const show = (rows, text, bad) => {
-    if (own !== turn) return;
-    showTable("reset-offsets", ["Partition", "Committed", "New offset"], rows);
-    showLine("reset-about", text, bad);
-  };
-  if (!form.checkValidity()) return show([], "");
+  if (!form.checkValidity()) return null;
   const time = to === "timestamp" ? new Date(byId("reset-time").value).getTime() : null;
-  const body = {
+  return {
     group: byId("reset-group").value,
     topic: byId("reset-topic").value,
     partition: byId("reset-partition").value === "" ? null : Number(byId("reset-partition").value),
     to,
     value: byId("reset-number").disabled ? time : Number(byId("reset-number").value),
-    dry_run: dry,
   };
-  try {
-    const { offsets } = await api.post("v1/groups/reset-offsets", body);
-    if (dry) return show(offsets.map((change) => [change.partition, count(change.previous_offset), count(change.offset)]), "The group reads the record at the new offset next.");
-    form.closest("dialog").close();
-    return notice(`The offsets of ${body.group} were reset`);
-  } catch (error) {
-    return show([], errorText(error), true);
-  }
 }
 
-onSubmit("reset", () => requestReset(false));
-form.addEventListener("input", () => requestReset(true));
+/** Return the new offsets, with checks that their topic and their group are still the same. */
+async function makePlan(body, signal) {
+  const { group, topic } = body;
+  const isNewGroup = (await groupTarget(group).identify()) === undefined;
+  const checks = await Promise.all([topicTarget(topic), ...(isNewGroup ? [] : [groupTarget(group)])].map(fixTarget));
+  const { offsets } = await api.post(PATH, { ...body, dry_run: true }, signal);
+  return { group, topic, isNewGroup, checks, offsets };
+}
+
+function showPlan(plan, text, bad = false) {
+  const rows = (plan?.offsets ?? []).map((change) => [change.partition, count(change.previous_offset), count(change.offset)]);
+  showTable("reset-offsets", ["Partition", "Committed", "New offset"], rows);
+  showLine("reset-about", text, bad);
+  setText(submit, plan?.isNewGroup ? "Create the group" : "Reset");
+  submit.disabled = plan === null;
+}
+
+async function commit(plan) {
+  const { group, topic } = plan;
+  await Promise.all(plan.checks.map((check) => check()));
+  await api.post(PATH, { group, topic, to: "offsets", offsets: plan.offsets.map(({ partition, offset }) => ({ partition, offset })) });
+  return plan;
+}

@@ -28,7 +28,11 @@ export function brokerTarget(id) {
 /** A group has no id, so its committed offsets stand for it. They are what an action destroys. */
 export function groupTarget(name) {
   const identify = async () => {
-    const group = (await api.get("v1/groups")).groups.find((known) => known.group_id === name);
+    const { groups, unanswered } = await api.get("v1/groups");
+    const group = groups.find((known) => known.group_id === name);
+    if (group === undefined && unanswered.length > 0) {
+      throw new Error(`broker ${unanswered.join(", ")} does not respond, and may be the coordinator of group ${name}.`);
+    }
     return group?.offsets.map((commit) => [commit.topic, commit.partition, commit.committed_offset].join()).sort().join(" ");
   };
   return { name: `group ${name}`, identify, change: "has committed other offsets" };
