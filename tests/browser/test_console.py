@@ -213,7 +213,7 @@ def test_console_can_purge_a_topic_add_partitions_and_delete_a_group(
     page.wait_for_selector('[data-topic="stock"] >> text=4 partitions')
     choose(page, "stock", "Configs")
     page.wait_for_selector("#configs >> text=retention.ms")
-    assert page.input_value("#config-of") == "v1/topics/stock/configs"
+    assert page.input_value("#config-of") == "#configs/stock"
     opened(page, up, "groups")
     page.click('[data-group="a/.."] summary')
     page.click('[data-group="a/.."] >> text=Delete…')

@@ -12,22 +12,21 @@ export class Refused extends Error {
   }
 }
 
-/** Move the token from the address to the tab's storage. Browsers do not send the part after #. */
-export function takeTokenFromAddress() {
-  const match = /^#token=(.*)$/.exec(location.hash);
-  if (match === null) return;
-  setToken(decodeURIComponent(match[1]));
-  history.replaceState(null, "", location.pathname);
-}
-
 /** Store the token until the tab is closed. */
 export function setToken(token) {
   sessionStorage.setItem(TOKEN, token);
 }
 
+export function hasToken() {
+  return sessionStorage.getItem(TOKEN) !== null;
+}
+
 function headers(more = {}) {
-  const token = sessionStorage.getItem(TOKEN);
-  return token === null ? more : { ...more, Authorization: `Bearer ${token}` };
+  if (!hasToken()) return more;
+  // A header consists of bytes, and the server compares them with the UTF-8 of its token.
+  const bytes = Array.from(new TextEncoder().encode(sessionStorage.getItem(TOKEN)), (byte) => String.fromCharCode(byte)).join("");
+  if (/[\0-\x1f\x7f]/.test(bytes)) throw new Refused(401, "INVALID TOKEN", "a token cannot contain control characters");
+  return { ...more, Authorization: `Bearer ${bytes}` };
 }
 
 async function parseError(response) {

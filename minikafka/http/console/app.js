@@ -3,20 +3,22 @@
 import { ignoreRepeats } from "./actions.js";
 import * as api from "./api.js";
 import { drawBrokers, loadBrokerFaults, startLinks } from "./brokers.js";
-import { askForToken, startDialogs } from "./dialogs.js";
+import { startDialogs } from "./dialogs.js";
 import { byId, count, h, syncChildren, rate, setAttribute, setText } from "./dom.js";
 import { Groups } from "./groups.js";
 import { ClusterHistory } from "./history.js";
 import { Losses } from "./losses.js";
 import { Model } from "./model.js";
-import { notice } from "./notices.js";
+import { errorText, notice } from "./notices.js";
 import { Partitions } from "./partitions.js";
 import { Records } from "./records.js";
 import { Replicas } from "./replicas.js";
 import { Requests } from "./requests.js";
 import { selection } from "./selection.js";
 import { aclsView, configsView, schemasView } from "./settings.js";
+import { LIVE_TABS_MAX, Tabs } from "./tabs.js";
 import { Timeline } from "./timeline.js";
+import { askForToken, startToken } from "./token.js";
 import { Transactions } from "./transactions.js";
 
 const NARROW = "(max-width: 68rem)";
@@ -27,6 +29,7 @@ const TICK_MS = 1_000;
 const MEASURES_MAX = 500;
 const SLICE_MS = 12;
 const DISCONNECTED = "there is no connection to the cluster, so this page is out of date; is minikafka still running?";
+const PAUSED = `this page is out of date, because only ${LIVE_TABS_MAX} tabs of the console can be live at once. Click it to continue.`;
 
 const model = new Model();
 const timeline = new Timeline();
@@ -39,7 +42,7 @@ const asking = {
   groups: new Groups(model),
   transactions: new Transactions(model),
   requests: new Requests(),
-  schemas: schemasView(),
+  schemas: schemasView(model),
   configs: configsView(model),
   acls: aclsView(),
 };
@@ -49,6 +52,9 @@ let shape = -1;
 let waiting = false;
 let measured = 0;
 let slice = 0;
+let connection = new AbortController(); // aborting it ends the stream, or the wait for the next one
+const reconnect = () => connection.abort();
+const tabs = new Tabs(reconnect);
 
 /** Paint at the next frame, and record the duration as a performance measure. */
 function paintSoon() {
@@ -102,7 +108,7 @@ function drawCounts() {
 
 function drawWarning() {
   const isOutOfDate = model.connection > 0 && !model.connected;
-  const warning = isOutOfDate ? DISCONNECTED : model.quorumProblem && `${model.quorumProblem}.`;
+  const warning = isOutOfDate ? (tabs.mayListen ? DISCONNECTED : PAUSED) : model.quorumProblem && `${model.quorumProblem}.`;
   setAttribute(document.body, "data-disconnected", isOutOfDate);
   byId("quorum").hidden = !warning;
   setText(byId("quorum"), warning ? `Warning: ${warning}` : "");
@@ -139,46 +145,59 @@ function disconnect() {
   paintSoon();
 }
 
+/** Apply the events of one stream until it ends; connected() runs when the server greets. */
+async function readStream(signal, connected) {
+  const silent = new AbortController();
+  let silence = 0;
+  const restartTimer = () => {
+    clearTimeout(silence);
+    silence = setTimeout(() => silent.abort(), SILENCE_MS);
+  };
+  try {
+    restartTimer();
+    const past = [];
+    for await (const piece of api.events(AbortSignal.any([signal, silent.signal]))) {
+      restartTimer();
+      if (!model.connected) {
+        const at = piece.findIndex(([kind]) => kind === "hello");
+        for (const event of piece.splice(0, at < 0 ? piece.length : at)) past.push(event);
+        if (at < 0) continue;
+        clusterHistory.connect(past, piece[0][1]);
+        timeline.restart(past);
+        connected();
+        showStatus("live", "good");
+        loadBrokerFaults().then(() => drawBrokers(model), () => {});
+      }
+      await applyEvents(piece);
+    }
+  } finally {
+    clearTimeout(silence);
+    disconnect();
+  }
+}
+
 async function listen() {
   for (let tries = 0; ; tries += 1) {
-    const control = new AbortController();
-    let silence = 0;
-    const restartTimer = () => {
-      clearTimeout(silence);
-      silence = setTimeout(() => control.abort(), SILENCE_MS);
-    };
-    try {
-      restartTimer();
-      const past = [];
-      for await (const piece of api.events(control.signal)) {
-        restartTimer();
-        if (!model.connected) {
-          const at = piece.findIndex(([kind]) => kind === "hello");
-          for (const event of piece.splice(0, at < 0 ? piece.length : at)) past.push(event);
-          if (at < 0) continue;
-          clusterHistory.connect(past, piece[0][1]);
-          timeline.restart(past);
-          tries = 0;
-          showStatus("live", "good");
-          loadBrokerFaults().then(() => drawBrokers(model), () => {});
-        }
-        await applyEvents(piece);
-      }
-    } catch (error) {
-      if (error.status === 401) {
-        showStatus("needs a token", "bad");
-        await askForToken();
-        tries = -1;
-        continue;
-      }
-      if (error.status === 403) notice(`${error.name}: ${error.message}`, "bad");
-    } finally {
-      clearTimeout(silence);
-      disconnect();
+    connection = new AbortController();
+    const { signal } = connection;
+    const interrupted = new Promise((resolve) => { signal.addEventListener("abort", resolve); });
+    if (!tabs.mayListen) {
+      showStatus("paused for other tabs", "wait");
+      await interrupted;
+      continue;
     }
+    const error = await readStream(signal, () => { tries = 0; }).catch((thrown) => thrown);
+    if (signal.aborted) continue;
+    if (error?.status === 401) {
+      showStatus("needs a token", "bad");
+      askForToken();
+      await interrupted;
+      continue;
+    }
+    if (error?.status === 403) notice(errorText(error), "bad");
     showStatus("disconnected; reconnecting", "bad");
     const wait = RETRY_MS[Math.min(tries, RETRY_MS.length - 1)];
-    await new Promise((resolve) => { setTimeout(resolve, wait); });
+    await Promise.race([interrupted, new Promise((resolve) => { setTimeout(resolve, wait); })]);
   }
 }
 
@@ -201,7 +220,7 @@ function route() {
   const [topic, partition = "", text = ""] = parts;
   if (view === "records" && topic !== undefined) records.open(topic, partition, text);
   if (view === "replicas" && topic !== undefined) asking.replicas.open(topic, partition);
-  if (view === "configs" && topic !== undefined) asking.configs.open(topic);
+  if (view === "configs" || view === "schemas") asking[view].open();
   paintSoon();
 }
 
@@ -248,7 +267,7 @@ function onKey(event) {
   }
 }
 
-api.takeTokenFromAddress();
+startToken(reconnect);
 ignoreRepeats();
 startTheme();
 startNavigation();

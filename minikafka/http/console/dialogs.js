@@ -141,13 +141,3 @@ function awaitDialog(dialog) {
     dialog.addEventListener("close", () => resolve(dialog.returnValue === "yes"), { once: true });
   });
 }
-
-/** Ask for the token and store it. */
-export async function askForToken() {
-  const dialog = byId("token-dialog");
-  const field = byId("token");
-  field.value = "";
-  dialog.showModal();
-  await new Promise((resolve) => { dialog.addEventListener("close", resolve, { once: true }); });
-  if (field.value !== "") api.setToken(field.value);
-}

@@ -66,7 +66,6 @@ export function configsView(model) {
     ]));
   };
   const view = makeView("configs", async (parts, isCurrent) => {
-    if (model.brokers.size === 0) return; // the first state has not arrived
     const owners = [...topicChoices(model).map((topic) => [topic]), ...model.brokerIds().map((id) => ["broker", id])];
     const choices = owners.map(ownerOf).map((owner) => [owner.link, owner.name]);
     if (!parts[0]) return selectInPlace("configs", ...owners[0]);
@@ -84,7 +83,7 @@ export function configsView(model) {
   for (const id of ["config-filter", "config-defaults"]) byId(id).addEventListener("input", draw);
   view.open = () => {
     clear();
-    view.work();
+    if (model.connected) view.work();
   };
   return view;
 }
@@ -103,7 +102,7 @@ function editConfig({ owner, configs }, name, reload) {
 }
 
 /** Return the refresher of the subjects. The URL is #schemas/SUBJECT/VERSION; without a version, it shows the latest. */
-export function schemasView() {
+export function schemasView(model) {
   let drawn = "";
   const hideSchema = () => { byId("schema").hidden = true; };
   const drawSchema = (subject, about, bad, text = "") => {
@@ -136,7 +135,7 @@ export function schemasView() {
     hideSchema();
   });
   byId("schema-version").addEventListener("change", ({ target }) => select("schemas", selection().parts[0], target.value));
-  view.open = view.work;
+  view.open = () => model.connected && view.work();
   return view;
 }
 

@@ -52,6 +52,27 @@ async def test_group_offset_reset_supports_each_strategy_and_clamps_to_the_log_r
         assert (await reset(api, "latest", partition=2)).status == 404
 
 
+async def test_reset_to_listed_offsets_commits_exactly_those_or_nothing() -> None:
+    async with serving() as api:
+        await write(api)
+        first, second = {"partition": 0, "offset": 7}, {"partition": 1, "offset": 0}
+        beyond = await reset(api, "offsets", offsets=[first, {"partition": 1, "offset": 1}])
+        assert beyond.error == (400, "OFFSET_OUT_OF_RANGE")
+        assert (await reset(api, "offsets", offsets=[first, {"partition": 2, "offset": 0}])).status == 404
+        wrong: list[dict[str, Any]] = [
+            {}, {"offsets": []}, {"offsets": [first, first]}, {"offsets": [first], "partition": 0},
+            {"offsets": [first], "value": 1},
+        ]  # fmt: skip
+        for more in wrong:
+            assert (await reset(api, "offsets", **more)).status == 400
+        assert (await reset(api, "latest", offsets=[first])).status == 400
+        assert api.cluster.group(GROUP).committed == {}
+        assert (await reset(api, "offsets", offsets=[first])).status == 200
+        assert api.cluster.group(GROUP).committed == {("orders", 0): 7}
+        assert (await reset(api, "offsets", offsets=[second, {"partition": 0, "offset": 10}])).status == 200
+        assert api.cluster.group(GROUP).committed == {("orders", 0): 10, ("orders", 1): 0}
+
+
 @pytest.mark.client
 async def test_offset_reset_works_for_an_empty_group_and_is_409_for_an_active_one() -> None:
     """Kafka allows a reset only for a group without members."""
