@@ -1,16 +1,19 @@
-"""Compares two overviews of a cluster, and returns the offsets that have moved as events. Pure."""
+"""Reads the offsets of all partitions, and returns those that have moved as events."""
 
 from __future__ import annotations
 
+from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
-from typing import Any
+from typing import Any, NamedTuple, TypeAlias
 
-from minikafka.cluster.overview import Overview, TopicState
-from minikafka.cluster.views.partition_state import PartitionState
+from minikafka.cluster.brokers import Brokers
+from minikafka.cluster.views.partition_state import ReplicaState
 from minikafka.core.base.steps import Steps
+from minikafka.core.log.partition_log import PartitionLog
+from minikafka.core.metadata.image_parts import PartitionImage
 
 _PARTITIONS_AT_ONCE = 200
-"""The number of partitions that one step compares, which takes about a millisecond."""
+"""The number of partitions that one step reads, which takes about a millisecond."""
 
 
 @dataclass(frozen=True)
@@ -26,56 +29,71 @@ class Event:
     data: dict[str, Any]
 
 
-def find_moved_watermarks(before: Overview, after: Overview) -> Steps[list[Event]]:
-    """Return an event for each partition whose high watermark is new or has changed."""
-    events = []
-    for topic in after.topics.values():
-        known = _known_partitions(before, topic)
-        for number, now in enumerate(topic.partitions):
-            watermark = high_watermark_of(now)
-            if watermark is not None and (number >= len(known) or high_watermark_of(known[number]) != watermark):
-                events.append(
-                    Event("watermark", {"topic": now.topic, "partition": number, "high_watermark": watermark})
-                )
-            if number % _PARTITIONS_AT_ONCE == _PARTITIONS_AT_ONCE - 1:
+class TopicOffsets(NamedTuple):
+    """The offsets of a topic. Each partition has the form of its line in an `offsets` event."""
+
+    topic_id: str
+    partitions: list[dict[str, Any]]
+
+
+Offsets: TypeAlias = Mapping[str, TopicOffsets]
+
+
+def read_offsets(brokers: Brokers) -> Steps[Offsets]:
+    """Return the offsets of all topics. An overview has them too, but takes several times as long."""
+    view = brokers.view
+    offsets = {}
+    done = 0
+    for name, topic in sorted(view.image().topics.items()) if view.nodes else ():
+        lines = []
+        for number, partition in enumerate(topic.partitions):
+            lines.append(_read_partition(brokers, name, number, partition))
+            done += 1
+            if done % _PARTITIONS_AT_ONCE == 0:
                 yield
-    return events
+        offsets[name] = TopicOffsets(str(topic.topic_id), lines)
+    return offsets
 
 
-def build_changed_offsets_event(before: Overview | None, after: Overview) -> Event | None:
-    """Return one event with the offsets of all replicas that changed, or None if none did."""
-    topics = {}
-    for topic in after.topics.values():
-        known = _known_partitions(before, topic)
-        lines = [
-            _partition_offsets(now)
-            for number, now in enumerate(topic.partitions)
-            if number >= len(known)
-            or known[number].replica_states != now.replica_states
-            or known[number].leader != now.leader
-        ]
-        if lines:
-            topics[topic.name] = lines
-    return Event("offsets", {"topics": topics}) if topics else None
-
-
-def _partition_offsets(state: PartitionState) -> dict[str, Any]:
-    leader = None if state.leader is None else state.replica_states.get(state.leader)
+def _read_partition(brokers: Brokers, topic: str, number: int, image: PartitionImage) -> dict[str, Any]:
+    logs = brokers.view.logs_by_broker(topic, number)
+    replicas: Mapping[int, PartitionLog | ReplicaState] = logs
+    leader = replicas.get(image.leader)
+    if leader is None or leader.high_watermark < leader.log_end_offset:
+        # A former leader may have committed more than this one knows.
+        replicas = brokers.logs.partition_state(topic, number, image, logs).replica_states
+        leader = replicas.get(image.leader)
     return {
-        "partition": state.partition,
-        "high_watermark": high_watermark_of(state),
+        "partition": number,
+        "high_watermark": None if leader is None else leader.high_watermark,
         "log_start_offset": None if leader is None else leader.log_start_offset,
-        "log_end_offsets": {str(broker): replica.log_end_offset for broker, replica in state.replica_states.items()},
+        "log_end_offsets": {
+            str(broker): replica.log_end_offset for broker, replica in replicas.items() if broker in image.replicas
+        },
     }
 
 
-def _known_partitions(before: Overview | None, topic: TopicState) -> tuple[PartitionState, ...]:
-    """Return the earlier states of a topic's partitions, but not of another topic with its name."""
-    was = None if before is None else before.topics.get(topic.name)
-    return was.partitions if was is not None and was.topic_id == topic.topic_id else ()
+def find_moved_watermarks(before: Offsets, after: Offsets) -> Iterator[Event]:
+    """Yield an event for each partition whose high watermark is new or has changed."""
+    for topic, was, now in _changed_partitions(before, after):
+        watermark = now["high_watermark"]
+        if watermark is not None and (was is None or was["high_watermark"] != watermark):
+            yield Event("watermark", {"topic": topic, "partition": now["partition"], "high_watermark": watermark})
 
 
-def high_watermark_of(state: PartitionState) -> int | None:
-    """Return the leader's high watermark, or None if no leader is up."""
-    replica = None if state.leader is None else state.replica_states.get(state.leader)
-    return None if replica is None else replica.high_watermark
+def build_changed_offsets_event(before: Offsets, after: Offsets) -> Event | None:
+    """Return one event with the offsets of all partitions that changed, or None if none did."""
+    topics: dict[str, list[dict[str, Any]]] = {}
+    for topic, _, now in _changed_partitions(before, after):
+        topics.setdefault(topic, []).append(now)
+    return Event("offsets", {"topics": topics}) if topics else None
+
+
+def _changed_partitions(before: Offsets, after: Offsets) -> Iterator[tuple[str, dict[str, Any] | None, dict[str, Any]]]:
+    """Yield the topic, the earlier line and the current one. Another topic with the same name does not count."""
+    for name, topic in after.items():
+        known = before[name].partitions if name in before and before[name].topic_id == topic.topic_id else []
+        for number, now in enumerate(topic.partitions):
+            was = known[number] if number < len(known) else None
+            if was != now:
+                yield name, was, now

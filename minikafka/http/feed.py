@@ -1,9 +1,10 @@
 """The feed of events, which passes the cluster's history on to listeners.
 
 Offsets are not in the history, because they move with every record. While there are listeners, a
-task polls them, at most ten times a second, and less often if a poll takes long. Clients are served
-between the steps of a poll. The feed disconnects a listener that reads too slowly, because its
-queue would grow without limit.
+task polls them, at most ten times a second, and less often if there are many partitions. Clients are
+served between the steps of a poll. The same task sends the whole state to the listeners that want it,
+whenever it has changed. The feed disconnects a listener that reads too slowly, because its queue
+would grow without limit.
 """
 
 from __future__ import annotations
@@ -11,18 +12,16 @@ from __future__ import annotations
 import asyncio
 from collections import deque
 from collections.abc import Sequence
-from dataclasses import replace
 from heapq import merge
 from typing import TypeVar
 
 from minikafka.cluster.cluster import AsyncCluster
 from minikafka.cluster.internals import brokers_of
-from minikafka.cluster.overview import Overview, build_overview_in_steps, overview
 from minikafka.cluster.polling import cancel_and_wait
 from minikafka.cluster.views.quorum_health import QuorumHealth
 from minikafka.core.base import events as history
 from minikafka.core.base.steps import Steps
-from minikafka.http.changes import Event, build_changed_offsets_event, find_moved_watermarks
+from minikafka.http.changes import Event, Offsets, build_changed_offsets_event, find_moved_watermarks, read_offsets
 from minikafka.http.cluster_state import ClusterState, read_cluster_state
 from minikafka.http.history_events import HistoryTranslator, describe_existing_topics, in_feed_order
 
@@ -31,6 +30,9 @@ T = TypeVar("T")
 POLL_SECONDS = 0.1
 PAUSE_RATIO = 4
 """The pause after a poll is at least this many times the duration of the poll."""
+OFFSETS_PAUSE_SECONDS_PER_PARTITION = 0.001
+"""Reading and sending a partition's offsets takes less than a hundredth of this time."""
+OFFSETS_PAUSE_SECONDS_MAX = 2.0
 
 PAST_DELETIONS_MAX = 100
 PAST_EVENTS_MAX = 5_000
@@ -99,8 +101,8 @@ class EventFeed:
         self._listeners: list[EventListener] = []
         self._listeners_max = listeners_max
         self._task: asyncio.Task[None] | None = None
-        self._latest = overview(self._brokers, with_topics=False)
-        self._quorum_problem = self._latest.quorum_problem
+        self._offsets: Offsets = {}
+        self._quorum_problem = QuorumHealth(self._brokers.view).describe_problem()
         self._quorum_check: asyncio.TimerHandle | None = None
         self._refreshing = asyncio.Lock()
         self._translator = HistoryTranslator(self._brokers)
@@ -117,7 +119,7 @@ class EventFeed:
         """Begin to record changes for later listeners, starting with the current topics."""
         view = self._brokers.view
         if view.nodes:
-            existing = deque(describe_existing_topics(view.image(), self._latest.timestamp_ms), PAST_EVENTS_MAX)
+            existing = deque(describe_existing_topics(view.image(), self._now_ms()), PAST_EVENTS_MAX)
             for event in (event for change in existing for event in self._translator.translate(change)):
                 if event.kind == "topic_created":
                     event.data["existed"] = True  # the time of its creation is unknown
@@ -138,8 +140,8 @@ class EventFeed:
             states: send a `state` event whenever the content of `hello` changes.
             replay_past_events: first send the earlier events.
         """
-        self._publish_quorum_problem()
         state = read_cluster_state(self._brokers)
+        self._publish_quorum_problem(state.summary["quorum_problem"])
         hello, *all_offsets = self._describe("hello", state)
         listener = EventListener(offsets=offsets, state=state if states else None)
         past = merge(self._past, self._past_deletions, key=lambda event: event.data["time_ms"])
@@ -166,17 +168,22 @@ class EventFeed:
         self._listeners.clear()
         await cancel_and_wait(self._task)
 
+    def _now_ms(self) -> int:
+        return self._brokers.hosting.clock.wall_ms()
+
     def _describe(self, kind: str, state: ClusterState) -> list[Event]:
         """Return the event with a state, and the one with the offsets of all its partitions."""
-        offsets = build_changed_offsets_event(None, self._without_deleted_topics(self._latest))
-        now_ms = self._brokers.hosting.clock.wall_ms()
+        offsets = build_changed_offsets_event({}, self._without_deleted_topics(self._offsets))
+        now_ms = self._now_ms()
         return [_with_timestamp(now_ms, event) for event in (Event(kind, state.describe()), offsets) if event]
+
+    def _listeners_behind(self, state: ClusterState) -> list[EventListener]:
+        return [listener for listener in self._listeners if listener.state not in (None, state)]
 
     def _publish_state(self) -> None:
         state = read_cluster_state(self._brokers)
-        behind = [listener for listener in self._listeners if listener.state not in (None, state)]
-        events = self._describe("state", state) if behind else []
-        for listener in behind:
+        events = self._describe("state", state)
+        for listener in self._listeners_behind(state):
             listener.state = state
             for event in events:
                 listener.enqueue_event(event)
@@ -194,14 +201,12 @@ class EventFeed:
 
     def _check_quorum(self) -> None:
         self._quorum_check = None
-        self._publish_quorum_problem()
+        self._publish_quorum_problem(QuorumHealth(self._brokers.view).describe_problem())
 
-    def _publish_quorum_problem(self) -> None:
-        problem = QuorumHealth(self._brokers.view).describe_problem()
+    def _publish_quorum_problem(self, problem: str | None) -> None:
         if problem != self._quorum_problem:
             self._quorum_problem = problem
-            now_ms = self._brokers.hosting.clock.wall_ms()
-            self._publish(_with_timestamp(now_ms, Event("quorum", {"problem": problem})))
+            self._publish(_with_timestamp(self._now_ms(), Event("quorum", {"problem": problem})))
 
     def _publish(self, event: Event) -> None:
         if event.kind == "retention":
@@ -218,35 +223,43 @@ class EventFeed:
     async def _publish_moved_offsets(self) -> None:
         """Send the offsets that have moved since the last poll."""
         async with self._refreshing:
-            before = self._latest
-            now = await _run_yielding_to_event_loop(build_overview_in_steps(self._brokers))
-            watermarks = await _run_yielding_to_event_loop(find_moved_watermarks(before, now))
-            self._latest = now = self._without_deleted_topics(now)
-            moved = [event for event in watermarks if event.data["topic"] in now.topics]
+            before = self._offsets
+            self._offsets = now = self._without_deleted_topics(
+                await _run_yielding_to_event_loop(read_offsets(self._brokers))
+            )
+            moved: list[Event] = []
+            if not all(listener.offsets for listener in self._listeners):
+                moved += find_moved_watermarks(before, now)
             if any(listener.offsets for listener in self._listeners):
                 moved += filter(None, [build_changed_offsets_event(before, now)])
             # The history may have sent newer events during the poll, and times must not go back.
-            now_ms = self._brokers.hosting.clock.wall_ms()
+            now_ms = self._now_ms()
             for event in moved:
                 self._publish(_with_timestamp(now_ms, event))
 
-    def _without_deleted_topics(self, state: Overview) -> Overview:
+    def _without_deleted_topics(self, offsets: Offsets) -> Offsets:
         """Leave out the topics whose deletion the history has sent since the poll began."""
         view = self._brokers.view
         ids = {str(topic_id) for topic_id in view.image().topic_names} if view.nodes else ()
-        return replace(state, topics={name: topic for name, topic in state.topics.items() if topic.topic_id in ids})
+        return {name: topic for name, topic in offsets.items() if topic.topic_id in ids}
 
     async def _poll_while_listeners_exist(self) -> None:
         """Poll while there are listeners; if polling fails, disconnect them all."""
         try:
             loop = asyncio.get_running_loop()
-            took = 0.0
+            took = offsets_due = 0.0
             while self._listeners:
                 await asyncio.sleep(max(POLL_SECONDS, PAUSE_RATIO * took))
                 began = loop.time()
-                await self._publish_moved_offsets()
-                self._publish_quorum_problem()
-                self._publish_state()
+                state = read_cluster_state(self._brokers)
+                self._publish_quorum_problem(state.summary["quorum_problem"])
+                has_changed = bool(self._listeners_behind(state))
+                if has_changed or began >= offsets_due:
+                    await self._publish_moved_offsets()
+                    count = sum(len(topic.partitions) for topic in self._offsets.values())
+                    offsets_due = began + min(count * OFFSETS_PAUSE_SECONDS_PER_PARTITION, OFFSETS_PAUSE_SECONDS_MAX)
+                if has_changed:
+                    self._publish_state()
                 self._listeners = [listener for listener in self._listeners if not listener.gone]
                 took = loop.time() - began
         finally:

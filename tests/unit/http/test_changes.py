@@ -1,72 +1,72 @@
-"""Events for the offsets that have moved between two overviews."""
+"""Events for the offsets that have moved between two polls."""
 
 from __future__ import annotations
 
-from dataclasses import replace
+import pytest
 
-from minikafka.cluster.overview import BrokerState, Overview, TopicState
-from minikafka.cluster.views.partition_state import PartitionState, ReplicaState
+from minikafka import AsyncCluster
+from minikafka.cluster.internals import brokers_of
 from minikafka.core.base.steps import run_to_completion
-from minikafka.http.changes import build_changed_offsets_event, find_moved_watermarks
-
-PARTITION = PartitionState(
-    topic="orders",
-    partition=0,
-    leader=1,
-    leader_epoch=0,
-    partition_epoch=0,
-    replicas=(1, 2),
-    isr=frozenset({1, 2}),
-    elr=(),
-    replica_states={1: ReplicaState(0, 5, 5, 5), 2: ReplicaState(0, 5, 4, 4)},
+from minikafka.http.changes import (
+    Offsets,
+    TopicOffsets,
+    build_changed_offsets_event,
+    find_moved_watermarks,
+    read_offsets,
 )
-TOPIC = TopicState("orders", "id-1", False, {}, (PARTITION,), ({1: 10, 2: 10},))
-NOW_MS = 1_700_000_000_000
-BROKERS = tuple(BrokerState(n, "up", False, "h", 9, None) for n in (1, 2))
-BEFORE = Overview("c", 1, 7, BROKERS, {"orders": TOPIC}, NOW_MS)
+
+LINE = {"partition": 0, "high_watermark": 5, "log_start_offset": 0, "log_end_offsets": {"1": 5, "2": 5}}
 
 
-def with_partition(**changed: object) -> Overview:
-    """Return an overview whose partition has these values."""
-    partition = replace(PARTITION, **changed)  # type: ignore[arg-type]
-    return replace(BEFORE, topics={"orders": replace(TOPIC, partitions=(partition,))})
+def offsets(topic_id: str = "id-1", **changed: object) -> Offsets:
+    """Return the offsets of one partition that has these values."""
+    return {"orders": TopicOffsets(topic_id, [LINE | changed])}
 
 
-def told(before: Overview, after: Overview) -> list[tuple[str, dict[str, object]]]:
+def told(before: Offsets, after: Offsets) -> list[tuple[str, dict[str, object]]]:
     """Return kind and data of the events."""
-    return [(each.kind, each.data) for each in run_to_completion(find_moved_watermarks(before, after))]
+    return [(each.kind, each.data) for each in find_moved_watermarks(before, after)]
 
 
 def test_unchanged_cluster_emits_no_events() -> None:
-    assert told(BEFORE, BEFORE) == []
+    assert told(offsets(), offsets()) == []
+    assert build_changed_offsets_event(offsets(), offsets()) is None
 
 
-def test_watermark_event_has_the_high_watermark_of_the_present_leader() -> None:
-    after = with_partition(leader=2, leader_epoch=1, partition_epoch=1, isr=frozenset({2}))
-    assert told(BEFORE, after) == [("watermark", {"topic": "orders", "partition": 0, "high_watermark": 4})]
-    assert told(BEFORE, with_partition(leader=None)) == []
+def test_watermark_event_is_emitted_only_for_another_known_high_watermark() -> None:
+    moved = ("watermark", {"topic": "orders", "partition": 0, "high_watermark": 4})
+    assert told(offsets(), offsets(high_watermark=4)) == [moved]
+    assert told(offsets(), offsets(high_watermark=None)) == []
+    assert told(offsets(), offsets(log_start_offset=1)) == []
 
 
 def test_recreated_topic_emits_its_watermark_even_if_that_is_the_same() -> None:
-    after = replace(BEFORE, topics={"orders": replace(TOPIC, topic_id="id-2")})
-    assert [kind for kind, _ in told(BEFORE, after)] == ["watermark"]
+    assert [kind for kind, _ in told(offsets(), offsets("id-2"))] == ["watermark"]
 
 
-def test_offsets_event_is_emitted_only_for_changed_offsets() -> None:
-    first = build_changed_offsets_event(None, BEFORE)
-    assert first is not None
-    ends = {"1": 5, "2": 5}
-    line = {"partition": 0, "high_watermark": 5, "log_start_offset": 0, "log_end_offsets": ends}
-    assert (first.kind, first.data) == ("offsets", {"topics": {"orders": [line]}})
-    assert build_changed_offsets_event(BEFORE, BEFORE) is None
-    states = {1: ReplicaState(0, 7, 5, 5), 2: ReplicaState(0, 5, 5, 5)}
-    after = build_changed_offsets_event(BEFORE, with_partition(replica_states=states))
-    assert after is not None
-    assert after.data["topics"]["orders"][0]["log_end_offsets"] == {"1": 7, "2": 5}
+@pytest.mark.parametrize("changed", [{"log_end_offsets": {"1": 7, "2": 5}}, {"high_watermark": None}])
+def test_offsets_event_has_the_partitions_that_changed(changed: dict[str, object]) -> None:
+    event = build_changed_offsets_event(offsets(), offsets("id-1", **changed))
+    assert event is not None
+    assert (event.kind, event.data) == ("offsets", {"topics": {"orders": [LINE | changed]}})
 
 
-def test_leader_change_emits_an_offsets_event_without_new_records() -> None:
-    """A new leader has another high watermark; without a leader it is None."""
-    after = build_changed_offsets_event(BEFORE, with_partition(leader=None))
-    assert after is not None
-    assert after.data["topics"]["orders"][0]["high_watermark"] is None
+@pytest.mark.realtime
+async def test_offsets_agree_with_describe_during_faults() -> None:
+    async with AsyncCluster(3, controllers=1, topics=["orders"]) as cluster:
+
+        def read() -> tuple[int | None, int]:
+            (line,) = run_to_completion(read_offsets(brokers_of(cluster)))["orders"].partitions
+            states = cluster.describe("orders", 0).replica_states
+            assert line["log_end_offsets"] == {str(broker): state.log_end_offset for broker, state in states.items()}
+            return line["high_watermark"], len(states)
+
+        leader, follower, _ = cluster.describe("orders", 0).replicas
+        await cluster.produce("orders", [b"a", b"b"])
+        assert read() == (2, 3)
+        cluster.pause(follower)
+        await cluster.client().produce("orders", 0, [b"c"], acks=1)
+        assert read() == (2, 3)
+        await cluster.crash(4)  # without a controller, no other broker takes over
+        await cluster.crash(leader)
+        assert read() == (None, 2)

@@ -1,0 +1,143 @@
+"""How much processor time and memory does an open console cost?
+
+Two clusters run side by side and get the same records at the same moments, so that a change in the
+machine's speed affects both. Chromium shows the console of one. Retention keeps the logs from
+growing. `MINIKAFKA_CHROMIUM` names the browser.
+
+    python -m benchmarks.bench_console [--minutes 10] [--view cluster] [--partitions 1000] [--rate 5000]
+"""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager
+from itertools import pairwise
+from typing import Annotated, Any, NamedTuple
+
+import typer
+from confluent_kafka import KafkaError, Message, Producer
+from playwright.sync_api import sync_playwright
+
+from benchmarks.processes import cpu_seconds, resident_mib
+from benchmarks.report import publish, table_of
+from tests.browser.conftest import ARGUMENTS, CHROMIUM
+from tests.support.running_up import Up, running
+
+__all__ = ["main"]
+
+TOPIC = "many"
+TICK_S = 0.1
+RETENTION_S = 10
+WARM_UP_S = 3 * RETENTION_S
+"""Until then, the logs and the page's history are still filling."""
+ROWS = 5
+TIMEOUT_S = 60
+
+
+class Sample(NamedTuple):
+    """The figures at one moment. The pairs are for the cluster without and with a console."""
+
+    seconds: float
+    records: int
+    processor_s: tuple[float, ...]
+    resident_mib: tuple[float, ...]
+    heap_mib: float
+
+
+@contextmanager
+def cluster(partitions: int) -> Iterator[Up]:
+    """Run a cluster with the topic."""
+    with running(config=(f"log.retention.check.interval.ms={1000 * RETENTION_S}",)) as up:
+        config = {"retention.ms": 1000 * RETENTION_S, "segment.ms": 1000 * RETENTION_S}
+        up.ask("/v1/topics", {"name": TOPIC, "partitions": partitions, "config": config})
+        yield up
+
+
+@contextmanager
+def console(up: Up, view: str) -> Iterator[Any]:
+    """Open a view of the console, and yield the page."""
+    with sync_playwright() as playwright:
+        browser = playwright.chromium.launch(executable_path=CHROMIUM, args=list(ARGUMENTS))
+        page = browser.new_page(viewport={"width": 1280, "height": 900})
+        page.goto(up.url)
+        page.click(f'[data-topic="{TOPIC}"] .toggle')
+        page.click(f'.views [href^="#{view}"]')
+        yield page
+        # A page that has lost its connection costs nothing.
+        assert page.inner_text("#live") == "live"
+        browser.close()
+
+
+class Load:
+    """Writes the same records to several clusters, spread evenly over the partitions."""
+
+    def __init__(self, clusters: Sequence[Up], partitions: int, rate: int) -> None:
+        self.records = 0
+        self._partitions = partitions
+        self._per_tick = round(rate * TICK_S)
+        self._failures: list[KafkaError] = []
+        # Only the flush sends, so that the batches are the same for all clusters.
+        config = {"linger.ms": 1000, "delivery.report.only.error": True, "on_delivery": self._note_failure}
+        self._producers = [Producer({"bootstrap.servers": up.bootstrap, **config}) for up in clusters]
+
+    def _note_failure(self, error: KafkaError, _: Message) -> None:
+        self._failures.append(error)
+
+    def run(self, seconds: float) -> None:
+        """Write at the fixed rate for this long."""
+        began = time.monotonic()
+        for tick in range(1, round(seconds / TICK_S) + 1):
+            self._producers.reverse()  # neither is always first
+            for producer in self._producers:
+                for number in range(self.records, self.records + self._per_tick):
+                    producer.produce(TOPIC, bytes(100), partition=number % self._partitions)
+                assert producer.flush(TIMEOUT_S) == 0
+            assert not self._failures, self._failures[0]
+            self.records += self._per_tick
+            time.sleep(max(0.0, began + tick * TICK_S - time.monotonic()))
+
+
+def measure(clusters: Sequence[Up], page: Any, load: Load, seconds: float) -> Iterator[Sample]:
+    """Yield a sample after the warm-up, and after each part of the time."""
+    devtools = page.context.new_cdp_session(page)
+    pids = [up.process.pid for up in clusters]
+    for part_s in (WARM_UP_S, *[seconds / ROWS] * ROWS):
+        load.run(part_s)
+        devtools.send("HeapProfiler.collectGarbage")
+        heap_mib = devtools.send("Runtime.getHeapUsage")["usedSize"] / 2**20
+        yield Sample(
+            time.monotonic(), load.records, tuple(map(cpu_seconds, pids)), tuple(map(resident_mib, pids)), heap_mib
+        )
+
+
+def describe(first: Sample, last: Sample) -> list[str]:
+    """Return the cells for the time between two samples."""
+    records = last.records - first.records
+    alone, watched = (
+        1e6 * (end - start) / records for start, end in zip(first.processor_s, last.processor_s, strict=True)
+    )
+    rate = records / (last.seconds - first.seconds)
+    memory = (f"{mib:.1f}" for mib in (*last.resident_mib, last.heap_mib))
+    return [f"{rate:,.0f}", f"{alone:.1f}", f"{watched:.1f}", f"{watched / alone - 1:+.1%}", *memory]
+
+
+def main(
+    minutes: Annotated[float, typer.Option(min=0.1, help="duration, after a warm-up of 30 s")] = 10,
+    view: Annotated[str, typer.Option(help="the view that is shown, as in its URL")] = "cluster",
+    partitions: Annotated[int, typer.Option(min=1, max=1_000, help="partitions, of three replicas each")] = 1_000,
+    rate: Annotated[int, typer.Option(min=10, help="records per second")] = 5_000,
+) -> None:
+    """Compare a cluster without a console and one with it."""
+    with cluster(partitions) as alone, cluster(partitions) as watched, console(watched, view) as page:
+        samples = list(measure((alone, watched), page, Load((alone, watched), partitions, rate), 60 * minutes))
+    processor = ("µs per record, alone", "with console", "added")
+    table = table_of("until minute", "records/s", *processor, "MiB, alone", "with console", "page's heap, MiB")
+    for row, pair in enumerate(pairwise(samples), 1):
+        table.add_row(f"{minutes * row / ROWS:g}", *describe(*pair))
+    table.add_row("whole run", *describe(samples[0], samples[-1]))
+    publish("console", [table], {"samples": samples})
+
+
+if __name__ == "__main__":
+    typer.run(main)
