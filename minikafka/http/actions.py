@@ -9,6 +9,7 @@ from typing import Any
 from msgspec.structs import asdict
 
 from minikafka.broker.net.http.errors import CONFLICT, GATEWAY_TIMEOUT, NOT_FOUND, HttpError, bad_request
+from minikafka.cluster.client.admin_client import refuse_protected_topic
 from minikafka.cluster.faults.network_faults import UnknownEndpoint
 from minikafka.cluster.internals import brokers_of
 from minikafka.cluster.overview import topic_state
@@ -88,6 +89,7 @@ async def create_topic(call: ApiRequest) -> dict[str, Any]:
 
 async def delete_topic(call: ApiRequest) -> dict[str, Any]:
     """Delete a topic; return when no running broker has it any more."""
+    refuse_protected_topic(call.given["topic"], "cannot be deleted")
     try:
         await call.cluster.delete_topic(call.given["topic"])
     except TimeoutError:

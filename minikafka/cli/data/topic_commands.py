@@ -19,6 +19,7 @@ from minikafka.cli.terminal.output import (
     show_text,
 )
 from minikafka.cli.terminal.text import Harm, harm_if
+from minikafka.cluster.client.admin_client import refuse_protected_topic
 from minikafka.cluster.client.cluster_connections import RemoteTopic, TopicConfig
 from minikafka.core.base.errors import ErrorCode, KafkaError
 
@@ -66,6 +67,7 @@ def delete_topic(target: ConnectionOptions, topic: str, *, if_exists: bool) -> i
     command = "minikafka topics delete"
 
     async def send_delete(clients: ClusterClients) -> None:
+        refuse_protected_topic(topic, "cannot be deleted")
         with _ignore_error_code(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION if if_exists else None):
             await clients.admin.delete_topic(topic)
             print_to_stderr(f"{command}: deleted {topic!a} and its records from {clients.place}")

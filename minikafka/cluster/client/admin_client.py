@@ -43,6 +43,16 @@ _COMMIT_BY_NAME = 8
 _POLICY = "cleanup.policy"
 
 
+def refuse_protected_topic(topic: str, consequence: str) -> None:
+    """Raise INVALID_TOPIC_EXCEPTION for Kafka's internal topics and for that of the schema registry.
+
+    A broker accepts some of these changes, but they would erase all offsets, transactions or schemas.
+    """
+    if is_internal_topic(topic) or topic == "_schemas":
+        message = f"{topic} holds the state of the cluster or its registry, and {consequence}"
+        raise KafkaError(ErrorCode.INVALID_TOPIC_EXCEPTION, message)
+
+
 class AdminClient:
     """The admin requests. Each method raises `KafkaError` if a broker rejects its request.
 
@@ -110,9 +120,7 @@ class AdminClient:
     async def add_partitions(self, topic: str, total: int, *, validate_only: bool = False) -> None:
         """Raise the number of a topic's partitions to `total`."""
         # The number of partitions decides where a coordinator finds a group or a transaction.
-        if is_internal_topic(topic) or topic == "_schemas":
-            message = f"{topic} holds the state of the cluster or its registry, and takes no new partitions"
-            raise KafkaError(ErrorCode.INVALID_TOPIC_EXCEPTION, message)
+        refuse_protected_topic(topic, "takes no new partitions")
         shape: Shape = {
             "topics": [{"name": topic, "count": total, "assignments": None}],
             "timeout": self._timeout_ms,
@@ -166,9 +174,8 @@ class AdminClient:
         Kafka deletes records only if `cleanup.policy` includes `delete`, so a compacted topic has
         that policy for the duration of this call.
         """
-        if (await self._topic_metadata(topic)).is_internal or topic == "_schemas":
-            message = f"{topic} holds the state of the cluster or its registry, and cannot be emptied"
-            raise KafkaError(ErrorCode.INVALID_TOPIC_EXCEPTION, message)
+        refuse_protected_topic(topic, "cannot be emptied")
+        await self._topic_metadata(topic)  # unlike the errors below, its error names a missing topic
         (policy,) = (entry for entry in await self.describe_configs(topic) if entry.name == _POLICY)
         # A leader applies a new policy a moment after the controller has accepted it.
         delete = partial(self.call_with_retries, partial(self._delete_records, topic), ErrorCode.POLICY_VIOLATION)

@@ -3,10 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator
+from urllib.error import HTTPError
+from urllib.request import Request, urlopen
 
 import pytest
 
-from minikafka import Cluster, Record
+from minikafka import Cluster, HttpServer, Record
 from minikafka.cli import main
 from tests.support.http_api import serving
 
@@ -107,6 +109,29 @@ def test_admin_commands_keep_working_during_a_failover_of_the_first_broker(clust
     cli("topics empty orders")
     assert cli("groups reset billing --to earliest").endswith("orders 2 3 10")
     assert "cannot be emptied" in cli("topics empty __consumer_offsets", 1)
+
+
+def test_commands_and_routes_refuse_the_same_changes_of_a_protected_topic(cluster: Cluster, cli: Cli) -> None:
+    cluster.create_topic("_schemas", config={"cleanup.policy": "compact"})
+    cluster.produce("_schemas", "schema", key="k")
+    cli("groups reset billing --to 3 --topic orders")
+    changes = (
+        ("delete", "DELETE", "", "cannot be deleted"),
+        ("empty", "DELETE", "/records", "cannot be emptied"),
+        ("alter --partitions 99", "POST", "/partitions", "takes no new partitions"),
+    )
+    with HttpServer(cluster) as server:
+        for topic in ("_schemas", "__consumer_offsets"):
+            for command, method, path, refusal in changes:
+                assert refusal in cli(f"topics {command} {topic}", 1)
+                body = b'{"partitions": 99}' if method == "POST" else None
+                url = f"{server.url}/v1/topics/{topic}{path}"
+                with pytest.raises(HTTPError) as raised:
+                    urlopen(Request(url, body, {"Content-Type": "application/json"}, method=method))
+                with raised.value as error:
+                    assert (error.code, refusal in error.read().decode()) == (400, True)
+    assert len(cluster.records("_schemas")) == 1
+    assert "orders 1 3 10 7 -" in cli("groups describe billing")
 
 
 async def test_http_routes_purge_a_topic_add_partitions_and_delete_a_group() -> None:
