@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Collection, Mapping, Sequence
 from contextlib import closing
-from functools import lru_cache
+from functools import lru_cache, partial
 from typing import Any, TypeVar
 
 from minikafka.broker.apis.dispatch import MANAGEMENT_CLIENT
@@ -74,12 +74,13 @@ class RecordSchemas:
         self._topic = SchemaTopic(_ManagementCluster(cluster))
         self._decoder_of = lru_cache(_DECODERS_MAX)(build_payload_decoder)
 
-    async def decode_records(self, records: Sequence[Any]) -> list[dict[str, Any]]:
+    async def decode_records(self, records: Sequence[Any], *, dates_as_text: bool = False) -> list[dict[str, Any]]:
         """Return `decoded_key` and `decoded_value` for records with `key`, `value`, `headers`."""
         parts = [split_schema_id(name, getattr(record, name), record.headers) for record in records for name in _PARTS]
         decoded: list[Any] = parts
         if any(parts):
-            decoded = await self._run_on_registry_state(lambda state: self._decode_keys_and_values(state, parts))
+            decode = partial(self._decode_keys_and_values, parts=parts, dates_as_text=dates_as_text)
+            decoded = await self._run_on_registry_state(decode)
         return [
             {"decoded_key": key, "decoded_value": value} for key, value in zip(decoded[::2], decoded[1::2], strict=True)
         ]
@@ -146,7 +147,9 @@ class RecordSchemas:
             message = f"{error.message}; retry later, or use no schemas"
             raise HttpError(UNAVAILABLE, ErrorCode.LEADER_NOT_AVAILABLE, message) from error
 
-    def _decode_keys_and_values(self, state: RegistryState, parts: Sequence[PayloadWithSchemaId | None]) -> list[Any]:
+    def _decode_keys_and_values(
+        self, state: RegistryState, parts: Sequence[PayloadWithSchemaId | None], *, dates_as_text: bool
+    ) -> list[Any]:
         stored: dict[int | str, list[StoredSchema]] = {}
         decoders: dict[int | str, Decoder] = {}
 
@@ -160,7 +163,9 @@ class RecordSchemas:
             about = {"schema_id": schema.id, "type": schema.schema_type}
             try:
                 if name not in decoders:
-                    decoders[name] = self._decoder_of(_schema_with_references(state, schema))
+                    decoders[name] = self._decoder_of(
+                        _schema_with_references(state, schema), dates_as_text=dates_as_text
+                    )
                 return {**about, "json": decoders[name](data)}
             except (ValueError, RegistryError) as error:
                 return {**about, "error": f"cannot decode the data: {error!s:.300}"}

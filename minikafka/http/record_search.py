@@ -2,6 +2,7 @@
 
 The server keeps no state: a response has the offsets that remain, and the next request continues
 with them. The search merges the partitions by time, and keeps the order of offsets in each.
+An unavailable partition stays among the offsets that remain, so a search never ends without it.
 """
 
 from __future__ import annotations
@@ -9,9 +10,14 @@ from __future__ import annotations
 import asyncio
 import heapq
 import json
+import re
+from base64 import b64encode
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
+from itertools import compress, repeat
 from typing import Any
+
+from msgspec.structs import asdict
 
 from minikafka.broker.net.http.errors import CONFLICT, UNAVAILABLE, HttpError
 from minikafka.cluster.internals import admin_of, waits_of
@@ -34,6 +40,7 @@ RESPONSE_BYTES = 4 << 20
 TRANSACTION_SECONDS = 3.0
 """How long a request waits for open transactions that hide some of its offsets."""
 
+_START_OF_DATE = re.compile(r"\d{4}-\d")
 _POLL_SECONDS = 0.05
 _DECODED_RECORDS = 1_000
 _DECODED_BYTES = 256 << 10
@@ -46,13 +53,19 @@ async def search_records(call: ApiRequest) -> dict[str, Any]:
     search = _Search(call)
     await search.open_partition_readers()
     await search.collect_matching_records()
-    if search.unavailable and not search.spans:
-        raise HttpError(UNAVAILABLE, ErrorCode.LEADER_NOT_AVAILABLE, next(iter(search.unavailable.values())))
+    if search.is_stuck:
+        number, reason = min(search.unavailable.items())
+        others = f" (and {len(search.unavailable) - 1} more)" if len(search.unavailable) > 1 else ""
+        message = f"partition {number}{others} is unavailable: {reason}"
+        raise HttpError(UNAVAILABLE, ErrorCode.LEADER_NOT_AVAILABLE, message)
     return {
         "records": search.results,
         "searched": search.searched,
-        "remaining": _describe_ranges(search.remaining),
-        "partitions": _describe_ranges(search.spans),
+        "remaining": [asdict(offsets) for _, offsets in sorted(search.remaining.items())],
+        "partitions": [
+            {"partition": number, "start_offset": start, "end_offset": end}
+            for number, (start, end) in sorted(search.spans.items())
+        ],
         "unavailable": [
             {"partition": number, "message": message} for number, message in sorted(search.unavailable.items())
         ],
@@ -60,10 +73,13 @@ async def search_records(call: ApiRequest) -> dict[str, Any]:
 
 
 def build_text_matcher(text: str) -> Callable[[DecodedRecord, dict[str, Any]], bool]:
-    """Return a function that finds a text in a record and in its decoded parts, in any case."""
+    """Return a function that finds a text, in any case, in what the console shows of a record."""
     # In JSON, quotes have a backslash. The console shows a space after each colon.
     escaped = json.dumps(text, ensure_ascii=False)[1:-1]
     forms = dict.fromkeys(form.casefold() for form in (text, escaped, text.replace('": ', '":')))
+
+    # Only the whole word finds tombstones, or else each of its letters would.
+    finds_tombstones = text.casefold() == "null"
 
     def matches(record: DecodedRecord, decoded: dict[str, Any]) -> bool:
         texts = [
@@ -72,13 +88,18 @@ def build_text_matcher(text: str) -> Callable[[DecodedRecord, dict[str, Any]], b
             *(f"{name}={_searchable_text(value)}" for name, value in record.headers),
         ]
         whole = "\0".join(texts).casefold()
-        return any(form in whole for form in forms)
+        return any(form in whole for form in forms) or (finds_tombstones and record.value is None)
 
     return matches if text else lambda *_: True
 
 
 def _searchable_text(data: bytes | None) -> str:
-    text = "" if data is None else data.decode(errors="replace")
+    if data is None:
+        return ""
+    try:
+        text = data.decode()
+    except UnicodeDecodeError:
+        return f"{data.decode(errors='replace')}\0base64 {b64encode(data).decode()}"
     if "\\u" in text:  # many producers write JSON in ASCII
         with suppress(ValueError, RecursionError):
             text += "\0" + json.dumps(json.loads(text), ensure_ascii=False)
@@ -90,20 +111,13 @@ def _record_size(record: DecodedRecord) -> int:
     return len(record.key or b"") + len(record.value or b"") + headers
 
 
-def _describe_ranges(spans: dict[int, tuple[int, int]]) -> list[dict[str, int]]:
-    return [
-        {"partition": number, "start_offset": start, "end_offset": end}
-        for number, (start, end) in sorted(spans.items())
-    ]
-
-
 class _Search:
     """One slice of a search.
 
     Attributes:
         spans: all offsets of each partition.
         remaining: the offsets of each partition that are not searched yet.
-        unavailable: the reason for each partition that is left out.
+        unavailable: the reason for each partition that this slice cannot read.
     """
 
     def __init__(self, call: ApiRequest) -> None:
@@ -113,63 +127,68 @@ class _Search:
         self._readers: dict[int, PartitionReader] = {}
         self._heads: list[tuple[int, int]] = []  # time of the next record, and partition
         self.spans: dict[int, tuple[int, int]] = {}
-        self.remaining: dict[int, tuple[int, int]] = {}
+        self.remaining: dict[int, OffsetRangeBody] = {}
         self.unavailable: dict[int, str] = {}
         self.results: list[dict[str, Any]] = []
         self.searched = 0
         self._transaction_deadline = asyncio.get_running_loop().time() + TRANSACTION_SECONDS
+
+    @property
+    def is_stuck(self) -> bool:
+        """Whether all partitions of the request are unavailable, so that the same request would follow."""
+        return bool(self.unavailable) and self.searched == 0 and self.spans.keys() <= self.unavailable.keys()
 
     async def open_partition_readers(self) -> None:
         """Find the offsets to search in each partition, and read its first records."""
         body = self._body
         cluster = self._call.cluster
         topic = self._call.given["topic"]
-        ranges = body.ranges
-        if ranges is None:
-            ranges = [OffsetRangeBody(number, 0) for number in partition_indexes_of(cluster, topic, body.partition)]
+        ranges = self._first_ranges() if body.ranges is None else body.ranges
         await waits_of(cluster).catch_up.wait_for_leaders(topic, body.partition)
         brokers = cluster.overview(with_topics=False).brokers
         stopped = {broker.id: broker.condition for broker in brokers if broker.condition != "up"}
-        for offset_range in ranges:
-            number = offset_range.partition
+        for requested in ranges:
+            number = requested.partition
+            self.remaining[number] = requested
             if (leader := cluster.leader(topic, number)) in stopped:
                 self.unavailable[number] = f"its leader, broker {leader}, is {stopped[leader]}"
                 continue
-            reader = PartitionReader(cluster, TopicPartition(topic, number), body.isolation)
-            self._readers[number] = reader
-            with self._skip_partition_on_error(number):
-                self.remaining[number] = await self._offsets_to_search(reader, offset_range)
-                reader.set_offset_range(*self.remaining[number])
-            if number in self.remaining and not await self._queue_next_record(number):
-                self.remaining.pop(number, None)
+            reader = self._readers[number] = PartitionReader(cluster, TopicPartition(topic, number), body.isolation)
+            with self._note_unavailable_partition(number):
+                start, end = await self._offsets_to_search(reader, requested)
+                reader.set_offset_range(start, end)
+                # Forward, the time only selects the first offset. Backward, it applies to each record.
+                timestamp_ms = requested.timestamp_ms if self._backward else None
+                self.remaining[number] = OffsetRangeBody(number, start, end, timestamp_ms)
+                if not await self._queue_next_record(number):
+                    del self.remaining[number]
             await asyncio.sleep(0)
 
-    async def _offsets_to_search(self, reader: PartitionReader, requested_range: OffsetRangeBody) -> tuple[int, int]:
+    def _first_ranges(self) -> list[OffsetRangeBody]:
+        """Return the start of a search as ranges, so that an unavailable partition can keep it."""
         body = self._body
-        if body.isolation == "read_committed" and not body.allow_open_transactions:
-            await self._wait_for_open_transactions(reader, requested_range)
-        start, end = self.spans[requested_range.partition] = await reader.offset_range()
-        # Backward, the record at the given offset or time is the last one of the range.
-        shift = 1 if self._backward else 0
-        edge = None if body.offset is None else body.offset + shift
-        if body.timestamp_ms is not None:
-            edge = await reader.offset_for_timestamp(body.timestamp_ms + shift)
-            edge = end if edge is None else edge
-        if edge is not None:
-            return (start, min(end, edge)) if self._backward else (max(start, edge), end)
-        given_end = end if requested_range.end_offset is None else requested_range.end_offset
-        return max(start, requested_range.start_offset), min(end, given_end)
+        start, end = 0, None
+        if body.offset is not None:
+            start, end = (0, body.offset + 1) if self._backward else (body.offset, None)
+        numbers = partition_indexes_of(self._call.cluster, self._call.given["topic"], body.partition)
+        return [OffsetRangeBody(number, start, end, body.timestamp_ms) for number in numbers]
 
-    async def _wait_for_open_transactions(self, reader: PartitionReader, requested_range: OffsetRangeBody) -> None:
+    async def _offsets_to_search(self, reader: PartitionReader, requested: OffsetRangeBody) -> tuple[int, int]:
+        if self._body.isolation == "read_committed" and not self._body.allow_open_transactions:
+            await self._wait_for_open_transactions(reader, requested)
+        start, end = self.spans[requested.partition] = await reader.offset_range()
+        if requested.timestamp_ms is not None and not self._backward:
+            first = await reader.offset_for_timestamp(requested.timestamp_ms)
+            start = end if first is None else first
+        return max(start, requested.start_offset), end if requested.end_offset is None else min(
+            end, requested.end_offset
+        )
+
+    async def _wait_for_open_transactions(self, reader: PartitionReader, requested: OffsetRangeBody) -> None:
         """Wait until no transaction hides the requested offsets; raise a 409 if one stays open."""
         end = await reader.high_watermark()
-        if requested_range.end_offset is not None:
-            end = min(end, requested_range.end_offset)
-        if self._backward and self._body.offset is not None:
-            end = min(end, self._body.offset + 1)
-        if self._backward and self._body.timestamp_ms is not None:
-            later = await reader.offset_for_timestamp(self._body.timestamp_ms + 1)
-            end = end if later is None else later
+        if requested.end_offset is not None:
+            end = min(end, requested.end_offset)
         while (stable := (await reader.offset_range())[1]) < end:
             if asyncio.get_running_loop().time() >= self._transaction_deadline:
                 transaction = await admin_of(self._call.cluster).describe_open_transaction(reader.partition, stable)
@@ -181,23 +200,22 @@ class _Search:
             await asyncio.sleep(_POLL_SECONDS)
 
     @contextmanager
-    def _skip_partition_on_error(self, partition_index: int) -> Iterator[None]:
+    def _note_unavailable_partition(self, partition_index: int) -> Iterator[None]:
         try:
             yield
         except KafkaError as error:
             self.unavailable[partition_index] = str(error)
-            self.remaining.pop(partition_index, None)
 
     async def _queue_next_record(self, partition_index: int) -> bool:
-        """Queue the next record of a partition; return False if it has none."""
+        """Queue the next record of a partition; return False if its offsets are at their end."""
         reader = self._readers[partition_index]
         if not reader.records:
-            with self._skip_partition_on_error(partition_index):
+            with self._note_unavailable_partition(partition_index):
                 await reader.fill_buffer(backward=self._backward)
         if reader.records:
             sign = -1 if self._backward else 1
             heapq.heappush(self._heads, (sign * reader.records[0].timestamp_ms, partition_index))
-        return bool(reader.records)
+        return bool(reader.records) or partition_index in self.unavailable
 
     async def _take_next_records(self, max_records: int) -> list[tuple[int, DecodedRecord, bool]]:
         """Return the next records, each with its partition and whether another one follows."""
@@ -215,20 +233,21 @@ class _Search:
     async def collect_matching_records(self) -> None:
         """Search until the response is full, or the slice or the offsets end."""
         body = self._body
-        matches = build_text_matcher(self._body.text)
+        matches = build_text_matcher(body.text)
+        is_filtered = body.text or any(offsets.timestamp_ms is not None for offsets in self.remaining.values())
         searched_bytes = found_bytes = 0
         now = asyncio.get_running_loop().time
         deadline = now() + SLICE_SECONDS
         while self._heads and self.searched < SLICE_RECORDS and searched_bytes < SLICE_BYTES:
-            taken = await self._take_next_records(_DECODED_RECORDS if body.text else body.limit)
-            decoded: list[dict[str, Any]] = [{}] * len(taken)
-            if body.decode:
-                decoded = await self._call.server.schemas.decode_records([entry[1] for entry in taken])
-            for (number, record, has_more), parts in zip(taken, decoded, strict=True):
+            taken = await self._take_next_records(_DECODED_RECORDS if is_filtered else body.limit)
+            in_time = [self._is_in_time(number, record) for number, record, _ in taken]
+            decoded = await self._decode([record for _, record, _ in compress(taken, in_time)])
+            for (number, record, has_more), is_in_time in zip(taken, in_time, strict=True):
                 self._mark_searched(number, record.offset, has_more=has_more)
                 searched_bytes += _record_size(record)
-                if matches(record, parts):
-                    self.results.append({"partition": number, **describe_record(record), **parts})
+                forms = next(decoded) if is_in_time else ()
+                if any(matches(record, form) for form in forms):
+                    self.results.append({"partition": number, **describe_record(record), **forms[0]})
                     found_bytes += _record_size(record)
                     if len(self.results) == body.limit or found_bytes >= RESPONSE_BYTES:
                         return
@@ -238,10 +257,26 @@ class _Search:
                 return
             await asyncio.sleep(0)
 
+    def _is_in_time(self, partition_index: int, record: DecodedRecord) -> bool:
+        """Producers set the timestamps, so an old record can follow a new one, and no offset divides them."""
+        latest_ms = self.remaining[partition_index].timestamp_ms
+        return latest_ms is None or record.timestamp_ms <= latest_ms
+
+    async def _decode(self, records: list[DecodedRecord]) -> Iterator[tuple[dict[str, Any], ...]]:
+        """Return the forms of each record in which to look for the text. The response has the first."""
+        if not self._body.decode:
+            return repeat(({},))
+        schemas = self._call.server.schemas
+        forms = [await schemas.decode_records(records)]
+        if _START_OF_DATE.search(self._body.text):
+            forms.append(await schemas.decode_records(records, dates_as_text=True))
+        return zip(*forms, strict=True)
+
     def _mark_searched(self, partition_index: int, offset: int, *, has_more: bool) -> None:
         self.searched += 1
         if not has_more:
-            self.remaining.pop(partition_index, None)
-        elif partition_index in self.remaining:
-            start, end = self.remaining[partition_index]
-            self.remaining[partition_index] = (start, offset) if self._backward else (offset + 1, end)
+            del self.remaining[partition_index]
+        elif self._backward:
+            self.remaining[partition_index].end_offset = offset
+        else:
+            self.remaining[partition_index].start_offset = offset + 1

@@ -475,6 +475,7 @@ class OffsetRangeBody(Fields):
     end_offset: Annotated[
         Count | None, openapi_description("Offset after the last record; null is the end of the partition.")
     ] = None
+    timestamp_ms: Annotated[_TimestampMs | None, openapi_description("The search's time, while it applies.")] = None
 
 
 class SearchBody(Fields):
@@ -484,7 +485,10 @@ class SearchBody(Fields):
     order: Annotated[Literal["newest", "oldest"], openapi_description("The records that come first.")] = "newest"
     partition: _Partition = None
     offset: Annotated[Count | None, openapi_description("Begin at this offset of each partition.")] = None
-    timestamp_ms: Annotated[_TimestampMs | None, openapi_description("Begin at this time.")] = None
+    timestamp_ms: Annotated[
+        _TimestampMs | None,
+        openapi_description("Begin at this time. With the order newest, leave out every later record."),
+    ] = None
     ranges: Annotated[
         Annotated[list[OffsetRangeBody], Meta(max_length=RANGES_MAX)] | None,
         openapi_description("The `remaining` of the last response, in place of partition, offset and time."),
@@ -526,7 +530,9 @@ class FoundBody(Fields):
     searched: Annotated[Count, openapi_description("Number of records that this request has looked at.")]
     remaining: Annotated[list[OffsetRangeBody], openapi_description("Not searched yet; empty at the end.")]
     partitions: Annotated[list[OffsetRangeBody], openapi_description("All offsets of the partitions.")]
-    unavailable: Annotated[list[UnavailableBody], openapi_description("The search has left these out.")]
+    unavailable: Annotated[
+        list[UnavailableBody], openapi_description("This request could not read these; they remain.")
+    ]
 
 
 class SchemaChoiceBody(Fields):

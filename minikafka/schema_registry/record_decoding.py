@@ -11,6 +11,8 @@ from __future__ import annotations
 import json
 import math
 from collections.abc import Callable, Iterable
+from contextlib import suppress
+from datetime import date, timedelta
 from struct import pack, unpack
 from typing import TYPE_CHECKING, Any, NamedTuple, TypeAlias
 from uuid import UUID
@@ -40,6 +42,9 @@ Decoder: TypeAlias = Callable[[bytes], str]
 
 Call it inside of `enforce_work_limit`, because a few bytes can stand for billions of nulls.
 """
+
+_Scalars: TypeAlias = "dict[str, Callable[[AvroType, ByteReader], Any]]"
+"""The reader for each kind of Avro type that contains no other."""
 
 _ID_END = 5
 _GUID_END = 17
@@ -77,14 +82,14 @@ def drop_schema_header(
     return tuple(header for header in headers if header[0] != SCHEMA_HEADERS[key_or_value])
 
 
-def build_payload_decoder(schema: SchemaWithReferences) -> Decoder:
-    """Return the decoder of a schema.
+def build_payload_decoder(schema: SchemaWithReferences, *, dates_as_text: bool = False) -> Decoder:
+    """Return the decoder of a schema. With `dates_as_text`, an Avro date is "2030-12-31", as input may give it.
 
     Raises:
         ValueError: the schema is invalid, or a package is missing.
     """
     try:
-        read = _build_value_reader(schema)
+        read = _build_value_reader(schema, _SCALARS_WITH_DATES if dates_as_text else _AVRO_SCALARS)
     except InvalidSchema as error:
         raise ValueError(f"its schema is invalid: {error}") from None
 
@@ -103,7 +108,7 @@ def build_payload_decoder(schema: SchemaWithReferences) -> Decoder:
     return decode
 
 
-def _build_value_reader(schema: SchemaWithReferences) -> Callable[[ByteReader], Any]:
+def _build_value_reader(schema: SchemaWithReferences, scalars: _Scalars) -> Callable[[ByteReader], Any]:
     if schema.schema_type == "JSON":
         return _read_json_value
     if schema.schema_type == "PROTOBUF":
@@ -113,7 +118,7 @@ def _build_value_reader(schema: SchemaWithReferences) -> Callable[[ByteReader], 
         return lambda data: decode_bytes_or_decimal(root, data.read())
 
     def read(data: ByteReader) -> Any:
-        value = _read_avro_value(root, data, 0)
+        value = _read_avro_value(root, data, 0, scalars)
         return {"null": None} if value is None and root.kind == "union" else value  # a bare null is a tombstone
 
     return read
@@ -130,25 +135,25 @@ def _number_as_raw_json(number: str) -> msgspec.Raw:
     return msgspec.Raw(number.encode())
 
 
-def _read_avro_value(avro_type: AvroType, data: ByteReader, levels: int) -> Any:
+def _read_avro_value(avro_type: AvroType, data: ByteReader, levels: int, scalars: _Scalars) -> Any:
     """Read a value inside of `levels` others. fastavro could neither count its work nor limit its recursion."""
     count_toward_work_limit(2)
     if avro_type.kind == "union":
         index = data.read_index(len(avro_type.parts))
-        value = _read_avro_value(avro_type.parts[index], data, levels)
+        value = _read_avro_value(avro_type.parts[index], data, levels, scalars)
         return None if value is None else name_branch_if_needed(avro_type, index, value)
-    if avro_type.kind in _AVRO_SCALARS:
-        return _AVRO_SCALARS[avro_type.kind](avro_type, data)
+    if avro_type.kind in scalars:
+        return scalars[avro_type.kind](avro_type, data)
     check_nesting(levels + 1)
     if avro_type.kind in ("record", "error"):
-        return {field.name: _read_avro_value(field.type, data, levels + 1) for field in avro_type.fields}
+        return {field.name: _read_avro_value(field.type, data, levels + 1, scalars) for field in avro_type.fields}
     entries = []
     while count := data.read_varint():
         if count < 0:
             data.read_varint()  # the size of the block
         for _ in range(abs(count)):
             key = data.read_exactly(data.read_varint()).decode() if avro_type.kind == "map" else None
-            entries.append((key, _read_avro_value(avro_type.parts[0], data, levels + 1)))
+            entries.append((key, _read_avro_value(avro_type.parts[0], data, levels + 1, scalars)))
     return dict(entries) if avro_type.kind == "map" else [value for _, value in entries]
 
 
@@ -162,7 +167,15 @@ def _decode_float(struct_format: str, raw: bytes) -> float | str:
     return float(value)
 
 
-_AVRO_SCALARS: dict[str, Callable[[AvroType, ByteReader], Any]] = {
+def _read_int_or_date(avro_type: AvroType, data: ByteReader) -> int | str:
+    number = data.read_varint()
+    if avro_type.properties.get("logicalType") == "date":
+        with suppress(OverflowError):  # outside of the years 1 to 9999
+            return (date(1970, 1, 1) + timedelta(days=number)).isoformat()
+    return number
+
+
+_AVRO_SCALARS: _Scalars = {
     "null": lambda _, __: None,
     "boolean": lambda _, data: data.read_exactly(1) != b"\0",
     "int": lambda _, data: data.read_varint(),
@@ -174,6 +187,7 @@ _AVRO_SCALARS: dict[str, Callable[[AvroType, ByteReader], Any]] = {
     "fixed": lambda avro_type, data: decode_bytes_or_decimal(avro_type, data.read_exactly(avro_type.size)),
     "enum": lambda avro_type, data: avro_type.symbols[data.read_index(len(avro_type.symbols))],
 }
+_SCALARS_WITH_DATES: _Scalars = {**_AVRO_SCALARS, "int": _read_int_or_date}
 
 
 class _AnyTypes(NamedTuple):

@@ -186,3 +186,31 @@ def test_decimal_is_a_number_and_in_native_json_its_bytes(served):
         ask(f"{url}/v1/topics/bills/records", {"key": "not a tombstone"})
     with raised.value as error:
         assert (error.code, "value" in error.read().decode()) == (400, True)
+
+
+def test_protobuf_decimal_is_a_number_too(served):
+    """Its fields are refused, because "1234" would be read as Base64."""
+    kafka, client, url = served
+    text = 'syntax = "proto3"; import "confluent/type/decimal.proto"; message Fee { confluent.type.Decimal price = 1; }'
+    client.register_schema("fees", registry.Schema(text, "PROTOBUF"))
+    kafka.create_topic("fees")
+    path, schema = f"{url}/v1/topics/fees", {"value_schema": {"subject": "fees"}}
+    with pytest.raises(HTTPError) as raised:
+        ask(f"{path}/records", {"value": '{"price": {"value": "1234", "scale": 2}}', **schema})
+    with raised.value as error:
+        assert (error.code, "price" in error.read().decode()) == (400, True)
+    ask(f"{path}/records", {"value": '{"price": 99.90}', **schema})
+    assert [each["decoded_value"]["json"] for each in ask(f"{path}/search", {})["records"]] == ['{"price":99.90}']
+
+
+def test_avro_date_is_found_as_it_was_typed(served):
+    """Another number that equals its days does not match."""
+    kafka, client, url = served
+    fields = [{"name": "due", "type": ["null", {"type": "int", "logicalType": "date"}]}, {"name": "n", "type": "int"}]
+    client.register_schema("dues", registry.Schema(json.dumps({"type": "record", "name": "Due", "fields": fields})))
+    kafka.create_topic("dues")
+    for value in ('{"due": "2030-12-31", "n": 1}', '{"due": null, "n": 22279}'):
+        ask(f"{url}/v1/topics/dues/records", {"value": value, "value_schema": {"subject": "dues"}})
+    for text in ("2030-12-31", "2030-12", '"due": "2030-12-31"', '"due": 22279'):
+        found = ask(f"{url}/v1/topics/dues/search", {"text": text})["records"]
+        assert [each["decoded_value"]["json"] for each in found] == ['{"due":22279,"n":1}']

@@ -11,6 +11,7 @@ from typing import Any
 import pytest
 
 from minikafka import Record
+from minikafka.core.base.errors import ErrorCode, KafkaError
 from minikafka.http import partition_reader, record_search
 from minikafka.http.fields import validate_value
 from minikafka.http.structs import FoundBody
@@ -84,6 +85,10 @@ async def test_paginated_search_returns_each_matching_record_once_and_in_order(m
         ('say "hi"', [4]),
         ('"cents": 7', [5]),
         ("binary", [6]),
+        ("/wBiaW5h", [6]),
+        ("base64 /wB", [6]),
+        ("NULL", [0]),
+        ("nul", []),
         (".*", []),
     ],
 )
@@ -174,6 +179,65 @@ async def test_search_lists_an_unavailable_partition_and_reads_the_others() -> N
         assert [each["partition"] for each in found["unavailable"]] == [1]
         assert fault.fired == 0
         assert (await api.post(PATH, {"partition": 1})).error == (503, "LEADER_NOT_AVAILABLE")
+
+
+@pytest.mark.parametrize(
+    ("start", "offsets"),
+    [
+        ({}, [2, 1, 0]),
+        ({"offset": 1}, [1, 0]),
+        ({"timestamp_ms": 1_500}, [1, 0]),
+        ({"order": "oldest", "offset": 1}, [1, 2]),
+        ({"order": "oldest", "timestamp_ms": 1_500}, [2]),
+    ],
+)
+async def test_unavailable_partition_remains_until_it_is_searched(start: dict[str, Any], offsets: list[int]) -> None:
+    """It keeps the start of the search, and a request that can read nothing fails."""
+    async with serving(3) as api:
+        await api.cluster.create_topic("orders", partitions=2, replication_factor=1, config={"retention.ms": -1})
+        for number in range(2):
+            records = [Record("", 0, 0, 1_000 * n, None, b"a", ()) for n in range(3)]
+            await api.cluster.produce("orders", records, partition=number)
+        api.cluster.pause(leader := api.cluster.leader("orders", 1))
+        first = (await api.post(PATH, start)).value
+        assert [(each["partition"], each["offset"]) for each in first["records"]] == [(0, n) for n in offsets]
+        rest = {"order": start.get("order", "newest"), "ranges": first["remaining"]}
+        stuck = await api.post(PATH, rest)
+        assert (stuck.status, stuck.value["error"]["message"][:26]) == (503, "partition 1 is unavailable")
+        api.cluster.resume(leader)
+        assert [(each["partition"], each["offset"]) for each in await searched(api, **rest)] == [
+            (1, n) for n in offsets
+        ]
+
+
+async def test_partition_that_fails_during_a_request_keeps_its_unread_offsets(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(partition_reader, "_FETCH_BYTES", 1)
+    fetch, failing = partition_reader.PartitionReader._fetch, {2}
+
+    async def fetch_or_fail(reader: Any, offset: int) -> Any:
+        if offset in failing:
+            raise KafkaError(ErrorCode.NOT_LEADER_OR_FOLLOWER)
+        return await fetch(reader, offset)
+
+    monkeypatch.setattr(partition_reader.PartitionReader, "_fetch", fetch_or_fail)
+    async with serving() as api:
+        await api.cluster.create_topic("orders")
+        for value in "abcd":
+            await api.cluster.produce("orders", value)
+        first = (await api.post(PATH, {"order": "oldest"})).value
+        assert [each["value"] for each in first["records"]] == ["a", "b"]
+        rest = {"order": "oldest", "ranges": first["remaining"]}
+        assert (await api.post(PATH, rest)).status == 503
+        failing.clear()
+        assert [each["value"] for each in await searched(api, **rest)] == ["c", "d"]
+
+
+async def test_search_before_a_time_goes_by_the_timestamp_of_each_record() -> None:
+    """Older records can follow a newer one, also on a later page."""
+    async with serving() as api:
+        await api.cluster.create_topic("orders", config={"retention.ms": -1})
+        await api.cluster.produce("orders", [Record("", 0, 0, ms, None, b"a", ()) for ms in (9, 1, 8, 5, 2, 6)])
+        assert [each["timestamp_ms"] for each in await searched(api, timestamp_ms=5, limit=1)] == [2, 5, 1]
 
 
 async def test_invalid_search_request_is_refused() -> None:
