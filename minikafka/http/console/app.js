@@ -219,8 +219,7 @@ function route() {
   }
   const [topic, partition = "", text = ""] = parts;
   if (view === "records" && topic !== undefined) records.open(topic, partition, text);
-  if (view === "replicas" && topic !== undefined) asking.replicas.open(topic, partition);
-  if (view === "configs" || view === "schemas") asking[view].open();
+  asking[view]?.open?.();
   paintSoon();
 }
 

@@ -13,7 +13,7 @@ import { clusterTarget, fixTarget, groupTarget, topicTarget } from "./targets.js
  * target: see targets.js. If it is gone or has become another, `save` does not run.
  * fill(signal): fills the form. The signal aborts when the dialog closes, which removes listeners.
  * read(button): returns the form's values at the click, because the user can type on while the target is checked.
- * save(values): the work of the action.
+ * save(values, signal): the work of the action.
  * done: as for `act`.
  * staysOpen: keep the dialog open after a success.
  */
@@ -39,7 +39,7 @@ export function openDialog(id, { title, target = clusterTarget(), fill, read, sa
       act(title, async () => {
         const values = read?.(event.submitter);
         await checkTarget();
-        const result = await save(values);
+        const result = await save(values, signal);
         if (!staysOpen && !signal.aborted) dialog.close();
         return result;
       }, { done, line });
@@ -52,11 +52,13 @@ export function openDialog(id, { title, target = clusterTarget(), fill, read, sa
 
 /** Open a dialog that only asks for a confirmation. `yes` is the text of its button. */
 export function confirmAction({ about, yes, ...rest }) {
-  const fill = () => {
-    setText(byId("sure-about"), about);
-    setText(byId("sure-yes"), yes);
-  };
-  return openDialog("sure-dialog", { fill, ...rest });
+  return openDialog("sure-dialog", { fill: () => showQuestion(about, yes), ...rest });
+}
+
+/** Fill the dialog of confirmations. */
+export function showQuestion(about, yes) {
+  setText(byId("sure-about"), about);
+  setText(byId("sure-yes"), yes);
 }
 
 /** Add the listeners of the dialogs. */

@@ -1,46 +1,49 @@
 // The page of one partition: the logs of its replicas, and the controls that change them.
 
+import { act } from "./actions.js";
 import * as api from "./api.js";
-import { askToConfirm } from "./dialogs.js";
-import { byId, count, moment, setOptions, setText, showLine } from "./dom.js";
+import { openDialog, showQuestion } from "./dialogs.js";
+import { byId, count, moment, setText, showLine } from "./dom.js";
 import { CONTENTS, detailLimit, drawLogs, formatOffsets } from "./lanes.js";
-import { attempt, errorText } from "./notices.js";
+import { errorText } from "./notices.js";
 import { makeDetails } from "./record.js";
 import { Refresher } from "./refresher.js";
+import { linkTo, select, selectedTopic, selection } from "./selection.js";
+import { topicTarget } from "./targets.js";
 
 const POLL_MS = 250;
+const WAITING_WRITES_MAX = 2; // each holds one of the browser's six connections
 
 export class Replicas {
   #model;
-  #shape = -1;
-  #topic = null;
-  #number = 0;
   #drawn = "";
-  #writes = 0;
+  #origin = ""; // the connection and the topic id to which the result of the last write belongs
   #refresher = new Refresher(() => this.#poll(), (error) => this.#showProblem(errorText(error), true), POLL_MS);
 
   constructor(model) {
     this.#model = model;
     byId("log-choice").addEventListener("submit", (event) => event.preventDefault());
-    byId("log-topic").addEventListener("change", () => this.#choose(0));
-    byId("log-partition").addEventListener("change", ({ target }) => target.reportValidity() && this.#choose(target.value));
-    byId("elect-preferred").addEventListener("click", ({ target }) => attempt(target, "Preferred election", () => this.#elect(false)));
-    byId("elect-unclean").addEventListener("click", ({ target }) => attempt(target, "Unclean election", () => this.#electAfterWarning()));
+    byId("log-topic").addEventListener("change", ({ target }) => select("replicas", target.value, 0));
+    byId("log-partition").addEventListener("change", ({ target }) => {
+      if (target.reportValidity()) select("replicas", selectedPartition().topic, target.valueAsNumber);
+    });
+    byId("elect-preferred").addEventListener("click", () => {
+      const partition = selectedPartition();
+      act(`Preferred election for ${partition.name}`, () => elect(partition, false));
+    });
+    byId("elect-unclean").addEventListener("click", () => electAfterWarning(selectedPartition()));
     byId("log-write").addEventListener("submit", (event) => {
       event.preventDefault();
-      this.#write();
+      write(selectedPartition());
     });
     byId("lanes").addEventListener("click", ({ target }) => {
       if (target.matches("button.entry")) this.#openRecord(target.closest(".lane").dataset.replica, target.dataset.offset);
     });
   }
 
-  /** Show a partition. */
-  open(topic, number) {
-    this.#topic = topic;
-    this.#number = Number(number) || 0;
-    this.#shape = -1;
-    byId("log-partition").value = this.#number;
+  /** Forget the previous partition, because the URL has changed. */
+  open() {
+    byId("log-partition").value = selectedPartition().number;
     byId("log-offset").value = "";
     showLine("log-written", "");
     this.#showProblem("");
@@ -48,27 +51,10 @@ export class Replicas {
 
   /** Ask for the logs, and keep asking while the page is shown. */
   refresh() {
-    if (this.#shape !== this.#model.shape) {
-      this.#shape = this.#model.shape;
-      const names = this.#model.topicNames().sort((a, b) => a.startsWith("_") - b.startsWith("_"));
-      setOptions("log-topic", names.map((name) => [name, name]));
-      this.#topic ??= names[0] ?? null;
-      byId("log-topic").value = this.#topic;
-      byId("log-partition").max = Math.max(0, this.#model.partitions(this.#topic).length - 1);
-    }
+    const origin = `${this.#model.connection} ${this.#model.topics.get(selectedPartition().topic)?.id}`;
+    if (origin !== this.#origin) showLine("log-written", "");
+    this.#origin = origin;
     this.#refresher.refresh();
-  }
-
-  get #name() {
-    return `${this.#topic}-${this.#number}`;
-  }
-
-  #path(rest) {
-    return api.topicPath(this.#topic, `/partitions/${this.#number}/replicas${rest}`);
-  }
-
-  #choose(number) {
-    location.hash = `#replicas/${encodeURIComponent(byId("log-topic").value)}/${number}`;
   }
 
   /** Show a message instead of the logs, because an old picture would pass for the present. */
@@ -79,16 +65,19 @@ export class Replicas {
   }
 
   async #poll() {
-    if (document.body.dataset.view !== "replicas") return;
-    if (this.#topic === null) return this.#showProblem(this.#model.whyTopicsAreUnknown ?? "There are no topics yet.");
+    if (selection().view !== "replicas") return;
+    const { topic, problem, bad } = selectedTopic(this.#model, "log-topic");
     // While the topics are unknown, the server still reads the logs from the disks.
-    const isMissing = this.#model.whyTopicsAreUnknown === null && this.#model.partition(this.#topic, this.#number) === undefined;
-    if (isMissing) return this.#showProblem(`There is no partition ${this.#name}.`, true);
-    const name = this.#name;
+    const areTopicsKnown = this.#model.whyTopicsAreUnknown === null;
+    if (problem !== null && (areTopicsKnown || topic === "")) return this.#showProblem(problem, bad);
+    const { name, number, path } = selectedPartition();
+    byId("log-partition").max = areTopicsKnown ? this.#model.partitions(topic).length - 1 : "";
+    if (areTopicsKnown && this.#model.partition(topic, number) === undefined) return this.#showProblem(`There is no partition ${name}.`, true);
+    const { hash } = location;
     const { valueAsNumber: from, validity } = byId("log-offset");
-    const state = await api.get(this.#path(`?limit=${detailLimit()}${validity.valid && from >= 0 ? `&offset=${from}` : ""}`));
+    const state = await api.get(`${path}?limit=${detailLimit()}${validity.valid && from >= 0 ? `&offset=${from}` : ""}`);
     this.#refresher.refresh();
-    if (name === this.#name) this.#draw(state);
+    if (hash === location.hash) this.#draw(state);
   }
 
   #draw(state) {
@@ -100,8 +89,9 @@ export class Replicas {
     const { leader, isr, elr, replicas: [{ broker: preferred }], unclean_election: election } = state;
     showLine("log-problem", "");
     byId("log-view").hidden = false;
-    byId("log-records").href = `#records/${encodeURIComponent(this.#topic)}/${this.#number}`;
-    setText(byId("log-title"), this.#name);
+    const { topic, number, name } = selectedPartition();
+    byId("log-records").href = linkTo("records", topic, number);
+    setText(byId("log-title"), name);
     setText(byId("log-about"), [
       `leader epoch ${state.leader_epoch}`,
       `ISR ${isr.join(", ") || "empty"}`,
@@ -120,44 +110,14 @@ export class Replicas {
     performance.measure("logs", { start, end: performance.now() });
   }
 
-  #elect(unclean) {
-    return api.post("v1/cluster/elect-leader", { topic: this.#topic, partition: this.#number, unclean });
-  }
-
-  /** Elect only if the user has confirmed the loss as it is now; it can change while the dialog is open. */
-  async #electAfterWarning() {
-    for (let confirmed = null; ;) {
-      const { unclean_election: election } = await api.get(this.#path("?limit=1"));
-      if (election === null) throw new api.Refused(0, "NOT HELD", "the partition has a leader now, or no replica can be elected");
-      const about = describeElection(election);
-      if (about === confirmed) return this.#elect(true);
-      if (!(await askToConfirm(`Unclean election for ${this.#name}?`, about, `Elect broker ${election.leader}`))) return null;
-      confirmed = about;
-    }
-  }
-
-  /** Write a record. One that waits for a follower does not hold up the next. */
-  async #write() {
-    this.#writes += 1;
-    const write = this.#writes;
-    const show = (text, bad) => write === this.#writes && showLine("log-written", text, bad);
-    const body = { value: byId("log-value").value, partition: this.#number, acks: Number(byId("log-acks").value) };
-    show("Waiting for the acknowledgement…");
-    try {
-      const { offset } = await api.post(api.topicPath(this.#topic, "/records"), body);
-      show(offset < 0 ? "Sent without acknowledgement." : `Acknowledged at offset ${count(offset)}.`);
-    } catch (error) {
-      show(errorText(error), true);
-    }
-  }
-
   async #openRecord(broker, offset) {
     const title = `Offset ${count(Number(offset))} on broker ${broker}`;
-    const path = this.#path(`/${broker}/record?offset=${offset}`);
+    const partition = selectedPartition();
+    const path = `${partition.path}/${broker}/record?offset=${offset}`;
     const show = (record) => {
       if (byId("entry-title").textContent !== title) return;
       showLine("entry-about", `${CONTENTS[record.content][0]} · leader epoch ${record.leader_epoch} · ${moment(record.timestamp_ms)}`);
-      if (record.content === "record") byId("entry").replaceChildren(makeDetails(this.#topic, { ...record, partition: this.#number }));
+      if (record.content === "record") byId("entry").replaceChildren(makeDetails(partition.topic, { ...record, partition: partition.number }));
     };
     setText(byId("entry-title"), title);
     showLine("entry-about", "Reading…");
@@ -171,6 +131,49 @@ export class Replicas {
       showLine("entry-about", errorText(error), true);
     }
   }
+}
+
+/** Return the partition in the URL, with the path of its replicas. */
+function selectedPartition() {
+  const [topic = "", text] = selection().parts;
+  const number = Number(text || 0);
+  return { topic, number, name: `${topic}-${text || 0}`, path: api.topicPath(topic, `/partitions/${number}/replicas`) };
+}
+
+/** Write a record. One that waits for a follower does not hold up the next. */
+function write({ topic, number }) {
+  const body = { value: byId("log-value").value, partition: number, acks: Number(byId("log-acks").value) };
+  act("Write", () => api.post(api.topicPath(topic, "/records"), body), {
+    line: "log-written",
+    most: WAITING_WRITES_MAX,
+    done: ({ offset }) => (offset < 0 ? "Sent without acknowledgement." : `Acknowledged at offset ${count(offset)}.`),
+  });
+}
+
+function elect({ topic, number }, unclean) {
+  return api.post("v1/cluster/elect-leader", { topic, partition: number, unclean });
+}
+
+/** Elect only if the user has confirmed the loss as it is now; it can change while the dialog is open. */
+function electAfterWarning(partition) {
+  let shown = null;
+  const showWarning = async (signal) => {
+    const { unclean_election: election } = await api.get(`${partition.path}?limit=1`, signal);
+    if (election === null) throw new Error("the partition has a leader now, or no replica can be elected.");
+    shown = describeElection(election);
+    showQuestion(shown, `Elect broker ${election.leader}`);
+  };
+  openDialog("sure-dialog", {
+    title: `Unclean election for ${partition.name}`,
+    target: topicTarget(partition.topic),
+    fill: showWarning,
+    read: () => shown,
+    save: async (confirmed, signal) => {
+      await showWarning(signal);
+      if (shown !== confirmed) throw new Error("its result has changed. Read the new warning, and confirm again.");
+      await elect(partition, true);
+    },
+  });
 }
 
 function describeElection({ leader, lost }) {

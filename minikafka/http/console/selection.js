@@ -33,7 +33,7 @@ export function selectInPlace(view, ...parts) {
 /** Show `value` in a list of [value, text]. If the list lacks it, a browser would show another. */
 export function showChoice(id, items, value, text = value) {
   const isMissing = !items.some(([known]) => String(known) === String(value));
-  setOptions(id, isMissing && value !== "" ? [[value, `${text} (not found)`], ...items] : items);
+  setOptions(id, isMissing && value !== "" ? [[value, `${text} (not available)`], ...items] : items);
   for (const option of byId(id).options) setAttribute(option, "disabled", isMissing && option.value === String(value));
   if (byId(id).value !== String(value)) byId(id).value = value;
 }
